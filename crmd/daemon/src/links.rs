@@ -23,6 +23,9 @@ pub fn add(report: &mut StatusReport, state: &ClusterState, net: &NetStatus) {
         if peer.standing == Standing::Lost(LostReason::Restarting) {
             report.warnings.push(keeps_dying(name));
         }
+        if peer.has_twin {
+            report.warnings.push(speaks_twice(name));
+        }
         for link in &peer.links {
             let found = LinkReport { from: via.0.clone(), ..one(peer, link, name) };
             if peer.standing == Standing::Heard && !found.up {
@@ -76,6 +79,14 @@ fn returning(name: &rota_ids::NodeName, left: std::time::Duration) -> Text {
          gaps for another {:.1} s; a node that is lost again and again has to wait longer each \
          time. If that goes on, look at its links: 'rota status --full'",
         left.as_secs_f64()
+    )
+    .into()
+}
+
+fn speaks_twice(name: &rota_ids::NodeName) -> Text {
+    format!(
+        "two machines speak as {name}: a copy of it was started while it ran. The copy is not let in; \
+         switch it off. If it is to take the place of {name}, switch the original off and reboot the copy"
     )
     .into()
 }

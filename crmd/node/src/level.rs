@@ -8,7 +8,7 @@ use crate::state::ClusterState;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = SUCCESSORS;
+pub const LEVEL: u32 = LEFT_RUNNING;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -42,6 +42,9 @@ pub const STAYS: u32 = 9;
 
 /// Since then a promotion takes the lasting scores of those who are not there away.
 pub const SUCCESSORS: u32 = 10;
+
+/// Since then a verdict on one life of a node frees nothing that another one has left running.
+pub const LEFT_RUNNING: u32 = 11;
 
 /// The private attribute by which a member says its level. Programs from before there were levels keep it
 /// for the others, and have none.

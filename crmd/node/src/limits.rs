@@ -183,6 +183,10 @@ pub const HEARS_AGAIN: Duration = Duration::from_secs(2);
 /// it for lost about now.
 pub const STOOD_STILL: Duration = Duration::from_millis(400);
 
+/// A loop that did nothing for so long was given up by the others, even if its heartbeats went on. Less may be one
+/// sync of a slow disk.
+pub const GIVEN_UP: Duration = Duration::from_secs(3);
+
 /// How long a new leader that hears no majority yet waits with its first plan: as long as heartbeats
 /// must be steady (`rota_membership::Timing::steady`), and some more.
 pub const REGROUPS: Duration = Duration::from_millis(1_500);

@@ -207,12 +207,10 @@ impl<S: LogStore> Node<S> {
     /// # Errors
     /// All errors are final: the node cannot go on.
     pub fn step(&mut self, now: Now, event: Event) -> Result<(), Error> {
+        self.wake(now);
         match event {
             Event::Tick => self.replica.step(replica::Input::Tick)?,
-            Event::Raft { from, message } if self.listens_to(from) => {
-                self.replica.step(replica::Input::Received { from, message })?;
-            }
-            Event::Raft { .. } => {}
+            Event::Raft { from, message } => self.raft_letter(from, message)?,
             Event::Peer { from, message } => self.peer(now, from, message),
             Event::Unreachable(peer) => self.replica.step(replica::Input::PeerUnreachable(peer))?,
             Event::StandBack if self.state.is_member(self.config.me, self.config.life) => {}
@@ -391,6 +389,7 @@ impl<S: LogStore> Node<S> {
 
     /// Everything that moves on by itself.
     fn advance(&mut self, now: Now) {
+        self.wake(now);
         let quorate = self.is_quorate();
         self.watch_followers(now);
         self.go_on_with_race(now);

@@ -1,6 +1,7 @@
 //! Who is heard, and which view should come next.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use rota_ids::{Incarnation, Moment, NodeId, NodeName};
 use rota_membership::{Birth, Group, Hearing, Report, Row, View, choose_warily};
@@ -69,12 +70,13 @@ impl Neighbours {
         }
     }
 
-    /// This node does something; it may have stood still before.
-    pub fn is_awake(&mut self, now: Moment) {
-        if now.since(self.awake) >= STOOD_STILL {
+    /// This node does something; how long it has done nothing before.
+    pub fn is_awake(&mut self, now: Moment) -> Duration {
+        let slept = now.since(std::mem::replace(&mut self.awake, now));
+        if slept >= STOOD_STILL {
             self.woke = Some(now);
         }
-        self.awake = now;
+        slept
     }
 
     /// Takes in a report.
@@ -166,6 +168,15 @@ impl Neighbours {
         self.life_of(peer).or_else(|| self.talking.get(&peer).copied())
     }
 
+    /// Whether no heartbeat of this peer arrives any more, here and at a majority.
+    pub fn is_lost_to_most(&self, peer: NodeId, members: &Members) -> bool {
+        let misses = |row: &Row| !row.hears.contains_key(&peer) && !row.wary.contains_key(&peer);
+        let is_deaf = |node| node != peer && self.hearing.rows.get(&node).is_some_and(misses);
+        self.standing.get(&peer) == Some(&Standing::Lost)
+            && !self.talking.contains_key(&peer)
+            && members.is_quorum(is_deaf)
+    }
+
     /// Our place among the voters that we hear when `gone` is lost: the first campaigns first.
     pub fn rank_without(&self, gone: NodeId, members: &Members) -> u32 {
         let before = members
@@ -186,6 +197,9 @@ impl Neighbours {
                 group.members.keys().filter(|node| !state.is_witness(**node)).count()
             };
             let best = of(hearing).ok()?;
+            if state.witnesses.is_empty() {
+                return Some(best);
+            }
             let mut serves = hearing.clone();
             serves.rows.retain(|node, _| !state.is_witness(*node));
             let without = of(&serves).ok().filter(|group| serving(group) > serving(&best));
@@ -287,8 +301,6 @@ fn is_being_fenced(
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use rota_ids::{BootId, Machine, StartId};
 
     use super::*;

@@ -9,6 +9,7 @@
 //!    that makes it valid is on disk, or a crash would bring the old membership back to life.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use prost::Message as _;
 use raft::{RawNode, Ready, StateRole};
@@ -41,6 +42,8 @@ pub struct Replica<S: LogStore> {
     elector: Elector,
     /// The membership in force, and as it was at each index that a snapshot may still name.
     rolls: BTreeMap<u64, Roll>,
+    /// The newest of them as others see it, who ask in every round.
+    members: Arc<Members>,
     /// The newest store that was seen of each peer, in the log or on a message.
     seen_stores: BTreeMap<u64, StoreId>,
     /// Tick of the last message of each peer in the current term.
@@ -244,6 +247,7 @@ impl<S: LogStore> Replica<S> {
         }
         self.to_tell.push(Effect::Members(roll.members()));
         self.rolls.insert(index, roll);
+        self.members = Arc::new(self.roll().members());
     }
 
     fn roll(&self) -> &Roll {
@@ -316,8 +320,8 @@ impl<S: LogStore> Replica<S> {
 
     /// The membership in force; empty for a newcomer.
     #[must_use]
-    pub fn members(&self) -> Members {
-        self.roll().members()
+    pub fn members(&self) -> Arc<Members> {
+        Arc::clone(&self.members)
     }
 
     /// The last entry that is known to be committed.

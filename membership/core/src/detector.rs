@@ -7,13 +7,14 @@ use rota_ids::{BootId, Incarnation, LinkId, Moment, NodeId};
 
 use crate::events::{Birth, LostReason};
 use crate::limits::{
-    FLAPPING_WINDOW, LOSSES_FORGIVEN, LOSSES_REMEMBERED, PAUSES_FORGIVEN_MAX, PROBATION_MAX,
-    RESTARTS_STEADY, RESTARTS_TOLERATED, RESTARTS_WINDOW, RETIRED_BOOTS_MAX,
+    FLAPPING_WINDOW, LOSSES_FORGIVEN, LOSSES_REMEMBERED, PAUSES_FORGIVEN_MAX, RESTARTS_TOLERATED,
+    RESTARTS_WINDOW, RETIRED_BOOTS_MAX,
 };
 use crate::links::{Best, Link};
 use crate::message::Heartbeat;
 use crate::options::Options;
 use crate::status::{PeerStatus, Standing};
+use crate::twins::Twins;
 use crate::vitals::Vitals;
 
 /// One configured peer.
@@ -22,6 +23,7 @@ pub(crate) struct Peer {
     pub(crate) best: Best,
     life: Life,
     retired: VecDeque<BootId>,
+    twins: Twins,
     pauses_forgiven: u32,
     /// When it was lost, whichever life of it: the latest times.
     losses: VecDeque<Moment>,
@@ -67,6 +69,7 @@ impl Peer {
             best: Best::default(),
             life: Life::Unheard { since: now, told: false },
             retired: VecDeque::new(),
+            twins: Twins::default(),
             pauses_forgiven: 0,
             losses: VecDeque::new(),
             restarts: VecDeque::new(),
@@ -161,6 +164,7 @@ impl Peer {
             }
             return self.adopt(now, heartbeat, losses);
         }
+        self.twins.hear_known(now, options);
         match &mut self.life {
             // Its last words may arrive late; they do not call it back.
             Life::Left(_) | Life::Unheard { .. } => None,
@@ -184,12 +188,11 @@ impl Peer {
         }
     }
 
-    /// Whether this comes from a copy of a host that talks itself: none boots without a silence. (A virtual machine
-    /// was started twice, and the original counted as over while it served.)
-    fn is_another_machine(&self, now: Moment, other: Incarnation, options: &Options) -> bool {
+    /// Whether this comes from a copy of the host.
+    fn is_another_machine(&mut self, now: Moment, other: Incarnation, options: &Options) -> bool {
         let (Life::Heard(vitals) | Life::Lost { vitals, .. }) = &self.life else { return false };
-        vitals.incarnation.boot != other.boot
-            && now.since(vitals.counted_from) < options.timing().silence
+        let talks = now.since(vitals.counted_from) < options.timing().silence;
+        vitals.incarnation.boot != other.boot && self.twins.refuses(now, other.boot, talks)
     }
 
     /// How often it was lost of late.
@@ -372,28 +375,9 @@ impl Peer {
             peer,
             standing,
             incarnation: self.incarnation(),
+            has_twin: self.twins.are_heard(now),
             best: self.best.current(),
             links: lines.collect(),
-        }
-    }
-}
-
-impl LostReason {
-    /// How long a peer lost for this reason must do well before it counts again. A main loop that
-    /// limps must be seen to run for longer than it may stand still; and who was lost several
-    /// times (`losses`) must do well for twice as long each time.
-    fn probation(self, losses: usize, options: &Options) -> Duration {
-        let timing = options.timing();
-        let once = match self {
-            Self::Silent => timing.steady,
-            Self::Stalled => timing.steady.max(timing.stall),
-            Self::Restarting => timing.steady.max(RESTARTS_STEADY),
-        };
-        let again = losses.min(LOSSES_REMEMBERED).saturating_sub(LOSSES_FORGIVEN);
-        if again == 0 {
-            once
-        } else {
-            once.max((timing.steady * (1_u32 << again)).min(PROBATION_MAX))
         }
     }
 }

@@ -31,9 +31,11 @@ mod limits;
 mod links;
 mod message;
 mod options;
+mod probation;
 mod quorum;
 mod status;
 mod step;
+mod twins;
 mod view;
 mod vitals;
 

@@ -16,6 +16,9 @@ pub(crate) const SENT_REMEMBERED: usize = 64;
 /// Boots of a peer's host that were replaced by a newer one and are never believed again.
 pub(crate) const RETIRED_BOOTS_MAX: usize = 8;
 
+/// How long a copy of a peer is shown after its last heartbeat: two hosts with one address are heard in turns.
+pub(crate) const TWIN_SHOWN_FOR: Duration = Duration::from_secs(60);
+
 /// So long a young node waits for all peers before it says who hears whom. Who is down for good must not
 /// hold that up: members that are slower to start are waited for by whoever leads.
 pub(crate) const OPENING: Duration = Duration::from_secs(1);

@@ -23,6 +23,8 @@ pub struct PeerStatus {
     pub standing: Standing,
     /// Which life of it we know; `None` before the first.
     pub incarnation: Option<Incarnation>,
+    /// Whether another machine speaks in its name, which is not believed.
+    pub has_twin: bool,
     /// The link to use, see [`crate::Membership::best_link`].
     pub best: Option<LinkId>,
     /// Its links in order.

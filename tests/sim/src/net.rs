@@ -13,6 +13,8 @@ const MILD_LOSS: u32 = 50;
 pub struct Path {
     /// Nothing gets through.
     pub cut: bool,
+    /// Streams get through, and datagrams do not.
+    pub streams_only: bool,
     /// So many packets in a thousand are lost.
     pub loss: u32,
     /// How long a packet travels at least.
@@ -23,7 +25,8 @@ pub struct Path {
 
 impl Path {
     /// A good LAN.
-    pub const GOOD: Self = Self { cut: false, loss: 0, delay_min: MS / 20, delay_max: MS / 4 };
+    pub const GOOD: Self =
+        Self { cut: false, streams_only: false, loss: 0, delay_min: MS / 20, delay_max: MS / 4 };
 }
 
 /// What becomes of letters on one way from host to host, whatever network they take. Heartbeats
@@ -103,7 +106,7 @@ impl Net {
     pub fn hear_each_other(&self, a: usize, b: usize) -> bool {
         let hears = |from: usize, to: usize| {
             let mut paths = (0..self.links).map(|link| self.paths[self.place(link, from, to)]);
-            paths.any(|path| !path.cut && path.loss <= MILD_LOSS)
+            paths.any(|path| !path.cut && !path.streams_only && path.loss <= MILD_LOSS)
         };
         hears(a, b) && hears(b, a)
     }
@@ -131,6 +134,14 @@ impl Net {
         }
     }
 
+    /// A firewall between two hosts that knows of TCP only.
+    pub fn drop_datagrams(&mut self, a: usize, b: usize) {
+        for link in 0..self.links {
+            self.path(link, a, b).streams_only = true;
+            self.path(link, b, a).streams_only = true;
+        }
+    }
+
     /// Everything is good again.
     pub fn heal(&mut self) {
         self.paths.fill(Path::GOOD);
@@ -142,7 +153,7 @@ impl Net {
     /// When a datagram arrives, if it does.
     pub fn datagram(&self, rng: &mut Rng, link: usize, from: usize, to: usize) -> Option<Time> {
         let path = self.paths[self.place(link, from, to)];
-        if path.cut || (path.loss > 0 && rng.chance(path.loss)) {
+        if path.cut || path.streams_only || (path.loss > 0 && rng.chance(path.loss)) {
             return None;
         }
         Some(rng.between(path.delay_min, path.delay_max))

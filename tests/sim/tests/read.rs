@@ -191,3 +191,48 @@ fn a_cable_that_is_out_twice_costs_nobody() {
         assert_eq!(power_losses(&world, since), 0, "{milliseconds} ms: {}", tail(&world));
     }
 }
+
+/// Nobody can be fenced, and the DC is frozen for a minute. It woke with the majority that it had heard before,
+/// and began what was due by then.
+#[test]
+fn a_dc_that_was_frozen_begins_nothing_before_it_has_heard_the_others() {
+    let db = Piece::plain("db", Kind::Single);
+    let mut world = stands(Setup { fences: false, ..Setup::of_pieces(vec![db], Vec::new()) });
+    let leader = world.leaders()[0].0;
+    world.administer(Deed::Disable(0, true));
+    world.run_for(5 * SECOND);
+    for other in (0..3).filter(|other| *other != leader) {
+        world.hosts[other].run.services.broken.insert(("db".into(), "start".into()), Trick::Fail);
+    }
+    world.administer(Deed::Ban(0, leader, 40));
+    world.run_for(SECOND);
+    world.administer(Deed::Disable(0, false));
+    world.run_for(15 * SECOND);
+    assert_eq!(world.active("db"), [], "{}", tail(&world));
+    for other in (0..3).filter(|other| *other != leader) {
+        world.net.cut(leader, other, true);
+        world.net.cut(other, leader, true);
+    }
+    let since = world.now;
+    world.pause(leader, 60 * SECOND);
+    world.run_for(70 * SECOND);
+    assert_eq!(told(&world, since, "begins db_start_0"), 0, "{}", tail(&world));
+}
+
+/// A firewall on the DC drops datagrams and lets streams pass. The others had lost it and went on following it:
+/// nobody led who could have made a view.
+#[test]
+fn a_dc_whose_heartbeats_are_blocked_does_not_stay_dc() {
+    for (hosts, later) in [3, 5].into_iter().flat_map(|n| (0..3).map(move |k| (n, k * 27 * MS))) {
+        let db = Piece::plain("db", Kind::Single);
+        let mut world = stands(Setup { hosts, ..Setup::of_pieces(vec![db], Vec::new()) });
+        world.run_for(later);
+        let leader = world.leaders()[0].0;
+        for other in (0..hosts).filter(|other| *other != leader) {
+            world.net.drop_datagrams(leader, other);
+            world.run_for(later * 4);
+        }
+        let leads = |w: &World| w.leaders().iter().all(|(place, _)| *place != leader);
+        until(&mut world, 15 * SECOND, "it still leads", leads);
+    }
+}

@@ -2,6 +2,7 @@
 //! fenced although it is alive does not cost the cluster its quorum.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
@@ -41,7 +42,7 @@ pub(super) struct Brake {
     /// Members that have yet to learn the log: they are there, and help nobody to a majority.
     learning: BTreeSet<NodeId>,
     /// Who votes.
-    members: Members,
+    members: Arc<Members>,
     /// Whom no fence device has reached so far; they are tried again and again.
     stuck: BTreeSet<NodeName>,
 }
@@ -113,7 +114,7 @@ pub(super) fn is_shot(action: &Action) -> bool {
 
 impl Controller {
     /// Who votes now, and whom no fence device has reached so far.
-    pub fn count_on(&mut self, members: Members, stuck: BTreeSet<NodeName>) {
+    pub fn count_on(&mut self, members: Arc<Members>, stuck: BTreeSet<NodeName>) {
         self.brake.members = members;
         self.brake.stuck = stuck;
     }
@@ -177,7 +178,7 @@ pub(super) struct Mercy {
     /// Of these, who was asked to leave: it is about to be gone.
     leaving: BTreeSet<NodeId>,
     /// Who votes: beyond the seventh, members only learn.
-    members: Members,
+    members: Arc<Members>,
     dc: Option<NodeName>,
     /// The present plan has cost a node. What could not be stopped there is not to cost the next one,
     /// and only another plan knows of that.
@@ -273,7 +274,7 @@ mod tests {
             fencing: BTreeSet::new(),
             waiting: BTreeSet::new(),
             alive: alive.into_iter().map(|id| (name(id), NodeId(id))).collect(),
-            members,
+            members: Arc::new(members),
             dc: Some(name(1)),
             learning: BTreeSet::new(),
             leaving: BTreeSet::new(),

@@ -192,7 +192,7 @@ impl<S: LogStore> Node<S> {
             let life = self.neighbours.life_of(*voter);
             *voter == self.config.me || life.is_some_and(|life| self.state.is_member(*voter, life))
         };
-        let voters = self.replica.members().voters;
+        let voters = self.members().voters;
         let left: Vec<&NodeId> = voters.iter().filter(|voter| **voter != gone).collect();
         (left.iter().filter(|voter| is_well(voter)).count(), left.len())
     }

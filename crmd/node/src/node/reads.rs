@@ -22,7 +22,7 @@ impl<S: LogStore> Node<S> {
 
     /// The replica's members.
     pub fn members(&self) -> Members {
-        self.replica.members()
+        Members::clone(&self.replica.members())
     }
 
     /// This node's own resources.

@@ -14,7 +14,7 @@ use crate::entry::{Entry, Member};
 use crate::event::{Effect, Now};
 use crate::fencing::Asked;
 use crate::following::{Following, Log};
-use crate::limits::{HAND_OVER_PATIENCE, RESEND_ORDER, RESEND_SEAT};
+use crate::limits::{GIVEN_UP, HAND_OVER_PATIENCE, RESEND_ORDER, RESEND_SEAT};
 use crate::message::Message;
 use crate::proposals::Purpose;
 use crate::story::Story;
@@ -85,6 +85,25 @@ impl<S: LogStore> Node<S> {
                 self.ask_for_idle(self.waiting_for_idle[request], leader);
             }
         }
+    }
+
+    /// This node does something. Raft counts ticks, and after a long sleep it would act by a majority that has
+    /// long since given it up.
+    pub(super) fn wake(&mut self, now: Now) {
+        if self.neighbours.is_awake(now.moment) >= GIVEN_UP {
+            self.replica.forget_contacts();
+        }
+    }
+
+    /// Takes in a letter of raft, but not of somebody whose heartbeats a majority has lost: as a leader it could
+    /// never make a view again, and nobody would be elected while its letters come.
+    pub(super) fn raft_letter(&mut self, from: NodeId, message: Vec<u8>) -> Result<(), Error> {
+        let is_shunned = matches!(self.replica.role(), Role::Follower | Role::Candidate)
+            && self.neighbours.is_lost_to_most(from, &self.replica.members());
+        if self.listens_to(from) && !is_shunned {
+            self.replica.step(replica::Input::Received { from, message })?;
+        }
+        Ok(())
     }
 
     pub(super) fn membership(&mut self, now: Now, report: Report) -> Result<(), Error> {
@@ -190,7 +209,6 @@ impl<S: LogStore> Node<S> {
     }
 
     pub(super) fn propose_view(&mut self, now: Now) {
-        self.neighbours.is_awake(now.moment);
         if self.controller.is_none() || self.proposals.waits_for(Purpose::View) {
             return;
         }
@@ -228,7 +246,7 @@ impl<S: LogStore> Node<S> {
             return;
         }
         let leads = matches!(self.replica.role(), Role::Leader | Role::Elected);
-        let voters = self.replica.members().voters;
+        let voters = &self.replica.members().voters;
         let heir = self.neighbours.heard().find(|peer| voters.contains(peer));
         match heir {
             Some(heir) if leads && now.moment.since(departing.since) < HAND_OVER_PATIENCE => {

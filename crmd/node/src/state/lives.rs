@@ -2,7 +2,7 @@
 
 use crate::book;
 use crate::entry::Member;
-use crate::level::{DISPLACED, ROLES, VERDICTS};
+use crate::level::{DISPLACED, LEFT_RUNNING, ROLES, VERDICTS};
 use rota_fencing::{HistoryEntry, Proof, Verdict};
 use rota_ids::{Incarnation, NodeId, Text, WallTime};
 use rota_membership::View;
@@ -206,12 +206,14 @@ impl ClusterState {
         Ok(None)
     }
 
-    /// Whether a node has begun another life than this one, which is a member or was lost: whoever proved
-    /// the old one over may have been cut off since. What waits for the end of the new one has to go on
-    /// waiting.
+    /// Whether a node has begun another life than this one, which is a member, was lost, or has left services
+    /// running: whoever proved the old one over may have been cut off since. What waits for the end of the new one
+    /// has to go on waiting.
     fn is_about_an_old_life(&self, node: NodeId, life: Incarnation) -> bool {
         let newer = self.unclean.get(&node).or_else(|| self.view.members.get(&node));
-        self.level() >= VERDICTS && newer.is_some_and(|newer| newer.boot != life.boot)
+        let left = self.life_left_behind(node).filter(|_| self.level() >= LEFT_RUNNING);
+        self.level() >= VERDICTS
+            && newer.copied().or(left).is_some_and(|newer| newer.boot != life.boot)
     }
 
     /// A node of which no life was known was found off. A life that has begun since, perhaps while

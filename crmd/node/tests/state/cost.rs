@@ -156,3 +156,15 @@ fn whether_a_failed_start_is_fatal_is_said_by_the_set_that_holds() {
     let count = sets.iter().find_map(|set| set.get("fail-count-web#start_0"));
     assert_eq!(count.map(|count| count.as_str()), Some("1"));
 }
+
+/// Whoever had proven an old life over was cut off, and its verdict came when the next life had left.
+#[test]
+fn a_late_verdict_on_an_old_life_frees_nothing_that_a_newer_one_left_running() {
+    let mut log = Log::new();
+    log.all_understand(rota_node::level::LEVEL);
+    log.propose(started("n2"));
+    log.view(&[(1, life(1, 1)), (3, life(3, 1))], &[(2, life(2, 1))]);
+    let seen_off = Proof::PoweredOff { devices: Vec::new() };
+    log.propose(Entry::Verdict(Verdict::new("n2".into(), Some(life(99, 1)), seen_off)));
+    assert_eq!(log.state.life_left_behind(NodeId(2)), Some(life(2, 1)));
+}

@@ -125,6 +125,11 @@ impl<S: LogStore> Replica<S> {
         }
     }
 
+    /// No ticks were given for a long time: whoever was heard before that has to be heard again.
+    pub fn forget_contacts(&mut self) {
+        self.ticks += u64::from(self.config.lease_ticks) + 1;
+    }
+
     /// Whether the leader that this replica follows has agreed on anything with a majority, or may yet. (The
     /// words of one that had no majority arrived on a line that was cut the other way, and it was followed for
     /// ever.)

@@ -81,6 +81,7 @@ impl<S: LogStore> Replica<S> {
             store_id,
             raw,
             rolls: BTreeMap::new(),
+            members: std::sync::Arc::default(),
             seen_stores: BTreeMap::new(),
             heard: BTreeMap::new(),
             ticks: 0,

@@ -10,6 +10,9 @@ use rota_sim::clock::SECOND;
 use rota_sim::run::{Plan, run};
 use rota_sim::setup::Setup;
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// One seed, one world: the real nodes on simulated hosts.
 #[derive(Parser)]
 struct Args {

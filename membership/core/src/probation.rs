@@ -1,0 +1,27 @@
+//! How long a lost peer has to do well before it counts again.
+
+use std::time::Duration;
+
+use crate::events::LostReason;
+use crate::limits::{LOSSES_FORGIVEN, LOSSES_REMEMBERED, PROBATION_MAX, RESTARTS_STEADY};
+use crate::options::Options;
+
+impl LostReason {
+    /// How long a peer lost for this reason must do well before it counts again. A main loop that
+    /// limps must be seen to run for longer than it may stand still; and who was lost several
+    /// times (`losses`) must do well for twice as long each time.
+    pub(crate) fn probation(self, losses: usize, options: &Options) -> Duration {
+        let timing = options.timing();
+        let once = match self {
+            Self::Silent => timing.steady,
+            Self::Stalled => timing.steady.max(timing.stall),
+            Self::Restarting => timing.steady.max(RESTARTS_STEADY),
+        };
+        let again = losses.min(LOSSES_REMEMBERED).saturating_sub(LOSSES_FORGIVEN);
+        if again == 0 {
+            once
+        } else {
+            once.max((timing.steady * (1_u32 << again)).min(PROBATION_MAX))
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! A virtual machine that is started twice: two boots speak as one node, from one address.
+
+use rota_ids::{BootId, Incarnation, LinkId, Moment, NodeId, StartId};
+use rota_membership::{Effect, Input, Membership, Options, PeerLinks, PeerStatus, Standing};
+
+const OBSERVER: usize = 0;
+const ORIGINAL: usize = 1;
+const COPY: usize = 2;
+const REBOOTED: usize = 3;
+
+/// An observer, and three boots of its peer.
+struct Hosts {
+    machines: [Membership; 4],
+    now_ms: u64,
+}
+
+fn id(host: usize) -> NodeId {
+    NodeId(if host == OBSERVER { 1 } else { 2 })
+}
+
+fn life(host: usize) -> Incarnation {
+    Incarnation { boot: BootId(10 + host as u64), start: StartId(1) }
+}
+
+impl Hosts {
+    fn new() -> Self {
+        let machines = [OBSERVER, ORIGINAL, COPY, REBOOTED].map(|host| {
+            let mut machine = Membership::new(id(host), life(host), Options::default());
+            let peer = id(if host == OBSERVER { ORIGINAL } else { OBSERVER });
+            let peers = vec![PeerLinks { peer, links: [LinkId(0)].into() }];
+            machine.step(Moment::ORIGIN, Input::Configure(peers), &mut Vec::new());
+            machine
+        });
+        Self { machines, now_ms: 0 }
+    }
+
+    /// What the observer holds its peer for when these have been on the network for two seconds.
+    fn after(&mut self, speaking: &[usize]) -> PeerStatus {
+        let hosts = [&[OBSERVER], speaking].concat();
+        for _ in 0..40 {
+            self.now_ms += 50;
+            hosts.iter().for_each(|host| self.beat(*host, &hosts));
+        }
+        self.machines[OBSERVER].status(Moment::from_millis(self.now_ms)).peers.remove(0)
+    }
+
+    fn beat(&mut self, host: usize, hosts: &[usize]) {
+        let (now, mut todo) = (Moment::from_millis(self.now_ms), Vec::new());
+        self.machines[host].step(now, Input::Progress(self.now_ms), &mut todo);
+        self.machines[host].step(now, Input::Woken, &mut todo);
+        for effect in todo {
+            let Effect::Send { to, link, heartbeat } = effect else { continue };
+            for other in hosts.iter().filter(|other| id(**other) == to) {
+                let input = Input::Received { from: id(host), link, heartbeat: heartbeat.clone() };
+                self.machines[*other].step(now, input, &mut Vec::new());
+            }
+        }
+    }
+}
+
+/// The original stood still for half a second, and the copy passed for its next boot: no fencing, two masters.
+#[test]
+fn who_has_spoken_beside_a_host_is_not_its_next_boot() {
+    let mut hosts = Hosts::new();
+    hosts.after(&[ORIGINAL]);
+    let both = hosts.after(&[ORIGINAL, COPY]);
+    assert_eq!((both.standing, both.incarnation), (Standing::Heard, Some(life(ORIGINAL))));
+
+    let silent = hosts.after(&[COPY]);
+    assert!(matches!(silent.standing, Standing::Lost(_)), "{silent:?}");
+    assert_eq!(silent.incarnation, Some(life(ORIGINAL)));
+
+    let fenced = hosts.after(&[COPY, REBOOTED]);
+    assert_eq!((fenced.standing, fenced.incarnation), (Standing::Heard, Some(life(REBOOTED))));
+    assert!(both.has_twin && silent.has_twin && fenced.has_twin);
+}
+
+#[test]
+fn a_boot_that_takes_no_time_is_no_copy() {
+    let mut hosts = Hosts::new();
+    hosts.after(&[ORIGINAL]);
+    let next = hosts.after(&[REBOOTED]);
+    assert_eq!((next.standing, next.incarnation), (Standing::Heard, Some(life(REBOOTED))));
+}
