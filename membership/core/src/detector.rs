@@ -190,9 +190,14 @@ impl Peer {
 
     /// Whether this comes from a copy of the host.
     fn is_another_machine(&mut self, now: Moment, other: Incarnation, options: &Options) -> bool {
-        let (Life::Heard(vitals) | Life::Lost { vitals, .. }) = &self.life else { return false };
-        let talks = now.since(vitals.counted_from) < options.timing().silence;
-        vitals.incarnation.boot != other.boot && self.twins.refuses(now, other.boot, talks)
+        let talks = match &self.life {
+            Life::Heard(vitals) | Life::Lost { vitals, .. } => {
+                now.since(vitals.counted_from) < options.timing().silence
+            }
+            Life::Unheard { .. } | Life::Left(_) => false,
+        };
+        self.incarnation().is_some_and(|known| known.boot != other.boot)
+            && self.twins.refuses(now, other.boot, talks)
     }
 
     /// How often it was lost of late.

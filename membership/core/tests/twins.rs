@@ -82,3 +82,13 @@ fn a_boot_that_takes_no_time_is_no_copy() {
     let next = hosts.after(&[REBOOTED]);
     assert_eq!((next.standing, next.incarnation), (Standing::Heard, Some(life(REBOOTED))));
 }
+
+/// Who says goodbye may leave services running.
+#[test]
+fn a_goodbye_of_the_original_does_not_let_the_copy_in() {
+    let mut hosts = Hosts::new();
+    hosts.after(&[ORIGINAL]);
+    hosts.after(&[ORIGINAL, COPY]);
+    hosts.machines[ORIGINAL].step(Moment::from_millis(hosts.now_ms), Input::Leave, &mut Vec::new());
+    assert_eq!(hosts.after(&[ORIGINAL, COPY]).standing, Standing::Left);
+}
