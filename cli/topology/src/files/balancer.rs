@@ -5,12 +5,14 @@ use crate::places::{Job, Places};
 use crate::site::{DATABASE, Host, INTERNAL, Vip};
 use crate::spec::{Agents, Kind, Role};
 
+/// With strict limits HAProxy does not start where a process may open fewer files than twice `maxconn`.
 const BEGIN: &str = "\
 global
     log /dev/log local0
     user haproxy
     group haproxy
     maxconn 20000
+    no strict-limits
     stats socket /run/haproxy/admin.sock mode 660 level admin
 
 defaults

@@ -44,7 +44,7 @@ fn galera(orders: &mut Orders<'_>) {
         ),
         false => format!(
             "ocf:heartbeat:galera wsrep_cluster_address=gcomm://{all} op start timeout=120s op stop \
-             timeout=120s op promote timeout=300s on-fail=block op demote timeout=120s op monitor \
+             timeout=120s op promote timeout=3600s on-fail=block op demote timeout=120s op monitor \
              interval=20s timeout=30s op monitor interval=10s role=Promoted timeout=30s promotable \
              promoted-max={count} ordered=true"
         ),
