@@ -12,6 +12,13 @@ PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 CLONE_NEWNET = 0x40000000
 
 
+def built():
+    """The directory of the programs under test, and the lab's tool."""
+    target = os.environ.get("CARGO_TARGET_DIR", f"{os.path.dirname(os.path.realpath(__file__))}/../../target")
+    tools = os.environ.get("ROTA_LAB_DIR", f"{target}/debug")
+    return os.environ.get("ROTA_BIN_DIR", f"{target}/release"), f"{tools}/rota-lab-tool"
+
+
 class Lab:
     """Gone with everything in it when this process ends."""
 
