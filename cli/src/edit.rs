@@ -10,6 +10,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use rota_cib::change::Author;
 use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
+use rota_node::report::Restraint;
 
 use crate::agents::HostAgents;
 use crate::client::{Client, Histories};
@@ -77,7 +78,8 @@ pub fn make(client: &mut Client, words: &[String]) -> Result<(Outcome, Cib), Err
             Needs::Configuration => client.cib_and_name(Histories::LeftOut).map(known)?,
             Needs::Histories => client.cib_and_name(Histories::Wanted).map(known)?,
         };
-        let outcome = work_out(words, &cib, via.as_deref())?;
+        let restraint = restraint(client, &cib)?;
+        let outcome = work_out(words, &cib, via.as_deref().zip(Some(&restraint)))?;
         if passing::stop_first(client, words, &outcome, &cib)? {
             continue;
         }
@@ -97,6 +99,14 @@ pub fn make(client: &mut Client, words: &[String]) -> Result<(Outcome, Cib), Err
         }
     }
     Err(Error::Refused("the configuration keeps changing; try again".to_owned()))
+}
+
+/// Whom the DC does not fence. Only where something has failed is that worth a second question.
+fn restraint(client: &mut Client, cib: &Cib) -> Result<Restraint, Error> {
+    let histories = cib.status.nodes.iter().flat_map(|node| &node.history);
+    let mut records = histories.flat_map(|history| &history.operations);
+    let has_failed = records.any(|record| record.id.ends_with("_last_failure_0"));
+    Ok(if has_failed { client.status()?.restraint } else { Restraint::default() })
 }
 
 fn known((cib, via): (Cib, String)) -> (Cib, Option<String>) {
@@ -225,9 +235,14 @@ pub fn write_whole(path: &Path, text: &str) -> std::io::Result<()> {
     written
 }
 
-fn work_out(words: &[String], cib: &Cib, local_node: Option<&str>) -> Result<Outcome, Error> {
+fn work_out(
+    words: &[String],
+    cib: &Cib,
+    live: Option<(&str, &Restraint)>,
+) -> Result<Outcome, Error> {
+    let (local_node, restraint) = live.unzip();
     let agents = HostAgents::default();
-    let context = Context { cib, agents: &agents, local_node, now: now() };
+    let context = Context { cib, agents: &agents, local_node, now: now(), restraint };
     commands::run(words, &context).map_err(Error::from)
 }
 

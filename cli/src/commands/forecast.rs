@@ -6,7 +6,8 @@ use rota_cib::change::{Author, apply};
 use rota_cib::constraint::Role;
 use rota_cib::{Cib, Config, Text};
 use rota_ids::{NodeName, WallTime};
-use rota_policy::{Options, Plan, simulate};
+use rota_node::report::Restraint;
+use rota_policy::{Plan, simulate};
 
 use super::error::UserError;
 use super::find;
@@ -50,7 +51,7 @@ impl Wish {
     ) -> Result<Outcome, UserError> {
         let now = moment(context);
         let after = after(context.cib, &outcome, now)?;
-        let plan = planned(&after, now);
+        let plan = planned(context, &after);
         let others = others(context, &plan, named, self.is_strict);
         if self.is_safe && !others.is_empty() {
             let others: Vec<&str> = others.iter().map(Text::as_str).collect();
@@ -72,7 +73,8 @@ impl Wish {
 
 /// What another configuration would lead to, for people.
 pub fn consequences(cib: &Cib, config: &Config, now: WallTime) -> String {
-    shown(&planned(&Cib { config: config.clone(), ..cib.clone() }, now))
+    let options = Restraint::default().into_options(rota_settings::system_zone());
+    shown(&rota_policy::plan(&Cib { config: config.clone(), ..cib.clone() }, now, &options))
 }
 
 /// When a Cib is looked at: a stored one as of the time when it was stored.
@@ -90,9 +92,8 @@ fn after(cib: &Cib, outcome: &Outcome, now: WallTime) -> Result<Cib, UserError> 
     Ok(after)
 }
 
-fn planned(cib: &Cib, now: WallTime) -> Plan {
-    let zone = rota_settings::system_zone();
-    rota_policy::plan(cib, now, &Options { explain: true, zone, ..Options::default() })
+fn planned(context: &Context<'_>, cib: &Cib) -> Plan {
+    rota_policy::plan(cib, moment(context), &context.planning())
 }
 
 /// Resources that a plan touches and that nobody named; `strict` as for [`affected`].
@@ -100,7 +101,7 @@ fn others(context: &Context<'_>, plan: &Plan, named: &[&str], strict: bool) -> B
     let config = &context.cib.config;
     let mut others = affected(plan, strict);
     // What would happen anyway is nobody's fault.
-    let anyway = affected(&planned(context.cib, moment(context)), strict);
+    let anyway = affected(&planned(context, context.cib), strict);
     let meant = find::expand_tags(config, named).unwrap_or_default();
     let meant: Vec<Text> = meant.iter().flat_map(|id| find::primitives_of(config, id)).collect();
     others.retain(|id| !anyway.contains(id) && !meant.contains(id));
@@ -110,7 +111,7 @@ fn others(context: &Context<'_>, plan: &Plan, named: &[&str], strict: bool) -> B
 /// Who else would be stopped, started or moved with a resource under another configuration.
 pub(super) fn company(context: &Context<'_>, config: &Config, resource: &str) -> BTreeSet<Text> {
     let cib = Cib { config: config.clone(), ..context.cib.clone() };
-    others(context, &planned(&cib, moment(context)), &[resource], true)
+    others(context, &planned(context, &cib), &[resource], true)
 }
 
 /// Resources that are stopped or demoted by a plan, and if `strict` also those that are moved or
@@ -177,7 +178,7 @@ pub(super) fn try_move(
     let now = moment(context);
     let before = places(context, id, role);
     let mut cib = Cib { config: config.clone(), ..context.cib.clone() };
-    let plan = planned(&cib, now);
+    let plan = planned(context, &cib);
     simulate::execute(&mut cib, &plan.graph, &Vec::new(), now);
     let moved = places_in(&cib, now, id, role);
     if moved.is_empty() && role == Role::Promoted && !before.is_empty() {
@@ -193,7 +194,7 @@ pub(super) fn try_move(
     } else {
         cib.config.clone_from(left);
     }
-    let plan = planned(&cib, now);
+    let plan = planned(context, &cib);
     simulate::execute(&mut cib, &plan.graph, &Vec::new(), now);
     if places_in(&cib, now, id, role) == moved { Move::Stays } else { Move::ComesBack }
 }

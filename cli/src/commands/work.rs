@@ -6,6 +6,8 @@ use rota_cib::validate::errors;
 use rota_cib::validate::ids::doubled;
 use rota_cib::{Cib, Config, Text};
 use rota_ids::{WallTime, leaf};
+use rota_node::report::Restraint;
+use rota_policy::Options;
 
 use super::agents::AgentMetadata;
 use super::error::UserError;
@@ -23,6 +25,19 @@ pub struct Context<'a> {
     pub local_node: Option<&'a str>,
     /// The time (for constraints with an end).
     pub now: WallTime,
+    /// Whom the DC does not fence, if the Cib is that of a living cluster.
+    pub restraint: Option<&'a Restraint>,
+}
+
+impl Context<'_> {
+    /// What plans for the Cib are made with.
+    pub(super) fn planning(&self) -> Options {
+        let zone = rota_settings::system_zone();
+        match self.restraint {
+            Some(restraint) => restraint.clone().into_options(zone),
+            None => Options { explain: true, zone, ..Options::default() },
+        }
+    }
 }
 
 /// What comes out of a command.

@@ -125,7 +125,8 @@ fn from_nothing(cluster: &Cluster, empty: &Config, force: bool) -> Result<Config
     for command in &cluster.commands {
         let mut words = command.words();
         words.extend(force.then(|| "--force".to_owned()));
-        let context = Context { cib: &cib, agents: &agents, local_node: None, now: now() };
+        let context =
+            Context { cib: &cib, agents: &agents, local_node: None, now: now(), restraint: None };
         let outcome = commands::run(&words, &context)
             .map_err(|error| Error::Refused(format!("{command}\n{error}")))?;
         for change in outcome.changes_for(&cib, Author::default()) {

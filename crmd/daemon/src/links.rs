@@ -107,3 +107,44 @@ fn warning(link: &LinkReport) -> Text {
     )
     .into()
 }
+
+#[cfg(test)]
+mod tests {
+    use rota_ids::NodeId;
+    use rota_node::entry::Member;
+
+    use super::*;
+
+    #[test]
+    fn what_only_heartbeats_know_of_a_peer_is_said() {
+        let (peer, mut state) = (NodeId(2), ClusterState::default());
+        state.roster.insert(peer, Member { id: peer, name: "n2".into(), links: Vec::new() });
+        for (standing, has_twin, said) in [
+            (Standing::Lost(LostReason::Restarting), false, "the daemon of n2 keeps dying"),
+            (Standing::Heard, true, "two machines speak as n2"),
+        ] {
+            let peers = vec![PeerStatus {
+                peer,
+                standing,
+                has_twin,
+                incarnation: None,
+                best: None,
+                links: Vec::new(),
+            }];
+            let table = rota_membership::Status { peers };
+            let net = NetStatus {
+                table,
+                counters: Default::default(),
+                other_keys: false,
+                cpu: Default::default(),
+            };
+            let mut report = crate::reports::tests::report("n1", "Started");
+            add(&mut report, &state, &net);
+            assert!(
+                matches!(&report.warnings[..], [one] if one.starts_with(said)),
+                "{:?}",
+                report.warnings
+            );
+        }
+    }
+}

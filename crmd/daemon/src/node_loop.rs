@@ -1,6 +1,6 @@
 //! The one loop: what happened → the node → effects.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender};
@@ -10,7 +10,8 @@ use anyhow::Result;
 use nix::time::{ClockId, clock_gettime};
 use rota_ids::{Moment, WallTime};
 use rota_membership::Report;
-use rota_node::{Ask, BATCH_MAX, Event, Node, Now, RequestId, Round, Told};
+use rota_node::drive::{self, BATCH_MAX, Edges};
+use rota_node::{Ask, Effect, Event, Node, Now, RequestId, Told};
 use rota_replica::limits::TICK_MS;
 use rota_store::Store;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
@@ -28,26 +29,34 @@ pub enum Input {
     /// A peer says something; its place is free again when that is taken in.
     Letter(Event, OwnedSemaphorePermit),
     /// A client asks for something that the log must agree to.
-    Ask(Ask, oneshot::Sender<Told>),
+    Ask(Ask, oneshot::Sender<Told>, OwnedSemaphorePermit),
     /// A client wants to know something.
     Look(Question),
 }
 
-/// Letters of peers that may wait for the loop; then the peers have to. All else is bounded by what
-/// there is of it: agents that run, clients that wait for their answer, links that change.
+/// Letters of peers that may wait for the loop; then the peers have to.
 const LETTERS_MAX: usize = 4_096;
+
+/// The same of clients, who may give up and ask anew. All else is bounded by what there is of it: agents that run,
+/// links that change.
+const QUESTIONS_MAX: usize = 1_024;
 
 /// Where inputs come in.
 #[derive(Clone)]
 pub struct Inputs {
     queue: Sender<Input>,
     room: Arc<Semaphore>,
+    room_for_clients: Arc<Semaphore>,
 }
 
 impl Inputs {
     /// Inputs that end in this queue.
     pub fn new(queue: Sender<Input>) -> Self {
-        Self { queue, room: Arc::new(Semaphore::new(LETTERS_MAX)) }
+        Self {
+            queue,
+            room: Arc::new(Semaphore::new(LETTERS_MAX)),
+            room_for_clients: Arc::new(Semaphore::new(QUESTIONS_MAX)),
+        }
     }
 
     /// Hands something in. When the loop has ended, the process is about to.
@@ -66,7 +75,7 @@ impl Inputs {
     /// Asks for something and waits for the answer; none when the daemon ends.
     pub async fn ask(&self, ask: Ask) -> Option<Told> {
         let (answer, answered) = oneshot::channel();
-        self.send(Input::Ask(ask, answer));
+        self.send(Input::Ask(ask, answer, self.place_for_client().await?));
         answered.await.ok()
     }
 
@@ -76,11 +85,17 @@ impl Inputs {
         look: impl FnOnce(&Node<Store>, &Effects) -> T + Send + 'static,
     ) -> Option<T> {
         let (answer, answered) = oneshot::channel();
+        let place = self.place_for_client().await?;
         self.send(Input::Look(Box::new(move |node, effects| {
+            drop(place);
             // The client may have gone away meanwhile.
             let _ = answer.send(look(node, effects));
         })));
         answered.await.ok()
+    }
+
+    async fn place_for_client(&self) -> Option<OwnedSemaphorePermit> {
+        Arc::clone(&self.room_for_clients).acquire_owned().await.ok()
     }
 }
 
@@ -103,6 +118,12 @@ pub struct NodeLoop {
     next_request: u64,
     next_tick: Moment,
     watchdog: Watchdog,
+    /// What this round has yet to take in.
+    at_hand: VecDeque<Input>,
+    /// All goodbyes are said.
+    departed: bool,
+    /// An effect has ended the daemon.
+    ended: Option<ExitCode>,
 }
 
 impl NodeLoop {
@@ -111,7 +132,18 @@ impl NodeLoop {
         let asked = BTreeMap::new();
         let next_tick = now().moment;
         let watchdog = Watchdog::begin(next_tick);
-        Self { node, effects, queue, asked, next_request: 0, next_tick, watchdog }
+        Self {
+            node,
+            effects,
+            queue,
+            asked,
+            next_request: 0,
+            next_tick,
+            watchdog,
+            at_hand: VecDeque::new(),
+            departed: false,
+            ended: None,
+        }
     }
 
     /// Runs until the node leaves or cannot go on.
@@ -128,58 +160,68 @@ impl NodeLoop {
 
     fn round(&mut self) -> Result<Option<ExitCode>> {
         let wake = self.node.next_wake().map_or(self.next_tick, |at| at.min(self.next_tick));
-        let mut departed = false;
         match self.queue.recv_timeout(wake.since(now().moment)) {
-            Ok(input) => {
-                departed |= self.take(input)?;
-                for input in self.queue.try_iter().take(BATCH_MAX - 1).collect::<Vec<_>>() {
-                    departed |= self.take(input)?;
-                }
-            }
+            Ok(input) => self.at_hand.push_back(input),
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) => return Ok(Some(ExitCode::FAILURE)),
         }
-        let time = now();
-        if time.moment >= self.next_tick {
+        // However much waits, there is room for the tick.
+        self.at_hand.extend(self.queue.try_iter().take(BATCH_MAX - 2));
+        let time = now().moment;
+        if time >= self.next_tick {
             // After a pause of our own the missed ticks are not made up for: raft would take
             // them for silence of the others.
-            self.next_tick = time.moment + Duration::from_millis(TICK_MS);
-            self.node.step(time, Event::Tick)?;
+            self.next_tick = time + Duration::from_millis(TICK_MS);
+            self.at_hand.push_back(Input::Event(Event::Tick));
         }
-        let mut round = Round::begin(&mut self.node, time, [])?;
-        while let Some(effect) = round.next(&mut self.node)? {
-            if let Flow::End(code) = self.effects.carry_out(effect, &mut self.asked) {
-                return Ok(Some(code));
-            }
+        drive::round(self)?;
+        if self.ended.is_some() {
+            return Ok(self.ended);
         }
         // Its peers hold this node for dead, and it would not hear of them any more.
-        if !departed && !self.effects.heart.is_running() {
+        if !self.departed && !self.effects.heart.is_running() {
             anyhow::bail!("the heartbeat thread has died; its last words are in the log above");
         }
         self.effects.heart.progress();
-        self.watchdog.alive(time.moment);
-        Ok(departed.then(|| self.effects.departed()))
+        self.watchdog.alive(time);
+        Ok(self.departed.then(|| self.effects.departed()))
+    }
+}
+
+impl Edges for NodeLoop {
+    type Store = Store;
+
+    fn node(&mut self) -> Option<&mut Node<Store>> {
+        self.ended.is_none().then_some(&mut self.node)
     }
 
-    /// Takes one input in. Whether all goodbyes are said now.
-    fn take(&mut self, input: Input) -> Result<bool> {
-        let time = now();
-        match input {
-            Input::Letter(event, _place) => self.node.step(time, event)?,
-            Input::Event(event) => {
-                let departed = matches!(&event, Event::Membership(Report::Departed));
-                self.effects.notice(&event);
-                self.node.step(time, event)?;
-                return Ok(departed);
+    fn now(&self) -> Now {
+        now()
+    }
+
+    fn next_event(&mut self) -> Option<Event> {
+        loop {
+            match self.at_hand.pop_front()? {
+                Input::Letter(event, _place) => return Some(event),
+                Input::Event(event) => {
+                    self.departed |= matches!(&event, Event::Membership(Report::Departed));
+                    self.effects.notice(&event);
+                    return Some(event);
+                }
+                Input::Ask(ask, answer, _place) => {
+                    self.next_request += 1;
+                    let request = RequestId(self.next_request);
+                    self.asked.insert(request, answer);
+                    return Some(Event::Asked { request, ask });
+                }
+                Input::Look(question) => question(&self.node, &self.effects),
             }
-            Input::Ask(ask, answer) => {
-                self.next_request += 1;
-                let request = RequestId(self.next_request);
-                self.asked.insert(request, answer);
-                self.node.step(time, Event::Asked { request, ask })?;
-            }
-            Input::Look(question) => question(&self.node, &self.effects),
         }
-        Ok(false)
+    }
+
+    fn carry_out(&mut self, effect: Effect) {
+        if let Flow::End(code) = self.effects.carry_out(effect, &mut self.asked) {
+            self.ended = Some(code);
+        }
     }
 }

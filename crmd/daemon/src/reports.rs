@@ -12,7 +12,7 @@ use rota_ids::{NodeId, NodeName, Term, Text};
 use rota_membership_net::NetStatus;
 use rota_node::PlanJob;
 use rota_node::planner::{Lately, Ticket};
-use rota_node::report::{self, LinkReport, ResourceReport, StatusReport, trouble};
+use rota_node::report::{self, LinkReport, ResourceReport, Restraint, StatusReport, trouble};
 use rota_node::sight::Sight;
 use rota_node::state::ClusterState;
 use rota_settings::Directory;
@@ -76,7 +76,10 @@ pub fn visible(
         // The reasons are those of the DC, which plans with all there is.
         seen.sight.state.cib = whole;
         let Sight { state, leader, zone, .. } = &seen.sight;
-        explain(&mut report, zone, state.cib.header.version, || reasons(state, *leader, zone));
+        let restraint = report.restraint.clone();
+        explain(&mut report, zone, state.cib.header.version, || {
+            reasons(state, restraint, *leader, zone)
+        });
     }
     serde_json::to_string(&report).map_err(|error| Status::internal(error.to_string()))
 }
@@ -122,14 +125,14 @@ fn explain(
         _ => work_out(),
     };
     for resource in &mut report.resources {
-        resource.why = reasons.get(&resource.id).cloned();
+        resource.why = resource.why.take().or_else(|| reasons.get(&resource.id).cloned());
     }
     *latest = Some((version, reasons));
     report.troubles = trouble::of(report, zone);
 }
 
 /// What the DC would say of this state, were nothing under way.
-fn reasons(state: &ClusterState, dc: Option<NodeId>, zone: &Zone) -> Reasons {
+fn reasons(state: &ClusterState, restraint: Restraint, dc: Option<NodeId>, zone: &Zone) -> Reasons {
     let lost = state.unclean.keys().filter_map(|node| state.name_of(*node));
     let job = PlanJob {
         ticket: Ticket { term: Term(0), number: 0 },
@@ -138,8 +141,8 @@ fn reasons(state: &ClusterState, dc: Option<NodeId>, zone: &Zone) -> Reasons {
         expected: Vec::new(),
         lost: lost.cloned().collect(),
         left_behind: state.left_behind.clone(),
-        spared: state.spared(),
-        needed: Default::default(),
+        spared: restraint.spared,
+        needed: restraint.needed,
         now: now().wall,
         zone: zone.clone(),
         lately: Lately::default(),
@@ -189,7 +192,9 @@ pub mod tests {
         state.cib = Arc::new(cib);
         let (zone, version) = (Zone::default(), Version { epoch: 7, ..Version::default() });
         let (mut first, mut second) = (report("n2", "Stopped"), report("n2", "Stopped"));
-        explain(&mut first, &zone, version, || reasons(&state, Some(NodeId(1)), &zone));
+        explain(&mut first, &zone, version, || {
+            reasons(&state, Restraint::default(), Some(NodeId(1)), &zone)
+        });
         assert!(first.troubles[0].what.starts_with("vip does not run: "), "{:?}", first.troubles);
         explain(&mut second, &zone, version, || panic!("it was worked out already"));
         assert_eq!(first.troubles, second.troubles);

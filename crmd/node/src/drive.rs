@@ -1,10 +1,5 @@
-//! The one loop around a node. The daemon and the simulator turn it with different hands: what is
+//! The one loop around a node. The daemon and the simulator turn it with different [`Edges`]: what is
 //! simulated is what runs.
-//!
-//! A round: take in whatever is at hand, carry out what may leave before our own disk has it, write
-//! and sync, carry out the rest, and once more while there is more.
-
-use std::collections::VecDeque;
 
 use rota_replica::LogStore;
 
@@ -14,61 +9,53 @@ use crate::node::{Error, Node};
 /// How many events one round takes in: all of them share one sync.
 pub const BATCH_MAX: usize = 256;
 
-/// One round of the loop.
-pub struct Round {
-    now: Now,
-    stage: Stage,
-    due: VecDeque<Effect>,
+/// What is around a node: sockets, processes and a clock, or their likenesses.
+pub trait Edges {
+    /// Where its log is.
+    type Store: LogStore;
+
+    /// The node; none once its daemon has ended, which any effect may bring about.
+    fn node(&mut self) -> Option<&mut Node<Self::Store>>;
+
+    /// The time.
+    fn now(&self) -> Now;
+
+    /// The next thing that has happened, without waiting for one.
+    fn next_event(&mut self) -> Option<Event>;
+
+    /// Does what the node wants done.
+    fn carry_out(&mut self, effect: Effect);
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Stage {
-    /// Nothing is written yet.
-    Early,
-    /// There may be more after what is due.
-    Flushing,
-    /// What is due is the last.
-    Last,
-}
-
-impl Round {
-    /// A round that takes in these events, which happened until now; at most [`BATCH_MAX`].
-    ///
-    /// # Errors
-    /// All errors are final: the node cannot go on.
-    pub fn begin<S: LogStore>(
-        node: &mut Node<S>,
-        now: Now,
-        events: impl IntoIterator<Item = Event>,
-    ) -> Result<Self, Error> {
-        for event in events {
-            node.step(now, event)?;
-        }
-        Ok(Self { now, stage: Stage::Early, due: VecDeque::new() })
+/// One round: takes in whatever is at hand, carries out what may leave before our own disk has it, writes and
+/// syncs, carries out the rest, and once more while there is more.
+///
+/// # Errors
+/// All errors are final: the node cannot go on.
+pub fn round(edges: &mut impl Edges) -> Result<(), Error> {
+    for _ in 0..BATCH_MAX {
+        let (Some(event), now, Some(node)) = (edges.next_event(), edges.now(), edges.node()) else {
+            break;
+        };
+        node.step(now, event)?;
     }
+    let now = edges.now();
+    let early = edges.node().map(|node| node.early(now));
+    carry_out(edges, early.unwrap_or_default());
+    while let Some(node) = edges.node() {
+        let (effects, has_more) = (node.flush(now)?, node.has_more());
+        carry_out(edges, effects);
+        if !has_more {
+            break;
+        }
+    }
+    Ok(())
+}
 
-    /// What is to be carried out next; none when the round is over.
-    ///
-    /// # Errors
-    /// All errors are final: the node cannot go on.
-    pub fn next<S: LogStore>(&mut self, node: &mut Node<S>) -> Result<Option<Effect>, Error> {
-        loop {
-            if let Some(effect) = self.due.pop_front() {
-                return Ok(Some(effect));
-            }
-            match self.stage {
-                Stage::Early => {
-                    self.due.extend(node.early(self.now));
-                    self.stage = Stage::Flushing;
-                }
-                Stage::Flushing => {
-                    self.due.extend(node.flush(self.now)?);
-                    if !node.has_more() {
-                        self.stage = Stage::Last;
-                    }
-                }
-                Stage::Last => return Ok(None),
-            }
+fn carry_out(edges: &mut impl Edges, effects: Vec<Effect>) {
+    for effect in effects {
+        if edges.node().is_some() {
+            edges.carry_out(effect);
         }
     }
 }

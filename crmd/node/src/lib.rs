@@ -11,7 +11,7 @@
 mod book;
 pub mod controller;
 pub mod doings;
-mod drive;
+pub mod drive;
 pub mod entry;
 mod event;
 mod fencing;
@@ -32,6 +32,7 @@ pub mod planner;
 mod proposals;
 mod recall;
 pub mod report;
+mod retries;
 pub mod sight;
 pub mod state;
 mod story;
@@ -39,7 +40,6 @@ pub mod unreachable;
 mod views;
 
 pub use book::is_witness;
-pub use drive::{BATCH_MAX, Round};
 pub use event::{
     AgentOutcome, Ask, Effect, Event, ExecStatus, Followed, NOT_WRITTEN_ALONE, Now, RequestId,
     RunId, Shown, Told,

@@ -4,12 +4,9 @@ mod alone;
 mod clients;
 mod dampening;
 mod doings;
-mod doors;
 mod fencing;
 mod news;
-mod owed;
 mod peers;
-mod race;
 mod reads;
 mod restored;
 mod seats;
@@ -36,6 +33,7 @@ use crate::minority::Minority;
 use crate::order::OrderId;
 use crate::proposals::{Proposals, Purpose};
 use crate::recall::recall;
+use crate::retries::Retries;
 use crate::state::{Answer, ClusterState};
 use crate::views::Neighbours;
 
@@ -78,7 +76,6 @@ pub enum Error {
 /// A node that may leave: first somebody else has to lead.
 struct Departing {
     since: rota_ids::Moment,
-    asked: Option<rota_ids::Moment>,
     gone: bool,
 }
 
@@ -102,22 +99,19 @@ pub struct Node<S: LogStore> {
     driven_devices: Driven,
     owed: Owed,
     doors: Doors,
-    races: race::Races,
+    races: fencing::Races,
     unchanged: unchanged::Unchanged,
     waiting_for_idle: Vec<RequestId>,
-    asked_for_idle: Option<rota_ids::Moment>,
     leaving: bool,
     departing: Option<Departing>,
     snapshot_wanted: bool,
     /// Whether what was begun in this boot is known; else it has to be looked for.
     knows_itself: bool,
-    /// When this node last looked for services that nobody else knows of.
-    looked_for_strays: Option<rota_ids::Moment>,
+    retries: Retries,
     fencer_is_behind: bool,
     /// The latest orders whose end this node has seen in the log: whoever is behind may still
     /// report them as in flight.
     ended_orders: BTreeSet<OrderId>,
-    asked_for_seat: Option<rota_ids::Moment>,
     /// What hours and dates without a zone mean in rules.
     zone: Zone,
     waits: dampening::Waits,
@@ -156,18 +150,16 @@ impl<S: LogStore> Node<S> {
             driven_devices: Driven::default(),
             owed: Owed::default(),
             doors: Doors::default(),
-            races: race::Races::default(),
+            races: fencing::Races::default(),
             unchanged: unchanged::Unchanged::default(),
             waiting_for_idle: Vec::new(),
-            asked_for_idle: None,
             leaving: false,
             departing: None,
             snapshot_wanted: false,
             knows_itself,
-            looked_for_strays: None,
+            retries: Retries::default(),
             fencer_is_behind: false,
             ended_orders: BTreeSet::new(),
-            asked_for_seat: None,
             zone: Zone::default(),
             waits: dampening::Waits::default(),
             host_asked: together::Asked::default(),

@@ -4,6 +4,8 @@
 //! What is under way is a given fact: the state that is planned with is the one that will be when
 //! it has ended well. Ends it otherwise, the log says so and there is another plan.
 
+mod moves;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,6 +23,7 @@ use crate::book;
 use crate::controller::Relations;
 use crate::limits::FAILED_PLANNER_PAUSE;
 use crate::order::Order;
+use crate::report::Restraint;
 
 /// Names a piece of planning: the term of the DC that asks, and a number within it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -61,6 +64,7 @@ pub struct Lately {
     before: Option<Arc<Config>>,
     /// See [`Options::recovering`].
     recovers: BTreeSet<(Text, NodeName)>,
+    moves: moves::Moves,
 }
 
 /// A plan to be made.
@@ -170,6 +174,7 @@ impl PlanJob {
             }
             plan = self.plan(&cib);
         }
+        self.lately.moves = self.lately.moves.next(&plan);
         self.lately.recovers = std::mem::take(&mut plan.recovers);
         let stuck = plan.stuck.iter().map(|s| (s.resource.clone(), Text::from(s.line())));
         // That they are not managed is true of this plan alone.
@@ -201,17 +206,17 @@ impl PlanJob {
     }
 
     fn plan(&self, cib: &Cib) -> Plan {
-        let options = Options {
-            explain: true,
-            zone: self.zone.clone(),
-            spared: self.spared.clone(),
-            needed: self.needed.clone(),
-            forgives: true,
-            serves_on: true,
-            recovering: self.lately.recovers.clone(),
-            ..Options::default()
-        };
-        plan_since(self.lately.before.as_deref(), cib, self.now, &options)
+        let restraint = Restraint { spared: self.spared.clone(), needed: self.needed.clone() };
+        let recovering = self.lately.recovers.clone();
+        let options = Options { recovering, ..restraint.into_options(self.zone.clone()) };
+        let with =
+            |options: &Options| plan_since(self.lately.before.as_deref(), cib, self.now, options);
+        let (plan, moves) = (with(&options), &self.lately.moves);
+        if !moves.are_called_off_by(&plan) {
+            return plan;
+        }
+        let steady = with(&Options { returning: moves.stopped_meanwhile(&plan), ..options });
+        if moves.are_called_off_by(&steady) { plan } else { steady }
     }
 
     /// What the checker, which shares no code with the planner, holds against a plan. Doing nothing

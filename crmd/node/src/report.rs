@@ -6,12 +6,14 @@ use serde::{Deserialize, Serialize};
 mod keys;
 mod level;
 mod made;
+mod restraint;
 pub mod said;
 pub mod trouble;
 pub mod votes;
 
 pub use keys::KeysReport;
 pub use made::{fencing, status};
+pub use restraint::Restraint;
 
 /// The whole report. Programs read it as JSON; fields are only ever added.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -57,6 +59,9 @@ pub struct StatusReport {
     /// The cluster's keys.
     #[serde(default)]
     pub keys: KeysReport,
+    /// Who is not fenced for what fails there.
+    #[serde(default)]
+    pub restraint: Restraint,
 }
 
 /// One link to one peer.

@@ -42,6 +42,8 @@ pub struct Options {
     /// Primaries that the plan before this one was about to bring up again where they had failed, with their nodes:
     /// agents are told that it is a recovery, though the first half of it is done.
     pub recovering: BTreeSet<(Text, NodeName)>,
+    /// Resources that are stopped only while something else moves, with their nodes: they stick there as if they ran.
+    pub returning: BTreeSet<(Text, NodeName)>,
     /// Whether all resources are left alone where fencing is on and nothing could fence, as Pacemaker
     /// does it. (It makes people switch fencing off. Here they start; nothing is recovered from a
     /// lost node.)

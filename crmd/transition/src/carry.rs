@@ -22,7 +22,7 @@ pub struct Carried {
 impl Executor {
     /// For each action whether it is in flight or still to be done although the plan is replaced.
     pub(crate) fn carried(&self) -> Vec<bool> {
-        let begun = self.begun_units();
+        let begun = &self.begun_units() | &self.units_done_by_fencing();
         let unit_of = |action: &Action| action.unit.map(|place| place.unit);
         let mut carried: Vec<bool> = self
             .graph
@@ -82,6 +82,24 @@ impl Executor {
         };
         let actions = self.graph.actions.iter().filter(has_begun);
         actions.filter_map(|action| Some(action.unit?.unit)).collect()
+    }
+
+    /// Units whose whole step a fencing has done. The next plan finds nothing on that node, and would tell nobody.
+    fn units_done_by_fencing(&self) -> BTreeSet<UnitId> {
+        let is_proven = |input: &ActionId| {
+            matches!(self.graph.actions[input.index()].task, Task::Fence { .. })
+                && self.progress[input.index()] == Progress::Done
+        };
+        let (mut done, mut open) = (BTreeSet::new(), BTreeSet::new());
+        for action in &self.graph.actions {
+            let Some(place) = action.unit else { continue };
+            if place.part == Part::Main && matches!(action.task, Task::Resource(_)) {
+                open.insert(place.unit);
+            } else if action.inputs.iter().any(is_proven) {
+                done.insert(place.unit);
+            }
+        }
+        &done - &open
     }
 
     /// Units of which something is or will be done that others must hear of.

@@ -100,7 +100,7 @@ pub struct Daemon {
     /// When the node will be woken for its monitors.
     pub node_wake: Option<Time>,
     /// What its main loop has yet to take in.
-    pub inbox: Vec<Event>,
+    pub inbox: std::collections::VecDeque<Event>,
     /// A round of its main loop is about to begin.
     pub round_due: bool,
     /// The daemon crashes after carrying out so many more effects.

@@ -25,5 +25,6 @@ pub mod run;
 pub mod script;
 pub mod setup;
 mod shell;
+mod tangles;
 pub mod world;
 mod writing;

@@ -1,21 +1,60 @@
 //! The main loop of a daemon in virtual time: the very loop that the daemon runs
-//! ([`rota_node::Round`]), with what is at hand taken in together.
+//! ([`drive::round`]), with what is at hand taken in together.
 
-use rota_node::{BATCH_MAX, Event, PlanJob, PlanMade, Round};
+use rota_node::drive::{self, BATCH_MAX, Edges};
+use rota_node::{Effect, Event, Node, Now, PlanJob, PlanMade};
 
 use crate::bugs::Bug;
 use crate::clock::{MS, SECOND, Time};
+use crate::disk::SimDisk;
 use crate::world::{What, World};
 
 /// How long what happened may wait for the loop: what comes meanwhile shares the round.
 const LOOP_LAG: Time = MS / 5;
+
+/// The world as one life of a daemon has it around itself for one round.
+struct Around<'w> {
+    world: &'w mut World,
+    place: usize,
+    serial: u64,
+    /// How often its disk had synced when the round began.
+    syncs: u64,
+}
+
+impl Edges for Around<'_> {
+    type Store = SimDisk;
+
+    fn node(&mut self) -> Option<&mut Node<SimDisk>> {
+        let daemon = self.world.hosts[self.place].daemon.as_mut()?;
+        (daemon.serial == self.serial).then_some(&mut daemon.node)
+    }
+
+    fn now(&self) -> Now {
+        self.world.local_now(self.place)
+    }
+
+    fn next_event(&mut self) -> Option<Event> {
+        self.world.hosts[self.place].daemon.as_mut()?.inbox.pop_front()
+    }
+
+    fn carry_out(&mut self, effect: Effect) {
+        let (world, place) = (&mut *self.world, self.place);
+        if world.crashes_now(place) {
+            return world.crash(place, 300 * MS);
+        }
+        let log = &world.hosts[place].disk.log;
+        world.hosts[place].letters_late = (log.syncs() - self.syncs) * log.takes();
+        world.carry_out(place, self.serial, effect);
+        world.hosts[place].letters_late = 0;
+    }
+}
 
 impl World {
     /// Something happens to the node of a host: its loop takes it in with whatever else comes
     /// before it gets there.
     pub fn event(&mut self, place: usize, event: Event) {
         let Some(daemon) = &mut self.hosts[place].daemon else { return };
-        daemon.inbox.push(event);
+        daemon.inbox.push_back(event);
         self.round_soon(place);
     }
 
@@ -46,38 +85,17 @@ impl World {
         if self.now < busy {
             return self.later(busy - self.now, What::Round(place, serial));
         }
-        let now = self.local_now(place);
         let votes = self.hosts[place].disk.log.votes_given();
         let syncs = self.hosts[place].disk.log.syncs();
         let Some(daemon) = self.hosts[place].daemon.as_mut() else { return };
         daemon.round_due = false;
         daemon.progress += 1;
-        let batch = daemon.inbox.len().min(BATCH_MAX);
-        let events: Vec<Event> = daemon.inbox.drain(..batch).collect();
-        let is_more = !daemon.inbox.is_empty();
-        let mut round = match Round::begin(&mut daemon.node, now, events) {
-            Ok(round) => round,
-            Err(error) => return self.node_failed(place, &error),
-        };
-        loop {
-            let Some(daemon) = self.hosts[place].daemon.as_mut() else { return };
-            if daemon.serial != serial {
-                return;
-            }
-            match round.next(&mut daemon.node) {
-                Ok(Some(effect)) => {
-                    if self.crashes_now(place) {
-                        return self.crash(place, 300 * MS);
-                    }
-                    let log = &self.hosts[place].disk.log;
-                    let late = (log.syncs() - syncs) * log.takes();
-                    self.hosts[place].letters_late = late;
-                    self.carry_out(place, serial, effect);
-                    self.hosts[place].letters_late = 0;
-                }
-                Ok(None) => break,
-                Err(error) => return self.node_failed(place, &error),
-            }
+        let is_more = daemon.inbox.len() > BATCH_MAX;
+        if let Err(error) = drive::round(&mut Around { world: self, place, serial, syncs }) {
+            return self.node_failed(place, &error);
+        }
+        if !self.is_life(place, serial) {
+            return;
         }
         if is_more {
             self.round_soon(place);

@@ -84,7 +84,7 @@ impl World {
                     member_wake: 0,
                     node_wake: None,
                     crash_after: None,
-                    inbox: Vec::new(),
+                    inbox: std::collections::VecDeque::new(),
                     round_due: false,
                     links: std::collections::BTreeMap::new(),
                     checked: 0,

@@ -582,3 +582,17 @@ fn who_has_lost_its_memory_and_is_alone_stops_what_no_log_knows_of() {
     world.hosts[host].run.memory = None;
     until(&mut world, 20 * SECOND, "it goes on", |w| !w.active("vip").contains(&host));
 }
+
+/// An address was to make room for a group that stands on it. The group stopped for that, an agent wrote something,
+/// and the next plan saw no reason for the move: all began again, for ever.
+#[test]
+fn a_move_is_not_called_off_for_its_own_first_steps() {
+    let seed = 70_000_777;
+    let setup = Some(Setup::rough(seed).with_habits(seed).tangled(seed));
+    let plan = rota_sim::run::Plan {
+        setup,
+        until: Some(40 * SECOND),
+        ..rota_sim::run::Plan::rough(seed, 10)
+    };
+    fine(&rota_sim::run::run(&plan).world);
+}

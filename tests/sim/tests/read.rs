@@ -2,10 +2,12 @@
 
 mod common;
 
+use rota_node::report;
+use rota_node::sight::Sight;
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
 use rota_sim::client::Step;
-use rota_sim::clock::{MS, SECOND, Time};
+use rota_sim::clock::{MS, SECOND, Time, wall};
 use rota_sim::fence::Mood;
 use rota_sim::habits::Habits;
 use rota_sim::pieces::{Kind, Piece};
@@ -235,4 +237,78 @@ fn a_dc_whose_heartbeats_are_blocked_does_not_stay_dc() {
         let leads = |w: &World| w.leaders().iter().all(|(place, _)| *place != leader);
         until(&mut world, 15 * SECOND, "it still leads", leads);
     }
+}
+
+/// All lose a dead host in the same moment. The DC waited for the next heartbeat of the others to learn that.
+#[test]
+fn a_dead_host_is_given_up_as_soon_as_all_have_lost_it() {
+    for later in [0, 17, 34] {
+        let mut world = cluster(Piece::plain("db", Kind::Single));
+        world.run_for(later * MS);
+        let since = world.now;
+        world.power_off((world.leaders()[0].0 + 1) % 3);
+        world.run_for(SECOND);
+        let when = |what: &str| {
+            let found = world.story.iter().find(|(at, line)| *at > since && line.contains(what));
+            found.expect(what).0
+        };
+        assert!(when("; lost: ") - when("PeerLost") < 5 * MS, "{}", tail(&world));
+    }
+}
+
+/// A primary that is not on the DC, beside a clone that will not stop there. Its host takes long to be switched off.
+fn doomed_primary() -> (World, usize) {
+    let pieces =
+        vec![Piece::promotable("pg", Character::Stateful), Piece::plain("cx", Kind::Clone)];
+    let mut world = stands(Setup::of_pieces(pieces, Vec::new()));
+    world.administer(Deed::Demote(0, world.leaders()[0].0, 600));
+    world.run_for(20 * SECOND);
+    let primary = world.promoted("pg")[0];
+    world.hosts[primary].card = Mood::Slow;
+    world.trick(primary, "cx", "stop", Trick::Fail);
+    (world, primary)
+}
+
+/// The view that follows the proof made another plan, which found nothing on that host.
+#[test]
+fn replicas_hear_that_a_primary_has_stopped_which_was_shot_alive() {
+    let (mut world, primary) = doomed_primary();
+    let since = world.now;
+    world.administer(Deed::Ban(1, primary, 600));
+    world.run_for(30 * SECOND);
+    assert_eq!(told(&world, since, "begins pg_post_notify_stop"), 2, "{}", tail(&world));
+}
+
+/// While the primary's host is being shot, the stop fails on the others as well. The next plan held all three for
+/// doomed and told nobody anything; then two were spared.
+#[test]
+fn who_will_be_spared_hears_of_the_primary_that_is_shot() {
+    let (mut world, primary) = doomed_primary();
+    let since = world.now;
+    (1..3).for_each(|next| world.trick((primary + next) % 3, "cx", "stop", Trick::Hang));
+    world.administer(Deed::Disable(1, true));
+    world.run_for(60 * SECOND);
+    assert_eq!(told(&world, since, "begins pg_post_notify_stop"), 2, "{}", tail(&world));
+
+    let node = &world.hosts[(primary + 1) % 3].daemon.as_ref().expect("it is spared").node;
+    let status = report::status(&Sight::of(node), &world.name(0), wall(world.now, 0));
+    let troubles = report::trouble::of(&status, &Default::default());
+    let says_so =
+        |what: &str| what.starts_with("cx is blocked") && what.contains("cost a node already");
+    assert!(troubles.iter().any(|trouble| says_so(&trouble.what)), "{troubles:#?}");
+}
+
+/// A stop fails on all of seven hosts. The DC has one shot, and is lost before the proof is in the log: the next DC
+/// took that one for merely lost, and had a second one shot.
+#[test]
+fn a_new_dc_shoots_nobody_else_for_the_same_stop() {
+    let cx = Piece::plain("cx", Kind::Clone);
+    let mut world = stands(Setup { hosts: 7, ..Setup::of_pieces(vec![cx], Vec::new()) });
+    let (leader, since) = (world.leaders()[0].0, world.now);
+    world.break_package("cx", "stop", Trick::Hang);
+    world.administer(Deed::Disable(0, true));
+    until(&mut world, 30 * SECOND, "nobody is shot", |w| power_losses(w, since) == 1);
+    world.power_off(leader);
+    world.run_for(10 * SECOND);
+    assert_eq!(power_losses(&world, since), 2, "{}", tail(&world));
 }

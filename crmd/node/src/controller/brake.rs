@@ -122,7 +122,10 @@ impl Controller {
     /// Members without which there would be no quorum. Of one that is silent it is settled soon whether it has left or
     /// is lost: till then it is not fenced for what failed there.
     pub fn needed(&self, state: &ClusterState) -> BTreeSet<Text> {
-        let mercy = Mercy::of(self, state);
+        let mut mercy = Mercy::of(self, state);
+        // Who is being shot is nobody to count on. (A plan held all for doomed, and told nobody of the primary's end.)
+        let doomed = mercy.fencing.iter().filter_map(|name| mercy.alive.get(name));
+        mercy.of_no_help.extend(doomed);
         let members = state.view.members.keys().filter(|id| !state.unclean.contains_key(id));
         let names = members.filter_map(|id| state.name_of(*id));
         let is_needed =
@@ -168,13 +171,13 @@ impl Controller {
 
 /// Whether a plan may have live members fenced, and whom first.
 pub(super) struct Mercy {
-    /// Live members that are being fenced, but for those that no device reaches.
+    /// Who is being fenced for what failed there, but for those that no device reaches.
     fencing: BTreeSet<NodeName>,
     /// Live members that are to be fenced and are not yet.
     waiting: BTreeSet<NodeName>,
     alive: BTreeMap<NodeName, NodeId>,
-    /// Of these, who has yet to learn the log.
-    learning: BTreeSet<NodeId>,
+    /// Of these, who helps nobody to a majority, as one that has yet to learn the log.
+    of_no_help: BTreeSet<NodeId>,
     /// Of these, who was asked to leave: it is about to be gone.
     leaving: BTreeSet<NodeId>,
     /// Who votes: beyond the seventh, members only learn.
@@ -206,15 +209,17 @@ impl Mercy {
         let Brake { members, stuck, .. } = &controller.brake;
         // It is silent as soon as it is off, and its end is not in the log yet.
         let is_at_it = |target: &&NodeName| there.contains_key(*target) && !stuck.contains(*target);
+        // The DC before may have shot it, for the very stop that would cost the next one.
+        let unproven = state.lost_with_a_failed_stop().filter(|lost| !stuck.contains(*lost));
         let is_leaving = |id: &&NodeId| book::is_asked_to_leave(&state.cib, **id);
         let waiting = controller.executor.iter().flat_map(rota_transition::Executor::waiting);
         Self {
-            fencing: controller.fencing.iter().filter(is_at_it).cloned().collect(),
+            fencing: controller.fencing.iter().filter(is_at_it).chain(unproven).cloned().collect(),
             waiting: waiting.filter_map(target).collect(),
             members: members.clone(),
             dc: state.name_of(controller.me).cloned(),
             has_shot: controller.fenced_for_it.is_some(),
-            learning: controller.brake.learning.clone(),
+            of_no_help: controller.brake.learning.clone(),
             leaving: alive.values().filter(is_leaving).copied().collect(),
             alive,
         }
@@ -226,8 +231,9 @@ impl Mercy {
         let is_there = |node| self.alive.values().any(|alive| *alive == node);
         // Who leaves as well costs the quorum nothing more: the whole cluster may be about to stop.
         let stays = |node| self.leaving.contains(lost) || !self.leaving.contains(&node);
-        let is_left =
-            |node| node != *lost && is_there(node) && stays(node) && !self.learning.contains(&node);
+        let is_left = |node| {
+            node != *lost && is_there(node) && stays(node) && !self.of_no_help.contains(&node)
+        };
         let voters = &self.members.voters;
         // Of two the one that is left goes on alone. A third one that learns is about to vote.
         let is_pair = voters.len() == 2
@@ -276,7 +282,7 @@ mod tests {
             alive: alive.into_iter().map(|id| (name(id), NodeId(id))).collect(),
             members: Arc::new(members),
             dc: Some(name(1)),
-            learning: BTreeSet::new(),
+            of_no_help: BTreeSet::new(),
             leaving: BTreeSet::new(),
             has_shot: false,
         }

@@ -7,9 +7,10 @@ use rota_replica::LogStore;
 use crate::entry::Entry;
 use crate::event::{Ask, Effect, NOT_WRITTEN_ALONE, Now, RequestId, Told};
 use crate::fencing::configured;
-use crate::limits::{CLIENTS_MAX, RESEND_ORDER};
+use crate::limits::CLIENTS_MAX;
 use crate::message::Message;
 use crate::proposals::Purpose;
+use crate::retries::Retry;
 use crate::state::{Answer, NO_SUCH_TOKEN};
 
 use super::Node;
@@ -214,10 +215,10 @@ impl<S: LogStore> Node<S> {
 
     /// The question or its answer may have been lost.
     pub(super) fn ask_for_idle_again(&mut self, now: Now) {
-        let is_due = self.asked_for_idle.is_none_or(|at| now.moment.since(at) >= RESEND_ORDER);
         let leader = self.replica.leader().filter(|leader| *leader != self.config.me);
-        if let Some(leader) = leader.filter(|_| is_due && !self.waiting_for_idle.is_empty()) {
-            self.asked_for_idle = Some(now.moment);
+        if let Some(leader) = leader.filter(|_| !self.waiting_for_idle.is_empty())
+            && self.retries.take_turn(Retry::AskForIdle, now.moment)
+        {
             for place in 0..self.waiting_for_idle.len() {
                 self.ask_for_idle(self.waiting_for_idle[place], leader);
             }

@@ -1,5 +1,11 @@
 //! Fencing: requests of plans and people, the fencer's effects, what devices answer.
 
+mod doors;
+mod owed;
+mod race;
+
+pub(super) use race::Races;
+
 use std::collections::BTreeSet;
 
 use rota_fencing::{AttemptId, Chance, Request, RequestDelay, Verdict};

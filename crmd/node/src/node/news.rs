@@ -6,6 +6,7 @@ use crate::event::{AgentOutcome, Effect, Now, RunId};
 use crate::limits::REMEMBERED_ORDERS;
 use crate::order::{OrderId, Token};
 use crate::proposals::Purpose;
+use crate::retries::Retry;
 use crate::state::{Ended, News};
 use crate::story::Story;
 use rota_cib::change::{Change, OperationFilter};
@@ -106,7 +107,7 @@ impl<S: LogStore> Node<S> {
         });
         if self.leaving && change.left.contains(&(self.config.me, self.config.life)) {
             // All leave, and this is their goodbye.
-            self.departing.get_or_insert(Departing { since: now.moment, asked: None, gone: false });
+            self.departing.get_or_insert(Departing { since: now.moment, gone: false });
         }
         if !change.joined.is_empty() {
             // Whoever was away may have lost its vote meanwhile.
@@ -201,7 +202,7 @@ impl<S: LogStore> Node<S> {
         let me = (self.config.me, self.config.life);
         // A restarted daemon, too: it may have forgotten which DC it had heard last.
         if change.joined.contains(&me) || change.restarted.contains(&me) {
-            self.host_asked.tell_level_anew();
+            self.retries.hurry(Retry::TellLevel);
             self.count_on();
         }
     }

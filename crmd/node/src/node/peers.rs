@@ -123,7 +123,7 @@ impl<S: LogStore> Node<S> {
         let id = order.id;
         if order.task == OrderTask::Leave && order.token >= self.local.newest() {
             self.local.see(order.token);
-            self.departing.get_or_insert(Departing { since: now.moment, asked: None, gone: false });
+            self.departing.get_or_insert(Departing { since: now.moment, gone: false });
             return;
         }
         // Whoever is on its way out begins nothing more: it would say goodbye with it running. And nobody waits

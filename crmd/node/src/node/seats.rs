@@ -14,9 +14,10 @@ use crate::entry::{Entry, Member};
 use crate::event::{Effect, Now};
 use crate::fencing::Asked;
 use crate::following::{Following, Log};
-use crate::limits::{GIVEN_UP, HAND_OVER_PATIENCE, RESEND_ORDER, RESEND_SEAT};
+use crate::limits::{GIVEN_UP, HAND_OVER_PATIENCE};
 use crate::message::Message;
 use crate::proposals::Purpose;
+use crate::retries::Retry;
 use crate::story::Story;
 use crate::views::Next;
 
@@ -250,9 +251,7 @@ impl<S: LogStore> Node<S> {
         let heir = self.neighbours.heard().find(|peer| voters.contains(peer));
         match heir {
             Some(heir) if leads && now.moment.since(departing.since) < HAND_OVER_PATIENCE => {
-                let is_due = departing.asked.is_none_or(|at| now.moment.since(at) >= RESEND_ORDER);
-                if is_due {
-                    departing.asked = Some(now.moment);
+                if self.retries.take_turn(Retry::HandOver, now.moment) {
                     // Refused when we no longer lead: then all is well.
                     let _ = self.replica.transfer_leadership(heir);
                 }
@@ -266,11 +265,11 @@ impl<S: LogStore> Node<S> {
 
     /// A node whose store is empty tells everybody until somebody who leads lets it learn.
     pub(super) fn ask_for_a_seat(&mut self, now: Now) {
-        let is_due = self.asked_for_seat.is_none_or(|at| now.moment.since(at) >= RESEND_SEAT);
-        if !self.replica.members().voters.is_empty() || !is_due {
+        if !self.replica.members().voters.is_empty()
+            || !self.retries.take_turn(Retry::AskForSeat, now.moment)
+        {
             return;
         }
-        self.asked_for_seat = Some(now.moment);
         let store = self.replica.store_id().0;
         for to in self.neighbours.heard() {
             let message = Message::StoreIsNew { store };
@@ -342,7 +341,7 @@ impl<S: LogStore> Node<S> {
             let why = format!("the empty store cannot take the number {least}: {error}");
             self.todo.push(Effect::Die(why.into()));
         }
-        self.asked_for_seat = None;
+        self.retries.hurry(Retry::AskForSeat);
     }
 
     /// Gives a vote to whoever was let in when all voters' seats were taken, when one is free again.

@@ -8,9 +8,9 @@ use rota_replica::LogStore;
 use crate::book;
 use crate::entry::Entry;
 use crate::event::Now;
-use crate::limits::STRAYS_EVERY;
 use crate::minority;
 use crate::proposals::Purpose;
+use crate::retries::Retry;
 
 use super::Node;
 
@@ -60,11 +60,9 @@ impl<S: LogStore> Node<S> {
         if !self.is_in_doubt() {
             self.local.knows_itself_again();
         }
-        let is_due = self.looked_for_strays.is_none_or(|at| now.moment.since(at) >= STRAYS_EVERY);
-        if !quorate || !is_due {
+        if !quorate || !self.retries.take_turn(Retry::LookForStrays, now.moment) {
             return;
         }
-        self.looked_for_strays = Some(now.moment);
         let mut entries = Vec::new();
         for look in self.local.strays(&self.state.cib) {
             self.local.take_alone(now, look, &mut entries, &mut self.todo);

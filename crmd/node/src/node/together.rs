@@ -10,9 +10,10 @@ use crate::entry::Entry;
 use crate::event::{Effect, Followed, Now};
 use crate::keys::{KeyChange, KeySet, Step};
 use crate::level::{ATTRIBUTE, KEYS};
-use crate::limits::{REMOVED_WITHIN, RESEND_KEYS, RESEND_LEVEL, RESEND_TRIAL};
+use crate::limits::{REMOVED_WITHIN, RESEND_KEYS, RESEND_TRIAL};
 use crate::links::LinkTrial;
 use crate::proposals::Purpose;
+use crate::retries::Retry;
 
 use super::{Error, Node};
 
@@ -23,20 +24,10 @@ pub(super) struct Asked {
     /// The newest step of a change of keys that this host has done in this life.
     has_followed: Option<(u64, Step)>,
     links: Option<(u64, Moment)>,
-    level: Option<Moment>,
     /// The level of the cluster that the host keeps.
     kept_level: u32,
-    /// When the log was last told of devices that switch another host.
-    pub(super) strangers: Option<Moment>,
     /// New keys for all but one who is being removed, for each, and since when that could be done.
     pub(super) keys_without: Vec<(NodeId, Box<KeySet>, Moment)>,
-}
-
-impl Asked {
-    /// Of a new life the log knows nothing.
-    pub(super) fn tell_level_anew(&mut self) {
-        self.level = None;
-    }
 }
 
 impl<S: LogStore> Node<S> {
@@ -90,14 +81,12 @@ impl<S: LogStore> Node<S> {
 
     /// Says what this program understands, when the log does not hold it (any more).
     fn tell_level(&mut self, now: Now) {
-        let was_told = |at| now.moment.since(at) < RESEND_LEVEL;
         if self.state.level_of(&self.config.name) == self.level
-            || self.host_asked.level.is_some_and(was_told)
             || !self.state.is_member(self.config.me, self.config.life)
+            || !self.retries.take_turn(Retry::TellLevel, now.moment)
         {
             return;
         }
-        self.host_asked.level = Some(now.moment);
         let (node, name) = (self.config.name.clone(), ATTRIBUTE.into());
         let value = NewValue::Set(self.level.to_string().into());
         self.proposals.submit(now, Entry::Private { node, name, value }, Purpose::Plain);

@@ -9,7 +9,7 @@ use rota_ids::{NodeId, NodeName, Text, WallTime};
 
 use super::{
     DatagramReport, FailureReport, FencingNow, FencingReport, KeysReport, NodeCondition,
-    NodeReport, ResourceReport, StatusReport, keys, level, votes,
+    NodeReport, ResourceReport, Restraint, StatusReport, keys, level, votes,
 };
 use crate::book;
 use crate::entry::Member;
@@ -22,6 +22,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     let state = &sight.state;
     let cib = &*sight.cib();
     let running = rota_policy::running(cib, now, &sight.zone);
+    let restraint = Restraint::of(sight);
     let mut report = StatusReport {
         cluster: state.name.clone(),
         via: via.clone(),
@@ -31,7 +32,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
         term: sight.term.0,
         view: state.view.id.0,
         nodes: nodes(sight, &rota_policy::in_standby_by_failure(cib, now, &sight.zone)),
-        resources: running.into_iter().map(|found| resource(sight, found)).collect(),
+        resources: running.into_iter().map(|found| resource(sight, &restraint, found)).collect(),
         failures: failures(cib),
         fencing_history: fencing_history(state),
         fencing_now: sight.doings.fencing.clone(),
@@ -41,6 +42,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
         links: Vec::new(),
         datagrams: DatagramReport::default(),
         keys: KeysReport::of(state),
+        restraint,
     };
     // All else would be said of a cluster that this host does not know.
     let knows_nobody = report.nodes.is_empty();
@@ -71,9 +73,11 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     report
 }
 
-fn resource(sight: &Sight, found: rota_policy::Running) -> ResourceReport {
+fn resource(sight: &Sight, restraint: &Restraint, found: rota_policy::Running) -> ResourceReport {
+    let spared = restraint.blocks(&found);
     ResourceReport {
-        why: sight.stuck.get(&found.id).cloned(),
+        blocked: found.blocked || spared.is_some(),
+        why: spared.or_else(|| sight.stuck.get(&found.id).cloned()),
         doing: found.doing,
         id: found.id,
         agent: found.agent,
@@ -82,7 +86,6 @@ fn resource(sight: &Sight, found: rota_policy::Running) -> ResourceReport {
         nodes: found.nodes,
         failed: found.failed,
         managed: found.managed,
-        blocked: found.blocked,
         disabled: found.disabled,
     }
 }

@@ -4,6 +4,7 @@ use rota_cib::zone::Zone;
 use rota_ids::Text;
 use serde::{Deserialize, Serialize};
 
+use super::restraint::SPARED;
 use super::{FailureReport, NodeCondition, ResourceReport, StatusReport};
 
 /// Something that needs attention.
@@ -86,7 +87,11 @@ fn about(resource: &ResourceReport) -> Trouble {
     let nodes: Vec<&str> = resource.nodes.iter().map(|node| node.as_str()).collect();
     let on = if nodes.is_empty() { String::new() } else { format!(" on {}", nodes.join(", ")) };
     // That it is disabled is why it should stop, not why it does not.
-    let why = resource.why.as_deref().filter(|_| !is_disabled(resource)).unwrap_or_default();
+    let why = resource
+        .why
+        .as_deref()
+        .filter(|why| !is_disabled(resource) || why.starts_with(SPARED))
+        .unwrap_or_default();
     let (why, command) = match why.split_once(" -> ") {
         Some((why, command)) => (why.trim_end(), Some(command.into())),
         None => (why, None),

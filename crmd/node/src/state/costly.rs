@@ -77,6 +77,16 @@ impl ClusterState {
         });
     }
 
+    /// Lost nodes on which a stop had failed: when they are proven off, it has cost a node.
+    pub(crate) fn lost_with_a_failed_stop(&self) -> impl Iterator<Item = &NodeName> {
+        self.unclean.keys().filter_map(|node| self.name_of(*node)).filter(|name| {
+            let states = self.cib.status.nodes.iter().filter(|state| state.uname == name.0);
+            states
+                .flat_map(|state| &state.history)
+                .any(|history| failed_to_stop(&history.operations))
+        })
+    }
+
     /// What did not stop, and where.
     fn stuck(&self) -> BTreeSet<(Text, NodeName)> {
         let of = |state: &NodeState| {

@@ -239,10 +239,16 @@ pub(crate) fn stick(world: &mut World<'_>) {
 
 fn stick_one(world: &mut World<'_>, rid: Rid) {
     let rsc = &world.rscs[rid];
-    if !rsc.managed || rsc.stickiness == 0 || rsc.running_on.len() != 1 {
-        return;
-    }
-    let (nid, stickiness) = (rsc.running_on[0], rsc.stickiness);
+    let home = match rsc.running_on[..] {
+        [] => {
+            let returns = world.asked.returning.iter().find(|(id, _)| *id == rsc.id);
+            returns.and_then(|(_, node)| world.node_by_name.get(node.as_str()).copied())
+        }
+        [nid] => Some(nid),
+        _ => None,
+    };
+    let stickiness = rsc.stickiness;
+    let Some(nid) = home.filter(|_| rsc.managed && stickiness != 0) else { return };
     if rsc.allowed[nid].present || world.opts.symmetric {
         world.add_score(rid, nid, stickiness);
     }

@@ -52,6 +52,9 @@ struct Args {
     /// Agents that write, hang, lie and fail, services of every kind, and administrators at work.
     #[arg(long)]
     rough: bool,
+    /// More ties: clones after and beside others, and services that must be apart.
+    #[arg(long, requires = "rough")]
+    tangled: bool,
     /// Put this bug into each world.
     #[arg(long)]
     bug: Option<Bug>,
@@ -68,6 +71,9 @@ fn plan(args: &Args, seed: u64) -> Plan {
     };
     setup.hosts = args.hosts.unwrap_or(setup.hosts);
     setup.witness = args.witness;
+    if args.tangled {
+        setup = setup.tangled(seed);
+    }
     if args.walls {
         setup.forgets_failures = true;
         profile.walls = 3;

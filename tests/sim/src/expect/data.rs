@@ -94,6 +94,11 @@ impl World {
         op: &ResourceOp,
         outcome: &AgentOutcome,
     ) {
+        // Of two primaries, as there can be without fencing, one is demoted; no promotion follows that it could hear of.
+        let has_rival = || self.promoted(&op.resource).iter().any(|other| *other != place);
+        if op.operation == "demote" && !self.setup.fences && has_rival() {
+            self.expect.data.failed_to_follow.insert((place, op.resource.clone()));
+        }
         if matches!(op.key.operation.as_str(), "post_notify_promote" | "post_notify_start") {
             let (key, failed) =
                 ((place, op.resource.clone()), &mut self.expect.data.failed_to_follow);
@@ -159,8 +164,12 @@ impl World {
             tie.colocation.is_some() && (Some(tie.first) == piece || Some(tie.then) == piece)
         });
         let mut better = self.expect.data.better.iter();
-        let found = better.find(|((leaf, _, worse), since)| {
-            *leaf == op.resource && *worse == place && self.now > **since + KNOWN_WITHIN
+        let found = better.find(|((leaf, one, worse), since)| {
+            // It may have been stopped since the last look.
+            self.active(leaf).contains(one)
+                && *leaf == op.resource
+                && *worse == place
+                && self.now > **since + KNOWN_WITHIN
         });
         if let Some(((leaf, better, _), _)) = found.filter(|_| !is_tied) {
             let what = format!(

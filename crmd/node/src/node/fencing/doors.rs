@@ -13,16 +13,16 @@ use crate::controller::Controller;
 use crate::entry::Entry;
 use crate::event::{Now, Shown};
 use crate::fencing::{Step, configured, strangers};
-use crate::limits::RESEND_STRANGERS;
 use crate::message::DeviceOrder;
 use crate::order::Token;
 use crate::proposals::Purpose;
+use crate::retries::Retry;
 
-use super::Node;
+use crate::node::Node;
 
 impl<S: LogStore> Node<S> {
     /// What is due of fencing.
-    pub(super) fn advance_fencing(&mut self, now: Now) {
+    pub(in crate::node) fn advance_fencing(&mut self, now: Now) {
         if self.fencer_is_behind && self.fencer.jobs().next().is_some() {
             self.tell_fencer_the_world(now);
         }
@@ -37,7 +37,7 @@ impl<S: LogStore> Node<S> {
 
     /// What the DCs before this one have found out of devices that switch another host, and whom they have
     /// switched off to stay off.
-    pub(super) fn recall_fencing(&mut self, now: Now) {
+    pub(in crate::node) fn recall_fencing(&mut self, now: Now) {
         for target in self.state.left_off.clone() {
             self.fencer_step(now, rota_fencing::Event::LeftOff { target });
         }
@@ -49,7 +49,7 @@ impl<S: LogStore> Node<S> {
 
     /// Who is heard has power. A device that shows it off is for another host, and is asked no more; until it shows
     /// what it should. (The status had said so for days, and its word was a proof all the same.)
-    pub(super) fn devices_looked(&mut self, now: Now, shown: Vec<Shown>) {
+    pub(in crate::node) fn devices_looked(&mut self, now: Now, shown: Vec<Shown>) {
         let devices = configured::devices(&self.state, now.wall, &self.zone);
         let topology = configured::topology(&self.state);
         let own = (self.config.me, self.config.life);
@@ -85,8 +85,7 @@ impl<S: LogStore> Node<S> {
 
     /// Has the log hold what the fencer knows of them, and no more.
     fn note_strangers(&mut self, now: Now) {
-        let was_noted = |at| now.moment.since(at) < RESEND_STRANGERS;
-        if self.controller.is_none() || self.host_asked.strangers.is_some_and(was_noted) {
+        if self.controller.is_none() || !self.retries.is_due(Retry::TellStrangers, now.moment) {
             return;
         }
         let names = self.state.roster.values().map(|member| &member.name);
@@ -99,7 +98,7 @@ impl<S: LogStore> Node<S> {
         let news: Vec<(NodeName, Text)> =
             known.filter(is_news).map(|(name, words)| (name.clone(), words)).collect();
         for (node, words) in news {
-            self.host_asked.strangers = Some(now.moment);
+            self.retries.take_turn(Retry::TellStrangers, now.moment);
             let value = if words.is_empty() { NewValue::Unset } else { NewValue::Set(words) };
             let name = strangers::ATTRIBUTE.into();
             self.proposals.submit(now, Entry::Private { node, name, value }, Purpose::Plain);
@@ -107,7 +106,7 @@ impl<S: LogStore> Node<S> {
     }
 
     /// A device that this node asked for as the DC has answered.
-    pub(super) fn device_replied(&mut self, now: Now, attempt: AttemptId, reply: Reply) {
+    pub(in crate::node) fn device_replied(&mut self, now: Now, attempt: AttemptId, reply: Reply) {
         if let Some((target, why)) = self.doors.answered(attempt, &reply, now.moment) {
             self.note_letting_in(now, &target, Outcome::OnFailed { why });
         }

@@ -8,11 +8,11 @@ use crate::event::Now;
 use crate::fencing::Seen;
 use crate::limits::ON_AGAIN_WITHIN_S;
 
-use super::Node;
+use crate::node::Node;
 
 impl<S: LogStore> Node<S> {
     /// Switches on what was switched off for a reboot and was left so.
-    pub(super) fn switch_on_what_is_owed(&mut self, now: Now) {
+    pub(in crate::node) fn switch_on_what_is_owed(&mut self, now: Now) {
         let first = AttemptId(u64::from(self.config.life.start.0) << 32);
         let (state, neighbours) = (&self.state, &self.neighbours);
         let look = |target: &NodeName| Seen {

@@ -29,11 +29,11 @@ use crate::report::FencingNow;
 use crate::state::FenceAsked;
 use crate::story::Story;
 
-use super::Node;
+use crate::node::Node;
 
 /// What a node remembers of races.
 #[derive(Default)]
-pub(super) struct Races {
+pub(in crate::node) struct Races {
     lost: Option<Lost>,
     now: Option<Race>,
     count: u64,
@@ -144,12 +144,12 @@ impl<S: LogStore> Node<S> {
     }
 
     /// Whether what runs here goes on though there is no majority, since the other one of two is to be proven off.
-    pub(super) fn is_racing(&self) -> bool {
+    pub(in crate::node) fn is_racing(&self) -> bool {
         self.races.lost.as_ref().is_some_and(|lost| lost.is_safe)
     }
 
     /// The other one of two that is to be proven off, for people.
-    pub(super) fn race_now(&self) -> Option<FencingNow> {
+    pub(in crate::node) fn race_now(&self) -> Option<FencingNow> {
         let lost = self.races.lost.as_ref()?;
         let target = self.state.name_of(lost.node)?.clone();
         let phase = match lost.why.is_empty() {
@@ -160,7 +160,7 @@ impl<S: LogStore> Node<S> {
     }
 
     /// Begins a race, goes on with it, or calls it off.
-    pub(super) fn go_on_with_race(&mut self, now: Now) {
+    pub(in crate::node) fn go_on_with_race(&mut self, now: Now) {
         match self.rival(now) {
             None => {
                 self.races.lost = None;
@@ -288,7 +288,7 @@ impl<S: LogStore> Node<S> {
     }
 
     /// A device has answered; whether that was for the race.
-    pub(super) fn race_answered(&mut self, now: Now, attempt: AttemptId, reply: &Reply) {
+    pub(in crate::node) fn race_answered(&mut self, now: Now, attempt: AttemptId, reply: &Reply) {
         let Some(race) = &mut self.races.now else { return };
         let mut steps = Vec::new();
         race.answered(attempt, reply.clone(), now.moment, &mut steps);
@@ -350,7 +350,7 @@ impl<S: LogStore> Node<S> {
     }
 
     /// An administrator vouches that the other one of two is off: the log has to know that it is lost before.
-    pub(super) fn is_vouched_for(&mut self, now: Now, target: &NodeName) {
+    pub(in crate::node) fn is_vouched_for(&mut self, now: Now, target: &NodeName) {
         let Some(other) = self.state.node_named(target).map(|member| member.id) else { return };
         if self.life_of_rival(other).is_none() {
             return;
@@ -364,7 +364,7 @@ impl<S: LogStore> Node<S> {
     }
 
     /// The life of the other one of two that this node tries to prove off.
-    pub(super) fn life_of_rival(&self, node: NodeId) -> Option<Incarnation> {
+    pub(in crate::node) fn life_of_rival(&self, node: NodeId) -> Option<Incarnation> {
         let is_it = self.races.lost.as_ref().is_some_and(|lost| lost.node == node);
         self.state.view.members.get(&node).copied().filter(|_| is_it)
     }

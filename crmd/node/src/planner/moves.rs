@@ -1,0 +1,49 @@
+//! A move is not called off for its own first steps.
+//!
+//! What depends on a resource stops before that moves, and what is stopped has no stickiness. Where that stickiness was
+//! the reason for the move, the next plan started it all again as it was, and the one after that began the move anew.
+
+use std::collections::BTreeSet;
+
+use rota_ids::{NodeName, Text};
+use rota_policy::{Placed, Plan};
+
+/// What a plan has in mind, if it moves anything.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Moves {
+    /// What goes to another node.
+    going: BTreeSet<Text>,
+    /// What is to run where it ran when the move began.
+    staying: BTreeSet<(Text, NodeName)>,
+}
+
+impl Moves {
+    /// Those of the plan that follows.
+    pub(super) fn next(&self, plan: &Plan) -> Self {
+        let goes = |one: &&Placed| one.node.is_some() && !one.from.is_empty() && !is_in_place(one);
+        let going: BTreeSet<Text> =
+            plan.placements.iter().filter(goes).map(|one| one.resource.clone()).collect();
+        if going.is_empty() {
+            return Self::default();
+        }
+        let in_place = plan.placements.iter().filter(|one| is_in_place(one));
+        let in_place = in_place.filter_map(|one| Some((one.resource.clone(), one.node.clone()?)));
+        Self { going, staying: in_place.chain(self.stopped_meanwhile(plan)).collect() }
+    }
+
+    /// Whether a plan leaves something where it is that was to go.
+    pub(super) fn are_called_off_by(&self, plan: &Plan) -> bool {
+        plan.placements.iter().any(|one| self.going.contains(&one.resource) && is_in_place(one))
+    }
+
+    /// What was to stay, and does not run by the time of this plan.
+    pub(super) fn stopped_meanwhile(&self, plan: &Plan) -> BTreeSet<(Text, NodeName)> {
+        let stopped = plan.placements.iter().filter(|one| one.from.is_empty());
+        let stopped: BTreeSet<&Text> = stopped.map(|one| &one.resource).collect();
+        self.staying.iter().filter(|(resource, _)| stopped.contains(resource)).cloned().collect()
+    }
+}
+
+fn is_in_place(one: &Placed) -> bool {
+    one.node.as_ref().is_some_and(|node| one.from.contains(node))
+}

@@ -1,0 +1,64 @@
+//! What a node does again and again until it is needed no more, and how often.
+//!
+//! An order, a proposal or a fencing keeps its own time: that ends with it.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use rota_ids::Moment;
+
+use crate::limits::{RESEND_LEVEL, RESEND_ORDER, RESEND_SEAT, RESEND_STRANGERS, STRAYS_EVERY};
+
+/// Something that is repeated.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Retry {
+    /// Ask the DC to say when nothing is left to do.
+    AskForIdle,
+    /// Ask to be let learn the log.
+    AskForSeat,
+    /// Have somebody else lead, before this node leaves.
+    HandOver,
+    /// Look for services that nobody else knows of.
+    LookForStrays,
+    /// Tell the log what this program understands.
+    TellLevel,
+    /// Tell the log of devices that switch another host.
+    TellStrangers,
+}
+
+impl Retry {
+    const fn pause(self) -> Duration {
+        match self {
+            Self::AskForIdle | Self::HandOver => RESEND_ORDER,
+            Self::AskForSeat => RESEND_SEAT,
+            Self::LookForStrays => STRAYS_EVERY,
+            Self::TellLevel => RESEND_LEVEL,
+            Self::TellStrangers => RESEND_STRANGERS,
+        }
+    }
+}
+
+/// When each was done last.
+#[derive(Default)]
+pub struct Retries(BTreeMap<Retry, Moment>);
+
+impl Retries {
+    /// Whether it was never done, or long enough ago.
+    pub fn is_due(&self, retry: Retry, now: Moment) -> bool {
+        self.0.get(&retry).is_none_or(|at| now.since(*at) >= retry.pause())
+    }
+
+    /// Whether it is due; then it counts as done now.
+    pub fn take_turn(&mut self, retry: Retry, now: Moment) -> bool {
+        let is_due = self.is_due(retry, now);
+        if is_due {
+            self.0.insert(retry, now);
+        }
+        is_due
+    }
+
+    /// Makes it due at once.
+    pub fn hurry(&mut self, retry: Retry) {
+        self.0.remove(&retry);
+    }
+}

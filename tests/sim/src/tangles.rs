@@ -1,0 +1,37 @@
+//! Ties that the first seeds did not know, for services that have none yet: clones that wait for anything, clones
+//! beside clones, services that must be apart.
+
+use crate::pieces::{Kind, Pieces, Tie};
+use crate::rng::Rng;
+use crate::setup::Setup;
+
+impl Setup {
+    /// The same with more ties, as a seed has them.
+    pub fn tangled(mut self, seed: u64) -> Self {
+        let mut rng = Rng::new(seed ^ 0x007a_6613);
+        self.pieces.iter_mut().for_each(|pieces| pieces.tangle(&mut rng));
+        self
+    }
+}
+
+impl Pieces {
+    fn tangle(&mut self, rng: &mut Rng) {
+        // The first service waits for the one that pings, which is the last.
+        let count = self.pieces.len() - usize::from(self.pinged.is_some());
+        for then in 1..count {
+            if self.ties.iter().any(|tie| tie.then == then) {
+                continue;
+            }
+            let first = rng.index(then);
+            let order = [None, Some("Mandatory"), Some("Optional")][rng.index(3)];
+            // In peace everything has to run, and clones everywhere.
+            let colocation = match (self.pieces[first].kind, self.pieces[then].is_clone()) {
+                (Kind::Clone | Kind::ClonedGroup(_), _) => Some("INFINITY"),
+                (_, true) => None,
+                (_, false) => Some("-INFINITY"),
+            };
+            self.ties.push(Tie { first, then, order, colocation });
+        }
+        self.ties.sort_by_key(|tie| tie.then);
+    }
+}
