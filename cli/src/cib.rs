@@ -121,7 +121,11 @@ pub fn replace(words: &Words<'_>) -> Result<(), Error> {
     crate::edit::wait(&mut client, words.has("--wait").then(|| words.value("--wait")))
 }
 
-fn read(path: &str) -> Result<Vec<u8>, Error> {
+/// What a file holds; `-` is standard input.
+///
+/// # Errors
+/// When it cannot be read.
+pub fn read(path: &str) -> Result<Vec<u8>, Error> {
     let mut text = Vec::new();
     let read = match path {
         "-" => std::io::stdin().read_to_end(&mut text),
@@ -130,7 +134,11 @@ fn read(path: &str) -> Result<Vec<u8>, Error> {
     read.map(|_| text).map_err(|error| Error::File(format!("{path}: {error}")))
 }
 
-fn parse(path: &str, text: &[u8]) -> Result<Cib, Error> {
+/// The Cib in the text of a file.
+///
+/// # Errors
+/// When it is none, or has no configuration.
+pub fn parse(path: &str, text: &[u8]) -> Result<Cib, Error> {
     let cib = xml::read(text).map_err(|error| Error::document(path, &error))?;
     let root = Element::parse(&String::from_utf8_lossy(text));
     let has_any = |root: Element| root.children.iter().any(|part| part.name == "configuration");
@@ -145,7 +153,10 @@ fn parse(path: &str, text: &[u8]) -> Result<Cib, Error> {
 
 /// Works out what the configuration shall be from the one that there is, and asks for it; again, if
 /// somebody else was faster.
-fn push(
+///
+/// # Errors
+/// When `work_out` or the cluster refuses.
+pub fn push(
     client: &mut Client,
     words: &Words<'_>,
     work_out: impl for<'c> Fn(&'c Cib) -> Result<(Config, &'c Cib), Error>,
@@ -252,7 +263,7 @@ fn whole<'c>(
 }
 
 /// Whether people have configured nothing yet: a new cluster takes any document.
-fn has_nothing_to_lose(config: &Config) -> bool {
+pub fn has_nothing_to_lose(config: &Config) -> bool {
     let begins_so = |sets: &[NvSet]| sets.iter().flat_map(|set| &set.pairs).all(is_of_founding);
     let is_bare = |node: &Node| {
         // A witness has one: it is in standby.

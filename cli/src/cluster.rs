@@ -6,6 +6,7 @@ mod daemon;
 pub mod destroy;
 pub mod enroll;
 pub mod hosts;
+pub mod import;
 mod join;
 pub mod keys;
 pub mod links;

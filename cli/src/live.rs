@@ -53,6 +53,7 @@ pub fn run(live: Live, asked: &Asked<'_>, args: &[String]) -> Result<ExitCode, E
         Live::Report => crate::report::run(words)?,
         Live::CibQuery => crate::cib::query(words)?,
         Live::CibReplace => crate::cib::replace(words)?,
+        Live::Import => crate::cluster::import::run(words)?,
         Live::Status if words.has("--watch") => crate::watch::run(words)?,
         Live::Status => match as_pcs::status(words)? {
             Some(shown) => return Ok(shown),

@@ -362,7 +362,7 @@ fn slow_a_changed_parameter_is_taken_up_by_an_agent_that_can_and_else_needs_a_re
 
     let at = format!("log={}", log.display());
     let create = ["resource", "create", "m", "ocf:rota-sandbox:modes", &at, "tone=low"];
-    on_n1(&[&create[..], &["op", "monitor", "interval=10s", "--force", "--wait"]].concat());
+    on_n1(&[&create[..], &["op", "monitor", "interval=10s", "--wait"]].concat());
     on_n1(&["resource", "update", "m", "tone=high", "--force", "--wait"]);
     on_n1(&["resource", "update", "m", "tone=higher", "--force", "--wait"]);
     assert_eq!(told(&log), "start low\nreload-agent high\nreload-agent higher\n");

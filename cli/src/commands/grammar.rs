@@ -83,6 +83,8 @@ pub enum Live {
     CibQuery,
     /// Another configuration.
     CibReplace,
+    /// That of a Pacemaker cluster.
+    Import,
     /// All at once.
     Status,
     /// The same live, in the whole terminal.

@@ -28,13 +28,17 @@ pub const IDLE: [(&str, &str); 17] = [
 
 /// Says which of the given options have no effect.
 pub(super) fn remark(work: &mut Work<'_>, given: &[(&str, &str)]) {
-    // What is done in any case may be asked for.
-    let is_so = |name: &str, value: &str| {
-        value.is_empty() || (name == "enable-startup-probes" && parse_bool(value) == Some(true))
-    };
-    for (name, _) in given.iter().filter(|(name, value)| !is_so(name, value)) {
-        if let Some((_, instead)) = IDLE.iter().find(|(idle, _)| idle == name) {
+    for (name, value) in given {
+        if let Some(instead) = instead(name, value) {
             work.remark(format!("warning: '{name}' has no effect here: {instead}"));
         }
     }
+}
+
+/// What counts in the place of an option, if it has no effect.
+pub(super) fn instead(name: &str, value: &str) -> Option<&'static str> {
+    // What is done in any case may be asked for.
+    let is_so =
+        value.is_empty() || (name == "enable-startup-probes" && parse_bool(value) == Some(true));
+    IDLE.iter().find(|(idle, _)| *idle == name && !is_so).map(|(_, instead)| *instead)
 }

@@ -133,6 +133,12 @@ pub(super) const VERBS: &[Verb] = &[
         "make a file's configuration the cluster's; with diff-against= only what you changed",
         Live::CibReplace,
     ),
+    Verb::live(
+        "cluster import",
+        "--cib FILE [--corosync FILE] [--dry-run] [--force] [--wait[=TIME]]",
+        "take a Pacemaker cluster's configuration, and say what of it does not hold here",
+        Live::Import,
+    ),
     Verb::live("cib query", "[FILE]", "print the CIB, or write it to a file", Live::CibQuery),
     Verb::live(
         "cib replace|push",

@@ -10,6 +10,7 @@
 //! One file a verb family. Ids are made as `pcs` makes them, so that scripts find what they expect.
 
 mod acl;
+mod adopt;
 mod agents;
 mod alert;
 mod catalog;
@@ -47,6 +48,7 @@ mod whole;
 mod words;
 mod work;
 
+pub use adopt::adopt;
 pub use agents::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
 pub use complete::candidates;
 pub use error::UserError;

@@ -21,7 +21,13 @@ fn cib() -> Cib {
 /// The remarks on a command, or the refusal.
 fn said(words: &str) -> Result<String, String> {
     let cib = cib();
-    let context = Context { cib: &cib, agents: &ByHeart, local_node: None, now: WallTime(0) };
+    let context = Context {
+        cib: &cib,
+        agents: &ByHeart,
+        local_node: None,
+        now: WallTime(0),
+        restraint: None,
+    };
     let words: Vec<String> = words.split(' ').map(str::to_owned).collect();
     let done = run(&words, &context).map_err(|error| error.to_string())?;
     Ok(done.messages.join("\n"))

@@ -47,7 +47,8 @@ fn shop(defaults: &str) -> Cib {
 
 #[track_caller]
 fn carry_out(cib: &mut Cib, line: &str) {
-    let context = Context { cib, agents: &ByHeart, local_node: Some("n1"), now: NOW };
+    let context =
+        Context { cib, agents: &ByHeart, local_node: Some("n1"), now: NOW, restraint: None };
     let outcome = run(&words(line), &context).unwrap_or_else(|error| panic!("{line}: {error}"));
     for change in outcome.changes_for(&cib.clone(), Author::default()) {
         apply(cib, &change, NOW).unwrap_or_else(|error| panic!("{line}: {error}"));

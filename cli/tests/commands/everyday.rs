@@ -226,7 +226,7 @@ fn tried(line: &str) -> Result<bool, String> {
     }
     let cib = xml::read(SHOP.as_bytes()).expect("a readable Cib");
     let (local_node, now) = (Some("n1"), WallTime(0));
-    match run(&words, &Context { cib: &cib, agents: &ByHeart, local_node, now }) {
+    match run(&words, &Context { cib: &cib, agents: &ByHeart, local_node, now, restraint: None }) {
         // Nothing runs in the shop: what is to be restarted or moved is missed.
         Err(UserError::Refused { what, .. }) if what.contains("runs nowhere") => Ok(true),
         done => done.map(|_| true).map_err(|error| error.to_string()),
@@ -260,7 +260,13 @@ fn habits_are_served() {
 #[test]
 fn a_new_cluster_answers_too() {
     let cib = rota_cib::Cib::default();
-    let context = Context { cib: &cib, agents: &ByHeart, local_node: None, now: WallTime(0) };
+    let context = Context {
+        cib: &cib,
+        agents: &ByHeart,
+        local_node: None,
+        now: WallTime(0),
+        restraint: None,
+    };
     for line in OF_NOTHING.lines() {
         let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
         run(&words, &context).unwrap_or_else(|error| panic!("{line}: {error}"));

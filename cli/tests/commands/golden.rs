@@ -93,8 +93,13 @@ fn real_commands_make_the_configurations_that_pcs_made() {
         let golden = xml::read(&document).unwrap();
         let mut cib = before(&golden);
         for line in std::fs::read_to_string(&path).unwrap().lines() {
-            let context =
-                Context { cib: &cib, agents: &Installed, local_node: None, now: WallTime(0) };
+            let context = Context {
+                cib: &cib,
+                agents: &Installed,
+                local_node: None,
+                now: WallTime(0),
+                restraint: None,
+            };
             let outcome = run(&words(line), &context).unwrap_or_else(|e| panic!("{line}: {e}"));
             commands += 1;
             let before = cib.config.clone();
@@ -129,4 +134,21 @@ fn compare(file: &str, ours: &Config, theirs: &Config) {
         assert_eq!(text(a), text(b), "{file}");
     }
     assert_eq!(xml::write_config(ours), xml::write_config(theirs), "{file}");
+}
+
+#[test]
+fn real_configurations_are_imported_to_the_letter_but_for_remote_nodes() {
+    for commands in files() {
+        let text = std::fs::read(commands.with_extension("")).expect("the Cib that they make");
+        let mut theirs = xml::read(&text).expect("a Cib").config;
+        let (kept, remarks) = crate::commands::adopt(&theirs, &crate::agents::ByHeart);
+        let is_said = |how: &str, id: &str| {
+            remarks.iter().any(|line| line.starts_with(how) && line.contains(&format!("'{id}'")))
+        };
+        theirs.nodes.retain(|node| !is_said("left out", &node.uname));
+        theirs.resources.retain(|resource| !is_said("left out", resource.id()));
+        theirs.constraints.retain(|constraint| !is_said("removed", constraint.id()));
+        assert!(kept == theirs, "{commands:?}: {remarks:#?}");
+        assert!(!remarks.iter().any(|line| line.starts_with("error")), "{remarks:#?}");
+    }
 }

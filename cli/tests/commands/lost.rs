@@ -26,7 +26,13 @@ const LEFT: &str = r#"in_ccm="false" crmd="offline" join="down" expected="down""
 fn fencing_stays_on_while_a_node_is_lost_unless_forced() {
     let set = |state: &str, words: &str| {
         let cib = cib(state);
-        let context = Context { cib: &cib, agents: &ByHeart, local_node: None, now: WallTime(0) };
+        let context = Context {
+            cib: &cib,
+            agents: &ByHeart,
+            local_node: None,
+            now: WallTime(0),
+            restraint: None,
+        };
         let words: Vec<String> = words.split(' ').map(str::to_owned).collect();
         run(&words, &context).map(|_| ()).map_err(|error| error.to_string())
     };

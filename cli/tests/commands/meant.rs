@@ -55,7 +55,7 @@ fn shop() -> Cib {
 
 fn tried(cib: &Cib, line: &str) -> Result<Outcome, UserError> {
     let (local_node, now) = (Some("n1"), WallTime(1_714_564_800));
-    run(&words(line), &Context { cib, agents: &ByHeart, local_node, now })
+    run(&words(line), &Context { cib, agents: &ByHeart, local_node, now, restraint: None })
 }
 
 #[track_caller]

@@ -45,7 +45,8 @@ fn database(scores: [Option<i32>; 3], promoted: usize) -> Cib {
 /// What is written when the role is on n2, with the scores of that moment.
 fn written(before: [Option<i32>; 3], then: [Option<i32>; 3]) -> Vec<String> {
     let cib = database(before, 1);
-    let context = Context { cib: &cib, agents: &ByHeart, local_node: Some("n1"), now: NOW };
+    let context =
+        Context { cib: &cib, agents: &ByHeart, local_node: Some("n1"), now: NOW, restraint: None };
     let outcome = run(&words("resource move db-clone n2 --promoted"), &context);
     let role: MovedRole = outcome.expect("it may move").moved_role.expect("it is a role");
     let changes = role.follow(&database(then, 2), NOW);

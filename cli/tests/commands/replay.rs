@@ -37,7 +37,8 @@ const SHOP: &str = r#"<cib validate-with="pacemaker-3.9" epoch="5" num_updates="
 </configuration><status/></cib>"#;
 
 fn told(cib: &Cib, line: &str) -> String {
-    let context = Context { cib, agents: &ByHeart, local_node: None, now: WallTime(0) };
+    let context =
+        Context { cib, agents: &ByHeart, local_node: None, now: WallTime(0), restraint: None };
     run(&words(line)[1..], &context).unwrap_or_else(|error| panic!("{line}: {error}")).text
 }
 
@@ -52,7 +53,13 @@ fn a_configuration_written_as_commands_makes_itself_again() {
         node.utilization.clear();
     }
     for line in commands.lines() {
-        let context = Context { cib: &again, agents: &ByHeart, local_node: None, now: WallTime(0) };
+        let context = Context {
+            cib: &again,
+            agents: &ByHeart,
+            local_node: None,
+            now: WallTime(0),
+            restraint: None,
+        };
         let made = run(&words(line)[1..], &context).unwrap_or_else(|e| panic!("{line}: {e}"));
         for change in made.changes_for(&again.clone(), Author::default()) {
             apply(&mut again, &change, WallTime(0)).unwrap_or_else(|e| panic!("{line}: {e}"));
@@ -75,7 +82,8 @@ fn a_configuration_written_as_commands_makes_itself_again() {
 fn a_ban_with_an_end_is_understood_when_it_is_typed_again() {
     let mut shop = xml::read(SHOP.as_bytes()).expect("a readable Cib");
     let carry_out = |cib: &mut Cib, line: &str| {
-        let context = Context { cib, agents: &ByHeart, local_node: None, now: WallTime(0) };
+        let context =
+            Context { cib, agents: &ByHeart, local_node: None, now: WallTime(0), restraint: None };
         let made = run(&words(line)[1..], &context).unwrap_or_else(|e| panic!("{line}: {e}"));
         cib.config = made.config.unwrap_or_else(|| panic!("{line}: nothing changed"));
     };

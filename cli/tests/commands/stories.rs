@@ -87,7 +87,8 @@ fn differences(before: &str, after: &str) -> Vec<String> {
 
 fn answer(cib: &mut Cib, line: &str) -> String {
     let words = words(line);
-    let context = Context { cib, agents: &ByHeart, local_node: Some("n1"), now: NOW };
+    let context =
+        Context { cib, agents: &ByHeart, local_node: Some("n1"), now: NOW, restraint: None };
     let answered = run(&words[1..], &context);
     // What the program does when it is given less must come to the same.
     let less = match needs(&words[1..]) {
@@ -186,8 +187,13 @@ fn a_word_that_nobody_looks_at_is_refused() {
             let asks_help = words.iter().any(|word| word == "help" || word == "--help");
             if is_good && !asks_help && !line.contains("--force") {
                 tried += 1;
-                let context =
-                    Context { cib: &before, agents: &ByHeart, local_node: Some("n1"), now: NOW };
+                let context = Context {
+                    cib: &before,
+                    agents: &ByHeart,
+                    local_node: Some("n1"),
+                    now: NOW,
+                    restraint: None,
+                };
                 if run(&words[1..], &context).is_ok() {
                     taken.push(words.join(" "));
                 }

@@ -28,7 +28,7 @@ pub(super) use defaults::{FORMS as DEFAULTS_FORMS, operation_defaults, resource_
 pub(super) use failures::{Depth, FAILCOUNT_FORMS, cleanup, failcount};
 pub(super) use operations::default_operations;
 pub(super) use state::{disable, enable};
-pub(super) use update::update;
+pub(super) use update::{agent_of, update};
 
 /// What `rota resource` knows.
 pub(super) const VERBS: &[Verb] = &[

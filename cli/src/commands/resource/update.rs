@@ -89,7 +89,8 @@ fn validate_now(work: &mut Work<'_>, id: &str) -> Result<(), UserError> {
     validate(work, &spec, &pairs)
 }
 
-fn agent_of(primitive: &Primitive) -> Option<AgentSpec> {
+/// The agent of a primitive that names one itself.
+pub fn agent_of(primitive: &Primitive) -> Option<AgentSpec> {
     Some(AgentSpec {
         class: primitive.class.as_ref()?.as_str().to_owned(),
         provider: primitive.provider.as_ref().map(ToString::to_string),

@@ -1,0 +1,47 @@
+//! What of a Pacemaker cluster's configuration holds here, and words for all that does not.
+
+use std::collections::BTreeSet;
+
+use rota_cib::resource::Resource;
+use rota_cib::validate::closed::{closed, is_remote};
+use rota_cib::validate::{Problem, Severity, validate};
+use rota_cib::{Cib, Config, Text};
+
+use super::agents::AgentMetadata;
+use super::{idle, refs, resource};
+
+/// The configuration without what no member could reach, and a line for all that will not be as it was.
+pub fn adopt(theirs: &Config, agents: &dyn AgentMetadata) -> (Config, Vec<String>) {
+    let mut cib = Cib { config: theirs.clone(), ..Cib::default() };
+    rota_node::unreachable::leave_out(&mut cib);
+    let mut kept = cib.config;
+    kept.templates.retain(|template| !is_remote(template));
+    let gone = &ids(theirs) - &ids(&kept);
+    let (mut remarks, stays) = (Vec::new(), closed(&kept));
+    for found in closed(theirs).iter().filter(|found| !stays.contains(found)) {
+        if let Problem::NotBuilt { what } = &found.problem {
+            remarks.push(format!("left out: '{}': {what} is not built yet", found.id));
+        }
+    }
+    remarks.extend(refs::remove(&mut kept, &gone));
+    remarks.extend(validate(&kept).iter().map(|found| match found.severity {
+        Severity::Error => format!("error: {found}"),
+        Severity::Warning => format!("warning: {found}"),
+    }));
+    for pair in kept.properties.iter().flat_map(|set| &set.pairs) {
+        let (name, value) =
+            (pair.name.as_deref().unwrap_or_default(), pair.value.as_deref().unwrap_or_default());
+        remarks.extend(
+            idle::instead(name, value).map(|here| format!("no effect: {name}={value}: {here}")),
+        );
+    }
+    let used: BTreeSet<_> = kept.all_primitives().filter_map(resource::agent_of).collect();
+    let missing = used.iter().filter(|agent| agents.describe(agent).is_none());
+    remarks.extend(missing.map(|agent| format!("not installed on this host: {agent}")));
+    (kept, remarks)
+}
+
+fn ids(config: &Config) -> BTreeSet<Text> {
+    let templates = config.templates.iter().map(|template| template.id.clone());
+    config.resources.iter().flat_map(Resource::ids).map(Text::from).chain(templates).collect()
+}
