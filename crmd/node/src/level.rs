@@ -43,7 +43,8 @@ pub const STAYS: u32 = 9;
 /// Since then a promotion takes the lasting scores of those who are not there away.
 pub const SUCCESSORS: u32 = 10;
 
-/// Since then a verdict on one life of a node frees nothing that another one has left running.
+/// Since then a verdict on one life of a node frees nothing that another one has left running; and a host
+/// whose new boot has answered a request to reboot it is switched on should it not join.
 pub const LEFT_RUNNING: u32 = 11;
 
 /// The private attribute by which a member says its level. Programs from before there were levels keep it

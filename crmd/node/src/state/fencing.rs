@@ -35,11 +35,19 @@ impl ClusterState {
 
     /// A verdict answers whoever asked. Who wanted the node to stay off wants that of all leaders to come: one
     /// of them may have it fenced once more, for a life that was lost before.
-    pub(super) fn fencing_is_answered(&mut self, verdict: &Verdict) {
+    pub(super) fn fencing_is_answered(&mut self, verdict: &Verdict, at: WallTime) {
         let Some(asked) = self.fence_asked.remove(&verdict.target) else { return };
         let is_off = matches!(verdict.proof, Proof::PoweredOff { .. });
         if is_off && asked.wish == rota_fencing::Wish::Off {
             self.left_off.insert(verdict.target.clone());
+        }
+        // The DC before may have switched this very boot off a moment ago, and nobody misses who is no member.
+        if matches!(verdict.proof, Proof::NewBoot { .. })
+            && asked.wish == rota_fencing::Wish::Reboot
+            && self.member_life(&verdict.target).is_none()
+            && self.level() >= level::LEFT_RUNNING
+        {
+            self.switched_on.insert(verdict.target.clone(), at);
         }
     }
 

@@ -173,7 +173,7 @@ impl ClusterState {
         if self.is_about_an_old_life(node, life) {
             let is_it = |asked: &FenceAsked| asked.life.map(|old| old.boot) == Some(life.boot);
             if self.fence_asked.get(target).is_some_and(is_it) {
-                self.fencing_is_answered(verdict);
+                self.fencing_is_answered(verdict, at);
             }
             return Ok(None);
         }
@@ -187,7 +187,7 @@ impl ClusterState {
             self.migrations_from(target, at, news)?;
         }
         self.ended.insert(node, life);
-        self.fencing_is_answered(verdict);
+        self.fencing_is_answered(verdict, at);
         if let Proof::Administrator { who } = &verdict.proof {
             self.fencing.push(
                 at,
@@ -227,7 +227,7 @@ impl ClusterState {
     ) -> Result<Option<Member>, Text> {
         let target = &verdict.target;
         if self.fence_asked.get(target).is_some_and(|asked| asked.life.is_none()) {
-            self.fencing_is_answered(verdict);
+            self.fencing_is_answered(verdict, at);
         }
         if !self.view.members.contains_key(&node) && !self.unclean.contains_key(&node) {
             self.change_all(book::node_ended(node, target), at)?;

@@ -168,3 +168,21 @@ fn a_late_verdict_on_an_old_life_frees_nothing_that_a_newer_one_left_running() {
     log.propose(Entry::Verdict(Verdict::new("n2".into(), Some(life(99, 1)), seen_off)));
     assert_eq!(log.state.life_left_behind(NodeId(2)), Some(life(2, 1)));
 }
+
+/// The DC that had switched it off was lost at once. The next one still heard it, and nobody switched it on.
+#[test]
+fn who_seems_to_have_rebooted_as_asked_is_looked_after_until_it_is_back() {
+    let (mut log, target) = (Log::new(), NodeName::from("n2"));
+    log.all_understand(rota_node::level::LEVEL);
+    log.view(&[(1, life(1, 1)), (3, life(3, 1))], &[]);
+    let (old, wish) = (Some(life(2, 1)), Wish::Reboot);
+    log.propose(Entry::FenceAsked { target: target.clone(), wish, by: "test".into(), life: old });
+    log.propose(Entry::Verdict(Verdict::new(
+        target.clone(),
+        old,
+        Proof::NewBoot { seen: life(22, 1) },
+    )));
+    assert!(log.state.switched_on.contains_key(&target));
+    log.view(&[(1, life(1, 1)), (2, life(22, 1)), (3, life(3, 1))], &[]);
+    assert!(log.state.switched_on.is_empty());
+}

@@ -319,8 +319,8 @@ impl World {
     fn expect_majority_without(&mut self, executor: usize, target: usize, told_at: Time) {
         let causes = self.causes(target, told_at);
         let Some((_, Failure { why, .. })) = causes.first() else { return };
-        // With the whole cluster the last ones are about to stop as well.
-        if self.is_asked_to_leave(executor, target) {
+        // With the whole cluster the last ones are about to stop as well; who asked the card may be gone by now.
+        if self.is_asked_to_leave(executor, target) || self.is_asked_to_leave(target, target) {
             return;
         }
         // Whom a card has switched off the cluster knows to be off.
