@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rota_cib::constraint::Role;
 use rota_cib::{Cib, Text};
-use rota_node::report::FencingReport;
+use rota_node::report::{FencingReport, StatusReport};
 
 use crate::client::Client;
 use crate::compat::view::{Instance, View, meant};
@@ -50,8 +50,8 @@ pub fn found(
     }
     let words: Vec<&str> = rest.into_iter().map(String::as_str).collect();
     let cib = client.cib()?;
-    let reasons = reasons(&cib);
     let report = client.status()?;
+    let reasons = reasons(&cib, &report);
     if empties {
         let own = report.via.to_string();
         let left = left_on(&View::new(cib, Some(report)), &words, &own);
@@ -86,9 +86,8 @@ fn left_on(view: &View, words: &[&str], own: &str) -> Option<String> {
 }
 
 /// Why resources do not run or are left alone, by their ids.
-fn reasons(cib: &Cib) -> Vec<(Text, String)> {
-    let zone = rota_settings::system_zone();
-    let options = rota_policy::Options { explain: true, zone, ..rota_policy::Options::default() };
+pub fn reasons(cib: &Cib, report: &StatusReport) -> Vec<(Text, String)> {
+    let options = report.restraint.clone().into_options(rota_settings::system_zone());
     let plan = rota_policy::plan(cib, now(), &options);
     plan.stuck.iter().map(|stuck| (stuck.resource.clone(), stuck.line())).collect()
 }
@@ -188,6 +187,10 @@ impl Asked<'_> {
             } else {
                 what.into()
             });
+        }
+        // What has only begun counts as active, and may yet fail.
+        if let Some((task, node)) = one.pending.as_ref().filter(|(task, _)| task != "monitor") {
+            return Some(format!("is still in its {task} on {node}"));
         }
         // A clone need not run everywhere.
         let runs = all.iter().any(|other| other.id == one.id && other.is_active());
@@ -321,6 +324,14 @@ mod tests {
         assert!(told.starts_with("n1 still runs web: nobody manages it there"), "{told}");
         change(&mut now, |web| web.nodes.clear());
         assert!(!left(&now, &["--all"]));
+    }
+
+    /// `move --wait=2` said "runs" of a start that took six seconds.
+    #[test]
+    fn what_is_being_started_does_not_run_yet() {
+        let mut now = view("Started", 0);
+        change(&mut now, |web| web.pending = Some(("start".into(), "n1".into())));
+        assert_eq!(judge("move web n1", &now).unwrap_err(), "web is still in its start on n1");
     }
 
     fn change(view: &mut View, with: impl FnOnce(&mut Instance)) {

@@ -111,6 +111,6 @@ fn line(one: &Running) -> String {
     .filter_map(|(is_so, mark)| is_so.then_some(mark))
     .collect();
     let width = 24usize.saturating_sub(indent);
-    let role = one.role.as_str();
+    let role = one.doing.as_deref().unwrap_or(one.role.as_str());
     format!("{:indent$}{:<width$} {:<28} {role}{nodes}{marks}", "", one.id, one.agent)
 }

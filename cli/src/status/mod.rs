@@ -48,12 +48,13 @@ pub fn page(words: &Words<'_>) -> Result<String, Error> {
         "json" if what.is_none() => Ok(client.status_json()? + "\n"),
         "text" => {
             let mut report = seen(&mut client)?;
+            let whole = report.clone();
             what.map_or(Ok(()), |what| narrow::narrow(&mut report, what))?;
             if words.has("--hide-inactive") {
                 report.resources.retain(|resource| !resource.nodes.is_empty());
             }
             let links = if words.has("--full") { links(&report) } else { String::new() };
-            Ok(text(&report) + &links)
+            Ok(part_of(&whole, &report) + &links)
         }
         "json" => Err(Error::Usage("JSON has all of it: leave the name out".to_owned())),
         other => Err(Error::Usage(format!("--output-format {other}: give text or json"))),
@@ -75,20 +76,23 @@ pub fn seen(client: &mut Client) -> Result<StatusReport, Error> {
 
 /// Only the DC knows its plan; seen from another node it is worked out from the same state.
 fn work_out_reasons(report: &mut StatusReport, cib: &rota_cib::Cib) {
-    let zone = rota_settings::system_zone();
-    let options = rota_policy::Options { explain: true, zone, ..rota_policy::Options::default() };
-    let plan = rota_policy::plan(cib, crate::edit::now(), &options);
-    for resource in &mut report.resources {
-        let stuck = plan.stuck.iter().find(|stuck| stuck.resource == resource.id);
-        resource.why = stuck.map(|stuck| stuck.line().into());
+    let reasons = crate::settled::reasons(cib, report);
+    for resource in report.resources.iter_mut().filter(|resource| resource.why.is_none()) {
+        let found = reasons.iter().find(|(id, _)| *id == resource.id);
+        resource.why = found.map(|(_, why)| why.into());
     }
 }
 
 /// The report as people read it.
 pub fn text(report: &StatusReport) -> String {
+    part_of(report, report)
+}
+
+/// The same of a part; what is counted is the whole.
+fn part_of(whole: &StatusReport, part: &StatusReport) -> String {
     let mut out = String::new();
     // Writing into a String cannot fail.
-    let _ = write_text(&mut out, report);
+    let _ = write_text(&mut out, whole, part);
     out
 }
 
@@ -127,14 +131,16 @@ fn links(report: &StatusReport) -> String {
     out
 }
 
-fn write_text(out: &mut String, report: &StatusReport) -> std::fmt::Result {
-    writeln!(out, "{}\n{}", headline(report), counts(report))?;
+fn write_text(out: &mut String, whole: &StatusReport, report: &StatusReport) -> std::fmt::Result {
+    writeln!(out, "{}\n{}", headline(whole), counts(whole))?;
     write_troubles(out, report)?;
     writeln!(out, "\nNodes:")?;
     for node in &report.nodes {
         writeln!(out, "  {:<16} {}", node.name.as_str(), of_node(node))?;
     }
-    write_resources(out, report)?;
+    if whole.resources.is_empty() || !report.resources.is_empty() {
+        write_resources(out, report)?;
+    }
     write_fencing(out, report)?;
     if !report.pending.is_empty() {
         writeln!(out, "\nGoing on:")?;

@@ -281,6 +281,11 @@ fn vips(written: &BTreeMap<String, Placed>, networks: &[Network]) -> Result<Vec<
                 let wrong = format!("{address} is in none of [networks]");
                 return Err(Found::at(text.span(), wrong, "add its network, or correct it"));
             };
+            // RFC 3021: a network of two addresses has neither.
+            if *prefix < 31 && [0, u32::MAX << prefix].contains(&(u32::from(address) << prefix)) {
+                let wrong = format!("{address} stands for its whole network");
+                return Err(Found::at(text.span(), wrong, "take an address that a host can have"));
+            }
             let number = if addresses.len() > 1 { format!("-{}", at + 1) } else { String::new() };
             let id = format!("vip-{name}{number}");
             vips.push(Vip { name: name.clone(), id, address, prefix: *prefix });

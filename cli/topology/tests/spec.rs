@@ -82,6 +82,7 @@ fn mistakes_are_answered_as_the_golden_file_says() {
         (Collapsed, "[11-13]\", bmcs", "[11,11,12]\", bmcs"),
         (Collapsed, "internal = \"10.3.1.100\"", "inner = \"10.3.1.100\""),
         (Collapsed, "10.3.2.100", "10.4.2.100"),
+        (Collapsed, "10.3.2.100", "10.3.2.255"),
         (Collapsed, "10.3.1.100", "10.3.1.11"),
         (Collapsed, "10.3.1.100", "10.3.1.300"),
         (Collapsed, "10.3.1.0/24", "10.3.1.0"),

@@ -104,8 +104,9 @@ fn check_move(work: &Work<'_>, asked: &Asked<'_>, id: &Text) -> Result<(), UserE
         return Ok(());
     }
     if let Some(node) = asked.node.filter(|node| places == [*node]) {
+        let role = if asked.role == Role::Promoted { " --promoted" } else { "" };
         let keep =
-            format!("to keep it there: rota resource move-with-constraint {resource} {node}");
+            format!("to keep it there: rota resource move-with-constraint {resource} {node}{role}");
         return Err(UserError::refused(format!("'{resource}' is on {node} already"), keep));
     }
     let mut left = work.config.clone();
@@ -302,7 +303,11 @@ pub(super) fn clear(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError
         !(is_meant && role_fits && (!only_expired || is_expired(c, now, &zone, &index)))
     });
     if work.config.constraints.len() == before {
-        work.remark(format!("there was nothing to clear for '{}'", asked.resource));
+        let around =
+            original.resource_holding(asked.resource).filter(|top| top.id() != asked.resource);
+        let around =
+            around.map(|top| format!("; it is a part of '{}'", top.id())).unwrap_or_default();
+        work.remark(format!("there was nothing to clear for '{}'{around}", asked.resource));
     }
     Ok(())
 }
