@@ -85,5 +85,5 @@ wsrep_provider_options = "gcache.size=32M; gmcast.listen_addr=tcp://{address}:45
 FILL = """set -e
 install -d -o mysql -g adm /var/log/mysql
 rm -rf /var/lib/mysql; install -d -o mysql -g mysql /var/lib/mysql
-mariadb-install-db --user=mysql --wsrep-on=OFF >/dev/null
+mariadb-install-db --user=mysql --wsrep-on=OFF --skip-test-db >/dev/null
 """
