@@ -32,3 +32,9 @@ mod random;
 mod replay;
 #[path = "commands/stories.rs"]
 mod stories;
+
+/// What a command knows that works on a file, with the agents that are known by heart.
+fn on_file(cib: &rota_cib::Cib) -> commands::Context<'_> {
+    let (agents, now) = (&agents::ByHeart, rota_ids::WallTime(0));
+    commands::Context { cib, agents, local_node: None, now, restraint: None }
+}

@@ -1,10 +1,8 @@
 //! A board in a host switches that host off, whoever it is asked for.
 
 use rota_cib::{Cib, xml};
-use rota_ids::WallTime;
 
-use crate::agents::ByHeart;
-use crate::commands::{Context, run};
+use crate::commands::run;
 
 /// A cluster of n1, n2, n3 with a board in n1.
 fn cib() -> Cib {
@@ -21,13 +19,7 @@ fn cib() -> Cib {
 /// The remarks on a command, or the refusal.
 fn said(words: &str) -> Result<String, String> {
     let cib = cib();
-    let context = Context {
-        cib: &cib,
-        agents: &ByHeart,
-        local_node: None,
-        now: WallTime(0),
-        restraint: None,
-    };
+    let context = crate::on_file(&cib);
     let words: Vec<String> = words.split(' ').map(str::to_owned).collect();
     let done = run(&words, &context).map_err(|error| error.to_string())?;
     Ok(done.messages.join("\n"))

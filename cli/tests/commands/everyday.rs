@@ -260,13 +260,7 @@ fn habits_are_served() {
 #[test]
 fn a_new_cluster_answers_too() {
     let cib = rota_cib::Cib::default();
-    let context = Context {
-        cib: &cib,
-        agents: &ByHeart,
-        local_node: None,
-        now: WallTime(0),
-        restraint: None,
-    };
+    let context = crate::on_file(&cib);
     for line in OF_NOTHING.lines() {
         let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
         run(&words, &context).unwrap_or_else(|error| panic!("{line}: {error}"));

@@ -5,10 +5,9 @@ use std::time::Duration;
 use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
 
-use crate::agents::ByHeart;
 use crate::commands::{
-    Asked, Context, Live, Run, UserError, Words, consequences, help, is_own, is_secret, members_of,
-    run, take_general, verbs,
+    Asked, Live, Run, UserError, Words, consequences, help, is_own, is_secret, members_of, run,
+    take_general, verbs,
 };
 
 fn line(words: &str) -> Vec<String> {
@@ -41,13 +40,7 @@ fn every_command_has_a_name_of_its_own_and_help() {
 #[test]
 fn what_asks_the_living_cluster_touches_no_file() {
     let cib = Cib::default();
-    let context = Context {
-        cib: &cib,
-        agents: &ByHeart,
-        local_node: None,
-        now: WallTime(0),
-        restraint: None,
-    };
+    let context = crate::on_file(&cib);
     let mut asked: Vec<Live> = Vec::new();
     for verb in verbs() {
         let Run::Live(live) = verb.run else { continue };
@@ -61,13 +54,8 @@ fn what_asks_the_living_cluster_touches_no_file() {
 /// That a majority decides helps nobody who has none.
 #[test]
 fn who_wants_to_unblock_the_quorum_is_told_the_ways_out() {
-    let context = Context {
-        cib: &Cib::default(),
-        agents: &ByHeart,
-        local_node: None,
-        now: WallTime(0),
-        restraint: None,
-    };
+    let cib = Cib::default();
+    let context = crate::on_file(&cib);
     let said = run(&line("quorum unblock"), &context).expect_err("it is no command of ours");
     for way in ["cluster recover", "stonith confirm"] {
         assert!(said.to_string().contains(way), "{said}");
@@ -128,13 +116,8 @@ fn words_that_people_know_from_elsewhere_are_answered_with_what_to_type_here() {
 /// Scripts clean up with them, and end at the first command that fails.
 #[test]
 fn where_there_is_nothing_to_do_a_command_says_why_and_ends_well() {
-    let context = Context {
-        cib: &Cib::default(),
-        agents: &ByHeart,
-        local_node: None,
-        now: WallTime(0),
-        restraint: None,
-    };
+    let cib = Cib::default();
+    let context = crate::on_file(&cib);
     for typed in [
         "stonith history cleanup n2",
         "host deauth n1 n2",

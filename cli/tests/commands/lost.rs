@@ -3,8 +3,7 @@
 use rota_cib::xml;
 use rota_ids::WallTime;
 
-use crate::agents::ByHeart;
-use crate::commands::{Context, Needs, needs, objection_for_lost_nodes, run};
+use crate::commands::{Needs, needs, objection_for_lost_nodes, run};
 
 /// n1 is a member; n2 is as `state` says.
 fn cib(state: &str) -> rota_cib::Cib {
@@ -26,13 +25,7 @@ const LEFT: &str = r#"in_ccm="false" crmd="offline" join="down" expected="down""
 fn fencing_stays_on_while_a_node_is_lost_unless_forced() {
     let set = |state: &str, words: &str| {
         let cib = cib(state);
-        let context = Context {
-            cib: &cib,
-            agents: &ByHeart,
-            local_node: None,
-            now: WallTime(0),
-            restraint: None,
-        };
+        let context = crate::on_file(&cib);
         let words: Vec<String> = words.split(' ').map(str::to_owned).collect();
         run(&words, &context).map(|_| ()).map_err(|error| error.to_string())
     };

@@ -4,8 +4,7 @@ use rota_cib::change::{Author, apply};
 use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
 
-use crate::agents::ByHeart;
-use crate::commands::{Context, run};
+use crate::commands::run;
 use crate::stories::words;
 
 const SHOP: &str = r#"<cib validate-with="pacemaker-3.9" epoch="5" num_updates="0" admin_epoch="0"><configuration>
@@ -37,8 +36,7 @@ const SHOP: &str = r#"<cib validate-with="pacemaker-3.9" epoch="5" num_updates="
 </configuration><status/></cib>"#;
 
 fn told(cib: &Cib, line: &str) -> String {
-    let context =
-        Context { cib, agents: &ByHeart, local_node: None, now: WallTime(0), restraint: None };
+    let context = crate::on_file(cib);
     run(&words(line)[1..], &context).unwrap_or_else(|error| panic!("{line}: {error}")).text
 }
 
@@ -53,13 +51,7 @@ fn a_configuration_written_as_commands_makes_itself_again() {
         node.utilization.clear();
     }
     for line in commands.lines() {
-        let context = Context {
-            cib: &again,
-            agents: &ByHeart,
-            local_node: None,
-            now: WallTime(0),
-            restraint: None,
-        };
+        let context = crate::on_file(&again);
         let made = run(&words(line)[1..], &context).unwrap_or_else(|e| panic!("{line}: {e}"));
         for change in made.changes_for(&again.clone(), Author::default()) {
             apply(&mut again, &change, WallTime(0)).unwrap_or_else(|e| panic!("{line}: {e}"));
@@ -82,8 +74,7 @@ fn a_configuration_written_as_commands_makes_itself_again() {
 fn a_ban_with_an_end_is_understood_when_it_is_typed_again() {
     let mut shop = xml::read(SHOP.as_bytes()).expect("a readable Cib");
     let carry_out = |cib: &mut Cib, line: &str| {
-        let context =
-            Context { cib, agents: &ByHeart, local_node: None, now: WallTime(0), restraint: None };
+        let context = crate::on_file(cib);
         let made = run(&words(line)[1..], &context).unwrap_or_else(|e| panic!("{line}: {e}"));
         cib.config = made.config.unwrap_or_else(|| panic!("{line}: nothing changed"));
     };
