@@ -12,7 +12,7 @@ use rota_ids::Text;
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
-use crate::child::{self, Ended, Failed};
+use crate::child::{self, End, Ended};
 use crate::device::DeviceCall;
 use crate::helped;
 use crate::limits::ASKED_AGAIN_UNTIL;
@@ -108,7 +108,7 @@ impl Agent<'_> {
             Action::Status => self.status().await,
             // A device with one host answers 2 while that host is off, and works all the same.
             Action::Monitor => match self.ask("monitor").await {
-                Ok(Ended { code: Some(0 | STATUS_OFF), .. }) => Reply::Works,
+                Ok(Ended { end: End::Exited(0 | STATUS_OFF), .. }) => Reply::Works,
                 Ok(ended) => self.failed("monitor", &ended),
                 Err(reply) => reply,
             },
@@ -118,8 +118,7 @@ impl Agent<'_> {
     /// The nodes that the device lists, with their names there.
     pub async fn list(&self) -> Result<Listing, Error> {
         match self.ask("list").await {
-            Ok(Ended { code: Some(0), stdout, .. }) => {
-                let text = String::from_utf8_lossy(&stdout);
+            Ok(Ended { end: End::Exited(0), stdout: text, .. }) => {
                 let plug = |line: &str| {
                     // Some write a table: name, number and state, with blanks between them.
                     let name = || line.split_whitespace().next().unwrap_or_default().to_owned();
@@ -155,7 +154,7 @@ impl Agent<'_> {
             return refused;
         }
         let ended = match self.ask("off").await {
-            Ok(ended @ Ended { code: Some(0), .. }) => ended,
+            Ok(ended @ Ended { end: End::Exited(0), .. }) => ended,
             Ok(ended) => return self.failed("off", &ended),
             Err(reply) => return reply,
         };
@@ -190,7 +189,7 @@ impl Agent<'_> {
     /// Whether a machine that was off before it was told to be may only sleep. One that need not be there at
     /// all could not be woken.
     fn may_sleep(&self, told: &Ended) -> bool {
-        let (call, words) = (self.call, String::from_utf8_lossy(&told.stdout));
+        let (call, words) = (self.call, &told.stdout);
         words.contains(NO_ORDER_GIVEN)
             && KEEP_MEMORY.contains(&call.agent.as_str())
             && call.params.get(MISSING).is_none_or(is_no)
@@ -215,8 +214,8 @@ impl Agent<'_> {
 
     async fn status(&self) -> Reply {
         match self.ask("status").await {
-            Ok(Ended { code: Some(STATUS_OFF), .. }) => Reply::Off,
-            Ok(Ended { code: Some(0), .. }) => Reply::On,
+            Ok(Ended { end: End::Exited(STATUS_OFF), .. }) => Reply::Off,
+            Ok(Ended { end: End::Exited(0), .. }) => Reply::On,
             Ok(ended) => self.failed("status", &ended),
             Err(reply) => reply,
         }
@@ -224,7 +223,7 @@ impl Agent<'_> {
 
     async fn judged(&self, action: &str, good: impl Fn(&Ended) -> Reply) -> Reply {
         match self.ask(action).await {
-            Ok(ended @ Ended { code: Some(0), .. }) => good(&ended),
+            Ok(ended @ Ended { end: End::Exited(0), .. }) => good(&ended),
             Ok(ended) => self.failed(action, &ended),
             Err(reply) => reply,
         }
@@ -238,7 +237,7 @@ impl Agent<'_> {
         loop {
             let ended = self.ask_once(action).await?;
             left = left.saturating_sub(1);
-            let is_answer = matches!(ended.code, Some(0 | STATUS_OFF));
+            let is_answer = matches!(ended.end, End::Exited(0 | STATUS_OFF));
             if is_answer || left == 0 || Instant::now() >= last {
                 return Ok(ended);
             }
@@ -262,16 +261,17 @@ impl Agent<'_> {
         let input =
             self.input(action).map_err(|error| Reply::Refused { why: error.to_string().into() })?;
         let socket = self.tools.map(|tools| tools.socket.as_path());
-        let ended = child::run(self.path, &[], input.as_bytes(), socket, self.deadline).await;
-        ended.map_err(|failed| match failed {
-            Failed::TimeUp => {
+        let ended = child::run(self.path, &[], &input, socket, self.deadline).await;
+        match &ended.end {
+            End::TimedOut => {
                 let why = format!("{action}: the agent was killed at its deadline");
-                Reply::TimedOut { why: why.into() }
+                Err(Reply::TimedOut { why: why.into() })
             }
-            Failed::Start { program, source } => {
-                Reply::Unreachable { why: format!("{program}: {source}").into() }
+            End::Failed(why) => {
+                Err(Reply::Unreachable { why: format!("{}: {why}", self.path.display()).into() })
             }
-        })
+            End::Exited(_) | End::Signaled(_) | End::Cancelled | End::Lost => Ok(ended),
+        }
     }
 
     /// What the agent reads.
@@ -311,7 +311,10 @@ impl Agent<'_> {
 
     /// Exit code 1 may mean a refusal or silence; another try elsewhere may help.
     fn failed(&self, action: &str, ended: &Ended) -> Reply {
-        let code = ended.code.map_or("a signal".into(), |code| format!("code {code}"));
+        let code = match ended.end {
+            End::Exited(code) => format!("code {code}"),
+            _ => "a signal".into(),
+        };
         let words = last_words(ended, &self.call.params);
         Reply::Unreachable { why: format!("{action} ended with {code}: {words}").into() }
     }
@@ -325,8 +328,7 @@ pub(crate) fn without_corosync(agent: &str) -> Option<Reply> {
 
 /// The end of what the agent said, without its secrets.
 fn last_words(ended: &Ended, params: &Params) -> String {
-    let said = if ended.stderr.is_empty() { &ended.stdout } else { &ended.stderr };
-    let text = String::from_utf8_lossy(said);
+    let text = if ended.stderr.is_empty() { &ended.stdout } else { &ended.stderr };
     let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
     let last = lines.last().copied().unwrap_or("no words");
     // Upstream agents write the time before it, which makes equal reasons different.

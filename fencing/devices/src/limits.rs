@@ -5,13 +5,6 @@ use std::time::Duration;
 /// Output kept of an agent; the largest meta-data of the field has about 40 KiB.
 pub(crate) const OUTPUT_BYTES_MAX: usize = 256 * 1024;
 
-/// After an agent's end its last words may still be in the pipe; a grandchild that holds the pipe
-/// open is not waited for.
-pub(crate) const OUTPUT_GRACE: Duration = Duration::from_millis(100);
-
-/// How long the end of a killed agent is waited for: the answer is known without it.
-pub(crate) const KILLED_WAIT: Duration = Duration::from_secs(1);
-
 /// How long an agent may take to describe itself. Python starts slowly on a busy host.
 pub(crate) const METADATA_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -40,6 +33,9 @@ pub(crate) const COMMANDS_MAX: u8 = 60;
 /// How long a BMC may be busy with an order before it is given again. Some switch the power
 /// before they answer anything else.
 pub(crate) const ORDER_WAIT: Duration = Duration::from_secs(2);
+
+/// How long a BMC may be silent in a session that was kept before another one is opened: it may have restarted.
+pub(crate) const KEPT_WAIT: Duration = Duration::from_millis(500);
 
 /// The pause before a handshake that the BMC asked to repeat.
 pub(crate) const AGAIN_PAUSE: Duration = Duration::from_millis(100);

@@ -2,10 +2,7 @@
 //!
 //! The format is the fence-agent API's XML (`lib/metadata.rng` of fence-agents).
 
-use quick_xml::Reader;
-use quick_xml::XmlVersion;
-use quick_xml::escape::resolve_predefined_entity;
-use quick_xml::events::{BytesRef, BytesStart, Event};
+use rota_calling::metadata as said;
 use rota_fencing::agents;
 use rota_ids::Text;
 
@@ -130,6 +127,26 @@ impl Parameter {
     }
 }
 
+impl From<said::Parameter> for Parameter {
+    fn from(said: said::Parameter) -> Self {
+        Self {
+            name: said.name.into(),
+            required: said.required,
+            deprecated: said.deprecated.is_some(),
+            obsoletes: said.obsoletes.map(Text::from),
+            kind: match said.kind.as_str() {
+                "boolean" => Kind::Boolean,
+                "integer" => Kind::Integer,
+                "second" => Kind::Second,
+                "select" => Kind::Select(said.choices.into_iter().map(Text::from).collect()),
+                _ => Kind::String,
+            },
+            default: said.default.map(Text::from),
+            short: said.shortdesc.into(),
+        }
+    }
+}
+
 impl Kind {
     /// What is wrong with this value, if anything, as the end of a sentence.
     pub fn problem_with(&self, value: &str) -> Option<String> {
@@ -177,99 +194,22 @@ impl Metadata {
 
     /// Reads an agent's description. The error is a sentence for people.
     pub fn parse(xml: &str) -> Result<Self, String> {
-        let mut reader = Reader::from_str(xml);
-        let mut found = Self::default();
-        let mut current: Option<Parameter> = None;
-        let mut inside = Vec::new();
-        let mut words = String::new();
-        loop {
-            let event = reader.read_event().map_err(|e| {
-                format!("meta-data is not XML at byte {}: {e}", reader.buffer_position())
-            })?;
-            match event {
-                Event::Eof => break,
-                Event::Start(tag) => {
-                    inside.push(name_of(&tag));
-                    words.clear();
-                    found.take(&tag, &mut current)?;
-                }
-                Event::Empty(tag) => {
-                    found.take(&tag, &mut current)?;
-                    found.end(&name_of(&tag), "", &mut current);
-                }
-                Event::End(_) => {
-                    let ended = inside.pop().unwrap_or_default();
-                    found.end(&ended, words.trim(), &mut current);
-                }
-                Event::Text(text) => words.push_str(&text),
-                Event::GeneralRef(reference) => words.push_str(&character(&reference)?),
-                Event::CData(_)
-                | Event::Comment(_)
-                | Event::Decl(_)
-                | Event::PI(_)
-                | Event::DocType(_) => {}
-            }
-        }
-        if found.name.is_empty() {
+        let said = said::Metadata::parse(xml).map_err(|error| error.to_string())?;
+        if said.name.is_empty() {
             return Err("meta-data has no <resource-agent name=...>".into());
         }
-        Ok(found)
-    }
-
-    fn take(
-        &mut self,
-        tag: &BytesStart<'_>,
-        current: &mut Option<Parameter>,
-    ) -> Result<(), String> {
-        match name_of(tag).as_str() {
-            "resource-agent" => {
-                self.name = attribute(tag, "name")?.unwrap_or_default();
-                self.short = attribute(tag, "shortdesc")?.unwrap_or_default();
-            }
-            "parameter" => {
-                let mut parameter =
-                    Parameter::string(&attribute(tag, "name")?.unwrap_or_default(), "");
-                parameter.required = flag(tag, "required")?;
-                parameter.deprecated = flag(tag, "deprecated")?;
-                parameter.obsoletes = attribute(tag, "obsoletes")?;
-                *current = Some(parameter);
-            }
-            "content" => {
-                if let Some(parameter) = current {
-                    parameter.default = attribute(tag, "default")?;
-                    parameter.kind = match attribute(tag, "type")?.as_deref() {
-                        Some("boolean") => Kind::Boolean,
-                        Some("integer") => Kind::Integer,
-                        Some("second") => Kind::Second,
-                        Some("select") => Kind::Select(Vec::new()),
-                        Some(_) | None => Kind::String,
-                    };
-                }
-            }
-            "option" => {
-                if let (Some(Parameter { kind: Kind::Select(values), .. }), Some(value)) =
-                    (current, attribute(tag, "value")?)
-                {
-                    values.push(value);
-                }
-            }
-            "action" => self.actions.push(ActionInfo {
-                name: attribute(tag, "name")?.unwrap_or_default(),
-                automatic: flag(tag, "automatic")?,
-                on_target: flag(tag, "on_target")?,
-            }),
-            _ => {}
-        }
-        Ok(())
-    }
-
-    fn end(&mut self, tag: &str, words: &str, current: &mut Option<Parameter>) {
-        match (tag, current.as_mut()) {
-            ("shortdesc", Some(parameter)) => parameter.short = words.into(),
-            ("longdesc", None) => self.long = words.into(),
-            ("parameter", Some(_)) => self.parameters.extend(current.take()),
-            (_, Some(_) | None) => {}
-        }
+        let action = |said: said::ActionSpec| ActionInfo {
+            name: said.name.into(),
+            automatic: said.automatic,
+            on_target: said.on_target,
+        };
+        Ok(Self {
+            name: said.name.into(),
+            short: said.shortdesc.into(),
+            long: said.longdesc.into(),
+            parameters: said.parameters.into_iter().map(Parameter::from).collect(),
+            actions: said.actions.into_iter().map(action).collect(),
+        })
     }
 
     /// The description as the fence-agent API wants it.
@@ -334,30 +274,4 @@ impl Parameter {
 
 fn escaped(text: &str) -> std::borrow::Cow<'_, str> {
     quick_xml::escape::escape(text)
-}
-
-/// The text of `&quot;` or `&#39;`.
-fn character(reference: &BytesRef<'_>) -> Result<String, String> {
-    if let Some(c) = reference.resolve_char_ref().map_err(|e| format!("meta-data: {e}"))? {
-        return Ok(c.into());
-    }
-    resolve_predefined_entity(reference)
-        .map(str::to_owned)
-        .ok_or_else(|| "meta-data has an unknown entity".into())
-}
-
-fn name_of(tag: &BytesStart<'_>) -> String {
-    tag.name().as_ref().to_owned()
-}
-
-fn attribute(tag: &BytesStart<'_>, name: &str) -> Result<Option<Text>, String> {
-    let found = tag.try_get_attribute(name).map_err(|e| format!("meta-data: {e}"))?;
-    found
-        .map(|a| a.normalized_value(XmlVersion::Implicit1_0).map(|v| Text::from(v.as_ref())))
-        .transpose()
-        .map_err(|e| format!("meta-data: {e}"))
-}
-
-fn flag(tag: &BytesStart<'_>, name: &str) -> Result<bool, String> {
-    Ok(attribute(tag, name)?.is_some_and(|value| value == "1" || value == "true"))
 }

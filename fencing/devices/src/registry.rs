@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
+use rota_calling::metadata::distance;
 use rota_fencing::{Action, Reply};
 use rota_ids::Text;
 use tokio::task::spawn_blocking;
@@ -13,7 +14,7 @@ use tokio::time::{Instant, timeout_at};
 use crate::Error;
 use crate::agent::{self, Agent};
 use crate::builtin::BuiltIn;
-use crate::child::{self, Ended};
+use crate::child::{self, End};
 use crate::device::{DeviceCall, Params};
 use crate::limits::{METADATA_TIMEOUT, MISSPELT_DISTANCE_MAX};
 use crate::listing::Listing;
@@ -208,12 +209,13 @@ async fn describe(agent: &str, path: &Path, end: Instant) -> Result<Metadata, Er
     let failed = |problem: String| Error::Agent { agent: agent.into(), problem: problem.into() };
     // Both ways: small agents know standard input alone, and without a word there some would do what they
     // do by default, which is to reboot.
-    let ended = child::run(path, &["-o", "metadata"], b"action=metadata\n", None, end).await;
-    match ended.map_err(|error| failed(error.to_string()))? {
-        Ended { code: Some(0), stdout, .. } => {
-            Metadata::parse(&String::from_utf8_lossy(&stdout)).map_err(failed)
-        }
-        Ended { .. } => Err(failed("did not describe itself".into())),
+    let input = String::from("action=metadata\n").into();
+    let ended = child::run(path, &["-o", "metadata"], &input, None, end).await;
+    match ended.end {
+        End::Exited(0) => Metadata::parse(&ended.stdout).map_err(failed),
+        End::TimedOut => Err(failed("killed at its deadline".into())),
+        End::Failed(why) => Err(failed(format!("could not be run: {why}"))),
+        _ => Err(failed("did not describe itself".into())),
     }
 }
 
@@ -274,18 +276,4 @@ fn unknown(metadata: &Metadata, name: &str) -> String {
         Some(near) => format!("is unknown to the agent; did you mean {}?", near.name),
         None => "is unknown to the agent".into(),
     }
-}
-
-/// Insertions, deletions and replacements between two names (Levenshtein).
-fn distance(a: &str, b: &str) -> usize {
-    let mut row: Vec<usize> = (0..=b.len()).collect();
-    for (i, x) in a.bytes().enumerate() {
-        let mut diagonal = std::mem::replace(&mut row[0], i + 1);
-        for (j, y) in b.bytes().enumerate() {
-            let replaced = diagonal + usize::from(x != y);
-            diagonal = row[j + 1];
-            row[j + 1] = replaced.min(diagonal + 1).min(row[j] + 1);
-        }
-    }
-    row[b.len()]
 }

@@ -15,9 +15,9 @@ use std::process::Command;
 use nix::sys::signal::{SigSet, Signal, killpg};
 use nix::unistd::{Pid, getpgrp, getpid};
 
-use crate::begin::is_passing;
 use crate::child::End;
 use crate::limits::SPAWN_AGAIN;
+use rota_calling::is_passing;
 
 /// What the keeper exits with when it could not start the agent.
 const NOT_STARTED: u8 = 127;

@@ -11,7 +11,6 @@
 //!
 //! [`metadata`] is pure: no clock, no process, no disk. When a monitor is due, `rota-node` knows.
 
-mod begin;
 mod child;
 mod command;
 mod drop_in;

@@ -2,16 +2,7 @@
 
 use std::time::Duration;
 
-/// How long a process group has between TERM and KILL. Agents that clean up on TERM do so in
-/// milliseconds; each moment more delays the recovery that waits for the timeout.
-pub const TERM_GRACE: Duration = Duration::from_millis(500);
-
-/// How long we wait for a killed agent to be gone. Only a process stuck in the kernel (a dead
-/// disk, a dead NFS server) takes longer; its action has failed all the same.
-pub const KILL_WAIT: Duration = Duration::from_secs(2);
-
-/// How often a killed group is looked at until it is gone.
-pub(crate) const KILL_POLL: Duration = Duration::from_millis(10);
+pub use rota_calling::limits::{KILL_POLL, KILL_WAIT, SPAWN_AGAIN, TERM_GRACE};
 
 /// How long another action waits for a recurring monitor before it kills it. Most monitors end
 /// within this time; one that hangs must not keep a stop from running.
@@ -33,9 +24,6 @@ pub const METADATA_BYTES: usize = 1024 * 1024;
 /// How long an agent may take to print its meta-data.
 pub const METADATA_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// How deep meta-data may nest; the standard needs five levels.
-pub const METADATA_DEPTH: usize = 32;
-
 /// Size from which the journal is written anew with only what still matters.
 pub const JOURNAL_BYTES: u64 = 256 * 1024;
 
@@ -47,7 +35,3 @@ pub const ORPHAN_POLL: Duration = Duration::from_millis(20);
 
 /// How often a unit that is starting or stopping is looked at.
 pub const UNIT_POLL: Duration = Duration::from_millis(250);
-
-/// An agent that could not be started for want of memory, processes or files is tried again after
-/// this long: others end all the time.
-pub(crate) const SPAWN_AGAIN: Duration = Duration::from_millis(100);

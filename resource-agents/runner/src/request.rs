@@ -165,6 +165,12 @@ pub enum Action {
     ValidateAll,
 }
 
+impl AsRef<str> for Action {
+    fn as_ref(&self) -> &str {
+        self.as_str()
+    }
+}
+
 impl Action {
     /// The word that the agent is called with.
     pub fn as_str(self) -> &'static str {

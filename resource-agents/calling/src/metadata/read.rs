@@ -1,18 +1,18 @@
-//! OCF meta-data XML -> [`Metadata`]. Unknown elements are passed over, as the standard asks.
+//! Meta-data XML -> [`Metadata`]. Unknown elements are passed over, as the standard asks.
 
 use quick_xml::Reader;
 use quick_xml::events::{BytesRef, BytesStart, Event};
 use rota_ids::duration::{self, parse_limit};
 
-use super::{ActionSpec, Metadata, MetadataError, Parameter};
+use super::{ActionSpec, Metadata, Parameter, Unreadable};
 use crate::limits::METADATA_DEPTH;
 
-pub(super) fn parse(xml: &str) -> Result<Metadata, MetadataError> {
+pub(super) fn parse(xml: &str) -> Result<Metadata, Unreadable> {
     let mut reader = Reader::from_str(xml);
     let mut state = State::default();
     loop {
         let at = reader.buffer_position();
-        let wrong = |what: String| MetadataError::Unreadable { at, what };
+        let wrong = |what: String| Unreadable { at, what };
         match reader.read_event().map_err(|error| wrong(error.to_string()))? {
             Event::Start(element) => {
                 state.open(&element).map_err(wrong)?;
@@ -91,6 +91,7 @@ impl State {
             ("", "resource-agent") => {
                 self.seen = true;
                 self.metadata.name = attribute(element, "name")?.unwrap_or_default();
+                self.metadata.shortdesc = attribute(element, "shortdesc")?.unwrap_or_default();
                 self.metadata.standard = "1.0".into();
             }
             ("", other) => return Err(format!("<{other}> where <resource-agent> should be")),
@@ -102,6 +103,8 @@ impl State {
                     unique_group: attribute(element, "unique-group")?,
                     reloadable: flag(element, "reloadable")?,
                     private: flag(element, "private")?,
+                    deprecated: flag(element, "deprecated")?.then(Vec::new),
+                    obsoletes: attribute(element, "obsoletes")?,
                     kind: "string".into(),
                     ..Parameter::default()
                 };
@@ -137,6 +140,8 @@ impl State {
                 interval: attribute(element, "interval")?.as_deref().and_then(duration::parse),
                 depth: attribute(element, "depth")?.and_then(|depth| depth.parse().ok()),
                 role: attribute(element, "role")?,
+                automatic: flag(element, "automatic")?,
+                on_target: flag(element, "on_target")?,
             }),
             _ => {}
         }
@@ -176,7 +181,6 @@ mod tests {
 
     use super::*;
     use crate::metadata::ParameterFault;
-    use crate::request::Action;
 
     const VIP: &str = r#"<?xml version="1.0"?>
 <!DOCTYPE resource-agent SYSTEM "ra-api-1.dtd">
@@ -225,7 +229,7 @@ mod tests {
         assert_eq!(m.actions[3].interval, Some(Duration::from_millis(500)));
         assert_eq!(m.actions[3].timeout, Some(Duration::from_secs(60)));
         assert_eq!(m.actions[3].role.as_deref(), Some("Promoted"));
-        assert!(m.can(Action::Start) && !m.can(Action::Promote));
+        assert!(m.can("start") && !m.can("promote"));
         assert!(m.reloads("mode") && !m.reloads("ip"));
     }
 
@@ -261,7 +265,7 @@ mod tests {
             (deep.as_str(), "too deeply"),
         ] {
             match Metadata::parse(xml) {
-                Err(MetadataError::Unreadable { what: said, .. }) => {
+                Err(Unreadable { what: said, .. }) => {
                     assert!(said.contains(what), "{xml:.40}: {said}");
                 }
                 other => panic!("{xml:.40}: {other:?}"),

@@ -30,13 +30,14 @@ pub(crate) type Spawned = (Child, Receiver, Receiver);
 /// without having begun.
 pub(crate) async fn begin(
     invocation: Invocation,
+    stdin: fn() -> Stdio,
     deadline: Instant,
     stop: &Notify,
 ) -> Result<Spawned, End> {
     let invocation = Arc::new(invocation);
     loop {
         let asked = Arc::clone(&invocation);
-        let mut spawning = spawn_blocking(move || spawn(&asked));
+        let mut spawning = spawn_blocking(move || spawn(&asked, stdin()));
         let spawned = tokio::select! {
             spawned = &mut spawning => spawned.unwrap_or_else(|lost| Err(io::Error::other(lost))),
             () = sleep_until(deadline) => {
@@ -64,13 +65,13 @@ pub(crate) async fn begin(
 }
 
 /// Whether the same call may well succeed a moment later.
-pub(crate) fn is_passing(error: &io::Error) -> bool {
+pub fn is_passing(error: &io::Error) -> bool {
     use nix::errno::Errno::{EAGAIN, EMFILE, ENFILE, ENOMEM, ETXTBSY};
     let passing = [EAGAIN, EMFILE, ENFILE, ENOMEM, ETXTBSY].map(|errno| errno as i32);
     error.raw_os_error().is_some_and(|errno| passing.contains(&errno))
 }
 
-fn spawn(invocation: &Invocation) -> io::Result<Spawned> {
+fn spawn(invocation: &Invocation, stdin: Stdio) -> io::Result<Spawned> {
     let (stdout, stdout_writer) = io::pipe()?;
     let (stderr, stderr_writer) = io::pipe()?;
     let mut command = Command::new(&invocation.program);
@@ -80,7 +81,7 @@ fn spawn(invocation: &Invocation) -> io::Result<Spawned> {
         .envs(&invocation.env)
         .current_dir("/")
         .process_group(0)
-        .stdin(Stdio::null())
+        .stdin(stdin)
         .stdout(stdout_writer)
         .stderr(stderr_writer);
     let child = command.spawn()?;

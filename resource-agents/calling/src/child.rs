@@ -1,0 +1,372 @@
+//! One process from spawn to end: own process group, bounded output, sure end.
+//!
+//! The pipes are ours and not tokio's: at the end we read what is in them without waiting for the reactor to
+//! tell us.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::future::Future;
+use std::os::fd::AsFd;
+use std::os::unix::process::ExitStatusExt;
+use std::path::PathBuf;
+use std::pin::{Pin, pin};
+use std::process::{ExitStatus, Stdio};
+use std::time::Duration;
+
+use nix::sys::signal::{Signal, killpg};
+use nix::unistd::Pid;
+use tokio::io::AsyncWriteExt as _;
+use tokio::net::unix::pipe::Receiver;
+use tokio::process::{Child, ChildStdin};
+use tokio::sync::Notify;
+use tokio::time::{Instant, sleep_until};
+use zeroize::Zeroizing;
+
+use crate::begin::begin;
+use crate::limits::{KILL_POLL, KILL_WAIT, TERM_GRACE};
+use crate::tail::Tail;
+
+/// What is started.
+#[derive(Debug)]
+pub struct Invocation {
+    /// Its file.
+    pub program: PathBuf,
+    /// Its arguments.
+    pub args: Vec<OsString>,
+    /// Its whole environment.
+    pub env: BTreeMap<String, String>,
+    /// How much of each stream is kept.
+    pub output_limit: usize,
+}
+
+/// How a process ended.
+#[derive(Debug, PartialEq, Eq)]
+pub enum End {
+    /// By itself, with this code.
+    Exited(i32),
+    /// By this signal of somebody else.
+    Signaled(i32),
+    /// It was killed at its deadline.
+    TimedOut,
+    /// It was killed since its result was no longer wanted.
+    Cancelled,
+    /// It ended and left no result (its keeper was killed).
+    Lost,
+    /// It was never started.
+    Failed(String),
+}
+
+impl From<ExitStatus> for End {
+    fn from(status: ExitStatus) -> Self {
+        match (status.code(), status.signal()) {
+            (Some(code), _) => Self::Exited(code),
+            (None, Some(signal)) => Self::Signaled(signal),
+            (None, None) => Self::Lost,
+        }
+    }
+}
+
+/// A process that has ended, and what it said.
+#[derive(Debug)]
+pub struct Ended {
+    /// How.
+    pub end: End,
+    /// The end of what it printed; bytes that are no text are replaced.
+    pub stdout: String,
+    /// The same of its errors.
+    pub stderr: String,
+    /// How long it ran.
+    pub ran: Duration,
+    /// Its process group, if something of it outlived its killing: it hangs in the kernel, and what it
+    /// was about to do there may yet come to pass.
+    pub stuck: Option<Pid>,
+}
+
+impl Ended {
+    /// What never began.
+    pub fn unstarted(end: End) -> Self {
+        Self { end, stdout: String::new(), stderr: String::new(), ran: Duration::ZERO, stuck: None }
+    }
+}
+
+/// Starts a process and waits until it has ended, at the latest a little after `timeout`. It outlives a caller that
+/// goes away: the next daemon finds it.
+pub async fn run(invocation: Invocation, timeout: Duration, stop: &Notify) -> Ended {
+    let begun = Instant::now();
+    let (mut child, group, mut streams) =
+        match started(invocation, Stdio::null, begun + timeout, stop).await {
+            Ok(started) => started,
+            Err(end) => return Ended::unstarted(end),
+        };
+    let end = watch(pin!(end_of(&mut child)), group, &mut streams, begun + timeout, stop).await;
+    let stuck = left_hanging(&end, group).await;
+    let (stdout, stderr) = streams.finish();
+    Ended { end, stdout, stderr, ran: begun.elapsed(), stuck }
+}
+
+/// The same for an agent that reads what it is to do, and must not do it late: its group is killed without being
+/// asked first, at the deadline and when the caller goes away.
+pub async fn run_with_input(
+    invocation: Invocation,
+    input: &Zeroizing<String>,
+    deadline: Instant,
+) -> Ended {
+    let begun = Instant::now();
+    let (mut child, group, mut streams) =
+        match started(invocation, Stdio::piped, deadline, &Notify::new()).await {
+            Ok(started) => started,
+            Err(end) => return Ended::unstarted(end),
+        };
+    let mut doomed = KilledWhenDropped(Some(group));
+    let mut feeding = pin!(feed(child.stdin.take(), input.as_bytes()));
+    let end = loop {
+        tokio::select! {
+            end = end_of(&mut child) => break end,
+            () = &mut feeding => {}
+            () = streams.flow() => {}
+            () = sleep_until(deadline) => {
+                signal_group(group, Signal::SIGKILL);
+                // Not even that ends at once what hangs in the kernel, on a dead disk or a lost server.
+                let _ = tokio::time::timeout(KILL_WAIT / 2, child.wait()).await;
+                break End::TimedOut;
+            }
+        }
+    };
+    // Its number may belong to somebody else from now on.
+    doomed.0 = None;
+    let (stdout, stderr) = streams.finish();
+    Ended { end, stdout, stderr, ran: begun.elapsed(), stuck: None }
+}
+
+async fn started(
+    invocation: Invocation,
+    stdin: fn() -> Stdio,
+    deadline: Instant,
+    stop: &Notify,
+) -> Result<(Child, Pid, Streams), End> {
+    let limit = invocation.output_limit;
+    let (child, stdout, stderr) = begin(invocation, stdin, deadline, stop).await?;
+    let group = child.id().and_then(|id| i32::try_from(id).ok()).map(Pid::from_raw);
+    let group = group.ok_or_else(|| End::Failed("the process has no id".into()))?;
+    Ok((child, group, Streams::new(Some(stdout), Some(stderr), limit)))
+}
+
+async fn end_of(child: &mut Child) -> End {
+    child.wait().await.map_or(End::Lost, End::from)
+}
+
+/// Never ends. An agent that closes its input early, or never reads it, is fine.
+async fn feed(pipe: Option<ChildStdin>, input: &[u8]) {
+    if let Some(mut pipe) = pipe {
+        let _ = pipe.write_all(input).await;
+    }
+    std::future::pending().await
+}
+
+struct KilledWhenDropped(Option<Pid>);
+
+impl Drop for KilledWhenDropped {
+    fn drop(&mut self) {
+        if let Some(group) = self.0 {
+            signal_group(group, Signal::SIGKILL);
+        }
+    }
+}
+
+/// How far we are with a process that has to go.
+enum Patience {
+    Running,
+    Asked(End),
+    Killed(End),
+}
+
+/// Waits for `ended`, keeps the pipes flowing, and kills the group at the deadline or when told to
+/// stop. A group is never killed after a normal exit: the service lives in it.
+pub async fn watch(
+    mut ended: Pin<&mut impl Future<Output = End>>,
+    group: Pid,
+    streams: &mut Streams,
+    deadline: Instant,
+    stop: &Notify,
+) -> End {
+    let mut patience = Patience::Running;
+    let mut timer = pin!(sleep_until(deadline));
+    loop {
+        let running = matches!(patience, Patience::Running);
+        let why = tokio::select! {
+            end = &mut ended => {
+                return match patience {
+                    Patience::Running => {
+                        if matches!(end, End::Signaled(_)) {
+                            // Somebody ended it, perhaps only its keeper, and it counts as over: what
+                            // goes on behind it would bring the service up twice.
+                            signal_group(group, Signal::SIGKILL);
+                        }
+                        end
+                    }
+                    Patience::Asked(why) | Patience::Killed(why) => {
+                        // The agent went; its children may have ignored the TERM.
+                        signal_group(group, Signal::SIGKILL);
+                        why
+                    }
+                };
+            }
+            () = streams.flow() => continue,
+            () = timer.as_mut() => End::TimedOut,
+            () = stop.notified(), if running => End::Cancelled,
+        };
+        patience = match patience {
+            Patience::Running => {
+                signal_group(group, Signal::SIGTERM);
+                timer.as_mut().reset(Instant::now() + TERM_GRACE);
+                Patience::Asked(why)
+            }
+            Patience::Asked(why) => {
+                signal_group(group, Signal::SIGKILL);
+                timer.as_mut().reset(Instant::now() + KILL_WAIT);
+                Patience::Killed(why)
+            }
+            // Stuck in the kernel. Whoever asked must know now; init will reap it one day.
+            Patience::Killed(why) => return why,
+        };
+    }
+}
+
+/// The group of what had to be killed, if something of it outlived that.
+pub async fn left_hanging(end: &End, group: Pid) -> Option<Pid> {
+    let was_killed = matches!(end, End::TimedOut | End::Cancelled | End::Signaled(_));
+    (was_killed && outlives_killing(group).await).then_some(group)
+}
+
+/// Whether something of a killed group is still there after [`KILL_WAIT`].
+async fn outlives_killing(group: Pid) -> bool {
+    let deadline = Instant::now() + KILL_WAIT;
+    while is_alive(group) {
+        if Instant::now() >= deadline {
+            return true;
+        }
+        sleep_until(Instant::now() + KILL_POLL).await;
+    }
+    false
+}
+
+/// Whether a process of a group lives; one that has ended and waits for its parent does not.
+pub fn is_alive(group: Pid) -> bool {
+    killpg(group, None).is_ok() && members(group).next().is_some()
+}
+
+/// The living processes of a group, as directories of proc(5).
+pub fn members(group: Pid) -> impl Iterator<Item = PathBuf> {
+    let group = group.to_string();
+    let processes = std::fs::read_dir("/proc").into_iter().flatten().flatten();
+    processes.map(|entry| entry.path()).filter(move |process| {
+        let Ok(stat) = std::fs::read_to_string(process.join("stat")) else { return false };
+        // State, group and number of threads are the first, third and eighteenth word behind the name.
+        let words = stat.rsplit_once(')').map_or("", |(_, rest)| rest).split_whitespace();
+        let words: Vec<&str> = words.collect();
+        let word = |at: usize| words.get(at).copied().unwrap_or_default();
+        // The first thread of a killed process ends at once, though others hang in the kernel.
+        let is_dead = matches!(word(0), "Z" | "X") && matches!(word(17), "0" | "1");
+        word(2) == group && !is_dead
+    })
+}
+
+/// Signals whatever is left of a process group.
+pub fn signal_group(group: Pid, signal: Signal) {
+    // ESRCH: everybody is gone already, which is what we want.
+    if let Err(error) = killpg(group, signal) {
+        tracing::debug!(%group, %signal, %error, "process group not signalled");
+    }
+}
+
+/// The two output pipes of a process.
+#[derive(Debug)]
+pub struct Streams {
+    stdout: Stream,
+    stderr: Stream,
+}
+
+#[derive(Debug)]
+struct Stream {
+    pipe: Option<Receiver>,
+    tail: Tail,
+}
+
+impl Streams {
+    /// Of these pipes the last `limit` bytes each are kept.
+    pub fn new(stdout: Option<Receiver>, stderr: Option<Receiver>, limit: usize) -> Self {
+        let stream = |pipe| Stream { pipe, tail: Tail::new(limit) };
+        Self { stdout: stream(stdout), stderr: stream(stderr) }
+    }
+
+    /// Takes in the next piece of output; pending for ever when both pipes are closed.
+    async fn flow(&mut self) {
+        tokio::select! {
+            () = self.stdout.flow() => {}
+            () = self.stderr.flow() => {}
+        }
+    }
+
+    /// Takes what is in the pipes now, without waiting, and closes them.
+    pub fn finish(mut self) -> (String, String) {
+        self.stdout.drain();
+        self.stderr.drain();
+        (self.stdout.tail.into_text(), self.stderr.tail.into_text())
+    }
+}
+
+/// A pipe holds 64 kB unless somebody enlarges it; more than this is a flood that goes on.
+const DRAIN_BYTES: usize = 1024 * 1024;
+
+impl Stream {
+    async fn flow(&mut self) {
+        let Some(pipe) = &self.pipe else { return std::future::pending().await };
+        let ready = pipe.readable().await;
+        let mut buffer = [0; 4096];
+        match ready.and_then(|()| pipe.try_read(&mut buffer)) {
+            Ok(0) => self.pipe = None,
+            Ok(length) => self.tail.push(&buffer[..length]),
+            Err(error) if error.kind() == std::io::ErrorKind::WouldBlock => {}
+            Err(_) => self.pipe = None,
+        }
+    }
+
+    fn drain(&mut self) {
+        let Some(pipe) = self.pipe.take() else { return };
+        let mut buffer = [0; 4096];
+        let mut taken = 0;
+        while taken < DRAIN_BYTES {
+            match nix::unistd::read(pipe.as_fd(), &mut buffer) {
+                Ok(length) if length > 0 => self.tail.push(&buffer[..length]),
+                Ok(_) | Err(_) => return,
+            }
+            taken += buffer.len();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// As an agent's program that writes to a dead disk shows itself after SIGKILL.
+    #[test]
+    fn a_group_lives_as_long_as_any_thread_in_it() {
+        use std::os::unix::process::CommandExt as _;
+        let program = "import ctypes, threading, time
+threading.Thread(target=time.sleep, args=(60,)).start()
+ctypes.CDLL(None).pthread_exit(None)";
+        let mut command = std::process::Command::new("python3");
+        let mut child = command.args(["-c", program]).process_group(0).spawn().unwrap();
+        let group = Pid::from_raw(i32::try_from(child.id()).unwrap());
+        let stat = format!("/proc/{group}/stat");
+        while !std::fs::read_to_string(&stat).unwrap().contains(") Z ") {
+            std::thread::sleep(KILL_POLL);
+        }
+        let lives = is_alive(group);
+        child.kill().unwrap();
+        child.wait().unwrap();
+        assert!(lives);
+        assert!(!is_alive(group));
+    }
+}

@@ -1,0 +1,206 @@
+//! What an agent says of itself, typed: OCF resource agent API 1.1, and what fence agents add to it.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+mod read;
+
+/// An agent's description of itself.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Metadata {
+    /// The agent's name, as it gives it.
+    pub name: String,
+    /// Version of the standard that it follows (`1.0` when it says nothing else).
+    pub standard: String,
+    /// One line about it.
+    pub shortdesc: String,
+    /// More about it.
+    pub longdesc: String,
+    /// Its parameters, in its order.
+    pub parameters: Vec<Parameter>,
+    /// What it can do, in its order.
+    pub actions: Vec<ActionSpec>,
+}
+
+/// One parameter of an agent.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Parameter {
+    /// Its name.
+    pub name: String,
+    /// Whether it must be given.
+    pub required: bool,
+    /// No two resources of this agent may have the same value.
+    pub unique: bool,
+    /// No two resources may have the same values in all parameters of this group.
+    pub unique_group: Option<String>,
+    /// A changed value can be taken over by `reload-agent`.
+    pub reloadable: bool,
+    /// Its value is a secret.
+    pub private: bool,
+    /// It should not be used any more; with the names that replace it, if the agent says so.
+    pub deprecated: Option<Vec<String>>,
+    /// The older name that it replaces (fence agents).
+    pub obsoletes: Option<String>,
+    /// `string`, `integer`, `boolean`, `select`, ...
+    pub kind: String,
+    /// Its value when none is given.
+    pub default: Option<String>,
+    /// The values that a `select` allows.
+    pub choices: Vec<String>,
+    /// One line about it.
+    pub shortdesc: String,
+    /// More about it.
+    pub longdesc: String,
+}
+
+/// One action of an agent, with what it advises.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ActionSpec {
+    /// The word.
+    pub name: String,
+    /// How long it may take at least.
+    pub timeout: Option<Duration>,
+    /// How often a monitor should run.
+    pub interval: Option<Duration>,
+    /// How deep a monitor looks.
+    pub depth: Option<u32>,
+    /// For which role it is meant.
+    pub role: Option<String>,
+    /// The cluster does it when a node joins ("on" of fence agents: unfencing).
+    pub automatic: bool,
+    /// It must run on the node that it is about (fence agents).
+    pub on_target: bool,
+}
+
+/// What an agent printed is no meta-data.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("meta-data, byte {at}: {what}")]
+pub struct Unreadable {
+    /// Position in what was printed.
+    pub at: u64,
+    /// What is wrong there.
+    pub what: String,
+}
+
+/// What is wrong with a set of parameters.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ParameterFault {
+    /// The agent does not know it; `meant` is the one it looks like.
+    Unknown {
+        /// The name given.
+        name: String,
+        /// A name that the agent knows and that is spelled nearly so.
+        meant: Option<String>,
+    },
+    /// It has to be given and is not.
+    Missing(String),
+    /// It must be one of these values.
+    NotAllowed {
+        /// The name.
+        name: String,
+        /// The values allowed.
+        choices: Vec<String>,
+    },
+}
+
+impl Metadata {
+    /// Reads what an agent printed.
+    ///
+    /// # Errors
+    /// With the place.
+    pub fn parse(xml: &str) -> Result<Self, Unreadable> {
+        read::parse(xml)
+    }
+
+    /// The parameter of this name.
+    pub fn parameter(&self, name: &str) -> Option<&Parameter> {
+        self.parameters.iter().find(|parameter| parameter.name == name)
+    }
+
+    /// Whether it has this action.
+    pub fn can(&self, action: impl AsRef<str>) -> bool {
+        self.actions.iter().any(|spec| spec.name == action.as_ref())
+    }
+
+    /// Whether a change of this parameter can be taken over without a restart.
+    pub fn reloads(&self, name: &str) -> bool {
+        self.can("reload-agent")
+            && self.parameter(name).is_some_and(|parameter| parameter.reloadable)
+    }
+
+    /// Parameters whose change needs a restart; `None` when the agent cannot reload at all.
+    pub fn fixed(&self) -> Option<impl Iterator<Item = &str>> {
+        let fixed = || self.parameters.iter().filter(|p| !p.reloadable).map(|p| p.name.as_str());
+        self.can("reload-agent").then(fixed)
+    }
+
+    /// Parameters that are secrets: those marked as `private` (OCF 1.1), and what older agents call
+    /// their passwords.
+    pub fn secrets(&self) -> impl Iterator<Item = &str> {
+        let is_secret =
+            |p: &&Parameter| p.private || matches!(p.name.as_str(), "password" | "passwd");
+        self.parameters.iter().filter(is_secret).map(|p| p.name.as_str())
+    }
+
+    /// Everything that is wrong with these parameters.
+    pub fn check<'a>(
+        &self,
+        given: impl IntoIterator<Item = (&'a str, &'a str)>,
+    ) -> Vec<ParameterFault> {
+        let mut faults = Vec::new();
+        let given: BTreeMap<&str, &str> = given.into_iter().collect();
+        for (name, value) in &given {
+            match self.parameter(name) {
+                None if *name == "OCF_CHECK_LEVEL" || *name == "trace_ra" => {}
+                None => faults.push(ParameterFault::Unknown {
+                    name: (*name).to_owned(),
+                    meant: self.nearest(name),
+                }),
+                Some(known)
+                    if !known.choices.is_empty() && !known.choices.iter().any(|c| c == value) =>
+                {
+                    faults.push(ParameterFault::NotAllowed {
+                        name: (*name).to_owned(),
+                        choices: known.choices.clone(),
+                    });
+                }
+                Some(_) => {}
+            }
+        }
+        for parameter in self.parameters.iter().filter(|p| p.required) {
+            let replaced = self.parameters.iter().any(|old| {
+                old.deprecated.iter().flatten().any(|new| *new == parameter.name)
+                    && given.contains_key(old.name.as_str())
+            });
+            if !given.contains_key(parameter.name.as_str()) && !replaced {
+                faults.push(ParameterFault::Missing(parameter.name.clone()));
+            }
+        }
+        faults
+    }
+
+    fn nearest(&self, name: &str) -> Option<String> {
+        let near = |known: &&Parameter| {
+            let distance = distance(&name.to_lowercase(), &known.name.to_lowercase());
+            (distance * 2 <= known.name.len()).then_some(distance)
+        };
+        let found = self.parameters.iter().filter_map(|known| Some((near(&known)?, &known.name)));
+        found.min().map(|(_, name)| name.clone())
+    }
+}
+
+/// How many letters have to be changed, added or left out.
+pub fn distance(a: &str, b: &str) -> usize {
+    let b: Vec<char> = b.chars().collect();
+    let mut row: Vec<usize> = (0..=b.len()).collect();
+    for (i, x) in a.chars().enumerate() {
+        let mut diagonal = row[0];
+        row[0] = i + 1;
+        for (j, y) in b.iter().enumerate() {
+            let changed = diagonal + usize::from(x != *y);
+            diagonal = row[j + 1];
+            row[j + 1] = changed.min(diagonal + 1).min(row[j] + 1);
+        }
+    }
+    row.last().copied().unwrap_or_default()
+}
