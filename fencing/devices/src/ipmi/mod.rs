@@ -7,6 +7,7 @@
 //! - `power`: off, on, status
 //! - `look`: trying a BMC without switching anything
 //! - `session`: logging in, one command at a time; `handshake`, `net`: its two halves
+//! - `warm`: sessions that are kept open
 //! - `rakp`, `packet`, `crypto`: the messages, their bytes, their mathematics
 //! - `server`: a BMC for the sandbox and for tests
 
@@ -20,6 +21,7 @@ mod power;
 mod rakp;
 pub mod server;
 mod session;
+mod warm;
 
 use std::time::Duration;
 
@@ -30,6 +32,7 @@ pub use crypto::Suite;
 pub(crate) use look::lets_anybody_in;
 pub use look::look;
 pub use options::{NAME, metadata};
+pub use warm::{KEEP_WARM_EVERY, keep_warm, keeps_session};
 
 use crate::device::Params;
 use crate::failure::Failure;
@@ -60,7 +63,10 @@ async fn login(params: &Params, end: Instant) -> Result<Login, Reply> {
 async fn act(login: &Login, action: Action, end: Instant) -> Result<Reply, Failure> {
     let mut bmc = Bmc::new(login, end);
     let result = match action {
-        Action::Off => bmc.off().await,
+        Action::Off => {
+            bmc.begin_with(warm::take(login));
+            bmc.off().await
+        }
         Action::On => bmc.on().await,
         Action::Status => bmc.status().await,
         Action::Monitor => bmc.status().await.map(|_| Reply::Works),

@@ -24,7 +24,7 @@ pub(super) const DEFAULT_PORT: u16 = 623;
 const DEFAULT_LOGIN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Our names and the older names they replace.
-const NAMES: [(&str, &[&str]); 9] = [
+const NAMES: [(&str, &[&str]); 10] = [
     ("ip", &["ipaddr"]),
     ("ipport", &["port_number"]),
     ("username", &["login"]),
@@ -34,6 +34,7 @@ const NAMES: [(&str, &[&str]); 9] = [
     ("lanplus", &[]),
     ("hexadecimal_kg", &[]),
     ("login_timeout", &[]),
+    ("keep_session", &[]),
 ];
 
 /// Understood by other agents of the family, without meaning here: accepted so that a
@@ -73,6 +74,7 @@ pub(crate) struct Options {
     suites: Vec<Suite>,
     privilege: u8,
     login_timeout: Duration,
+    pub(super) keeps_session: bool,
 }
 
 impl Options {
@@ -110,6 +112,7 @@ impl Options {
             kg: get(params, "hexadecimal_kg").map(key).transpose()?,
             suites: suites(get(params, "cipher").unwrap_or("auto"))?,
             privilege: privilege(get(params, "privlvl").unwrap_or("operator"))?,
+            keeps_session: get(params, "keep_session").is_some_and(truth),
             login_timeout: match get(params, "login_timeout") {
                 None => DEFAULT_LOGIN_TIMEOUT,
                 Some(text) => {
@@ -214,6 +217,11 @@ pub fn metadata() -> Metadata {
             text("hexadecimal_kg", "The BMC's own key (K_g), in hexadecimal"),
             Parameter::second("login_timeout", "Silence after which the BMC is unreachable")
                 .default("5"),
+            Parameter::boolean(
+                "keep_session",
+                "Two nodes of a Rota cluster stay logged in, which saves a fencing the login",
+            )
+            .default("0"),
             text("plug", "Accepted and ignored: a BMC has one host").obsoletes("port"),
             text("nodename", "Accepted and ignored"),
         ],

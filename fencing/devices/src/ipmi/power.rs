@@ -8,7 +8,7 @@ use super::net::Pace;
 use super::packet::{Answer, CHASSIS_CONTROL, Command, GET_CHASSIS_STATUS};
 use super::session::{Login, Session};
 use crate::failure::Failure;
-use crate::limits::{LOOK_FAST, LOOK_SLOW, LOOKS_FAST, OFF_AGAIN, OFF_SEEN};
+use crate::limits::{KEPT_WAIT, LOOK_FAST, LOOK_SLOW, LOOKS_FAST, OFF_AGAIN, OFF_SEEN};
 
 /// Chassis Control (28.3): the two actions that may be repeated without harm. Cycle (2) and hard
 /// reset (3) may report success while the host stays on, and a repeat would hit the next boot.
@@ -30,11 +30,19 @@ pub(crate) struct Bmc<'a> {
     deadline: Instant,
     pace: Pace,
     session: Option<Session>,
+    /// The session was kept, and the BMC has yet to show that it still knows it.
+    is_kept: bool,
 }
 
 impl<'a> Bmc<'a> {
     pub(crate) fn new(login: &'a Login, deadline: Instant) -> Self {
-        Self { login, deadline, pace: Pace::new(login.patience), session: None }
+        Self { login, deadline, pace: Pace::new(login.patience), session: None, is_kept: false }
+    }
+
+    /// Saves the login, if a session was kept.
+    pub(crate) fn begin_with(&mut self, kept: Option<Session>) {
+        self.is_kept = kept.is_some();
+        self.session = kept;
     }
 
     /// The cipher suite of the session, if there is one.
@@ -158,7 +166,11 @@ impl<'a> Bmc<'a> {
                 Some(session) => session,
                 None => Session::open(self.login, &mut self.pace, self.deadline).await?,
             };
-            let (pace, deadline) = (&mut self.pace, self.deadline);
+            let deadline = match std::mem::take(&mut self.is_kept) {
+                true => self.deadline.min(Instant::now() + KEPT_WAIT),
+                false => self.deadline,
+            };
+            let pace = &mut self.pace;
             let answer = match command {
                 CHASSIS_CONTROL => session.order(command, data, pace, deadline).await,
                 _ => session.ask(command, data, pace, deadline).await,

@@ -23,6 +23,7 @@ use crate::limits::{
 };
 
 /// Whom to log in to, and as whom.
+#[derive(Clone, PartialEq)]
 pub(crate) struct Login {
     pub address: SocketAddr,
     pub user: String,
@@ -131,6 +132,11 @@ impl Session {
 
     pub(crate) fn suite(&self) -> Suite {
         self.suite
+    }
+
+    /// Whether most of its numbers are left.
+    pub(crate) fn is_young(&self) -> bool {
+        self.asked < COMMANDS_MAX / 3
     }
 
     /// One handshake, always from a port of its own: a BMC may hold the old port's state.

@@ -1,0 +1,19 @@
+//! Switches a host off in a session that was kept, as the daemon does with `keep_session=1`. For `tests/bench/fencing`.
+//!
+//! Reads `NAME=VALUE` lines from standard input, and prints what the device says.
+
+use std::time::Duration;
+
+use rota_fencing_devices::{Action, Params, ipmi};
+
+#[tokio::main(flavor = "current_thread")]
+async fn main() {
+    let mut params = Params::default();
+    for line in std::io::stdin().lines().map_while(Result::ok) {
+        if let Some((name, value)) = line.split_once('=') {
+            params.set(name, value);
+        }
+    }
+    ipmi::keep_warm(std::slice::from_ref(&params)).await;
+    println!("{}", ipmi::run(&params, Action::Off, Duration::from_secs(20)).await);
+}
