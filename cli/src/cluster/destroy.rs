@@ -13,13 +13,14 @@ use crate::error::Error;
 use crate::live::directory;
 
 /// What Rota keeps beside its settings. Those come last: while they are there, it can be repeated.
-const BESIDE_SETTINGS: [&str; 15] = [
+const BESIDE_SETTINGS: [&str; 16] = [
     "ca.pem",
     "ca.key",
     "node.pem",
     "node.key",
     "link.key",
     "keys.ring",
+    "store.key",
     "web.pem",
     "web.key",
     "roster.toml",

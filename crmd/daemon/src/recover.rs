@@ -44,7 +44,7 @@ pub fn run(config: &Path, word: Word) -> Result<ExitCode> {
     let directory = Directory::at(config);
     let settings = directory.settings()?;
     end_what_was_interrupted(&settings.state_dir)?;
-    let Opened::Ready(store) = open_store(&settings)? else {
+    let Opened::Ready(store) = open_store(&directory, &settings)? else {
         bail!("there is no good copy of the log here; try another host that is left");
     };
     let found = rota_replica::salvage(&store).context("reading the log")?;
@@ -58,7 +58,7 @@ pub fn run(config: &Path, word: Word) -> Result<ExitCode> {
         println!("{}", what_would_be(&settings.node, &state, &gone));
         return Ok(ExitCode::FAILURE);
     }
-    let kept = begin_log(&settings, state.encode()?, (found.last, found.term))?;
+    let kept = begin_log(&directory, &settings, state.encode()?, (found.last, found.term))?;
     let members = state.roster.values().map(of_roster);
     directory.write_roster(&Roster { members: members.collect() })?;
     gone_on::forget(&settings.state_dir)?;
@@ -155,13 +155,18 @@ fn end_what_was_interrupted(state_dir: &Path) -> Result<()> {
 
 /// Puts a log that begins with this state in the place of the old one; says where that is now. The old one
 /// stays until the new one is whole: whoever is interrupted, or has no room left, can begin again.
-fn begin_log(settings: &Settings, state: Vec<u8>, old: (LogIndex, Term)) -> Result<PathBuf> {
+fn begin_log(
+    directory: &Directory,
+    settings: &Settings,
+    state: Vec<u8>,
+    old: (LogIndex, Term),
+) -> Result<PathBuf> {
     let beside = settings.state_dir.join("recovering");
     match std::fs::remove_dir_all(&beside) {
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(error.into()),
         _ => {}
     }
-    let store = open_store(&Settings { state_dir: beside.clone(), ..settings.clone() })?;
+    let store = open_store(directory, &Settings { state_dir: beside.clone(), ..settings.clone() })?;
     let config = rota_replica::Config::new(settings.node_id);
     drop(Replica::bootstrap_after(config, store.into_store(), state, old.0, old.1)?);
     let log = settings.state_dir.join("log");

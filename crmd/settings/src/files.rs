@@ -64,8 +64,12 @@ const ROOM: usize = 64 << 10;
 /// The settings of the last daemon that came up.
 pub(crate) const LAST_SETTINGS: &str = "last-settings.toml";
 
+/// Made once, and never changed.
+const STORE_KEY: &str = "store.key";
+
 /// Settings that hosts begin without.
-const ADDED_BY_HAND: [&str; 6] = ["bind", "log", "metrics", "ocf_root", "tools_dir", "web"];
+const ADDED_BY_HAND: [&str; 7] =
+    ["bind", "log", "metrics", "ocf_root", "tools_dir", "watchdog", "web"];
 
 impl Directory {
     /// The directory at this path; nothing is read yet.
@@ -210,17 +214,29 @@ impl Directory {
     /// # Errors
     /// When the file cannot be read or has the wrong length.
     pub fn link_key(&self) -> Result<LinkKey, Error> {
-        let path = self.0.join("link.key");
+        self.key("link.key").map(LinkKey)
+    }
+
+    /// What this host's copy of the log is sealed with; none on a host that became a node before logs were.
+    ///
+    /// # Errors
+    /// When the file is there and cannot be read, or has the wrong length.
+    pub fn store_key(&self) -> Result<Option<[u8; 32]>, Error> {
+        let is_missing = self.0.join(STORE_KEY).try_exists().is_ok_and(|is_there| !is_there);
+        (!is_missing).then(|| self.key(STORE_KEY)).transpose()
+    }
+
+    fn key(&self, name: &str) -> Result<[u8; 32], Error> {
+        let path = self.0.join(name);
         let bytes = fs::read(&path).map_err(|source| Error::File {
             doing: "reading",
             path: path.clone(),
             source,
         })?;
-        let key = bytes.try_into().map_err(|bytes: Vec<u8>| Error::Damaged {
+        bytes.try_into().map_err(|bytes: Vec<u8>| Error::Damaged {
             path,
             why: format!("it has {} bytes instead of 32", bytes.len()),
-        })?;
-        Ok(LinkKey(key))
+        })
     }
 
     /// Reads what the daemon keeps of changes of the keys, in its own format; none before the first.
@@ -300,6 +316,7 @@ impl Directory {
     ) -> Result<(), Error> {
         self.create()?;
         self.write_keys(authority, identity, link_key)?;
+        self.write(STORE_KEY, 0o600, &self.store_key()?.unwrap_or(LinkKey::random()?.0))?;
         self.write_toml("roster.toml", 0o644, roster)?;
         self.write_toml("rotad.toml", 0o644, settings)
     }

@@ -13,11 +13,12 @@ use crate::settings::Settings;
 
 /// Secrets among a host's files, the rights on them that nobody else is to have, and what to do when
 /// somebody had them. A group may have been let in on purpose: that of a web server, or `haclient`.
-const SECRETS: [(&str, u32, &str); 7] = [
+const SECRETS: [(&str, u32, &str); 8] = [
     ("ca.key", 0o077, ROTATE),
     ("node.key", 0o077, ROTATE),
     ("link.key", 0o077, ROTATE),
     ("keys.ring", 0o077, ROTATE),
+    ("store.key", 0o077, "with it a copy of the log shows the passwords of fence devices"),
     ("web.key", 0o007, "remove web.key and web.pem, and the next start makes others"),
     (SETTINGS, 0o007, PASSWORDS),
     (LAST_SETTINGS, 0o007, PASSWORDS),

@@ -17,7 +17,7 @@ fn main() {
     let dir = std::env::args().nth(1).map_or_else(std::env::temp_dir, PathBuf::from);
     let root = dir.join(format!("rota-store-measure-{}", std::process::id()));
     std::fs::create_dir_all(&root).unwrap();
-    measure("redb", &root.join("redb"), |dir| open(dir, StoreId(1)));
+    measure("redb", &root.join("redb"), |dir| open(dir, StoreId(1), Some(&[7; 32].into())));
     measure("sled", &root.join("sled"), |dir| open_sled(dir, StoreId(1)));
     std::fs::remove_dir_all(&root).unwrap();
 }

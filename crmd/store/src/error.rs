@@ -19,6 +19,12 @@ pub enum Error {
          version or a later one"
     )]
     OtherFormat(String),
+    /// It is whole, and sealed with another key than the one at hand. It was left as it is.
+    #[error(
+        "the store is sealed with a key that this host does not have, and is left as it is. Put store.key back \
+         beside rotad.toml; or, if the others have a quorum, move the store away: it is learnt anew"
+    )]
+    OtherKey,
     /// There are [`crate::limits::DAMAGED_MAX`] damaged stores already.
     #[error("too many damaged stores are kept; look at the disk, then remove them")]
     TooManyDamaged,
@@ -34,9 +40,11 @@ impl From<Error> for rota_replica::StoreError {
     fn from(error: Error) -> Self {
         match error {
             Error::Damaged(why) => rota_replica::StoreError::Damaged(why),
-            Error::Disk(_) | Error::InUse | Error::OtherFormat(_) | Error::TooManyDamaged => {
-                rota_replica::StoreError::Disk(error.to_string())
-            }
+            Error::Disk(_)
+            | Error::InUse
+            | Error::OtherFormat(_)
+            | Error::OtherKey
+            | Error::TooManyDamaged => rota_replica::StoreError::Disk(error.to_string()),
         }
     }
 }

@@ -11,6 +11,7 @@ pub mod limits;
 mod log;
 mod open;
 mod redb_kv;
+mod sealed;
 #[cfg(feature = "sled-log")]
 mod sled_kv;
 mod value;
@@ -22,6 +23,7 @@ pub use log::KvLog;
 pub use open::open_sled;
 pub use open::{Opened, open, place_aside, set_aside};
 pub use redb_kv::RedbKv;
+pub use sealed::Key;
 #[cfg(feature = "sled-log")]
 pub use sled_kv::SledKv;
 

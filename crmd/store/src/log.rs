@@ -8,30 +8,31 @@ use rota_replica::record::{Entry, HardState, Snapshot, SnapshotMeta};
 use rota_replica::{Bounds, Budget, LogStore, StoreError, StoreId};
 
 use crate::kv::{Batch, Kv};
+use crate::sealed::{Key, Sealed};
 use crate::value::{self, Meta};
 use crate::{Error, limits};
 
 /// A [`LogStore`] on a database. Terms and links of the entries that are held stay in memory
 /// (12 bytes each), as raft asks for terms all the time.
 pub struct KvLog<K> {
-    kv: K,
+    kv: Sealed<K>,
     meta: Meta,
     /// Term and link of each entry from `meta.before_index + 1` on.
     held: VecDeque<(u64, u32)>,
 }
 
 impl<K: Kv> KvLog<K> {
-    pub(crate) fn create(dir: &Path, id: StoreId) -> Result<Self, Error> {
+    pub(crate) fn create(dir: &Path, id: StoreId, key: Option<&Key>) -> Result<Self, Error> {
         let meta = Meta { store_id: id.0, ..Meta::default() };
-        let mut log = KvLog { kv: K::create(dir)?, meta, held: VecDeque::new() };
+        let mut log = KvLog { kv: Sealed::new(K::create(dir)?, key), meta, held: VecDeque::new() };
         log.write(Batch::new(), log.meta.clone())?;
         log.kv.sync()?;
         Ok(log)
     }
 
     /// Opens and verifies: every record, the chain of the entries, and that nothing else is there.
-    pub(crate) fn open(dir: &Path) -> Result<Self, Error> {
-        let kv = K::open(dir)?;
+    pub(crate) fn open(dir: &Path, key: Option<&Key>) -> Result<Self, Error> {
+        let kv = Sealed::as_found(K::open(dir)?, key)?;
         let meta = kv.get(value::META)?.ok_or_else(|| Error::damaged("its head is missing"))?;
         let meta = value::open_meta(&meta)?;
         let mut log = KvLog { kv, meta, held: VecDeque::new() };

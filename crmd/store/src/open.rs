@@ -11,7 +11,7 @@ use rota_replica::StoreId;
 use crate::SledKv;
 use crate::kv::Kv;
 use crate::log::KvLog;
-use crate::{Error, RedbKv, limits};
+use crate::{Error, Key, RedbKv, limits};
 
 /// What was found. In all but the first case the store is new and empty, and the node must be let
 /// in again as a learner: it must not speak for the log that it no longer has.
@@ -43,13 +43,13 @@ impl<S> Opened<S> {
 /// Opens the store in `dir`, or makes an empty one with the id `fresh`, which must be larger than
 /// that of any earlier store of this node.
 ///
-/// A store that does not open or verify is renamed to `<dir>.damaged-<n>`, never deleted.
+/// A new one is sealed with `key`. A store that does not open or verify is renamed to `<dir>.damaged-<n>`, never deleted.
 ///
 /// # Errors
 /// [`Error::Disk`] and [`Error::InUse`] say nothing about the data, [`Error::OtherFormat`] says that it
-/// is good for another version of Rota; nothing was moved.
-pub fn open(dir: &Path, fresh: StoreId) -> Result<Opened<KvLog<RedbKv>>, Error> {
-    open_kv(dir, fresh)
+/// is good for another version of Rota, [`Error::OtherKey`] with another key; nothing was moved.
+pub fn open(dir: &Path, fresh: StoreId, key: Option<&Key>) -> Result<Opened<KvLog<RedbKv>>, Error> {
+    open_kv(dir, fresh, key)
 }
 
 /// [`open`] for the store on sled, which loses acknowledged entries: for tests only.
@@ -58,27 +58,31 @@ pub fn open(dir: &Path, fresh: StoreId) -> Result<Opened<KvLog<RedbKv>>, Error> 
 /// As [`open`].
 #[cfg(feature = "sled-log")]
 pub fn open_sled(dir: &Path, fresh: StoreId) -> Result<Opened<KvLog<SledKv>>, Error> {
-    open_kv(dir, fresh)
+    open_kv(dir, fresh, None)
 }
 
-fn open_kv<K: Kv>(dir: &Path, fresh: StoreId) -> Result<Opened<KvLog<K>>, Error> {
+fn open_kv<K: Kv>(
+    dir: &Path,
+    fresh: StoreId,
+    key: Option<&Key>,
+) -> Result<Opened<KvLog<K>>, Error> {
     if !dir.try_exists()? {
-        return create(dir, fresh).map(Opened::Fresh);
+        return create(dir, fresh, key).map(Opened::Fresh);
     }
-    match verified(dir) {
+    match verified(dir, key) {
         Ok(store) => Ok(Opened::Ready(store)),
         Err(Error::Damaged(why)) => {
             let moved_to = set_aside(dir)?;
             tracing::error!(why, moved_to = %moved_to.display(), "store is damaged and set aside");
-            Ok(Opened::Damaged { store: create(dir, fresh)?, why, moved_to })
+            Ok(Opened::Damaged { store: create(dir, fresh, key)?, why, moved_to })
         }
         Err(error) => Err(error),
     }
 }
 
 /// Databases panic on some damage; that is an answer too.
-fn verified<K: Kv>(dir: &Path) -> Result<KvLog<K>, Error> {
-    match catch_unwind(AssertUnwindSafe(|| KvLog::open(dir))) {
+fn verified<K: Kv>(dir: &Path, key: Option<&Key>) -> Result<KvLog<K>, Error> {
+    match catch_unwind(AssertUnwindSafe(|| KvLog::open(dir, key))) {
         Ok(result) => result,
         Err(panic) => {
             let text = panic.downcast_ref::<String>().map(String::as_str);
@@ -90,7 +94,7 @@ fn verified<K: Kv>(dir: &Path) -> Result<KvLog<K>, Error> {
 
 /// Makes the store beside its place and moves it there when it is complete and on disk: a crash in
 /// between leaves nothing that was ever used.
-fn create<K: Kv>(dir: &Path, id: StoreId) -> Result<KvLog<K>, Error> {
+fn create<K: Kv>(dir: &Path, id: StoreId, key: Option<&Key>) -> Result<KvLog<K>, Error> {
     let half = with_suffix(dir, ".creating");
     let parent = parent_of(dir);
     fs::create_dir_all(parent)?;
@@ -99,11 +103,11 @@ fn create<K: Kv>(dir: &Path, id: StoreId) -> Result<KvLog<K>, Error> {
     }
     // The log holds what the configuration holds: passwords of fence devices.
     DirBuilder::new().mode(0o700).create(&half)?;
-    drop(KvLog::<K>::create(&half, id)?);
+    drop(KvLog::<K>::create(&half, id, key)?);
     File::open(&half)?.sync_all()?;
     fs::rename(&half, dir)?;
     File::open(parent)?.sync_all()?;
-    KvLog::open(dir)
+    KvLog::open(dir, key)
 }
 
 /// Renames a store that nobody can go on with to `<dir>.damaged-<n>`; gives that name.
@@ -141,5 +145,51 @@ fn parent_of(dir: &Path) -> &Path {
     match dir.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => parent,
         Some(_) | None => Path::new("."),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rota_replica::LogStore as _;
+    use rota_replica::record::Entry;
+
+    use super::*;
+
+    const PASSWORD: &[u8] = b"S3cr3tXYZ42";
+
+    fn written(dir: &Path, key: Option<&Key>) -> bool {
+        let mut store = open_kv::<RedbKv>(dir, StoreId(1), key).unwrap().into_store();
+        let entry = Entry { index: 1, term: 1, data: PASSWORD.to_vec(), ..Entry::default() };
+        store.append(&[entry], None).unwrap();
+        store.sync().unwrap();
+        let mut files =
+            fs::read_dir(dir).unwrap().map(|file| fs::read(file.unwrap().path()).unwrap());
+        files.any(|bytes| bytes.windows(PASSWORD.len()).any(|some| some == PASSWORD))
+    }
+
+    fn holds_it(opened: Opened<KvLog<RedbKv>>) -> bool {
+        matches!(opened, Opened::Ready(store) if store.entries(1, 2, u64::MAX).unwrap()[0].data == PASSWORD)
+    }
+
+    #[test]
+    fn a_store_tells_nothing_without_its_key() {
+        let (top, key) = (tempfile::tempdir().unwrap(), Key::from([1; 32]));
+        let dir = top.path().join("log");
+        assert!(!written(&dir, Some(&key)), "the password can be read in the file");
+        for other in [None, Some(&Key::from([2; 32]))] {
+            assert!(matches!(open(&dir, StoreId(2), other), Err(Error::OtherKey)));
+        }
+        assert!(holds_it(open(&dir, StoreId(3), Some(&key)).unwrap()));
+        // As a Rota from before there were keys sees it.
+        let head = RedbKv::open(&dir).unwrap().get(crate::value::META).unwrap().unwrap();
+        assert!(matches!(crate::value::open_meta(&head), Err(Error::OtherFormat(_))));
+    }
+
+    #[test]
+    fn a_store_from_before_there_were_keys_is_read_as_it_is() {
+        let top = tempfile::tempdir().unwrap();
+        let dir = top.path().join("log");
+        assert!(written(&dir, None));
+        assert!(holds_it(open(&dir, StoreId(2), Some(&Key::from([1; 32]))).unwrap()));
     }
 }

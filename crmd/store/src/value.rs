@@ -18,8 +18,10 @@ use rota_replica::record::{Entry, HardState, SnapshotMeta};
 
 use crate::Error;
 
-/// The only format there is so far.
+/// The format of what is described above.
 const VERSION: u8 = 1;
+/// That of [`crate::sealed`], which holds such a value.
+pub(crate) const SEALED: u8 = 2;
 const HEAD: usize = 5;
 
 /// Everything but the entries and the snapshot's data.
@@ -112,17 +114,25 @@ fn piece_seed(generation: u64, piece: u32) -> u32 {
 }
 
 fn seal(link: u32, payload: &[u8]) -> (Vec<u8>, u32) {
-    let own = checksum(VERSION, link, payload);
-    ([&[VERSION], own.to_be_bytes().as_slice(), payload].concat(), own)
+    with_head(VERSION, link, payload)
+}
+
+pub(crate) fn with_head(version: u8, link: u32, payload: &[u8]) -> (Vec<u8>, u32) {
+    let own = checksum(version, link, payload);
+    ([&[version], own.to_be_bytes().as_slice(), payload].concat(), own)
 }
 
 fn unseal(link: u32, value: &[u8]) -> Result<(&[u8], u32), Error> {
+    behind_head(VERSION, link, value)
+}
+
+pub(crate) fn behind_head(known: u8, link: u32, value: &[u8]) -> Result<(&[u8], u32), Error> {
     let [version, a, b, c, d, payload @ ..] = value else {
         return Err(Error::damaged("short value"));
     };
     let own = u32::from_be_bytes([*a, *b, *c, *d]);
     match own == checksum(*version, link, payload) {
-        true if *version == VERSION => Ok((payload, own)),
+        true if *version == known => Ok((payload, own)),
         true => Err(Error::OtherFormat(format!("records of version {version}"))),
         false => Err(Error::damaged("checksum")),
     }
@@ -143,9 +153,9 @@ mod tests {
     #[test]
     fn a_record_of_a_newer_rota_is_not_taken_for_damaged() {
         let mut value = seal_meta(&Meta::default());
-        value[0] = VERSION + 1;
+        value[0] = SEALED + 1;
         assert!(matches!(open_meta(&value), Err(Error::Damaged(_))), "a byte that flipped");
-        let own = checksum(VERSION + 1, 0, &value[HEAD..]);
+        let own = checksum(SEALED + 1, 0, &value[HEAD..]);
         value[1..HEAD].copy_from_slice(&own.to_be_bytes());
         assert!(matches!(open_meta(&value), Err(Error::OtherFormat(_))));
     }

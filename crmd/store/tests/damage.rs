@@ -11,7 +11,7 @@ use rota_replica::{LogStore, StoreId};
 use rota_store::{Error, Opened, open};
 
 fn a_store_in_use(dir: &Path) {
-    let mut store = open(dir, StoreId(1)).unwrap().into_store();
+    let mut store = open(dir, StoreId(1), Some(&[7; 32].into())).unwrap().into_store();
     let conf = ConfState { voters: vec![1, 2, 3], ..ConfState::default() };
     let metadata = Some(SnapshotMeta { conf_state: Some(conf), index: 1, term: 1 });
     let snapshot = Snapshot { data: vec![5; 200_000], metadata };
@@ -31,7 +31,7 @@ fn file_of(dir: &Path) -> PathBuf {
 }
 
 fn is_set_aside(dir: &Path, what: &str) {
-    match open(dir, StoreId(2)).unwrap() {
+    match open(dir, StoreId(2), Some(&[7; 32].into())).unwrap() {
         Opened::Damaged { store, why, moved_to } => {
             assert_eq!(store.id(), StoreId(2), "{what}");
             assert_eq!((store.bounds().last, store.hard_state().term), (0, 0), "{what}");
@@ -58,7 +58,7 @@ fn a_changed_byte_that_matters_is_noticed() {
         let dir = place.path().join(format!("raft-{n}"));
         fs::create_dir(&dir).unwrap();
         fs::write(dir.join("log.redb"), bad).unwrap();
-        match open(&dir, StoreId(2)).unwrap() {
+        match open(&dir, StoreId(2), Some(&[7; 32].into())).unwrap() {
             Opened::Damaged { .. } => noticed += 1,
             Opened::Ready(store) => {
                 // The byte was in a page that is not in use: then nothing may be missing.
@@ -116,7 +116,7 @@ fn a_deleted_directory_is_a_fresh_store_with_the_new_id() {
     let dir = place.path().join("raft");
     a_store_in_use(&dir);
     fs::remove_dir_all(&dir).unwrap();
-    match open(&dir, StoreId(2)).unwrap() {
+    match open(&dir, StoreId(2), Some(&[7; 32].into())).unwrap() {
         Opened::Fresh(store) => assert_eq!(store.id(), StoreId(2)),
         Opened::Ready(_) | Opened::Damaged { .. } => panic!("not fresh"),
     }
@@ -129,9 +129,9 @@ fn a_store_that_was_half_made_is_made_again() {
     let half = place.path().join("raft.creating");
     fs::create_dir(&half).unwrap();
     fs::write(half.join("log.redb"), b"half").unwrap();
-    assert!(matches!(open(&dir, StoreId(1)).unwrap(), Opened::Fresh(_)));
+    assert!(matches!(open(&dir, StoreId(1), Some(&[7; 32].into())).unwrap(), Opened::Fresh(_)));
     assert!(!half.exists());
-    assert!(matches!(open(&dir, StoreId(2)).unwrap(), Opened::Ready(_)));
+    assert!(matches!(open(&dir, StoreId(2), Some(&[7; 32].into())).unwrap(), Opened::Ready(_)));
 }
 
 #[test]
@@ -147,7 +147,7 @@ fn a_store_of_a_newer_rota_is_refused_and_left_alone() {
         bytes[slot] = 4;
     }
     fs::write(&file, &bytes).unwrap();
-    assert!(matches!(open(&dir, StoreId(2)), Err(Error::OtherFormat(_))));
+    assert!(matches!(open(&dir, StoreId(2), Some(&[7; 32].into())), Err(Error::OtherFormat(_))));
     assert_eq!(fs::read(&file).unwrap(), bytes);
     assert_eq!(fs::read_dir(place.path()).unwrap().count(), 1, "nothing was set aside");
 }
@@ -168,11 +168,11 @@ fn a_store_is_for_its_owner_only() {
 fn a_store_in_use_is_left_alone() {
     let place = tempfile::tempdir().unwrap();
     let dir = place.path().join("raft");
-    let first = open(&dir, StoreId(1)).unwrap().into_store();
-    assert!(matches!(open(&dir, StoreId(2)), Err(Error::InUse)));
+    let first = open(&dir, StoreId(1), Some(&[7; 32].into())).unwrap().into_store();
+    assert!(matches!(open(&dir, StoreId(2), Some(&[7; 32].into())), Err(Error::InUse)));
     assert!(dir.is_dir());
     drop(first);
-    assert!(matches!(open(&dir, StoreId(2)).unwrap(), Opened::Ready(_)));
+    assert!(matches!(open(&dir, StoreId(2), Some(&[7; 32].into())).unwrap(), Opened::Ready(_)));
 }
 
 #[test]
@@ -182,7 +182,7 @@ fn several_damaged_stores_are_kept_side_by_side() {
     for n in 1..=3 {
         a_store_in_use(&dir);
         fs::write(file_of(&dir), b"damaged").unwrap();
-        match open(&dir, StoreId(9)).unwrap() {
+        match open(&dir, StoreId(9), Some(&[7; 32].into())).unwrap() {
             Opened::Damaged { moved_to, .. } => {
                 assert_eq!(moved_to, place.path().join(format!("raft.damaged-{n}")));
             }

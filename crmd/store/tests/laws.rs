@@ -36,7 +36,7 @@ fn keeps_the_laws<S: LogStore>(open: impl Fn(&Path, StoreId) -> Opened<S>) {
 
 #[test]
 fn redb_keeps_the_laws() {
-    keeps_the_laws(|dir, id| open(dir, id).unwrap());
+    keeps_the_laws(|dir, id| open(dir, id, Some(&[7; 32].into())).unwrap());
 }
 
 #[test]

@@ -38,7 +38,9 @@ fn child() {
     let [kind, steps, scale] = work.split(' ').collect::<Vec<_>>()[..] else { panic!("{work}") };
     let work = Workload { steps: steps.parse().unwrap(), scale: scale.parse().unwrap() };
     match kind {
-        "redb" => workload::run(work, open(&dir, StoreId(1)).unwrap(), &acks),
+        "redb" => {
+            workload::run(work, open(&dir, StoreId(1), Some(&[7; 32].into())).unwrap(), &acks)
+        }
         "sled" => workload::run(work, open_sled(&dir, StoreId(1)).unwrap(), &acks),
         other => panic!("unknown store {other}"),
     }
@@ -84,7 +86,7 @@ fn redb_survives_every_power_cut() {
     let scale = std::env::var("ROTA_POWER_CUT_SCALE").map_or(1, |text| text.parse().unwrap());
     let work = Workload { steps: 40, scale };
     let Some(ops) = record("redb", work) else { return };
-    let verdict = cut_everywhere(work, &ops, |dir| open(dir, StoreId(9)));
+    let verdict = cut_everywhere(work, &ops, |dir| open(dir, StoreId(9), Some(&[7; 32].into())));
     assert!(verdict.cases > 1_000, "too few cases: {verdict}");
     assert!(verdict.lost.is_empty(), "acknowledged state was lost: {verdict}");
     assert!(verdict.damaged.is_empty(), "a power-cut costs the node its vote: {verdict}");
@@ -106,6 +108,6 @@ fn a_store_that_does_not_sync_is_caught() {
     let work = Workload { steps: 6, scale: 1 };
     let Some(mut ops) = record("redb", work) else { return };
     ops.retain(|op| !matches!(op.what, What::Sync(_)));
-    let verdict = cut_everywhere(work, &ops, |dir| open(dir, StoreId(9)));
+    let verdict = cut_everywhere(work, &ops, |dir| open(dir, StoreId(9), Some(&[7; 32].into())));
     assert!(!verdict.lost.is_empty(), "not caught: {verdict}");
 }
