@@ -243,7 +243,7 @@ impl<'a> Work<'a> {
             }
         }
         // Nobody could read the configuration any more: that is not forced.
-        let before = doubled(&self.context.cib.config);
+        let before = std::cell::LazyCell::new(|| doubled(&self.context.cib.config));
         if let Some(new) = doubled(&self.config).into_iter().find(|one| !before.contains(one)) {
             return Err(UserError::Taken(new.id.to_string()));
         }

@@ -183,6 +183,15 @@ enum Effect {
 /// # Errors
 /// [`Refused`]; the Cib is unchanged then.
 pub fn apply(cib: &mut Cib, change: &Change, at: WallTime) -> Result<Version, Refused> {
+    apply_among(cib, change, at, Doors::Open)
+}
+
+fn apply_among(
+    cib: &mut Cib,
+    change: &Change,
+    at: WallTime,
+    doors: Doors,
+) -> Result<Version, Refused> {
     texts::check(cib, change)?;
     let status = |changed| if changed { Effect::Status } else { Effect::Nothing };
     let effect = match change {
@@ -191,10 +200,12 @@ pub fn apply(cib: &mut Cib, change: &Change, at: WallTime) -> Result<Version, Re
             let mut config = cib.config.clone();
             edit::apply(&mut config, &asked.edits)
                 .map_err(|(list, id)| Refused::NoSuchItem { list, id })?;
+            doors.let_in(&cib.config, &config)?;
             replace_config(cib, config, asked.force, &asked.author)?
         }
         Change::ReplaceConfig(asked) => {
             check_base(cib, asked.base)?;
+            doors.let_in(&cib.config, &asked.config)?;
             let done = replace_config(cib, (*asked.config).clone(), asked.force, &asked.author)?;
             match &asked.validate_with {
                 Some(schema) if *schema != cib.header.validate_with => {
@@ -238,30 +249,26 @@ pub fn apply(cib: &mut Cib, change: &Change, at: WallTime) -> Result<Version, Re
 /// # Errors
 /// [`Refused`]; the Cib is unchanged then.
 pub fn apply_live(cib: &mut Cib, change: &Change, at: WallTime) -> Result<Version, Refused> {
-    let config = match change {
-        Change::Configure(asked) => {
-            check_base_of_edits(cib, asked)?;
-            let mut config = cib.config.clone();
-            edit::apply(&mut config, &asked.edits)
-                .map_err(|(list, id)| Refused::NoSuchItem { list, id })?;
-            Some(config)
+    apply_among(cib, change, at, Doors::Shut)
+}
+
+/// Whether what nobody would act upon gets in.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Doors {
+    Open,
+    Shut,
+}
+
+impl Doors {
+    fn let_in(self, before: &Config, after: &Config) -> Result<(), Refused> {
+        let mut new = if self == Self::Shut { closed(after) } else { Vec::new() };
+        if !new.is_empty() {
+            // What stood there before does not keep people from changing something else.
+            let before = closed(before);
+            new.retain(|finding| !before.contains(finding));
         }
-        Change::ReplaceConfig(asked) => {
-            check_base(cib, asked.base)?;
-            Some((*asked.config).clone())
-        }
-        _ => None,
-    };
-    let mut new = config.map(|config| closed(&config)).unwrap_or_default();
-    if !new.is_empty() {
-        // What stood there before does not keep people from changing something else.
-        let before = closed(&cib.config);
-        new.retain(|finding| !before.contains(finding));
+        if new.is_empty() { Ok(()) } else { Err(Refused::NotBuilt(new)) }
     }
-    if !new.is_empty() {
-        return Err(Refused::NotBuilt(new));
-    }
-    apply(cib, change, at)
 }
 
 fn check_base(cib: &Cib, base: Option<Version>) -> Result<(), Refused> {

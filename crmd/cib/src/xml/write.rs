@@ -34,7 +34,7 @@ pub fn write_config(config: &Config) -> String {
 
 /// The first text of a Cib that no document can hold. [`write()`] writes something else instead.
 pub fn unwritable(cib: &Cib) -> Option<Unwritable> {
-    let mut out = Out::default();
+    let mut out = Out::trial();
     header(&mut out, &cib.header);
     configuration(&mut out, &cib.config);
     status::status(&mut out, &cib.status);
@@ -44,7 +44,7 @@ pub fn unwritable(cib: &Cib) -> Option<Unwritable> {
 
 /// The same of a configuration.
 pub fn unwritable_config(config: &Config) -> Option<Unwritable> {
-    let mut out = Out::default();
+    let mut out = Out::trial();
     configuration(&mut out, config);
     out.unwritable()
 }

@@ -17,6 +17,8 @@ pub(super) struct Out {
     element: String,
     id: String,
     tag_at: usize,
+    /// Only the present tag's names are kept, for [`Self::unwritable`]: every change is tried that way.
+    is_trial: bool,
     /// The first text that had to be written otherwise.
     unwritable: Option<Unwritable>,
 }
@@ -40,6 +42,11 @@ impl Display for Unwritable {
 }
 
 impl Out {
+    /// One that gives no text, and says what could not be written.
+    pub(super) fn trial() -> Self {
+        Self { is_trial: true, text: String::with_capacity(512), ..Self::default() }
+    }
+
     /// The finished document.
     pub(super) fn into_text(self) -> String {
         self.text
@@ -52,11 +59,15 @@ impl Out {
 
     /// Starts an element; attributes and elements inside may follow, then [`Self::end`].
     pub(super) fn start(&mut self, name: &str) {
-        self.close_tag();
-        self.indent();
-        self.tag_at = self.text.len();
-        self.text.push('<');
-        self.text.push_str(name);
+        if self.is_trial {
+            self.text.clear();
+        } else {
+            self.close_tag();
+            self.indent();
+            self.tag_at = self.text.len();
+            self.text.push('<');
+            self.text.push_str(name);
+        }
         name.clone_into(&mut self.element);
         self.id.clear();
         self.tag_is_open = true;
@@ -66,6 +77,9 @@ impl Out {
     /// Ends the element.
     pub(super) fn end(&mut self, name: &str) {
         self.depth -= 1;
+        if self.is_trial {
+            return;
+        }
         if self.tag_is_open {
             self.tag_is_open = false;
             self.text.push_str("/>\n");
@@ -93,8 +107,17 @@ impl Out {
     /// An attribute.
     pub(super) fn attr(&mut self, name: &str, value: &str) {
         // Nearly all that is written.
-        if name != "id" && is_plain_name(name) && value.bytes().all(is_plain) {
-            self.text.extend([" ", name, "=\"", value, "\""]);
+        if is_plain_name(name) && value.bytes().fold(true, |all, byte| all & is_plain(byte)) {
+            if name == "id" {
+                value.clone_into(&mut self.id);
+            }
+            self.text.push(' ');
+            self.text.push_str(name);
+            self.text.push_str("=\"");
+            if !self.is_trial {
+                self.text.push_str(value);
+                self.text.push('"');
+            }
             return;
         }
         self.text.push(' ');
