@@ -116,6 +116,7 @@ fn settings(
         agent_env: std::collections::BTreeMap::new(),
         metrics: None,
         web: None,
+        watchdog: None,
         log: None,
         timing: Timing::default(),
     }

@@ -292,6 +292,7 @@ mod tests {
 
     fn nodes(states: &[NodeCondition]) -> Vec<NodeReport> {
         let nodes = (1..).zip(states).map(|(id, state)| NodeReport {
+            watchdog_s: None,
             id,
             name: format!("n{id}").as_str().into(),
             state: *state,

@@ -6,12 +6,11 @@ use rota_cib::value::parse_bool;
 use super::work::Work;
 
 /// Names, with what counts instead.
-pub const IDLE: [(&str, &str); 17] = [
+pub const IDLE: [(&str, &str); 14] = [
     ("cluster-delay", "an action has its own timeout, wherever it runs"),
     ("dc-deadtime", "who leads is agreed on within a second"),
     ("election-timeout", "who leads is agreed on within a second"),
     ("enable-startup-probes", "a node that joins is always asked what it runs"),
-    ("fence-reaction", "a node that hears of its own fencing ends itself"),
     ("interval-origin", "an operation is repeated from when it was first due"),
     ("join-finalization-timeout", "joining is a change of the log"),
     ("join-integration-timeout", "joining is a change of the log"),
@@ -20,8 +19,6 @@ pub const IDLE: [(&str, &str); 17] = [
     ("pe-input-series-max", "old plans are not counted by kind"),
     ("pe-warn-series-max", "old plans are not counted by kind"),
     ("shutdown-escalation", "a node that leaves waits for 20 minutes at most"),
-    ("stonith-max-attempts", "'pcmk_off_retries' of a device counts"),
-    ("stonith-watchdog-timeout", "only a fence device proves that a node is off"),
     ("stonith_enabled", "write stonith-enabled"),
     ("transition-delay", "what happens meanwhile changes the plan that is under way"),
 ];

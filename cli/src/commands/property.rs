@@ -4,6 +4,7 @@ use rota_cib::Config;
 use rota_cib::change::Edit;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::options::{CLUSTER, Known, find as find_option, suggest};
+use rota_node::watchdog;
 
 use super::error::UserError;
 use super::grammar::{Needs, Verb};
@@ -102,6 +103,7 @@ pub(super) fn set(work: &mut Work<'_>, options: &[&str]) -> Result<(), UserError
         }
     }
     idle::remark(work, &pairs);
+    remark_on_watchdogs(work, &pairs);
     if is_about_fencing(&pairs) {
         let mut wanted = work.config.clone();
         set_in_first(&mut wanted.properties, SET, &pairs, &mut work.ids());
@@ -112,6 +114,20 @@ pub(super) fn set(work: &mut Work<'_>, options: &[&str]) -> Result<(), UserError
     let values = pairs.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
     work.out.edits.push(Edit::SetProperties { set: SET.into(), values });
     Ok(())
+}
+
+/// Whoever sets this option lets hosts reset themselves, and should know when.
+fn remark_on_watchdogs(work: &mut Work<'_>, pairs: &[(&str, &str)]) {
+    let set = pairs.iter().filter(|(name, _)| watchdog::OPTION.contains(name));
+    for wait in set.filter_map(|(_, value)| watchdog::wait_of(value)) {
+        work.remark(format!(
+            "each node arms its watchdog: one that runs services is reset {} s after it has lost the cluster, and \
+             they are recovered after {} s (never less than {}). 'rota status' shows whose is armed",
+            watchdog::timeout_for(wait),
+            wait.as_secs(),
+            watchdog::WAIT_MIN.as_secs(),
+        ));
+    }
 }
 
 /// What a command needs of the Cib: nothing, unless it ends the fencing of lost nodes.

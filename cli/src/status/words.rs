@@ -36,7 +36,9 @@ pub fn of_node(node: &NodeReport) -> String {
         NodeCondition::Offline => "offline",
     };
     let witness = if node.witness { " (witness)" } else { "" };
-    format!("{state}{witness}{}", no_vote(node))
+    let watchdog =
+        node.watchdog_s.map(|seconds| format!(" (watchdog {seconds} s)")).unwrap_or_default();
+    format!("{state}{witness}{}{watchdog}", no_vote(node))
 }
 
 fn no_vote(node: &NodeReport) -> &'static str {
@@ -105,6 +107,7 @@ mod tests {
             votes: true,
             life: None,
             witness: false,
+            watchdog_s: None,
         };
         let vip = ResourceReport {
             id: "vip".into(),

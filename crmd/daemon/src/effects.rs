@@ -27,6 +27,7 @@ use crate::peers::Peers;
 use crate::planner::Planner;
 use crate::reach::Reach;
 use crate::room::Room;
+use crate::watchdog::{self, Watchdog};
 use crate::{life, older};
 
 /// The exit code of a node that must not go on: its supervisor may start it anew.
@@ -68,6 +69,8 @@ pub struct Effects {
     pub keys: Arc<Keys>,
     /// Who tells others of what happens.
     pub lookout: Lookout,
+    /// This host's watchdog.
+    pub watchdog: RefCell<Watchdog>,
     /// This host's files.
     pub directory: Directory,
     /// This host's settings.
@@ -131,6 +134,13 @@ impl Effects {
             }
             Effect::KeepLevel(level) => older::keep_level(&self.settings.state_dir, level),
             Effect::Remember(memory) => self.remember(&memory),
+            Effect::FeedWatchdog { timeout_s, until } => {
+                if let Some(shown) = self.watchdog.borrow_mut().feed(timeout_s, until) {
+                    self.inputs.send(Input::Event(Event::Followed(Followed::Watchdog(shown))));
+                }
+            }
+            Effect::StopWatchdog => self.watchdog.borrow_mut().stop(),
+            Effect::ResetHost => watchdog::reset_host(&self.settings),
             Effect::Depart => {
                 tracing::info!("leaving");
                 if let Err(error) = self.heart.leave() {

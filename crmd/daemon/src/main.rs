@@ -47,6 +47,8 @@ mod supervise;
 mod timing;
 mod tools;
 mod trial;
+mod warm;
+mod watchdog;
 mod who;
 
 use std::path::{Path, PathBuf};

@@ -182,7 +182,9 @@ impl NodeLoop {
         if !self.departed && !self.effects.heart.is_running() {
             anyhow::bail!("the heartbeat thread has died; its last words are in the log above");
         }
-        self.effects.heart.progress();
+        if !self.node.is_overdue(time) {
+            self.effects.heart.progress();
+        }
         self.watchdog.alive(time);
         Ok(self.departed.then(|| self.effects.departed()))
     }

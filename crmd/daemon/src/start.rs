@@ -34,6 +34,7 @@ use crate::planner::Planner;
 use crate::reach::Reach;
 use crate::room::{self, Room};
 use crate::signals::Signals;
+use crate::watchdog::Watchdog;
 use crate::{
     admin, life, lookout, node_loop, older, patience, relink, service, settings, signals, timing,
 };
@@ -79,6 +80,9 @@ fn wait_for_people(why: &anyhow::Error) -> ExitCode {
 fn live_and_tell(directory: Directory, settings: Settings, state_dir: &Path) -> Result<ExitCode> {
     match live(directory, settings) {
         Err(error) if older::is_meant(&error) => older::give_up(state_dir, &error),
+        Err(error) if matches!(error.downcast_ref(), Some(rota_store::Error::OtherKey)) => {
+            Ok(wait_for_people(&error))
+        }
         Err(error) if went_back(&error) => {
             let kept = rota_store::set_aside(&state_dir.join("log"))?;
             tracing::error!(
@@ -109,6 +113,7 @@ pub fn check(config_dir: &Path, level: Option<u32>) -> Result<ExitCode> {
     settings::read(&directory)?;
     directory.roster()?;
     directory.cluster_id()?;
+    directory.store_key()?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -153,7 +158,7 @@ fn live_in_runtime(directory: Directory, settings: Settings, signals: Signals) -
     older::check_level(&settings.state_dir, LEVEL)?;
     let mut opened = None;
     if older::is_suspected(&settings.state_dir) {
-        let found = open_store(&settings)?;
+        let found = open_store(&directory, &settings)?;
         older::look_again(&settings.state_dir, &found)?;
         opened = Some(found);
     }
@@ -163,7 +168,7 @@ fn live_in_runtime(directory: Directory, settings: Settings, signals: Signals) -
     // Before the log, which may be large: the others wait for us.
     let heart = start_heart(&directory, &settings, life, &keys, &inputs)?;
     begun.keep_if_possible();
-    let opened = opened.map_or_else(|| open_store(&settings), Ok)?;
+    let opened = opened.map_or_else(|| open_store(&directory, &settings), Ok)?;
     let replica = open_replica(&directory, &settings, life, opened)?;
 
     let registry = registry(&settings);
@@ -179,19 +184,12 @@ fn live_in_runtime(directory: Directory, settings: Settings, signals: Signals) -
     let page = Page::open(&directory, &settings, inputs.clone(), counters, lookout.past())?;
     admin::serve(&settings, Arc::clone(&keys), inputs.clone(), page, reach.clone())?;
     tokio::spawn(reach.clone().keep_looking());
+    tokio::spawn(crate::warm::keep(inputs.clone(), settings.node_id));
     tokio::spawn(gone_on.clone().stay_out(inputs.clone()));
     let room = Room::watch(&settings.state_dir, &inputs);
     signals::obey(signals, inputs.clone());
 
-    let config = Config {
-        me: settings.node_id,
-        name: NodeName::from(settings.node.as_str()),
-        life,
-        memory: life::memory(&settings.run_dir)?,
-        cluster: directory.cluster_id()?.into(),
-    };
-    let mut node = Node::new(config, replica, node_loop::now());
-    node.set_zone(rota_settings::system_zone());
+    let mut node = node(&directory, &settings, life, replica)?;
     node.resume(node_loop::now(), &agents.known_runs());
     agents.adopt_what_still_runs();
     let effects = Effects {
@@ -203,6 +201,7 @@ fn live_in_runtime(directory: Directory, settings: Settings, signals: Signals) -
         reach,
         gone_on,
         room,
+        watchdog: RefCell::new(Watchdog::of(&settings)),
         listening: RefCell::new(settings.links.clone()),
         ears,
         peers,
@@ -214,6 +213,24 @@ fn live_in_runtime(directory: Directory, settings: Settings, signals: Signals) -
     settings::keep(&effects.directory, &effects.settings);
     life::comes_back(&effects.settings.run_dir);
     NodeLoop::new(node, effects, queue).run()
+}
+
+fn node(
+    directory: &Directory,
+    settings: &Settings,
+    life: Incarnation,
+    replica: Replica<Store>,
+) -> Result<Node<Store>> {
+    let config = Config {
+        me: settings.node_id,
+        name: NodeName::from(settings.node.as_str()),
+        life,
+        memory: life::memory(&settings.run_dir)?,
+        cluster: directory.cluster_id()?.into(),
+    };
+    let mut node = Node::new(config, replica, node_loop::now());
+    node.set_zone(rota_settings::system_zone());
+    Ok(node)
 }
 
 /// Agents of fence devices. One for all: the first fencing does not wait for what a monitor has learnt of the
@@ -282,12 +299,12 @@ fn have_enough_files() {
 ///
 /// # Errors
 /// When somebody else has it open, or the disk fails.
-pub fn open_store(settings: &Settings) -> Result<Opened<Store>> {
+pub fn open_store(directory: &Directory, settings: &Settings) -> Result<Opened<Store>> {
     let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     // Larger than any earlier store of this node, as long as its clock does not go back.
     let fresh = StoreId(u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX));
     let dir = settings.state_dir.join("log");
-    let opened = rota_store::open(&dir, fresh)
+    let opened = rota_store::open(&dir, fresh, directory.store_key()?.map(Into::into).as_ref())
         .with_context(|| format!("opening the log in {}", dir.display()))?;
     if let Opened::Damaged { why, moved_to, .. } = &opened {
         tracing::error!(

@@ -122,6 +122,7 @@ fn fencing(note: &HistoryEntry, state: &ClusterState) -> Option<Happening> {
             (node.map_or_else(nobody, |name| name.0.clone()), None)
         }
         Outcome::Proven(Proof::Administrator { .. }) => (Text::from("a human"), None),
+        Outcome::Proven(Proof::Watchdog { .. }) => (note.target.0.clone(), None),
         Outcome::TurnedOn if note.wish == Wish::On => (nobody(), None),
         Outcome::OnFailed { why } if note.wish == Wish::On => (nobody(), Some(why.clone())),
         Outcome::Exhausted { why } => (nobody(), Some(why.clone())),

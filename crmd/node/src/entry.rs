@@ -10,7 +10,7 @@ use std::time::Duration;
 use rota_cib::change::{Change, Lifetime, NewValue};
 use rota_cib::status::OperationRecord;
 use rota_fencing::{HistoryEntry, Verdict};
-use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
+use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text, WallTime};
 use rota_membership::View;
 use rota_replica::limits::PROPOSAL_BYTES_MAX;
 use serde::{Deserialize, Serialize};
@@ -21,6 +21,7 @@ use crate::limits::{PROPOSAL_HEAD_BYTES, SAME_CLOCK_S};
 use crate::links::LinkWish;
 use crate::notices::Notices;
 use crate::order::OrderId;
+use crate::watchdog::Word;
 
 /// Names a proposal for ever: asked twice, it is applied once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -119,6 +120,15 @@ pub enum Entry {
         by: Text,
         /// The life that is to end: the one that the asked node knew of; none when it is off.
         life: Option<Incarnation>,
+    },
+    /// What the cluster may count on of a node's watchdog.
+    Watchdog {
+        /// Whose.
+        node: NodeId,
+        /// In which boot.
+        boot: BootId,
+        /// What is said.
+        word: Word,
     },
     /// A join line was made.
     TokenMade {
@@ -273,6 +283,7 @@ impl Entry {
             | Self::Verdict(_)
             | Self::FencingNote(_)
             | Self::FenceAsked { .. }
+            | Self::Watchdog { .. }
             | Self::TokenMade { .. }
             | Self::Admitted { .. }
             | Self::Removed { .. }
@@ -344,6 +355,7 @@ impl Proposal {
             | Entry::Verdict(_)
             | Entry::FencingNote(_)
             | Entry::FenceAsked { .. }
+            | Entry::Watchdog { .. }
             | Entry::Admitted { .. }
             | Entry::Removed { .. }
             | Entry::KeysMade(_)

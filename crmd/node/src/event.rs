@@ -118,6 +118,8 @@ pub enum Followed {
         /// Why it cannot do with them.
         refused: Option<Text>,
     },
+    /// Its watchdog was fed and has so many seconds; or why it cannot be used.
+    Watchdog(Result<u32, Text>),
 }
 
 /// What a client can ask for.
@@ -333,6 +335,17 @@ pub enum Effect {
     Remember(Vec<u8>),
     /// The cluster does what programs know since this level: an older one must not start here any more.
     KeepLevel(u32),
+    /// Arm the host's watchdog, or feed it; [`Event::Followed`] says when it does otherwise than before.
+    FeedWatchdog {
+        /// Seconds from now to the reset.
+        timeout_s: u32,
+        /// Later than this it must not be done any more: the loop has stood still.
+        until: Moment,
+    },
+    /// Stop the host's watchdog: nobody counts on it any more.
+    StopWatchdog,
+    /// Reset the host at once (`fence-reaction=panic`); [`Effect::Die`] follows, should that fail.
+    ResetHost,
     /// Say goodbye to the peers and end.
     Depart,
     /// End at once and loudly: this node must not go on.

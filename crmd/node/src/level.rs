@@ -8,7 +8,7 @@ use crate::state::ClusterState;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = LEFT_RUNNING;
+pub const LEVEL: u32 = WATCHDOGS;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -47,6 +47,9 @@ pub const SUCCESSORS: u32 = 10;
 /// whose new boot has answered a request to reboot it is switched on should it not join.
 pub const LEFT_RUNNING: u32 = 11;
 
+/// Since then the time of a node's watchdog can prove that it runs nothing.
+pub const WATCHDOGS: u32 = 12;
+
 /// The private attribute by which a member says its level. Programs from before there were levels keep it
 /// for the others, and have none.
 pub const ATTRIBUTE: &str = "#rota-level";
@@ -61,6 +64,7 @@ impl Entry {
             | Self::LinksTried { .. }
             | Self::Removed { keys: Some(_), .. } => KEYS,
             Self::Admitted { witness: true, .. } => WITNESSES,
+            Self::Watchdog { .. } => WATCHDOGS,
             Self::Found { .. }
             | Self::Change(_)
             | Self::Private { .. }

@@ -38,6 +38,7 @@ pub mod state;
 mod story;
 pub mod unreachable;
 mod views;
+pub mod watchdog;
 
 pub use book::is_witness;
 pub use event::{

@@ -243,3 +243,9 @@ pub const PLAN_ACTIONS_TOLD: usize = 200;
 
 /// How long the log may take to remove a node that somebody wants to be none any more.
 pub const REMOVED_WITHIN: Duration = Duration::from_secs(60);
+
+/// How often a watchdog is fed: several times within its shortest timeout, also where an election comes between.
+pub const FEED_EVERY: Duration = Duration::from_millis(400);
+
+/// A watchdog that has not bitten so long after its time does not work.
+pub const BITES_WITHIN: Duration = Duration::from_secs(1);

@@ -8,6 +8,7 @@ use crate::doings::Doings;
 use crate::entry::{CodecError, ProposalId};
 use crate::logged::PlanTold;
 use crate::order::{Order, OrderId, Token};
+use crate::watchdog::Lease;
 
 /// A message from node to node. The sender is known from its certificate.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -85,6 +86,10 @@ pub enum Message {
         /// The smallest that will do.
         least: u64,
     },
+    /// To the leader: am I still a member, and may feed my watchdog?
+    AskLease(Lease),
+    /// From the leader: you were, at some moment after you asked.
+    Leased(Lease),
 }
 
 /// A run of a fence device.

@@ -13,6 +13,7 @@ mod seats;
 mod strays;
 mod together;
 mod unchanged;
+mod watchdog;
 
 use std::collections::BTreeSet;
 
@@ -34,7 +35,7 @@ use crate::order::OrderId;
 use crate::proposals::{Proposals, Purpose};
 use crate::recall::recall;
 use crate::retries::Retries;
-use crate::state::{Answer, ClusterState};
+use crate::state::ClusterState;
 use crate::views::Neighbours;
 
 /// What a node must know of itself at its start.
@@ -100,6 +101,7 @@ pub struct Node<S: LogStore> {
     owed: Owed,
     doors: Doors,
     races: fencing::Races,
+    guard: watchdog::Guard,
     unchanged: unchanged::Unchanged,
     waiting_for_idle: Vec<RequestId>,
     leaving: bool,
@@ -151,6 +153,7 @@ impl<S: LogStore> Node<S> {
             owed: Owed::default(),
             doors: Doors::default(),
             races: fencing::Races::default(),
+            guard: watchdog::Guard::new(now.moment),
             unchanged: unchanged::Unchanged::default(),
             waiting_for_idle: Vec::new(),
             leaving: false,
@@ -313,48 +316,6 @@ impl<S: LogStore> Node<S> {
         Ok(())
     }
 
-    fn committed(&mut self, now: Now, proposal: &Proposal) {
-        let applied = self.state.apply(proposal);
-        if let Some(order) = proposal.entry.order() {
-            let is_refused = matches!(applied.answer, Some(Answer::Refused(_)));
-            self.order_ended(now, order, proposal.id.node, is_refused);
-        }
-        if let Entry::Result(result) = &proposal.entry
-            && proposal.id.node == self.config.me
-            && result.life.boot == self.config.life.boot
-        {
-            self.local.told(result.record.call_id);
-        }
-        if let Some(resource) = news::failures_forgotten(&proposal.entry, self.config.me) {
-            self.local.failures_forgotten(resource);
-        }
-        // What is written to it from here on waits anew.
-        if let Entry::Released { name } = &proposal.entry {
-            self.waits.remove(name);
-        }
-        self.forget_history(now, &proposal.entry);
-        for news in applied.news {
-            self.news(now, news);
-        }
-        let purpose = self.proposals.settle(proposal.id);
-        match (purpose, applied.answer) {
-            (Some(Purpose::Client(request)), Some(answer)) => self.tell(request, answer),
-            (Some(Purpose::Action { transition, action }), _) => {
-                self.with_controller(now, |c, desk| c.change_made(transition, action, desk));
-            }
-            (Some(Purpose::Before { transition, action }), _) => {
-                self.with_controller(now, |c, desk| c.may_begin(transition, action, desk));
-            }
-            (Some(Purpose::Void(order)), _) => {
-                self.with_controller(now, |c, desk| c.end_is_void(order, desk));
-            }
-            (
-                Some(Purpose::Client(_) | Purpose::View | Purpose::Itself | Purpose::Plain) | None,
-                _,
-            ) => {}
-        }
-    }
-
     fn propose_all(&mut self, now: Now, entries: Vec<Entry>) {
         for entry in entries {
             self.proposals.submit(now, entry, Purpose::Plain);
@@ -397,6 +358,7 @@ impl<S: LogStore> Node<S> {
         self.ask_for_idle_again(now);
         self.ask_for_a_seat(now);
         self.go_together(now);
+        self.keep_watchdog(now);
         self.depart(now);
     }
 }

@@ -37,6 +37,10 @@ pub enum Purpose {
     View,
     /// The log forgets what this node did: it has lost its own memory of it.
     Itself,
+    /// It says what can be counted on of this node's watchdog.
+    Watchdog,
+    /// It dooms a node, or holds the time of its watchdog for over.
+    Starving,
     /// Nothing further: what the entry says speaks for itself.
     Plain,
 }
@@ -112,10 +116,12 @@ impl Proposals {
     /// decides anew, and numbers its plans anew.
     pub fn forget_decisions(&mut self) {
         self.waiting.retain(|_, waiting| match waiting.purpose {
-            Purpose::View | Purpose::Action { .. } | Purpose::Before { .. } | Purpose::Void(_) => {
-                false
-            }
-            Purpose::Client(_) | Purpose::Itself | Purpose::Plain => true,
+            Purpose::View
+            | Purpose::Action { .. }
+            | Purpose::Before { .. }
+            | Purpose::Void(_)
+            | Purpose::Starving => false,
+            Purpose::Client(_) | Purpose::Itself | Purpose::Watchdog | Purpose::Plain => true,
         });
     }
 

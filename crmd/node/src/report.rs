@@ -10,6 +10,8 @@ mod restraint;
 pub mod said;
 pub mod trouble;
 pub mod votes;
+mod warnings;
+mod watchdogs;
 
 pub use keys::KeysReport;
 pub use made::{fencing, status};
@@ -125,6 +127,9 @@ pub struct NodeReport {
     /// Whether it is there for its vote, and runs no service ever.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub witness: bool,
+    /// Seconds after which its watchdog resets it when it is not fed; none if that is not armed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub watchdog_s: Option<u32>,
 }
 
 impl NodeReport {

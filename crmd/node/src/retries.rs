@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use rota_ids::Moment;
 
-use crate::limits::{RESEND_LEVEL, RESEND_ORDER, RESEND_SEAT, RESEND_STRANGERS, STRAYS_EVERY};
+use crate::limits::{
+    FEED_EVERY, RESEND_LEVEL, RESEND_ORDER, RESEND_SEAT, RESEND_STRANGERS, STRAYS_EVERY,
+};
 
 /// Something that is repeated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -16,6 +18,8 @@ pub enum Retry {
     AskForIdle,
     /// Ask to be let learn the log.
     AskForSeat,
+    /// Ask for a lease, and look whose watchdog has had its time.
+    FeedWatchdog,
     /// Have somebody else lead, before this node leaves.
     HandOver,
     /// Look for services that nobody else knows of.
@@ -31,6 +35,7 @@ impl Retry {
         match self {
             Self::AskForIdle | Self::HandOver => RESEND_ORDER,
             Self::AskForSeat => RESEND_SEAT,
+            Self::FeedWatchdog => FEED_EVERY,
             Self::LookForStrays => STRAYS_EVERY,
             Self::TellLevel => RESEND_LEVEL,
             Self::TellStrangers => RESEND_STRANGERS,

@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use rota_cib::change::{self, Change, OperationFilter};
 use rota_cib::status::ResourceHistory;
 use rota_cib::{Cib, Version};
 use rota_fencing::{History, Proof};
@@ -14,6 +13,7 @@ use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 use rota_membership::{View, ViewChange};
 use serde::{Deserialize, Serialize};
 
+mod changes;
 mod costly;
 mod dampened;
 mod fencing;
@@ -30,6 +30,7 @@ mod seen;
 mod strangers;
 mod survivor;
 mod together;
+mod watchdogs;
 mod witnesses;
 
 use costly::Cost;
@@ -40,12 +41,12 @@ pub use migrations::Migration;
 pub use private::PrivateAttributes;
 use seen::Seen;
 pub use survivor::Gone;
+pub use watchdogs::Watchdogs;
 
 use crate::book;
 use crate::entry::{CodecError, Entry, Member, Proposal, ProposalId, Roster};
 use crate::event::Plugs;
 use crate::keys::KeyChange;
-use crate::limits::TOKENS_MAX;
 use crate::links::LinkTrial;
 use crate::notices::Notices;
 use crate::order::OrderId;
@@ -105,6 +106,9 @@ pub struct ClusterState {
     pub dampened: BTreeMap<Text, Dampened>,
     /// What fencing did.
     pub fencing: History,
+    /// Whose watchdog is armed.
+    #[serde(default, skip_serializing_if = "Watchdogs::is_empty")]
+    pub watchdogs: Watchdogs,
     /// What fence devices that were told of no nodes have listed.
     #[serde(default)]
     pub listed: BTreeMap<Text, Plugs>,
@@ -300,11 +304,12 @@ impl ClusterState {
                 news.push(News::FenceAsked(target.clone()));
                 Ok(None)
             }
+            Entry::Watchdog { node, boot, word } => {
+                self.watchdog_word(*node, *boot, word);
+                Ok(None)
+            }
             Entry::TokenMade { digest, expires } => {
-                self.tokens.push_back((*digest, *expires));
-                while self.tokens.len() > TOKENS_MAX {
-                    self.tokens.pop_front();
-                }
+                self.keep_token(*digest, *expires);
                 Ok(None)
             }
             Entry::Admitted { digest, name, links, witness } => {
@@ -318,83 +323,5 @@ impl ClusterState {
             | Entry::LinksWanted(_)
             | Entry::LinksTried { .. } => self.together(entry, news).map(|()| None),
         }
-    }
-
-    /// A change that somebody asked for.
-    fn asked(
-        &mut self,
-        change: &Change,
-        at: WallTime,
-        news: &mut Vec<News>,
-    ) -> Result<Option<Member>, Text> {
-        self.forgive(change);
-        let before = self.may_wake_a_witness(change).then(|| Arc::clone(&self.cib));
-        let changed = self.change_by_people(change, at, news)?;
-        before.map_or(Ok(()), |before| self.keep_witnesses_idle(change, before))?;
-        if let Change::ForgetOperations { resource, filter, .. } = change
-            && matches!(filter, OperationFilter::All | OperationFilter::Failed)
-        {
-            self.look_at_targets(|open| open.resource == *resource, at, news)?;
-        }
-        if changed {
-            news.extend(book::news_of(&self.cib, change));
-        }
-        Ok(None)
-    }
-
-    /// Whether an entry would leave everything as it is.
-    pub fn changes_nothing(&self, entry: &Entry) -> bool {
-        if let Some((node, asked)) = self.as_private(entry) {
-            return self.private_is_so(node, &asked);
-        }
-        if let Entry::Dampened(asked) = entry {
-            return self.dampens_nothing(asked);
-        }
-        if let Some(is_so) = self.dampened_is_so(entry) {
-            return is_so;
-        }
-        let Entry::Change(change) = entry else { return false };
-        // A migration that is forgotten makes the next plan look at its target.
-        let is_migrating = match change {
-            Change::ForgetOperations {
-                resource,
-                filter: OperationFilter::All | OperationFilter::Failed,
-                ..
-            } => self.migrations.iter().any(|open| open.resource == *resource),
-            _ => false,
-        };
-        !is_migrating && change::is_noop(&self.cib, change)
-    }
-
-    /// Whether it changed anything.
-    fn change(&mut self, change: &Change, at: WallTime) -> Result<bool, Text> {
-        self.forget_private(change);
-        self.forget_dampened(change);
-        let before = self.cib.header.version;
-        change::apply_live(Arc::make_mut(&mut self.cib), change, at)
-            .map(|after| after != before)
-            .map_err(|refused| Text::from(refused.to_string()))
-    }
-
-    /// A change of which the author may have meant another cluster.
-    fn change_by_people(
-        &mut self,
-        change: &Change,
-        at: WallTime,
-        news: &mut Vec<News>,
-    ) -> Result<bool, Text> {
-        if !matches!(change, Change::Configure(_) | Change::ReplaceConfig(_)) {
-            return self.change(change, at);
-        }
-        let (before, devices) = (self.cib.config.nodes.clone(), self.listing_devices());
-        let changed = self.change(change, at)?;
-        self.forget_hosts(devices);
-        let strangers = strangers::leave_out(Arc::make_mut(&mut self.cib), &before, &self.roster);
-        news.extend((!strangers.is_empty()).then_some(News::LeftOut(strangers)));
-        Ok(changed)
-    }
-
-    fn change_all(&mut self, changes: Vec<Change>, at: WallTime) -> Result<(), Text> {
-        changes.iter().try_for_each(|change| self.change(change, at).map(|_changed| ()))
     }
 }

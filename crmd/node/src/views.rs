@@ -10,9 +10,11 @@ use rota_replica::Members;
 use crate::following::Following;
 use crate::limits::{RETURNS_AGAIN, STOOD_STILL};
 use crate::state::ClusterState;
+use standing::is_being_fenced;
 
 mod deaf;
 mod patience;
+mod standing;
 
 /// What this life knows of a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -230,6 +232,10 @@ impl Neighbours {
         being_fenced: &BTreeSet<NodeName>,
         following: &Following,
     ) -> Option<Next> {
+        if self.is_as_it_was(state, members, being_fenced, following) {
+            self.distrusted = None;
+            return None;
+        }
         let members_then = state.view.members.keys().copied();
         let present: BTreeSet<NodeId> =
             members_then.filter(|node| state.roster.contains_key(node)).collect();
@@ -279,24 +285,6 @@ impl Neighbours {
             .collect();
         Some(Next::Propose(state.view.next(group.members, &goodbyes)))
     }
-}
-
-fn is_being_fenced(
-    state: &ClusterState,
-    node: NodeId,
-    life: Incarnation,
-    being_fenced: &BTreeSet<NodeName>,
-) -> bool {
-    let same_boot = |old: Option<&Incarnation>| old.is_some_and(|old| old.boot == life.boot);
-    let named = state.name_of(node).is_some_and(|name| being_fenced.contains(name));
-    // A goodbye is no sentence: a daemon that was stopped in good order may be started again. It may have
-    // come and gone once more since, without ever being a member.
-    let went_well = state.view.left.get(&node).is_some_and(|old| {
-        let is_of_it = |ended: &Incarnation| ended.boot == old.boot && ended.start <= old.start;
-        old.start < life.start && state.ended.get(&node).is_some_and(is_of_it)
-    });
-    (named && same_boot(state.unclean.get(&node)))
-        || (same_boot(state.ended.get(&node)) && !went_well)
 }
 
 #[cfg(test)]

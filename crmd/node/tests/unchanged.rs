@@ -85,3 +85,13 @@ fn nobody_waits_for_a_device_that_there_is_not() {
     assert!(effects.iter().any(is_refused));
     assert_eq!(alone.log(), before, "the wish would be carried out when there is one");
 }
+
+/// attacks.md A5. Nobody here makes the plan that the node has asked for.
+#[test]
+fn a_plan_that_never_comes_holds_up_no_change_and_is_reported() {
+    let mut alone = Alone::new();
+    assert!(!alone.node.is_idle(), "the plan is made beside the loop");
+    assert!(alone.ask(attribute("5")).0 && alone.ask(attribute("6")).0);
+    let pending = alone.node.pending().join("; ");
+    assert!(pending.contains("plan"), "{pending}");
+}

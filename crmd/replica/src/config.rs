@@ -41,6 +41,8 @@ pub struct Config {
     pub snapshot_retry_ticks: u32,
     /// See [`limits::KEEP_ENTRIES`].
     pub keep_entries: u64,
+    /// See [`limits::COMPACT_ENTRIES`].
+    pub compact_entries: u64,
 }
 
 impl Config {
@@ -55,6 +57,7 @@ impl Config {
             lease_ticks: limits::ELECTION_TICKS,
             snapshot_retry_ticks: limits::SNAPSHOT_RETRY_TICKS,
             keep_entries: limits::KEEP_ENTRIES,
+            compact_entries: limits::COMPACT_ENTRIES,
         }
     }
 }

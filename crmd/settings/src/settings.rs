@@ -51,6 +51,9 @@ pub struct Settings {
     /// at `metrics`, and there only if that is the loopback.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub web: Option<SocketAddr>,
+    /// The watchdog device, used where `stonith-watchdog-timeout` is set. Absent: `/dev/watchdog`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub watchdog: Option<PathBuf>,
     /// How much the daemon writes into its log. Absent: what `ROTA_LOG` says, which a reload leaves as it
     /// was at the start.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -73,6 +76,16 @@ impl Settings {
     /// The addresses to listen on, one for each link.
     pub fn listen(&self) -> &[SocketAddr] {
         if self.bind.is_empty() { &self.links } else { &self.bind }
+    }
+
+    /// Whether this is the one daemon of its host. Those of a sandbox are not, and must not reset the machine.
+    pub fn is_the_hosts_own(&self) -> bool {
+        self.run_dir == std::path::Path::new("/run/rota")
+    }
+
+    /// The watchdog that may reset this host.
+    pub fn watchdog_device(&self) -> Option<PathBuf> {
+        self.watchdog.clone().or_else(|| self.is_the_hosts_own().then(|| "/dev/watchdog".into()))
     }
 
     /// Where agents find their tools: those of the settings, if they are there, else the daemon's own. A

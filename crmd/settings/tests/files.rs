@@ -22,6 +22,7 @@ fn settings() -> Settings {
         agent_env: [("http_proxy".to_owned(), "none".to_owned())].into(),
         metrics: None,
         web: None,
+        watchdog: None,
         log: None,
         timing: Timing { heartbeat_ms: Some(40), lost_after_ms: None },
     }

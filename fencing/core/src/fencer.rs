@@ -10,7 +10,7 @@ use crate::history::{HistoryEntry, Outcome};
 use crate::job::{FencingJob, JobEvent, Phase};
 use crate::leg::{AttemptId, Executor, Surroundings};
 use crate::proof::{Proof, Reply, Verdict};
-use crate::request::{Action, Chance, Request, Wish};
+use crate::request::{Action, Chance, Pause, Request, Wish};
 use crate::strangers::{Mistaken, Strangers};
 use crate::topology::Topology;
 
@@ -80,6 +80,15 @@ pub enum Event {
         /// Who vouches.
         who: Text,
     },
+    /// The log holds that the watchdog of this node has had its time.
+    Waited {
+        /// The node.
+        target: NodeName,
+        /// What was waited for.
+        proof: Proof,
+    },
+    /// Whether devices that fail again and again are left alone for longer than usual.
+    Pauses(Option<Pause>),
     /// A node was seen alive under this boot. The caller says it only of sightings younger than
     /// the requests that stand.
     Reborn {
@@ -154,6 +163,7 @@ pub struct Fencer {
     next: AttemptId,
     devices: Vec<Device>,
     topology: Topology,
+    pause: Option<Pause>,
     nodes: Vec<Executor>,
     heard: BTreeSet<NodeName>,
     copies: BTreeSet<NodeName>,
@@ -176,6 +186,7 @@ impl Fencer {
             next: first,
             devices: Vec::new(),
             topology: Topology::new(),
+            pause: None,
             nodes: Vec::new(),
             heard: BTreeSet::new(),
             copies: BTreeSet::new(),
@@ -190,20 +201,10 @@ impl Fencer {
     pub fn step(&mut self, now: Moment, event: Event, todo: &mut Vec<Effect>) {
         let before = todo.len();
         match event {
-            Event::Asked { request, chance } => {
-                if let Some(verdict) = self.known(&request) {
-                    return todo.push(Effect::Proven(verdict.clone()));
-                }
-                let target = request.target.clone();
-                if request.anew && request.wish.needs_off() {
-                    self.strangers.forgive(&target);
-                }
-                let stays_off = self.left_off.contains(&target);
-                self.jobs
-                    .entry(target.clone())
-                    .or_insert_with(|| FencingJob::new(target.clone(), now, stays_off));
-                self.tell(&target, now, JobEvent::Asked(request, chance), todo);
-            }
+            Event::Asked { request, chance } => match self.known(&request) {
+                Some(verdict) => return todo.push(Effect::Proven(verdict.clone())),
+                None => self.asked(request, chance, now, todo),
+            },
             Event::Withdrawn { target } => self.tell(&target, now, JobEvent::Withdrawn, todo),
             Event::Replied { attempt, reply } => {
                 self.tell_all(now, &JobEvent::Replied(attempt, reply), todo);
@@ -241,6 +242,10 @@ impl Fencer {
             Event::Confirmed { target, incarnation, who } => {
                 self.confirmed(&target, incarnation, who, now, todo);
             }
+            Event::Waited { target, proof } => {
+                self.tell(&target, now, JobEvent::Waited(proof), todo)
+            }
+            Event::Pauses(pause) => self.pause = pause,
             Event::Reborn { target, incarnation } => {
                 // A life seen after its end shows that the proof was wrong: forget it.
                 self.over.retain(|t, v| *t != target || !ended(v, incarnation));
@@ -254,6 +259,18 @@ impl Fencer {
         todo.extend(self.strangers.next_look().map(Effect::WakeAt));
         self.settle_down(now, todo);
         self.remember(&todo[before..]);
+    }
+
+    fn asked(&mut self, request: Request, chance: Chance, now: Moment, todo: &mut Vec<Effect>) {
+        let target = request.target.clone();
+        if request.anew && request.wish.needs_off() {
+            self.strangers.forgive(&target);
+        }
+        let stays_off = self.left_off.contains(&target);
+        self.jobs
+            .entry(target.clone())
+            .or_insert_with(|| FencingJob::new(target.clone(), now, stays_off));
+        self.tell(&target, now, JobEvent::Asked(request, chance), todo);
     }
 
     /// The jobs under way, by target.
@@ -299,7 +316,7 @@ impl Fencer {
                     self.over.insert(verdict.target.clone(), verdict.clone());
                 }
                 // A word can be wrong; whoever asks again gets the real thing.
-                Proof::Administrator { .. } => {}
+                Proof::Administrator { .. } | Proof::Watchdog { .. } => {}
             }
         }
     }
@@ -355,6 +372,7 @@ impl Fencer {
             local: self.local,
             devices: &self.devices,
             topology: &self.topology,
+            pause: self.pause,
             nodes: &self.nodes,
             heard: &self.heard,
             copies: &self.copies,

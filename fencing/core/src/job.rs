@@ -2,6 +2,7 @@
 //! who asked wanted that.
 
 mod doubt;
+mod end;
 mod on;
 mod phase;
 
@@ -17,7 +18,7 @@ use crate::leg::{Attempt, AttemptId, Ledger, Leg, Surroundings};
 use crate::limits::{RETRY_FIRST, RETRY_MAX};
 use crate::merge::Requests;
 use crate::plan;
-use crate::proof::{DeviceProof, Proof, Reply, Verdict};
+use crate::proof::{DeviceProof, Proof, Reply};
 use crate::request::{Action, Chance, Request};
 
 use doubt::Doubt;
@@ -38,6 +39,8 @@ pub enum JobEvent {
     Confirmed(Option<Incarnation>, Text),
     /// The target was seen alive under this boot.
     Reborn(Incarnation),
+    /// The target's watchdog has had its time, and the log knows it.
+    Waited(Proof),
     /// Nobody wants it any more.
     Withdrawn,
 }
@@ -103,7 +106,7 @@ impl FencingJob {
         around: &mut Surroundings<'_>,
         todo: &mut Vec<Effect>,
     ) {
-        use JobEvent::{Asked, Changed, Confirmed, Reborn, Replied, Withdrawn, Woken};
+        use JobEvent::{Asked, Changed, Confirmed, Reborn, Replied, Waited, Withdrawn, Woken};
         use State::{Delaying, Ended, Exhausted, Trying, TurningOn};
         match (&self.state, event) {
             // Equal requests are one; a new one ends the pause of a job that had given up.
@@ -147,31 +150,14 @@ impl FencingJob {
             // An early wake-up; a delay looks at devices when it is over.
             (Delaying { .. } | Exhausted { .. }, Woken) | (Delaying { .. }, Changed) => {}
 
-            (
-                Delaying { .. } | Trying { .. } | Exhausted { .. } | TurningOn { .. },
-                Confirmed(life, who),
-            ) => {
-                let ends = |asked: Option<Incarnation>| match (life, asked) {
-                    (Some(life), Some(asked)) => life.boot == asked.boot,
-                    (None, _) | (_, None) => true,
-                };
-                self.settle(now, &Proof::Administrator { who }, ends, todo);
-                self.leave_if_satisfied(now, around, todo);
-            }
-            (
-                Delaying { .. } | Trying { .. } | Exhausted { .. } | TurningOn { .. },
-                Reborn(seen),
-            ) => {
-                let ends = |old: Option<Incarnation>| old.is_some_and(|o| seen.boot.ends(o.boot));
-                self.settle(now, &Proof::NewBoot { seen }, ends, todo);
-                self.leave_if_satisfied(now, around, todo);
-            }
-            (Delaying { .. } | Trying { .. } | Exhausted { .. } | TurningOn { .. }, Withdrawn) => {
-                self.call_off(now, around, todo)
-            }
-
             (Ended, Asked(..) | Replied(..) | Woken | Changed) => {}
-            (Ended, Confirmed(..) | Reborn(..) | Withdrawn) => {}
+            (Ended, Confirmed(..) | Reborn(..) | Waited(..) | Withdrawn) => {}
+
+            // In whichever state else.
+            (_, Confirmed(life, who)) => self.vouched_for(life, who, now, around, todo),
+            (_, Reborn(seen)) => self.reborn(seen, now, around, todo),
+            (_, Waited(proof)) => self.waited(&proof, now, around, todo),
+            (_, Withdrawn) => self.call_off(now, around, todo),
         }
     }
 
@@ -216,20 +202,22 @@ impl FencingJob {
         todo: &mut Vec<Effect>,
     ) {
         let Some(devices) = self.levels.get(level) else {
-            return self.enter_exhausted(now, todo);
+            return self.enter_exhausted(now, around, todo);
         };
         let legs = devices.iter().map(|d| Leg::new(d.clone(), Action::Off)).collect();
         self.state = State::Trying { level, legs };
         self.drive_trying(now, around, todo);
     }
 
-    fn enter_exhausted(&mut self, now: Moment, todo: &mut Vec<Effect>) {
+    fn enter_exhausted(&mut self, now: Moment, around: &Surroundings<'_>, todo: &mut Vec<Effect>) {
         if self.levels.is_empty() && self.ledger.reasons.is_empty() {
             self.ledger.note("no fence device is known to reach this node".into());
         }
         let doublings = self.ledger.failures.min(16);
         self.ledger.failures = self.ledger.failures.saturating_add(1);
-        let retry_at = now + RETRY_FIRST.saturating_mul(1 << doublings).min(RETRY_MAX);
+        let usual = RETRY_FIRST.saturating_mul(1 << doublings).min(RETRY_MAX);
+        let longer = around.pause.filter(|pause| self.ledger.failures >= pause.after);
+        let retry_at = now + longer.map_or(usual, |pause| pause.lasts.max(usual));
         let why = self.ledger.summary();
         self.state = State::Exhausted { retry_at };
         let target = self.ledger.target.clone();
@@ -308,7 +296,7 @@ impl FencingJob {
         if level < self.levels.len() {
             self.enter_delaying(level, now, around, todo);
         } else {
-            self.enter_exhausted(now, todo);
+            self.enter_exhausted(now, around, todo);
         }
     }
 
@@ -387,58 +375,6 @@ impl FencingJob {
         let new = self.requests.join(request);
         self.ledger.seen = self.requests.newest();
         new
-    }
-
-    /// Says the proof for every life that it ends, and drops the requests for them.
-    fn settle(
-        &mut self,
-        now: Moment,
-        proof: &Proof,
-        ends: impl Fn(Option<Incarnation>) -> bool,
-        todo: &mut Vec<Effect>,
-    ) {
-        let target = &self.ledger.target;
-        for (incarnation, settled) in self.requests.settle(ends) {
-            let verdict = Verdict::new(target.clone(), incarnation, proof.clone());
-            todo.push(Effect::Proven(verdict));
-            let about: Vec<&Request> = settled.iter().collect();
-            let outcome = Outcome::Proven(proof.clone());
-            let took = now.since(self.began);
-            todo.push(Effect::Note(self.requests.entry_about(&about, target, outcome, took)));
-        }
-    }
-
-    /// After a proof that came from outside: nothing is switched on then.
-    fn leave_if_satisfied(
-        &mut self,
-        now: Moment,
-        around: &mut Surroundings<'_>,
-        todo: &mut Vec<Effect>,
-    ) {
-        match &self.state {
-            State::Delaying { .. } | State::Trying { .. } | State::Exhausted { .. } => {
-                if !self.requests.off_wanted() {
-                    self.ledger.cancel(Action::Off, todo);
-                    if self.requests.is_empty() {
-                        self.put_back(around, todo);
-                        self.enter_ended();
-                    } else {
-                        self.withdraw(now, around, todo);
-                    }
-                }
-            }
-            State::TurningOn { .. } | State::Ended => {}
-        }
-    }
-
-    fn withdraw(&mut self, now: Moment, around: &mut Surroundings<'_>, todo: &mut Vec<Effect>) {
-        self.put_back(around, todo);
-        self.ledger.cancel(Action::Off, todo);
-        self.ledger.cancel(Action::On, todo);
-        if !self.requests.is_empty() {
-            todo.push(self.note(now, Outcome::Withdrawn));
-        }
-        self.enter_ended();
     }
 
     fn delay_before(&self, level: usize, around: &Surroundings<'_>) -> Duration {

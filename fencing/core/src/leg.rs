@@ -10,7 +10,7 @@ use crate::device::{Device, DeviceId};
 use crate::fencer::Effect;
 use crate::limits::{OUTSTANDING_MAX, REASONS_MAX, REPLY_GRACE};
 use crate::proof::Reply;
-use crate::request::Action;
+use crate::request::{Action, Pause};
 use crate::strangers::Strangers;
 use crate::topology::Topology;
 
@@ -34,6 +34,22 @@ pub struct Executor {
     pub barred: BTreeSet<DeviceId>,
 }
 
+/// Who may drive this device, best first: verified access, then the node that decides; the target itself only when
+/// nobody else is left.
+pub fn executors_of<'n>(
+    device: &DeviceId,
+    target: &NodeName,
+    nodes: &'n [Executor],
+    decides: NodeId,
+) -> Vec<&'n Executor> {
+    let mut able: Vec<_> = nodes.iter().filter(|node| !node.barred.contains(device)).collect();
+    able.sort_by_key(|node| {
+        let verified = node.verified.contains(device);
+        (node.name == *target, !verified, node.id != decides, node.id)
+    });
+    able
+}
+
 /// What a job sees of the rest of the cluster during one step.
 #[derive(Debug)]
 pub struct Surroundings<'a> {
@@ -43,6 +59,8 @@ pub struct Surroundings<'a> {
     pub devices: &'a [Device],
     /// The levels.
     pub topology: &'a Topology,
+    /// How long devices that go on failing are left alone.
+    pub pause: Option<Pause>,
     /// Who may execute.
     pub nodes: &'a [Executor],
     /// Nodes whose heartbeats arrive.
@@ -78,16 +96,8 @@ impl Surroundings<'_> {
         self.nodes.iter().any(|node| node.name != *target && node.verified.contains(device))
     }
 
-    /// Who may drive this device, best first: verified access, then the local node; the target
-    /// itself only when nobody else is left.
     fn executors(&self, device: &DeviceId, target: &NodeName) -> Vec<&Executor> {
-        let mut able: Vec<_> =
-            self.nodes.iter().filter(|node| !node.barred.contains(device)).collect();
-        able.sort_by_key(|node| {
-            let verified = node.verified.contains(device);
-            (node.name == *target, !verified, node.id != self.local, node.id)
-        });
-        able
+        executors_of(device, target, self.nodes, self.local)
     }
 
     fn take_slot(&mut self, device: &Device) -> bool {

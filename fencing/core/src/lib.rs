@@ -2,6 +2,7 @@
 //!
 //! The promise: [`Effect::Proven`] is said only with a [`Proof`]: every device of one level has
 //! shown the power off, or the administrator vouched for it, or a new boot of the target was seen.
+//! (The time of a watchdog is counted by the caller, who knows the log: [`Event::Waited`].)
 //! It is said as soon as the power is off; switching on again afterwards is best effort.
 //!
 //! What it does not promise: that a proof ever comes. A target whose devices all fail stays
@@ -32,10 +33,10 @@ pub use device::{Attempts, Delay, Device, DeviceId, Targets, Timeouts};
 pub use fencer::{Effect, Event, Fencer, JobView};
 pub use history::{History, HistoryEntry, Outcome, Recorded};
 pub use job::{FencingJob, JobEvent, Phase};
-pub use leg::{AttemptId, Executor, Surroundings};
+pub use leg::{AttemptId, Executor, Surroundings, executors_of};
 pub use limits::HISTORY_ENTRIES_MAX;
 pub use params::{Finding, TIMEOUT};
 pub use proof::{DeviceProof, Proof, Reply, Verdict};
-pub use request::{Action, Chance, Request, RequestDelay, Wish};
+pub use request::{Action, Chance, Pause, Request, RequestDelay, Wish};
 pub use strangers::Mistaken;
 pub use topology::Topology;

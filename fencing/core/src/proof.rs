@@ -1,6 +1,6 @@
 //! What counts as a proof, and what a device can answer.
 
-use rota_ids::{Incarnation, NodeId, NodeName, Text};
+use rota_ids::{Incarnation, NodeId, NodeName, Text, ViewId};
 use serde::{Deserialize, Serialize};
 
 use crate::device::DeviceId;
@@ -83,6 +83,15 @@ pub enum Proof {
         /// The life that was seen.
         seen: Incarnation,
     },
+    /// It has stopped everything, or its watchdog has reset it: it was not let feed that for long enough.
+    Watchdog {
+        /// The view since which it was not.
+        since: ViewId,
+        /// Seconds from a feeding to the reset.
+        timeout_s: u32,
+        /// Seconds that were waited.
+        waited_s: u64,
+    },
 }
 
 impl std::fmt::Display for Proof {
@@ -98,6 +107,10 @@ impl std::fmt::Display for Proof {
             }
             Self::Administrator { who } => write!(f, "confirmed by {who}"),
             Self::NewBoot { seen } => write!(f, "seen again as boot {}", seen.boot),
+            Self::Watchdog { timeout_s, waited_s, .. } => write!(
+                f,
+                "reset by its watchdog of {timeout_s} s unless it had stopped everything; {waited_s} s were waited"
+            ),
         }
     }
 }

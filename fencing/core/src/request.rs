@@ -53,6 +53,16 @@ pub enum RequestDelay {
     Skip,
 }
 
+/// A longer pause for devices that go on failing: a card that is tried ever again may lock its user out. Whoever
+/// asks by hand, a change of the devices, and a node that comes or goes end it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Pause {
+    /// After so many rounds in which every level has failed.
+    pub after: u32,
+    /// So long until each further one.
+    pub lasts: Duration,
+}
+
 /// One action of one device. There is no "cycle" and no "reset" on purpose: a management card may
 /// answer them with success while the host stays on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

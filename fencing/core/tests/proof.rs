@@ -74,6 +74,7 @@ impl Oracle {
     fn check(&self, verdict: &Verdict) -> Result<(), TestCaseError> {
         let target = &verdict.target;
         match &verdict.proof {
+            Proof::Watchdog { .. } => prop_assert!(false, "the fencer counts no time"),
             Proof::Administrator { .. } => prop_assert!(self.vouched.contains(target)),
             Proof::NewBoot { seen } => {
                 prop_assert!(self.seen.contains(&(target.clone(), seen.boot.0)));

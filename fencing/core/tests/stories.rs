@@ -212,6 +212,20 @@ fn exhausted_is_visible_and_never_final() {
 }
 
 #[test]
+fn devices_that_go_on_failing_are_left_alone_for_longer_where_that_is_wanted() {
+    let mut w = World::new(vec![device("d", "n4")], Topology::new(), vec![node(1, &["d"])]);
+    w.send(Event::Pauses(Some(rota_fencing::Pause {
+        after: 2,
+        lasts: std::time::Duration::from_secs(900),
+    })));
+    assert!(w.ask(request("n3", Wish::Off, 7))[0].starts_with("exhausted n3 until 2000:"));
+    assert!(w.at(2_000)[0].starts_with("exhausted n3 until 902000:"));
+    let mended =
+        w.send(Event::Devices { devices: vec![device("d", "n3")], topology: Topology::new() });
+    assert!(mended[0].starts_with("run"), "{mended:?}");
+}
+
+#[test]
 fn a_target_that_no_device_knows_is_exhausted_at_once() {
     let mut w = World::new(
         vec![device("d", "n4"), Device::new("unlisted", "fence_test")],

@@ -61,6 +61,8 @@ pub enum Bug {
     TakesForBoot,
     /// Whoever waits until all is done is told so at once.
     SaysDoneAtOnce,
+    /// Watchdogs are armed, and reset nothing.
+    ToothlessWatchdog,
 }
 
 /// When wall clocks stop that stand still.

@@ -247,7 +247,9 @@ impl World {
             let Some(host) = self.place_of(node).map(|place| &self.hosts[place]) else { continue };
             let same_boot = host.boot == Some(life.boot);
             let leaves = together.get(&node) == Some(&life);
-            if same_boot && !leaves && !self.checks.went_well.contains(&life) {
+            // Who has stopped everything is not reset; that it begins nothing more is looked at, too.
+            let is_empty = self.setup.watchdog_s.is_some() && host.run.services.active.is_empty();
+            if same_boot && !leaves && !is_empty && !self.checks.went_well.contains(&life) {
                 let what = format!("{} is held for off and is not: {life}", host.name);
                 return self.violated(what);
             }

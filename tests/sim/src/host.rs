@@ -12,6 +12,7 @@ use crate::agents::Services;
 use crate::clock::{Clock, SECOND, Time};
 use crate::disk::SimDisk;
 use crate::fence::Mood;
+use crate::shell::watchdog::Dog;
 use crate::world::What;
 
 /// One host.
@@ -79,6 +80,8 @@ pub struct Volatile {
     pub starts: u32,
     /// What the daemon keeps for its next life.
     pub memory: Option<Vec<u8>>,
+    /// Its watchdog, while that is armed.
+    pub dog: Option<Dog>,
     /// Services and agents.
     pub services: Services,
 }

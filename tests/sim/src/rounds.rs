@@ -85,11 +85,12 @@ impl World {
         if self.now < busy {
             return self.later(busy - self.now, What::Round(place, serial));
         }
+        let moment = self.local_now(place).moment;
         let votes = self.hosts[place].disk.log.votes_given();
         let syncs = self.hosts[place].disk.log.syncs();
         let Some(daemon) = self.hosts[place].daemon.as_mut() else { return };
         daemon.round_due = false;
-        daemon.progress += 1;
+        daemon.progress += u64::from(!daemon.node.is_overdue(moment));
         let is_more = daemon.inbox.len() > BATCH_MAX;
         if let Err(error) = drive::round(&mut Around { world: self, place, serial, syncs }) {
             return self.node_failed(place, &error);

@@ -32,6 +32,10 @@ pub struct Setup {
     pub no_quorum: Option<&'static str>,
     /// Whether the last host joins as a witness.
     pub witness: bool,
+    /// `stonith-watchdog-timeout`, where it is given.
+    pub watchdog_s: Option<u32>,
+    /// After how many entries a log is replaced by a snapshot, and how many stay; else as in a daemon.
+    pub short_logs: Option<(u64, u64)>,
 }
 
 impl Setup {
@@ -48,6 +52,8 @@ impl Setup {
         fences: true,
         no_quorum: None,
         witness: false,
+        watchdog_s: None,
+        short_logs: None,
     };
 
     /// Three hosts with these services.
@@ -101,6 +107,8 @@ impl Setup {
             fences: true,
             no_quorum: None,
             witness: false,
+            watchdog_s: None,
+            short_logs: None,
         }
     }
 
@@ -151,7 +159,11 @@ impl Setup {
         let policy = self.no_quorum.map(|policy| {
             format!("<nvpair id='sim-quorum' name='no-quorum-policy' value='{policy}'/>")
         });
-        let (fences, policy) = (self.fences, policy.unwrap_or_default());
+        let watchdog = self.watchdog_s.map(|seconds| {
+            format!("<nvpair id='sim-watchdog' name='stonith-watchdog-timeout' value='{seconds}'/>")
+        });
+        let (fences, policy) =
+            (self.fences, policy.into_iter().chain(watchdog).collect::<String>());
         format!(
             "<cib validate-with='pacemaker-3.9' admin_epoch='0' epoch='0' num_updates='0'>\
              <configuration><crm_config><cluster_property_set id='sim'>\

@@ -24,6 +24,7 @@ use crate::world::{Letter, What, World};
 mod cards;
 mod keys;
 mod runs;
+pub mod watchdog;
 
 /// As the daemon's: how long a member is waited for after a cold start.
 const COLD_START_PATIENCE: std::time::Duration = std::time::Duration::from_secs(20);
@@ -113,7 +114,10 @@ impl World {
         place: usize,
         life: Incarnation,
     ) -> Result<Replica<crate::disk::SimDisk>, rota_replica::Error> {
-        let config = rota_replica::Config::new(self.hosts[place].id);
+        let mut config = rota_replica::Config::new(self.hosts[place].id);
+        if let Some(short) = self.setup.short_logs {
+            (config.compact_entries, config.keep_entries) = short;
+        }
         let log = self.hosts[place].disk.log.clone();
         if self.has(Bug::ForgetsVote) {
             log.forget_vote();
@@ -151,6 +155,7 @@ impl World {
     /// The daemon is no more. What it told the host's files stays.
     pub fn daemon_gone(&mut self, place: usize) {
         self.client.forget(place);
+        self.close_watchdog(place);
         self.hosts[place].daemon = None;
         self.nobody_answers(place);
         self.hosts[place].deferred_loop.clear();
@@ -360,6 +365,14 @@ impl World {
             // No host here goes back to an older program.
             Effect::KeepLevel(_) => {}
             Effect::Remember(memory) => self.hosts[place].run.memory = Some(memory),
+            Effect::FeedWatchdog { timeout_s, until } => {
+                self.feed_watchdog(place, serial, timeout_s, until)
+            }
+            Effect::StopWatchdog => self.hosts[place].run.dog = None,
+            Effect::ResetHost => {
+                self.power_off(place);
+                self.power_on(place, 5 * SECOND);
+            }
             Effect::Depart => {
                 self.check_goodbye(place);
                 self.member_step(place, MemberInput::Leave);

@@ -1,11 +1,19 @@
-//! Ties that the first seeds did not know, for services that have none yet: clones that wait for anything, clones
-//! beside clones, services that must be apart.
+//! What the first seeds did not know: logs that are replaced by snapshots; and ties for services that have none yet:
+//! clones that wait for anything, clones beside clones, services that must be apart.
 
 use crate::pieces::{Kind, Pieces, Tie};
 use crate::rng::Rng;
 use crate::setup::Setup;
 
 impl Setup {
+    /// The same with logs as they are after weeks: a daemon begins with a snapshot, and in every third world who
+    /// was away gets one. Seeds are faster, too: less is read again at each start.
+    pub fn with_short_logs(self, seed: u64) -> Self {
+        let mut rng = Rng::new(seed ^ 0x0005_4047);
+        let keeps = if rng.chance(333) { rng.between(5, 100) } else { 1_000 };
+        Self { short_logs: Some((rng.between(20, 120), keeps)), ..self }
+    }
+
     /// The same with more ties, as a seed has them.
     pub fn tangled(mut self, seed: u64) -> Self {
         let mut rng = Rng::new(seed ^ 0x007a_6613);

@@ -62,6 +62,8 @@ pub enum What {
     CardActs(Box<CardOrder>),
     /// The answer of a management card arrives at who asked.
     CardSaid(usize, u64, AttemptId, Reply),
+    /// The time of a watchdog may be over.
+    Bite(usize, BootId),
     /// A pause of the host may be over.
     Resume(usize),
     /// A pause of the main loop may be over.
@@ -322,6 +324,7 @@ impl World {
             What::CardSaid(place, serial, attempt, reply) => {
                 self.card_said(place, serial, attempt, reply);
             }
+            What::Bite(place, boot) => self.bite(place, boot),
             What::Resume(place) => self.resume(place),
             What::Unhang(place) => self.unhang(place),
             What::Chance => self.chance(),
@@ -349,6 +352,7 @@ impl World {
             What::Report(place, _, _) | What::Unreachable(place, _, _) => (*place, true),
             What::AgentSaid(place, _, _, _) | What::CardSaid(place, _, _, _) => (*place, true),
             What::CardActs(_)
+            | What::Bite(..)
             | What::Resume(_)
             | What::Unhang(_)
             | What::Chance

@@ -87,3 +87,22 @@ fn what_could_not_be_stopped_gets_its_new_parameters_when_that_is_forgotten() {
     peace(&world);
     assert_eq!(world.active("app").len(), 1, "{}", tail(&world));
 }
+
+/// attacks.md B6: it waited without end, and was sent to the leader again and again.
+#[test]
+fn without_a_quorum_a_newcomer_is_refused_at_once() {
+    use rota_node::{Ask, Effect, Event, Now, RequestId, Told};
+    let mut world = common::stands(rota_sim::setup::Setup::SMALL);
+    let (digest, request) = ([2; 32], RequestId(u64::MAX));
+    let ask = Ask::Token { digest, expires: rota_ids::WallTime(i64::MAX / 2) };
+    world.event(0, Event::Asked { request, ask });
+    world.run_for(SECOND);
+    (1..3).for_each(|other| world.power_off(other));
+    world.run_for(5 * SECOND);
+    let now = Now { moment: world.hosts[0].clock.local(world.now), ..Now::default() };
+    let node = &mut world.hosts[0].daemon.as_mut().unwrap().node;
+    let ask = Ask::Admit { digest, name: "n4".into(), links: Vec::new(), witness: false };
+    node.step(now, Event::Asked { request, ask }).unwrap();
+    let is_refused = |effect: &Effect| matches!(effect, Effect::Tell { told: Told::Refused(why), .. } if why.contains("no quorum"));
+    assert!(node.flush(now).unwrap().iter().any(is_refused));
+}

@@ -138,6 +138,19 @@ pub fn property(cib: &Cib, name: &str, at: WallTime, zone: &Zone) -> Option<Text
     resolve(&cib.config.properties, Some("cib-bootstrap-options"), &context).get(name).cloned()
 }
 
+/// The same for a property with several names that few clusters have: where it stands nowhere, that costs nothing
+/// however large the configuration is.
+pub fn rare_property(cib: &Cib, names: &[&str], at: WallTime, zone: &Zone) -> Option<Text> {
+    let sets = &cib.config.properties;
+    let may_stand = |name: &&&str| {
+        sets.iter().any(|set| {
+            let is_it = |pair: &NvPair| pair.name.as_deref().is_none_or(|known| known == **name);
+            set.id_ref.is_some() || set.pairs.iter().any(is_it)
+        })
+    };
+    names.iter().filter(may_stand).find_map(|name| property(cib, name, at, zone))
+}
+
 /// Limits of the executor, as far as the properties set them.
 pub fn limits(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Limits> {
     let limit = property(cib, "node-action-limit", now, zone)?;

@@ -135,9 +135,8 @@ impl Controller {
 
     /// What failed on a node that was needed when the last plan was made may call for fencing now.
     pub(super) fn look_who_is_needed_no_more(&mut self, desk: &mut Desk<'_>) {
-        let is_settled = self.planning.is_none() && self.stale.is_none();
         if !self.needed_then.is_empty()
-            && is_settled
+            && self.has_fresh_plan()
             && !self.needed_then.is_subset(&self.needed(desk.state))
         {
             self.stale(AbortReason::Status, desk);

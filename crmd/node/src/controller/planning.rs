@@ -90,6 +90,11 @@ impl Controller {
         desk.todo.push(Effect::Plan(Box::new(job)));
     }
 
+    /// Whether the present plan knows all that has happened.
+    pub fn has_fresh_plan(&self) -> bool {
+        self.planning.is_none() && self.stale.is_none()
+    }
+
     /// Says so once when a plan takes long.
     pub(super) fn report_slow_planning(&mut self, desk: &mut Desk<'_>) {
         if let Some(planning) = &mut self.planning

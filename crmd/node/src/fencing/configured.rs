@@ -9,7 +9,7 @@ use rota_cib::index::Index;
 use rota_cib::resource::{AgentClass, CloneChild, Primitive, Resource};
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config, Score};
-use rota_fencing::{Device, DeviceId, Executor, Topology, Wish};
+use rota_fencing::{Device, DeviceId, Executor, Pause, Topology, Wish};
 use rota_ids::{NodeName, Text, WallTime};
 use rota_transition::FenceAction;
 
@@ -174,6 +174,15 @@ fn barred(cib: &Cib, node: &NodeName) -> BTreeSet<DeviceId> {
             | Constraint::Ticket(_) => None,
         })
         .collect()
+}
+
+/// After how many rounds that failed the devices of a node are left alone, and for how long: `stonith-max-attempts`
+/// where it is set, and `cluster-recheck-interval` ("Pacemaker Explained", cluster options).
+pub fn pause(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Pause> {
+    let names = ["fencing-max-attempts", "stonith-max-attempts"];
+    let after = crate::book::rare_property(cib, &names, now, zone)?.trim().parse().ok();
+    let after = after.filter(|rounds| *rounds > 0)?;
+    Some(Pause { after, lasts: rota_policy::recheck_interval(cib, now, zone)? })
 }
 
 /// The planner's word for it in the fencer's.

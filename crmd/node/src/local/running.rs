@@ -259,6 +259,11 @@ impl Local {
         !self.running.0.is_empty()
     }
 
+    /// The same of services alone: a fence device runs nowhere.
+    pub fn may_run_a_service(&self) -> bool {
+        self.running.0.values().any(|begun| begun.class != "stonith")
+    }
+
     /// Looks once more, for what the definition says now, when what was begun with other parameters has ended.
     /// What a look without its agent has found is put right.
     pub(super) fn looks_again(

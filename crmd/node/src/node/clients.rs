@@ -1,6 +1,6 @@
 //! Clients on this host: what they ask, and what they are told.
 
-use rota_fencing::Targets;
+use rota_fencing::{Targets, Wish};
 use rota_ids::{NodeId, NodeName, Text};
 use rota_replica::LogStore;
 
@@ -34,7 +34,7 @@ impl<S: LogStore> Node<S> {
             Ask::Private { node, name, value } => Entry::Private { node, name, value },
             Ask::Dampened(asked) => Entry::Dampened(asked),
             // The wish would outlive whoever has it, and be carried out when somebody makes a device.
-            Ask::Fence { target, .. } if !self.can_fence(now, &target) => {
+            Ask::Fence { target, wish, .. } if !self.can_fence(now, &target, wish) => {
                 let why = format!(
                     "no fence device reaches {target}: create one ('rota stonith create'), or name it in \
                      pcmk_host_list of one that there is"
@@ -157,11 +157,12 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Whether a device reaches this node, or one may that has yet to say whom it knows.
-    fn can_fence(&self, now: Now, target: &NodeName) -> bool {
+    /// Whether a device or its watchdog reaches this node, or one may that has yet to say whom it knows.
+    fn can_fence(&self, now: Now, target: &NodeName, wish: Wish) -> bool {
         let is_node = self.state.node_named(target).is_some();
         // That there is no such node the log says.
         !is_node
+            || wish.needs_off() && self.state.watchdog_of(target).is_some()
             || configured::devices(&self.state, now.wall, &self.zone)
                 .iter()
                 .any(|device| device.fences(target) || device.targets == Targets::Listed(None))

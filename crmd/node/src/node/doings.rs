@@ -18,8 +18,9 @@ impl<S: LogStore> Node<S> {
         let mut doings = match &self.controller {
             Some(controller) => {
                 let fencing = self.fencing_jobs();
-                let fencing =
-                    fencing.into_iter().map(|(node, phase)| report::fencing(node, &phase));
+                let fencing = fencing.into_iter().map(|(node, phase)| {
+                    self.starving(&node, &phase).unwrap_or_else(|| report::fencing(node, &phase))
+                });
                 Doings { fencing: fencing.collect(), ..controller.doings(&self.state) }
             }
             None => self.heard.doings().clone(),

@@ -8,7 +8,7 @@ pub(super) use race::Races;
 
 use std::collections::BTreeSet;
 
-use rota_fencing::{AttemptId, Chance, Request, RequestDelay, Verdict};
+use rota_fencing::{AttemptId, Chance, HistoryEntry, Outcome, Request, RequestDelay, Verdict};
 use rota_ids::{Incarnation, NodeId, NodeName, Text};
 use rota_replica::LogStore;
 use rota_transition::FenceAction;
@@ -205,6 +205,8 @@ impl<S: LogStore> Node<S> {
         let devices = fences::devices(&self.state, now.wall, &self.zone);
         let topology = fences::topology(&self.state);
         self.fencer_step(now, rota_fencing::Event::Devices { devices, topology });
+        let pause = fences::pause(&self.state.cib, now.wall, &self.zone);
+        self.fencer_step(now, rota_fencing::Event::Pauses(pause));
         let executors = fences::executors(&self.state);
         self.fencer_step(now, rota_fencing::Event::Nodes(executors));
     }
@@ -296,6 +298,10 @@ impl<S: LogStore> Node<S> {
             E::Proven(verdict) => {
                 self.proposals.submit(now, Entry::Verdict(verdict), Purpose::Plain);
             }
+            // Without any device that is the usual way to the watchdog, and no failure.
+            E::Exhausted { target, .. }
+            | E::Note(HistoryEntry { target, outcome: Outcome::Exhausted { .. }, .. })
+                if self.has_watchdog_alone(now, &target) => {}
             E::Exhausted { target, why, .. } => {
                 self.todo.push(Effect::Tale(Story::Stuck { target, why }));
             }

@@ -1,13 +1,13 @@
 //! What committed entries made new, and what follows from it here.
 
 use crate::book;
-use crate::entry::Entry;
+use crate::entry::{Entry, Proposal};
 use crate::event::{AgentOutcome, Effect, Now, RunId};
 use crate::limits::REMEMBERED_ORDERS;
 use crate::order::{OrderId, Token};
 use crate::proposals::Purpose;
 use crate::retries::Retry;
-use crate::state::{Ended, News};
+use crate::state::{Answer, Ended, News};
 use crate::story::Story;
 use rota_cib::change::{Change, OperationFilter};
 use rota_fencing::Proof;
@@ -18,6 +18,47 @@ use rota_transition::AbortReason;
 use super::{Departing, Node};
 
 impl<S: LogStore> Node<S> {
+    /// Applies an entry, and tells whoever waits for it.
+    pub(super) fn committed(&mut self, now: Now, proposal: &Proposal) {
+        let applied = self.state.apply(proposal);
+        if let Some(order) = proposal.entry.order() {
+            let is_refused = matches!(applied.answer, Some(Answer::Refused(_)));
+            self.order_ended(now, order, proposal.id.node, is_refused);
+        }
+        if let Entry::Result(result) = &proposal.entry
+            && proposal.id.node == self.config.me
+            && result.life.boot == self.config.life.boot
+        {
+            self.local.told(result.record.call_id);
+        }
+        if let Some(resource) = failures_forgotten(&proposal.entry, self.config.me) {
+            self.local.failures_forgotten(resource);
+        }
+        // What is written to it from here on waits anew.
+        if let Entry::Released { name } = &proposal.entry {
+            self.waits.remove(name);
+        }
+        self.forget_history(now, &proposal.entry);
+        for news in applied.news {
+            self.news(now, news);
+        }
+        let purpose = self.proposals.settle(proposal.id);
+        match (purpose, applied.answer) {
+            (Some(Purpose::Client(request)), Some(answer)) => self.tell(request, answer),
+            (Some(Purpose::Action { transition, action }), _) => {
+                self.with_controller(now, |c, desk| c.change_made(transition, action, desk));
+            }
+            (Some(Purpose::Before { transition, action }), _) => {
+                self.with_controller(now, |c, desk| c.may_begin(transition, action, desk));
+            }
+            (Some(Purpose::Void(order)), _) => {
+                self.with_controller(now, |c, desk| c.end_is_void(order, desk));
+            }
+            (Some(Purpose::Client(_) | Purpose::View | Purpose::Itself | Purpose::Plain), _)
+            | (Some(Purpose::Watchdog | Purpose::Starving) | None, _) => {}
+        }
+    }
+
     pub(super) fn stale(&mut self, now: Now, why: AbortReason) {
         self.with_controller(now, |controller, desk| controller.stale(why, desk));
     }
@@ -54,26 +95,34 @@ impl<S: LogStore> Node<S> {
                     controller.operation_ended(order, &key, ended, desk);
                 });
             }
-            News::Ended { node, proof } => {
-                if matches!(proof, Proof::Administrator { .. }) {
-                    // Somebody stands beside it, and has perhaps pulled its plug.
-                    self.leave_off(&node);
-                }
-                self.tell_of_the_log(Story::Proven { target: node.clone(), proof });
-                let id = self.state.node_named(&node).map(|member| member.id);
-                if self.was_ended(id) {
-                    let why = "the cluster holds this node's life for proven over: it must not \
-                               go on";
-                    self.todo.push(Effect::Die(why.into()));
-                }
-                self.withdraw(now, &node);
-                self.with_controller(now, |controller, desk| {
-                    controller.node_ended(&node, id, desk);
-                });
-            }
+            News::Ended { node, proof } => self.life_ended(now, &node, proof),
             News::LeftOut(names) => self.tell_of_the_log(Story::LeftOut { names }),
             News::FenceAsked(target) => self.fence_asked(now, &target, true),
         }
+    }
+
+    /// The log holds the proof that a life is over.
+    fn life_ended(&mut self, now: Now, node: &NodeName, proof: Proof) {
+        if matches!(proof, Proof::Administrator { .. }) {
+            // Somebody stands beside it, and has perhaps pulled its plug.
+            self.leave_off(node);
+        }
+        self.tell_of_the_log(Story::Proven { target: node.clone(), proof: proof.clone() });
+        let id = self.state.node_named(node).map(|member| member.id);
+        if self.was_ended(id) {
+            const REACTION: [&str; 2] = ["fencing-reaction", "fence-reaction"];
+            let reaction = book::rare_property(&self.state.cib, &REACTION, now.wall, &self.zone);
+            if reaction.is_some_and(|reaction| reaction.eq_ignore_ascii_case("panic")) {
+                self.todo.push(Effect::ResetHost);
+            }
+            let why = "the cluster holds this node's life for proven over: it must not go on";
+            self.todo.push(Effect::Die(why.into()));
+        }
+        if matches!(proof, Proof::Watchdog { .. }) {
+            self.fencer_step(now, rota_fencing::Event::Waited { target: node.clone(), proof });
+        }
+        self.withdraw(now, node);
+        self.with_controller(now, |controller, desk| controller.node_ended(node, id, desk));
     }
 
     /// The log names who is here now.
@@ -236,7 +285,7 @@ impl<S: LogStore> Node<S> {
 }
 
 /// The resource whose failures on this node the log forgets with this entry.
-pub(super) fn failures_forgotten(entry: &Entry, me: NodeId) -> Option<&Text> {
+fn failures_forgotten(entry: &Entry, me: NodeId) -> Option<&Text> {
     let Entry::Change(Change::ForgetOperations { resource, node, filter }) = entry else {
         return None;
     };

@@ -73,6 +73,8 @@ impl<S: LogStore> Node<S> {
                 let dc = self.state.name_of(from).cloned();
                 self.todo.extend(dc.map(|dc| Effect::Log(Logged::Planned { dc, plan })));
             }
+            Message::AskLease(lease) => self.asked_for_lease(from, lease),
+            Message::Leased(lease) => self.leased(now, lease),
             Message::StoreIsNew { store } => self.seat_again(from, store),
             Message::StoreIsStale { least } => self.renumber_store(from, least),
         }
@@ -119,6 +121,10 @@ impl<S: LogStore> Node<S> {
         // the DC repeats them, or finds out that it talks to somebody else.
         if !self.state.is_member(self.config.me, self.config.life) {
             return;
+        }
+        // Others may be counting its seconds; this order may have been on its way for long.
+        if self.waits_for_lease() && order.brings_up() {
+            return self.guard.held.extend((from == self.config.me).then_some(order));
         }
         let id = order.id;
         if order.task == OrderTask::Leave && order.token >= self.local.newest() {

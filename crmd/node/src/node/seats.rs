@@ -198,12 +198,17 @@ impl<S: LogStore> Node<S> {
         });
         let may_act = quorate && !regroup && !self.is_in_doubt();
         if let Some(controller) = &mut self.controller {
+            let armed = &self.state.watchdogs.armed;
+            let mut silent = self.neighbours.silent(&self.state);
+            silent.extend(armed.iter().filter(|(_, armed)| armed.is_doomed).map(|(node, _)| node));
             // Who has yet to learn the log helps nobody to a majority.
             let learns = |one: &rota_replica::Follower| one.has.0 == 0 || one.takes_snapshot;
             let learners = self.replica.followers().into_iter().filter(learns).map(|one| one.node);
-            controller.count_without(self.neighbours.silent(&self.state), learners.collect());
+            controller.count_without(silent, learners.collect());
             let is_stuck = |phase: &Phase| matches!(phase, Phase::Exhausted { .. });
             let stuck = self.fencer.jobs().filter(|job| is_stuck(&job.phase));
+            // What no device reaches its watchdog does.
+            let stuck = stuck.filter(|job| self.state.watchdog_of(job.target).is_none());
             controller.count_on(members, stuck.map(|job| job.target.clone()).collect());
         }
         self.with_controller(now, |controller, desk| controller.advance(may_act, desk));
@@ -242,6 +247,11 @@ impl<S: LogStore> Node<S> {
 
     /// A leader hands over before it goes, so that nobody has to find out that it is gone.
     pub(super) fn depart(&mut self, now: Now) {
+        if self.departing.as_ref().is_some_and(|departing| !departing.gone)
+            && !self.lets_go_of_watchdog(now)
+        {
+            return;
+        }
         let Some(departing) = &mut self.departing else { return };
         if departing.gone {
             return;

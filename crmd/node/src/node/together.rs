@@ -151,6 +151,7 @@ impl<S: LogStore> Node<S> {
                 let is_waited_for = self.state.links.as_ref().is_some_and(is_present);
                 is_waited_for.then_some(Entry::LinksTried { node, number, refused })
             }
+            Followed::Watchdog(shown) => return self.watchdog_shows(shown),
         };
         if let Some(entry) = entry {
             self.proposals.submit(now, entry, Purpose::Plain);

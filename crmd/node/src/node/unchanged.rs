@@ -16,6 +16,7 @@ use crate::limits::UNCHANGED_MAX;
 use crate::message::Message;
 use crate::proposals::Purpose;
 use crate::state::Answer;
+use crate::watchdog::Lease;
 
 use super::Node;
 use crate::event::Effect;
@@ -24,6 +25,8 @@ use crate::event::Effect;
 enum Asker {
     Own(RequestId, Entry),
     Peer(NodeId, Proposal),
+    /// Whether it is a member still.
+    Lease(NodeId, Lease),
 }
 
 /// What is asked of this node as the leader, and what the leader told it.
@@ -60,6 +63,15 @@ impl<S: LogStore> Node<S> {
         self.unchanged.asked.insert(token, Asker::Peer(from, proposal));
     }
 
+    /// A node asks whether it may feed its watchdog. Who does not lead says nothing: it asks again.
+    pub(super) fn asked_for_lease(&mut self, from: NodeId, lease: Lease) {
+        let token = self.unchanged.tokens;
+        if self.unchanged.asked.len() < UNCHANGED_MAX && self.replica.read_barrier(token).is_ok() {
+            self.unchanged.tokens += 1;
+            self.unchanged.asked.insert(token, Asker::Lease(from, lease));
+        }
+    }
+
     /// Whether this node leads, has applied all that its log holds, and nothing would change.
     fn seems_unchanged(&self, entry: &Entry) -> bool {
         self.replica.role() == Role::Leader
@@ -88,6 +100,11 @@ impl<S: LogStore> Node<S> {
                 } else if let Ok(bytes) = proposal.encode() {
                     self.propose_for(now, bytes);
                 }
+            }
+            Asker::Lease(from, lease) if !is_current || !self.state.may_feed(from, lease.boot) => {}
+            Asker::Lease(from, lease) if from == self.config.me => self.leased(now, lease),
+            Asker::Lease(to, lease) => {
+                self.todo.push(Effect::Peer { to, message: Message::Leased(lease) });
             }
         }
     }

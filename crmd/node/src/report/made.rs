@@ -1,15 +1,16 @@
 //! From what a node sees to its report.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use rota_cib::Cib;
 use rota_cib::constraint::Role;
 use rota_fencing::{DeviceProof, Outcome, Phase, Proof, Wish};
 use rota_ids::{NodeId, NodeName, Text, WallTime};
 
+use super::warnings::{NO_LOG, warnings};
 use super::{
     DatagramReport, FailureReport, FencingNow, FencingReport, KeysReport, NodeCondition,
-    NodeReport, ResourceReport, Restraint, StatusReport, keys, level, votes,
+    NodeReport, ResourceReport, Restraint, StatusReport, keys, level, watchdogs,
 };
 use crate::book;
 use crate::entry::Member;
@@ -61,6 +62,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     report.warnings.extend(keys::stay_with(state, now));
     report.warnings.extend(level::holds_back(state));
     report.warnings.extend(unprotected(sight, report.fencing, now));
+    report.warnings.extend(watchdogs::warnings(sight, now));
     report.warnings.extend(mistaken(sight, now));
     report.warnings.extend(state.left_behind.iter().map(|(node, left)| {
         let ids: Vec<&str> = left.iter().map(|one| one.id.as_str()).collect();
@@ -111,6 +113,7 @@ fn nodes(sight: &Sight, failed: &BTreeSet<NodeName>) -> Vec<NodeReport> {
             votes: sight.voters.contains(&member.id),
             life: state.view.members.get(&member.id).map(|life| life.to_string().into()),
             witness: state.is_witness(member.id),
+            watchdog_s: state.watchdog_of(&member.name).map(|armed| armed.timeout_s),
         })
         .collect()
 }
@@ -166,11 +169,17 @@ fn left_alone(sight: &Sight, now: WallTime) -> Option<Text> {
 /// are lost.
 fn unprotected(sight: &Sight, fencing: bool, now: WallTime) -> Option<Text> {
     let devices = configured::devices(&sight.state, now, &sight.zone);
-    let is_reached = |name: &NodeName| devices.iter().any(|one| one.fences(name));
-    let needs_one = |member: &&Member| !sight.state.is_witness(member.id);
+    let state = &sight.state;
+    let has_watchdogs = !state.watchdogs.armed.is_empty();
+    let is_reached = |name: &NodeName| {
+        state.watchdog_of(name).is_some() || devices.iter().any(|one| one.fences(name))
+    };
+    // Who is away says anew whether it has a watchdog.
+    let may_have_one = |id| has_watchdogs && !state.view.members.contains_key(&id);
+    let needs_one = |member: &&Member| !state.is_witness(member.id) && !may_have_one(member.id);
     let names = sight.state.roster.values().filter(needs_one).map(|member| &member.name);
     let bare: Vec<&str> = names.filter(|name| !is_reached(name)).map(|n| n.0.as_str()).collect();
-    (fencing && !devices.is_empty() && !bare.is_empty()).then(|| {
+    (fencing && (has_watchdogs || !devices.is_empty()) && !bare.is_empty()).then(|| {
         format!(
             "no fence device reaches {}: nothing could be recovered from there. Name the node in \
              pcmk_host_list of a device, or create one ('rota stonith create')",
@@ -201,7 +210,12 @@ fn off_and_heard(sight: &Sight) -> impl Iterator<Item = Text> {
         let heard = sight.hearing.rows.get(&member.id)?.incarnation;
         let said_goodbye = state.view.left.get(&member.id) == Some(ended);
         let name = &member.name;
-        (heard.boot == ended.boot && !said_goodbye && !state.view.members.contains_key(&member.id))
+        // Who has stopped everything is not reset by its watchdog before it hears of the verdict.
+        let was_waited_for = || {
+            let mut notes = state.fencing.iter().rev().filter(|note| note.entry.target == *name);
+            notes.next().is_some_and(|note| matches!(note.entry.outcome, Outcome::Proven(Proof::Watchdog { .. })))
+        };
+        (heard.boot == ended.boot && !said_goodbye && !was_waited_for() && !state.view.members.contains_key(&member.id))
             .then(|| {
                 format!(
                     "{name} was proven off and is heard: its fence device switches something else. \
@@ -308,72 +322,4 @@ pub fn fencing(target: NodeName, phase: &Phase) -> FencingNow {
         Phase::Ended => ("is over".into(), false),
     };
     FencingNow { target, phase: words, stuck }
-}
-
-const NO_LOG: &str = "this host has no log: it waits for a member that leads, and learns from it. If the others \
-     have quorum, look at the links; if none of them has: 'rota status' there says how to go on";
-
-fn warnings(report: &StatusReport) -> Vec<Text> {
-    let mut warnings: Vec<Text> = Vec::new();
-    let devices = report.resources.iter().any(|r| r.agent.starts_with("stonith:"));
-    let stuck: BTreeMap<&NodeName, &Text> =
-        report.fencing_now.iter().filter(|f| f.stuck).map(|f| (&f.target, &f.phase)).collect();
-    if !report.fencing {
-        warnings.push(
-            "fencing is switched off: a node that is cut off may go on running what others \
-             recover. Configure devices with 'rota stonith create' and switch it on with 'rota \
-             property set stonith-enabled=true'"
-                .into(),
-        );
-    } else if !devices {
-        warnings.push(
-            "fencing is on, but there is no fence device: nothing can be recovered from a lost \
-             node. Create one for each node with 'rota stonith create'"
-                .into(),
-        );
-    }
-    if !report.quorum {
-        warnings.push(
-            "this node has no quorum: it starts nothing, and stops what no-quorum-policy says. \
-             It needs a majority of the nodes; look at the links and at the others"
-                .into(),
-        );
-    }
-    warnings.extend(votes::warnings(&report.nodes, report.quorum));
-    for node in report.nodes.iter().filter(|n| n.state == NodeCondition::Unclean) {
-        let name = &node.name;
-        let why = match stuck.get(name) {
-            // A word that nobody could carry out would be no way out.
-            None if !report.quorum => {
-                warnings.push(
-                    format!(
-                        "{name} was lost: without a quorum nobody is fenced, and nothing is recovered. \
-                         Switch a lost node on; if most are gone for good: 'rota cluster recover'"
-                    )
-                    .into(),
-                );
-                continue;
-            }
-            Some(why) => format!("fencing fails: {why}"),
-            None if !report.fencing => {
-                warnings.push(
-                    format!(
-                        "{name} was lost, and fencing is switched off: what ran there is started \
-                         elsewhere, and may run twice"
-                    )
-                    .into(),
-                );
-                continue;
-            }
-            None => "it is being fenced".to_owned(),
-        };
-        warnings.push(
-            format!(
-                "{name} was lost and is not proven off, so nothing of it is recovered; {why}. If \
-                 you know for certain that it is off, say so: 'rota stonith confirm {name}'"
-            )
-            .into(),
-        );
-    }
-    warnings
 }

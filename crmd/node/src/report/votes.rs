@@ -67,7 +67,7 @@ mod tests {
             let (name, life) = (format!("n{id}").as_str().into(), None);
             let witness = state.is_some();
             let state = state.unwrap_or(NodeCondition::Online);
-            NodeReport { id, name, state, votes: true, life, witness }
+            NodeReport { id, name, state, votes: true, life, witness, watchdog_s: None }
         };
         (1..=count).map(node).collect()
     }

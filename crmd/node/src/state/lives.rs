@@ -78,6 +78,7 @@ impl ClusterState {
             self.unclean.remove(node);
             self.change_all(book::node_joined(*node, &name, true), at)?;
         }
+        self.note_who_starves();
         news.push(News::View(change));
         Ok(None)
     }
@@ -151,6 +152,7 @@ impl ClusterState {
         let Some(node) = self.node_named(target).map(|member| member.id) else {
             return Err(Text::from(format!("{target} is not a node of this cluster")));
         };
+        self.check_wait(node, verdict)?;
         let present = self.view.members.get(&node);
         let Some(life) = verdict.incarnation else {
             return self.no_life_ended(node, verdict, at, news);

@@ -2,6 +2,7 @@
 
 use crate::entry::Member;
 use crate::keys::KeySet;
+use crate::limits::TOKENS_MAX;
 use crate::{book, entry};
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 use std::collections::BTreeMap;
@@ -37,6 +38,13 @@ impl ClusterState {
     /// Whether a join line with this secret was made and not used yet; it may be too old.
     pub fn knows_token(&self, digest: &[u8; 32]) -> bool {
         self.tokens.iter().any(|(known, _)| known == digest)
+    }
+
+    pub(super) fn keep_token(&mut self, digest: [u8; 32], expires: WallTime) {
+        self.tokens.push_back((digest, expires));
+        while self.tokens.len() > TOKENS_MAX {
+            self.tokens.pop_front();
+        }
     }
 
     pub(super) fn found(
@@ -128,6 +136,7 @@ impl ClusterState {
         self.ended.remove(&node);
         self.unclean.remove(&node);
         self.witnesses.remove(&node);
+        self.watchdogs.armed.remove(&node);
         self.fence_asked.remove(&member.name);
         self.owes_on.remove(&member.name);
         self.left_off.remove(&member.name);

@@ -42,6 +42,7 @@ impl ClusterState {
         state.view.left.clear();
         state.unclean.clear();
         state.left_behind.clear();
+        state.watchdogs = super::Watchdogs::default();
         // Somebody may have held this node for off. It lives, and nobody is left to shoot it.
         state.ended.clear();
         let others = state.roster.values().filter(|member| member.id != me).cloned();

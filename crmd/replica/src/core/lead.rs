@@ -143,7 +143,7 @@ impl<S: LogStore> Replica<S> {
     #[must_use]
     pub fn wants_compaction(&self) -> bool {
         let since = self.applied.saturating_sub(self.store().snapshot_meta().index);
-        since >= limits::COMPACT_ENTRIES || self.bytes_since_snapshot >= limits::COMPACT_BYTES
+        since >= self.config.compact_entries || self.bytes_since_snapshot >= limits::COMPACT_BYTES
     }
 
     /// Replaces the log up to `upto`, which was handed out, by the caller's state at that entry.

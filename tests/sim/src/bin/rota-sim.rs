@@ -46,6 +46,9 @@ struct Args {
     /// The last host is a witness: it votes, and runs no services.
     #[arg(long)]
     witness: bool,
+    /// Hosts have watchdogs, which are waited for so many seconds where no card answers.
+    #[arg(long)]
+    watchdog: Option<u32>,
     /// Wall clocks jump, and failures are forgotten after a while.
     #[arg(long)]
     walls: bool,
@@ -55,6 +58,9 @@ struct Args {
     /// More ties: clones after and beside others, and services that must be apart.
     #[arg(long, requires = "rough")]
     tangled: bool,
+    /// Logs are replaced by snapshots all the time.
+    #[arg(long)]
+    short_logs: bool,
     /// Put this bug into each world.
     #[arg(long)]
     bug: Option<Bug>,
@@ -71,8 +77,12 @@ fn plan(args: &Args, seed: u64) -> Plan {
     };
     setup.hosts = args.hosts.unwrap_or(setup.hosts);
     setup.witness = args.witness;
+    setup.watchdog_s = args.watchdog;
     if args.tangled {
         setup = setup.tangled(seed);
+    }
+    if args.short_logs {
+        setup = setup.with_short_logs(seed);
     }
     if args.walls {
         setup.forgets_failures = true;

@@ -1,0 +1,48 @@
+//! Sessions with BMCs that this host keeps open, since it would be the one to use them.
+
+use rota_fencing::{Device, executors_of};
+use rota_fencing_devices::{Params, ipmi};
+use rota_ids::NodeId;
+use rota_node::fences;
+use rota_node::sight::Sight;
+
+use crate::node_loop::{Inputs, now};
+
+/// Who would drive a device, and who would after that one.
+const KEEPERS: usize = 2;
+
+/// Runs until the daemon ends.
+pub async fn keep(inputs: Inputs, me: NodeId) {
+    // Not asked again before they are changed: their monitors and 'rota stonith check' say what is wrong.
+    let mut refusing: Vec<Params> = Vec::new();
+    loop {
+        tokio::time::sleep(ipmi::KEEP_WARM_EVERY).await;
+        let Some(sight) = inputs.look(|node, _| Sight::of(node)).await else { return };
+        let Ok(mut wanted) = tokio::task::spawn_blocking(move || wanted(&sight, me)).await else {
+            return;
+        };
+        refusing.retain(|params| wanted.contains(params));
+        wanted.retain(|params| !refusing.contains(params));
+        refusing.extend(ipmi::keep_warm(&wanted).await.into_iter().map(|at| wanted[at].clone()));
+    }
+}
+
+fn wanted(sight: &Sight, me: NodeId) -> Vec<Params> {
+    let Some(dc) = sight.leader else { return Vec::new() };
+    let params = |device: &Device| Params::from(device.params.clone());
+    let mut devices = fences::devices(&sight.state, now().wall, &sight.zone);
+    devices.retain(|device| device.agent == ipmi::NAME && ipmi::keeps_session(&params(device)));
+    if devices.is_empty() {
+        return Vec::new();
+    }
+    let nodes = fences::executors(&sight.state);
+    let is_ours = |device: &&Device| {
+        let targets = nodes.iter().filter(|node| node.id != me && device.fences(&node.name));
+        targets
+            .flat_map(|target| {
+                executors_of(&device.id, &target.name, &nodes, dc).into_iter().take(KEEPERS)
+            })
+            .any(|node| node.id == me)
+    };
+    devices.iter().filter(is_ours).map(params).collect()
+}

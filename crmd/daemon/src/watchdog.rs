@@ -1,0 +1,160 @@
+//! The host's watchdog device ("The Linux Watchdog driver API"). When it is fed the node decides.
+
+use std::fs::{File, OpenOptions};
+use std::io::{self, Write as _};
+use std::os::fd::AsRawFd as _;
+use std::path::{Path, PathBuf};
+
+use rota_ids::{Moment, Text};
+use rota_settings::Settings;
+
+use crate::node_loop::now;
+
+/// A watchdog without it is stopped by a daemon that dies.
+const HAS_MAGIC_CLOSE: u32 = 0x0100;
+
+/// `struct watchdog_info`.
+#[repr(C)]
+#[derive(Default)]
+struct Info {
+    options: u32,
+    firmware_version: u32,
+    identity: [u8; 32],
+}
+
+/// The device, open while it is armed.
+pub struct Watchdog {
+    path: Option<PathBuf>,
+    open: Option<Open>,
+    /// What the node was told last.
+    told: Option<Result<u32, Text>>,
+}
+
+struct Open {
+    file: File,
+    /// Seconds that it was asked for, and that it has.
+    timeout: Option<(u32, u32)>,
+}
+
+impl Watchdog {
+    /// Nothing is opened: that alone arms it.
+    pub fn of(settings: &Settings) -> Self {
+        Self { path: settings.watchdog_device(), open: None, told: None }
+    }
+
+    /// Feeds it unless it is too late for that. What the node has yet to know of it.
+    pub fn feed(&mut self, timeout_s: u32, until: Moment) -> Option<Result<u32, Text>> {
+        if now().moment > until {
+            return None;
+        }
+        let fed = self.arm(timeout_s).map_err(Text::from);
+        if self.told.as_ref() == Some(&fed) {
+            return None;
+        }
+        match &fed {
+            Ok(timeout_s) => tracing::info!(timeout_s, "the watchdog is armed"),
+            Err(why) => tracing::error!("the watchdog cannot be used: {why}"),
+        }
+        Some(self.told.insert(fed).clone())
+    }
+
+    /// Stops it, by the letter that says that this is meant.
+    pub fn stop(&mut self) {
+        self.told = None;
+        match self.open.take().map(|mut open| open.file.write_all(b"V")) {
+            Some(Ok(())) => tracing::info!("the watchdog is stopped"),
+            Some(Err(error)) => tracing::error!(%error, "the watchdog cannot be stopped"),
+            None => {}
+        }
+    }
+
+    fn arm(&mut self, wanted: u32) -> Result<u32, String> {
+        let path = self.path.as_deref().ok_or(
+            "this daemon shares its host with others, and names no device in rotad.toml (watchdog = \"…\")",
+        )?;
+        let explain = |why: String| format!("{}: {why}", path.display());
+        let open = match &mut self.open {
+            Some(open) => open,
+            None => self.open.insert(open(path).map_err(explain)?),
+        };
+        // Also one whose time cannot be set: it is armed by now.
+        open.file.write_all(b"\0").map_err(|error| explain(error.to_string()))?;
+        if let Some((_, has)) = open.timeout.filter(|(asked, _)| *asked == wanted) {
+            return Ok(has);
+        }
+        let has = set_timeout(&open.file, wanted).map_err(|error| explain(error.to_string()))?;
+        open.timeout = Some((wanted, has));
+        Ok(has)
+    }
+}
+
+fn open(path: &Path) -> Result<Open, String> {
+    if cannot_be_stopped(path) {
+        return Err(
+            "it cannot be stopped again (nowayout), and 'rota cluster stop' would reset the host"
+                .into(),
+        );
+    }
+    let mut file =
+        OpenOptions::new().write(true).open(path).map_err(|error| match error.kind() {
+            io::ErrorKind::NotFound => {
+                "there is none; load its driver (ipmi_watchdog, iTCO_wdt, softdog …)".into()
+            }
+            io::ErrorKind::ResourceBusy => {
+                "another program has it (sbd? RuntimeWatchdogSec of systemd?)".into()
+            }
+            _ => error.to_string(),
+        })?;
+    let options = options(&file).map_err(|error| format!("it is no watchdog ({error})"))?;
+    if options & HAS_MAGIC_CLOSE == 0 {
+        // To close it stops it in any case.
+        let _ = file.write_all(b"V");
+        return Err("it stops when the daemon dies (no magic close)".into());
+    }
+    Ok(Open { file, timeout: None })
+}
+
+fn cannot_be_stopped(device: &Path) -> bool {
+    let device = device.canonicalize().unwrap_or_else(|_| device.to_owned());
+    let name = device.file_name().unwrap_or_default();
+    // The old name stands for the first one.
+    let name = if name == "watchdog" { "watchdog0".as_ref() } else { name };
+    let is_set = |flag: PathBuf| {
+        std::fs::read_to_string(flag).is_ok_and(|flag| matches!(flag.trim(), "1" | "Y"))
+    };
+    let known = Path::new("/sys/class/watchdog").join(name);
+    // The driver for BMCs is of an older kind, and not among them.
+    let flag = if known.exists() { known } else { "/sys/module/ipmi_watchdog/parameters".into() };
+    is_set(flag.join("nowayout"))
+}
+
+#[expect(unsafe_code, reason = "a watchdog is asked by ioctl alone")]
+fn options(file: &File) -> nix::Result<u32> {
+    nix::ioctl_read!(get_support, b'W', 0, Info);
+    let mut info = Info::default();
+    // SAFETY: the file is open, and the kernel writes one `struct watchdog_info`, which `info` is.
+    unsafe { get_support(file.as_raw_fd(), &raw mut info) }?;
+    Ok(info.options)
+}
+
+/// The seconds that it has afterwards: devices round, and some have one time only.
+#[expect(unsafe_code, reason = "a watchdog is asked by ioctl alone")]
+fn set_timeout(file: &File, seconds: u32) -> nix::Result<u32> {
+    nix::ioctl_readwrite!(set, b'W', 6, i32);
+    nix::ioctl_read!(get, b'W', 7, i32);
+    let mut seconds = i32::try_from(seconds).unwrap_or(i32::MAX);
+    // SAFETY: the file is open, and the kernel reads and writes one int, which `seconds` is.
+    unsafe {
+        set(file.as_raw_fd(), &raw mut seconds).or_else(|_| get(file.as_raw_fd(), &raw mut seconds))
+    }?;
+    u32::try_from(seconds).ok().filter(|seconds| *seconds > 0).ok_or(nix::Error::EINVAL)
+}
+
+/// Resets the host as its button would. Not where the daemon shares it with others.
+pub fn reset_host(settings: &Settings) {
+    if settings.is_the_hosts_own() {
+        tracing::error!("this host is reset (fence-reaction=panic)");
+        let Err(error) = nix::sys::reboot::reboot(nix::sys::reboot::RebootMode::RB_AUTOBOOT);
+        tracing::error!(%error, "this host cannot be reset");
+    }
+}

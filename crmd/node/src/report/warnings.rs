@@ -1,0 +1,79 @@
+//! What a report says by itself of fencing, quorum and lost nodes.
+
+use std::collections::BTreeMap;
+
+use rota_ids::{NodeName, Text};
+
+use super::{NodeCondition, StatusReport, votes};
+
+pub(super) const NO_LOG: &str = "this host has no log: it waits for a member that leads, and learns from it. If the others \
+     have quorum, look at the links; if none of them has: 'rota status' there says how to go on";
+
+pub(super) fn warnings(report: &StatusReport) -> Vec<Text> {
+    let mut warnings: Vec<Text> = Vec::new();
+    let devices = report.resources.iter().any(|r| r.agent.starts_with("stonith:"))
+        || report.nodes.iter().any(|node| node.watchdog_s.is_some());
+    let stuck: BTreeMap<&NodeName, &Text> =
+        report.fencing_now.iter().filter(|f| f.stuck).map(|f| (&f.target, &f.phase)).collect();
+    if !report.fencing {
+        warnings.push(
+            "fencing is switched off: a node that is cut off may go on running what others \
+             recover. Configure devices with 'rota stonith create' and switch it on with 'rota \
+             property set stonith-enabled=true'"
+                .into(),
+        );
+    } else if !devices {
+        warnings.push(
+            "fencing is on, but there is no fence device: nothing can be recovered from a lost \
+             node. Create one for each node with 'rota stonith create'"
+                .into(),
+        );
+    }
+    if !report.quorum {
+        warnings.push(
+            "this node has no quorum: it starts nothing, and stops what no-quorum-policy says. \
+             It needs a majority of the nodes; look at the links and at the others"
+                .into(),
+        );
+    }
+    warnings.extend(votes::warnings(&report.nodes, report.quorum));
+    for node in report.nodes.iter().filter(|n| n.state == NodeCondition::Unclean) {
+        let name = &node.name;
+        let why = match stuck.get(name) {
+            // A word that nobody could carry out would be no way out.
+            None if !report.quorum => {
+                warnings.push(
+                    format!(
+                        "{name} was lost: without a quorum nobody is fenced, and nothing is recovered. \
+                         Switch a lost node on; if most are gone for good: 'rota cluster recover'"
+                    )
+                    .into(),
+                );
+                continue;
+            }
+            Some(why) => format!("fencing fails: {why}"),
+            None if !report.fencing => {
+                warnings.push(
+                    format!(
+                        "{name} was lost, and fencing is switched off: what ran there is started \
+                         elsewhere, and may run twice"
+                    )
+                    .into(),
+                );
+                continue;
+            }
+            None => match report.fencing_now.iter().find(|now| now.target == *name) {
+                Some(now) if node.watchdog_s.is_some() => now.phase.to_string(),
+                _ => "it is being fenced".to_owned(),
+            },
+        };
+        warnings.push(
+            format!(
+                "{name} was lost and is not proven off, so nothing of it is recovered; {why}. If \
+                 you know for certain that it is off, say so: 'rota stonith confirm {name}'"
+            )
+            .into(),
+        );
+    }
+    warnings
+}

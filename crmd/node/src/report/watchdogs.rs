@@ -1,0 +1,36 @@
+//! Watchdogs that are wanted and that nobody can count on.
+
+use rota_ids::{Text, WallTime};
+
+use crate::sight::Sight;
+use crate::watchdog::{self, VOTERS_MIN};
+
+/// What people have to know before a host is lost.
+pub(super) fn warnings(sight: &Sight, now: WallTime) -> Vec<Text> {
+    let state = &sight.state;
+    if watchdog::wait(&state.cib, now, &sight.zone).is_none() {
+        return Vec::new();
+    }
+    if sight.voters.len() < VOTERS_MIN {
+        return vec![
+            "no watchdog is armed: with fewer than three votes whoever is left would reset itself, too. Add a \
+             node or a witness, or 'rota property unset stonith-watchdog-timeout'"
+                .into(),
+        ];
+    }
+    if sight.quorum && state.level() < crate::level::WATCHDOGS {
+        return vec!["no watchdog is armed before all nodes run a Rota that knows of them".into()];
+    }
+    let unusable = state.watchdogs.unusable.iter();
+    unusable
+        .filter_map(|(node, why)| {
+            let name = state.name_of(*node)?;
+            Some(
+                format!(
+                    "the watchdog of {name} cannot be used, so that no wait proves it off: {why}"
+                )
+                .into(),
+            )
+        })
+        .collect()
+}

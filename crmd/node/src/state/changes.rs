@@ -1,0 +1,90 @@
+//! Changes of the Cib, and whether they change anything.
+
+use std::sync::Arc;
+
+use rota_cib::change::{self, Change, OperationFilter};
+use rota_ids::{Text, WallTime};
+
+use super::{ClusterState, News, strangers};
+use crate::book;
+use crate::entry::{Entry, Member};
+
+impl ClusterState {
+    /// A change that somebody asked for.
+    pub(super) fn asked(
+        &mut self,
+        change: &Change,
+        at: WallTime,
+        news: &mut Vec<News>,
+    ) -> Result<Option<Member>, Text> {
+        self.forgive(change);
+        let before = self.may_wake_a_witness(change).then(|| Arc::clone(&self.cib));
+        let changed = self.change_by_people(change, at, news)?;
+        before.map_or(Ok(()), |before| self.keep_witnesses_idle(change, before))?;
+        if let Change::ForgetOperations { resource, filter, .. } = change
+            && matches!(filter, OperationFilter::All | OperationFilter::Failed)
+        {
+            self.look_at_targets(|open| open.resource == *resource, at, news)?;
+        }
+        if changed {
+            news.extend(book::news_of(&self.cib, change));
+        }
+        Ok(None)
+    }
+
+    /// Whether an entry would leave everything as it is.
+    pub fn changes_nothing(&self, entry: &Entry) -> bool {
+        if let Some((node, asked)) = self.as_private(entry) {
+            return self.private_is_so(node, &asked);
+        }
+        if let Entry::Dampened(asked) = entry {
+            return self.dampens_nothing(asked);
+        }
+        if let Some(is_so) = self.dampened_is_so(entry) {
+            return is_so;
+        }
+        let Entry::Change(change) = entry else { return false };
+        // A migration that is forgotten makes the next plan look at its target.
+        let is_migrating = match change {
+            Change::ForgetOperations {
+                resource,
+                filter: OperationFilter::All | OperationFilter::Failed,
+                ..
+            } => self.migrations.iter().any(|open| open.resource == *resource),
+            _ => false,
+        };
+        !is_migrating && change::is_noop(&self.cib, change)
+    }
+
+    /// Whether it changed anything.
+    pub(super) fn change(&mut self, change: &Change, at: WallTime) -> Result<bool, Text> {
+        self.forget_private(change);
+        self.forget_dampened(change);
+        let before = self.cib.header.version;
+        change::apply_live(Arc::make_mut(&mut self.cib), change, at)
+            .map(|after| after != before)
+            .map_err(|refused| Text::from(refused.to_string()))
+    }
+
+    /// A change of which the author may have meant another cluster.
+    fn change_by_people(
+        &mut self,
+        change: &Change,
+        at: WallTime,
+        news: &mut Vec<News>,
+    ) -> Result<bool, Text> {
+        if !matches!(change, Change::Configure(_) | Change::ReplaceConfig(_)) {
+            return self.change(change, at);
+        }
+        let (before, devices) = (self.cib.config.nodes.clone(), self.listing_devices());
+        let changed = self.change(change, at)?;
+        self.forget_hosts(devices);
+        let strangers = strangers::leave_out(Arc::make_mut(&mut self.cib), &before, &self.roster);
+        news.extend((!strangers.is_empty()).then_some(News::LeftOut(strangers)));
+        Ok(changed)
+    }
+
+    pub(super) fn change_all(&mut self, changes: Vec<Change>, at: WallTime) -> Result<(), Text> {
+        changes.iter().try_for_each(|change| self.change(change, at).map(|_changed| ()))
+    }
+}

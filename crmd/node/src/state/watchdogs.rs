@@ -1,0 +1,97 @@
+//! Whose watchdog is armed, and since when it gets no food (see [`crate::watchdog`]).
+
+use std::collections::BTreeMap;
+
+use rota_fencing::{Proof, Verdict};
+use rota_ids::{BootId, NodeId, NodeName, Text};
+use serde::{Deserialize, Serialize};
+
+use super::ClusterState;
+use crate::watchdog::{Armed, Word};
+
+/// What nodes have said of their watchdogs.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Watchdogs {
+    /// Those that the cluster counts on.
+    pub armed: BTreeMap<NodeId, Armed>,
+    /// Why those of members cannot be used.
+    pub unusable: BTreeMap<NodeId, Text>,
+}
+
+impl Watchdogs {
+    pub(super) fn is_empty(&self) -> bool {
+        self.armed.is_empty() && self.unusable.is_empty()
+    }
+
+    /// The watchdog of this boot of a node, if it is armed.
+    pub fn of(&self, node: NodeId, boot: BootId) -> Option<Armed> {
+        self.armed.get(&node).copied().filter(|armed| armed.boot == boot)
+    }
+}
+
+impl ClusterState {
+    /// The armed watchdog of the node of this name.
+    pub fn watchdog_of(&self, name: &NodeName) -> Option<Armed> {
+        self.watchdogs.armed.get(&self.node_named(name)?.id).copied()
+    }
+
+    /// Whether this boot of a node may feed its watchdog now.
+    pub(crate) fn may_feed(&self, node: NodeId, boot: BootId) -> bool {
+        self.view.members.get(&node).is_some_and(|life| life.boot == boot)
+            && self.ended.get(&node).is_none_or(|life| life.boot != boot)
+            && !self.watchdogs.of(node, boot).is_some_and(|armed| armed.is_doomed)
+    }
+
+    /// Nothing is taken back by whoever starves already: others are counting the seconds.
+    pub(super) fn watchdog_word(&mut self, node: NodeId, boot: BootId, word: &Word) {
+        if !self.may_feed(node, boot) {
+            return;
+        }
+        let Watchdogs { armed, unusable } = &mut self.watchdogs;
+        let before = armed.remove(&node);
+        unusable.remove(&node);
+        let new = match word {
+            Word::Armed(timeout_s) => {
+                Some(Armed { boot, timeout_s: *timeout_s, starves_since: None, is_doomed: false })
+            }
+            Word::Doomed => {
+                let starves_since = Some(self.view.id);
+                before.map(|armed| Armed { starves_since, is_doomed: true, ..armed })
+            }
+            Word::Unusable(why) => {
+                unusable.insert(node, why.clone());
+                None
+            }
+            Word::Off => None,
+        };
+        armed.extend(new.map(|new| (node, new)));
+    }
+
+    /// A view was installed: who is lost starves, who is back does not, and who has left or booted has to say it
+    /// anew.
+    pub(super) fn note_who_starves(&mut self) {
+        let (view, unclean) = (&self.view, &self.unclean);
+        self.watchdogs.unusable.retain(|node, _| view.members.contains_key(node));
+        self.watchdogs.armed.retain(|node, armed| {
+            let member = view.members.get(node);
+            if member.is_none() {
+                armed.starves_since.get_or_insert(view.id);
+            } else if !armed.is_doomed {
+                armed.starves_since = None;
+            }
+            member.or_else(|| unclean.get(node)).is_some_and(|life| life.boot == armed.boot)
+        });
+    }
+
+    /// A wait counts for a node that is lost, and has been without a lease all the time.
+    pub(super) fn check_wait(&self, node: NodeId, verdict: &Verdict) -> Result<(), Text> {
+        let Proof::Watchdog { since, .. } = verdict.proof else { return Ok(()) };
+        let lost = self.unclean.get(&node).filter(|life| Some(**life) == verdict.incarnation);
+        let armed = lost.and_then(|life| self.watchdogs.of(node, life.boot));
+        match armed.and_then(|armed| armed.starves_since) == Some(since) {
+            true => Ok(()),
+            false => Err("the node was back meanwhile, and has fed its watchdog".into()),
+        }
+    }
+}

@@ -1,0 +1,141 @@
+//! Real daemons and their real calls of a watchdog. This kernel has none: the device is a pipe, a small library
+//! answers the `ioctl`s on it, and a thread here is the hardware that resets the host.
+
+mod common;
+
+use std::fs::{File, OpenOptions};
+use std::io::Read as _;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::process::Command;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use common::{ready, skipped};
+use rota_lab::{Cluster, Host, Lab, wait_until};
+
+const SOON: Duration = Duration::from_secs(60);
+const WAIT: Duration = Duration::from_secs(16);
+
+/// Takes the numbers and structures from the kernel's own header; a timeout goes into the pipe as 128 + seconds.
+const DRIVER: &str = r"
+#include <linux/watchdog.h>
+#include <stdarg.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+int ioctl(int fd, unsigned long request, ...) {
+    va_list more; va_start(more, request); void *argument = va_arg(more, void *); va_end(more);
+    if (request == WDIOC_GETSUPPORT) {
+        *(struct watchdog_info *)argument = (struct watchdog_info){ .options = WDIOF_MAGICCLOSE | WDIOF_SETTIMEOUT };
+        return 0;
+    }
+    if (request == WDIOC_SETTIMEOUT) {
+        unsigned char told = 128 + *(int *)argument;
+        return write(fd, &told, 1) == 1 ? 0 : -1;
+    }
+    return syscall(SYS_ioctl, fd, request, argument);
+}
+";
+
+fn rota(cluster: &Cluster<'_>, via: &Host, line: &str) -> String {
+    let words: Vec<String> = line.split_whitespace().map(str::to_owned).collect();
+    cluster.rota(via, &words).expect(line)
+}
+
+/// Gives a host a watchdog; the end of its pipe.
+fn install(lab: &Lab, cluster: &Cluster<'_>, host: &Host) -> File {
+    let (dir, name) = (lab.dir().display(), host.name());
+    let made = format!(
+        "mkfifo {dir}/dog-{name} && cd {dir} && cc -shared -fPIC -o driver-{name}.so driver.c"
+    );
+    assert!(Command::new("sh").args(["-c", &made]).status().expect("a shell").success());
+    let mut pipe = OpenOptions::new();
+    pipe.read(true).write(true).custom_flags(nix::fcntl::OFlag::O_NONBLOCK.bits());
+    let pipe = pipe.open(format!("{dir}/dog-{name}")).expect("a pipe");
+    let named = format!("sed -i '1i watchdog = \"{dir}/dog-{name}\"' /etc/rota/rotad.toml");
+    host.sh(&format!("{named} && echo {dir}/driver-{name}.so > /etc/ld.so.preload"))
+        .expect("installed");
+    let life = |via| {
+        cluster
+            .status(via)
+            .map(|status| status["nodes"][usize::from(host.number()) - 1]["life"].clone())
+    };
+    let before = life(host).expect("a life");
+    cluster.replace_daemon(host).expect("started anew");
+    wait_until("it is back", SOON, || {
+        Ok(life(host).is_ok_and(|now| now != before && !now.is_null()))
+    })
+    .expect("back");
+    cluster.wait_online(host, 3).expect("online");
+    pipe
+}
+
+fn be_the_hardware(host: &Host, mut pipe: File, is_over: &AtomicBool) {
+    let (mut timeout, mut bites_at) = (SOON, None);
+    while !is_over.load(Ordering::Relaxed) {
+        let mut byte = [0];
+        while pipe.read(&mut byte).is_ok_and(|length| length == 1) {
+            if let Some(seconds) = byte[0].checked_sub(128) {
+                timeout = Duration::from_secs(seconds.into());
+            }
+            bites_at = (byte[0] != b'V').then(|| Instant::now() + timeout);
+        }
+        if bites_at.take_if(|at| Instant::now() >= *at).is_some() {
+            host.power_off().expect("off");
+        }
+        std::thread::sleep(Duration::from_millis(20));
+    }
+}
+
+struct Over<'a>(&'a AtomicBool);
+
+impl Drop for Over<'_> {
+    fn drop(&mut self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+}
+
+#[test]
+fn without_any_fence_device_a_frozen_host_is_reset_and_then_its_address_moves() {
+    if skipped() {
+        return;
+    }
+    let lab = Lab::up(3).unwrap();
+    let (cluster, probe, holder) = ready(&lab);
+    let frozen = lab.host(&holder).unwrap();
+    let via = lab.hosts().iter().find(|host| host.name() != holder).unwrap();
+    rota(&cluster, via, "stonith delete fence-node1 fence-node2 fence-node3 --force");
+    std::fs::write(lab.dir().join("driver.c"), DRIVER).unwrap();
+    let pipes: Vec<File> = lab.hosts().iter().map(|host| install(&lab, &cluster, host)).collect();
+    let is_over = AtomicBool::new(false);
+    std::thread::scope(|scope| {
+        let _over = Over(&is_over);
+        for (host, pipe) in lab.hosts().iter().zip(pipes) {
+            scope.spawn(|| be_the_hardware(host, pipe, &is_over));
+        }
+        rota(&cluster, via, &format!("property set stonith-watchdog-timeout={}", WAIT.as_secs()));
+        let armed = || rota(&cluster, via, "status").matches("(watchdog 6 s)").count();
+        wait_until("all are armed", SOON, || Ok(armed() == 3)).unwrap();
+        assert!(!rota(&cluster, via, "status").contains("fence device"));
+
+        // Neither a daemon that dies nor one that is upgraded costs its host.
+        cluster.kill_daemon(frozen).unwrap();
+        cluster.replace_daemon(via).unwrap();
+        std::thread::sleep(WAIT / 2);
+        assert!(lab.hosts().iter().all(|host| host.is_on()));
+
+        let from = Instant::now();
+        frozen.pause().unwrap();
+        let (new, outage) = probe.moved(&holder, from, SOON).unwrap();
+        println!("{holder} -> {new} after {outage:?}");
+        assert!(!frozen.is_on() && outage >= WAIT, "{outage:?}");
+        let history = rota(&cluster, via, "stonith history");
+        assert!(history.contains("watchdog of 6 s") && !history.contains("no device"), "{history}");
+
+        frozen.power_on().unwrap();
+        cluster.wait_online(via, 3).unwrap();
+        wait_until("all are armed again", SOON, || Ok(armed() == 3)).unwrap();
+        rota(&cluster, frozen, "cluster stop");
+        std::thread::sleep(WAIT / 2);
+        assert!(lab.hosts().iter().all(|host| host.is_on()), "who leaves stops its watchdog");
+    });
+}

@@ -1,0 +1,270 @@
+//! Watchdogs as the last fence device: every management card is dead here.
+
+mod common;
+
+use rota_sim::admin::Deed;
+use rota_sim::agents::Trick;
+use rota_sim::bugs::Bug;
+use rota_sim::client::Step;
+use rota_sim::clock::{MS, SECOND};
+use rota_sim::fence::Mood;
+use rota_sim::pieces::{Kind, Piece};
+use rota_sim::setup::Setup;
+use rota_sim::world::{What, World};
+
+use common::{fine, peace, place, power_losses, stands, tail, until};
+
+const WAIT_S: u32 = 10;
+
+fn setup(hosts: usize) -> Setup {
+    let pieces = vec![Piece::plain("vip", Kind::Single)];
+    Setup { hosts, watchdog_s: Some(WAIT_S), ..Setup::of_pieces(pieces, Vec::new()) }
+}
+
+/// A cluster that stands, and who holds its address.
+fn cluster(setup: Setup) -> (World, usize) {
+    let mut world = stands(setup);
+    world.hosts.iter_mut().for_each(|host| host.card = Mood::Dead);
+    let holder = place(&world, "vip");
+    (world, holder)
+}
+
+fn armed(world: &World) -> usize {
+    world.hosts.iter().filter(|host| host.run.dog.is_some()).count()
+}
+
+fn cut_off(world: &mut World, host: usize) {
+    for other in (0..world.hosts.len()).filter(|other| *other != host) {
+        world.net.cut(host, other, true);
+        world.net.cut(other, host, true);
+    }
+}
+
+/// The address comes to another host, and not before the wait is over.
+#[track_caller]
+fn moves_after_the_wait(world: &mut World, holder: usize) {
+    let since = world.now;
+    let has_moved = |world: &World| world.active("vip").iter().any(|host| *host != holder);
+    until(world, 14 * SECOND, "it is not recovered", has_moved);
+    assert!(world.now - since >= u64::from(WAIT_S) * SECOND, "{}", tail(world));
+}
+
+#[test]
+fn a_host_that_lost_its_power_with_its_card_is_recovered_from() {
+    let (mut world, holder) = cluster(setup(3));
+    assert_eq!(armed(&world), 3);
+    world.power_off(holder);
+    moves_after_the_wait(&mut world, holder);
+    world.run_for(SECOND);
+    let dc = world.leaders()[0].0;
+    let history = &world.hosts[dc].daemon.as_ref().unwrap().node.state().fencing;
+    let last = history.iter().last().map(|note| format!("{:?}", note.entry.outcome));
+    assert!(last.as_ref().is_some_and(|last| last.contains("Watchdog")), "{last:?}");
+}
+
+#[test]
+fn a_host_that_stands_still_is_reset_before_its_address_moves() {
+    let stands_still: [fn(&mut World, usize); 3] = [
+        |world, host| world.pause(host, 60 * SECOND),
+        |world, host| world.hang(host, 60 * SECOND),
+        |world, host| world.crash(host, 60 * SECOND),
+    ];
+    for fault in stands_still {
+        let (mut world, holder) = cluster(setup(3));
+        let since = world.now;
+        fault(&mut world, holder);
+        until(&mut world, 20 * SECOND, "it stays", |w| {
+            w.active("vip").iter().any(|p| *p != holder)
+        });
+        assert_eq!(power_losses(&world, since), 1, "{}", tail(&world));
+    }
+}
+
+#[test]
+fn a_host_that_has_stopped_everything_is_reset_only_when_it_hears_of_its_end() {
+    let (mut world, holder) = cluster(setup(3));
+    let since = world.now;
+    cut_off(&mut world, holder);
+    moves_after_the_wait(&mut world, holder);
+    world.run_for(60 * SECOND);
+    assert_eq!(power_losses(&world, since), 0, "{}", tail(&world));
+    world.net.heal();
+    world.run_for(120 * SECOND);
+    peace(&world);
+    assert_eq!(power_losses(&world, since), 1, "{}", tail(&world));
+}
+
+/// `iptables -A INPUT -j DROP`, as people try their fencing.
+#[test]
+fn a_host_that_is_deaf_is_recovered_from() {
+    let (mut world, holder) = cluster(setup(3));
+    (0..3).filter(|other| *other != holder).for_each(|other| world.net.cut(other, holder, true));
+    moves_after_the_wait(&mut world, holder);
+}
+
+#[test]
+fn what_is_left_running_without_a_quorum_costs_the_host() {
+    let (mut world, holder) = cluster(Setup { no_quorum: Some("freeze"), ..setup(3) });
+    let since = world.now;
+    cut_off(&mut world, holder);
+    moves_after_the_wait(&mut world, holder);
+    assert_eq!(power_losses(&world, since), 1, "{}", tail(&world));
+}
+
+#[test]
+fn a_watchdog_that_resets_nothing_is_found_by_the_checker() {
+    let (mut world, holder) = cluster(Setup { no_quorum: Some("freeze"), ..setup(3) });
+    world.bug = Some(Bug::ToothlessWatchdog);
+    cut_off(&mut world, holder);
+    world.run_for(30 * SECOND);
+    assert!(world.violation.is_some_and(|found| found.what.contains("vip is active on")));
+}
+
+#[test]
+fn no_wait_proves_anything_of_a_host_that_is_heard_and_should_have_been_reset() {
+    let faults: [fn(&mut World, usize); 2] = [
+        |world, host| world.hang(host, 90 * SECOND),
+        |world, host| (0..3).for_each(|other| world.net.post(other, host).cut = other != host),
+    ];
+    for fault in faults {
+        let (mut world, holder) = cluster(Setup { no_quorum: Some("freeze"), ..setup(3) });
+        world.bug = Some(Bug::ToothlessWatchdog);
+        fault(&mut world, holder);
+        world.run_for(60 * SECOND);
+        fine(&world);
+        assert_eq!(world.active("vip"), [holder]);
+    }
+}
+
+#[test]
+fn a_stop_that_fails_costs_its_host_and_no_other() {
+    let (mut world, holder) = cluster(setup(3));
+    let since = world.now;
+    world.trick(holder, "vip", "stop", Trick::Fail);
+    world.administer(Deed::Edit(0));
+    until(&mut world, 90 * SECOND, "it is not reset", |w| power_losses(w, since) > 0);
+    world.run_for(90 * SECOND);
+    fine(&world);
+    assert_eq!(
+        (power_losses(&world, since), world.active("vip").len()),
+        (1, 1),
+        "{}",
+        tail(&world)
+    );
+}
+
+#[test]
+fn a_switch_that_restarts_costs_no_host() {
+    let (mut world, _) = cluster(setup(5));
+    let since = world.now;
+    (0..5).for_each(|host| cut_off(&mut world, host));
+    world.run_for(60 * SECOND);
+    world.net.heal();
+    world.run_for(30 * SECOND);
+    peace(&world);
+    assert_eq!(power_losses(&world, since), 0, "{}", tail(&world));
+}
+
+#[test]
+fn daemons_that_are_started_anew_or_leave_cost_no_host() {
+    let (mut world, holder) = cluster(setup(3));
+    let since = world.now;
+    for host in 0..3 {
+        world.crash(host, 200 * MS);
+        world.run_for(20 * SECOND);
+    }
+    world.later(0, What::Client(Step::Leave(holder)));
+    until(&mut world, 20 * SECOND, "it does not leave", |w| w.hosts[holder].departed);
+    assert_eq!(armed(&world), 2);
+    world.run_for(60 * SECOND);
+    fine(&world);
+    assert_eq!(power_losses(&world, since), 0, "{}", tail(&world));
+}
+
+#[test]
+fn the_option_can_be_changed_and_taken_away_while_all_runs() {
+    let (mut world, holder) = cluster(setup(3));
+    let since = world.now;
+    for (wait, dogs) in [("60", 3), ("12", 3), ("0", 0)] {
+        world.set_property("stonith-watchdog-timeout", wait);
+        world.run_for(40 * SECOND);
+        assert_eq!(armed(&world), dogs, "{wait}\n{}", tail(&world));
+    }
+    assert_eq!(power_losses(&world, since), 0, "{}", tail(&world));
+    world.power_off(holder);
+    world.run_for(120 * SECOND);
+    assert_eq!(world.active("vip"), [0_usize; 0], "nobody counts on a watchdog any more");
+}
+
+#[test]
+fn of_two_hosts_neither_arms_its_watchdog() {
+    assert_eq!(armed(&cluster(setup(2)).0), 0);
+}
+
+#[test]
+fn a_host_that_hears_of_its_own_end_resets_itself_where_that_is_wanted() {
+    for (reaction, resets) in [("stop", 0), ("panic", 1)] {
+        let (mut world, holder) = cluster(setup(3));
+        world.set_property("stonith-watchdog-timeout", "300");
+        world.set_property("fence-reaction", reaction);
+        world.run_for(5 * SECOND);
+        cut_off(&mut world, holder);
+        until(&mut world, 320 * SECOND, "it stays", |w| {
+            w.active("vip").iter().any(|p| *p != holder)
+        });
+        let since = world.now;
+        world.net.heal();
+        world.run_for(20 * SECOND);
+        assert_eq!(power_losses(&world, since), resets, "{reaction}\n{}", tail(&world));
+    }
+}
+
+/// The fencing that was wanted while it was away outlived its return, until the next plan.
+#[test]
+fn a_host_that_is_back_in_time_is_not_reset() {
+    let (mut world, holder) = cluster(Setup { watchdog_s: Some(30), ..setup(3) });
+    world.hosts.iter_mut().for_each(|host| host.card = Mood::Refusing);
+    let since = world.now;
+    for away in (0..20).map(|step| 1_000 * MS + step * 23 * MS) {
+        cut_off(&mut world, holder);
+        world.run_for(away);
+        world.net.heal();
+        world.run_for(70 * SECOND);
+    }
+    peace(&world);
+    assert_eq!(power_losses(&world, since), 0, "{}", tail(&world));
+}
+
+#[test]
+fn in_maintenance_mode_no_host_is_reset() {
+    let (mut world, holder) = cluster(setup(3));
+    let since = world.now;
+    world.administer(Deed::Maintenance(true));
+    world.run_for(2 * SECOND);
+    assert_eq!(armed(&world), 0);
+    cut_off(&mut world, holder);
+    world.run_for(60 * SECOND);
+    assert_eq!((power_losses(&world, since), world.active("vip")), (0, vec![holder]));
+}
+
+/// A machine may be on its way to any of them: none can say that it is empty, and the last one has no quorum.
+#[test]
+fn the_last_host_that_is_stopped_is_not_reset() {
+    let (mut world, _) = cluster(Setup { migratable: true, pieces: None, ..setup(3) });
+    let since = world.now;
+    for host in 0..3 {
+        world.later(0, What::Client(Step::Leave(host)));
+        until(&mut world, 60 * SECOND, "it does not leave", |w| w.hosts[host].departed);
+        world.run_for(20 * SECOND);
+    }
+    assert_eq!((power_losses(&world, since), armed(&world)), (0, 0), "{}", tail(&world));
+}
+
+#[test]
+fn a_host_to_which_something_may_migrate_never_counts_itself_empty() {
+    let (mut world, holder) = cluster(Setup { migratable: true, pieces: None, ..setup(3) });
+    let since = world.now;
+    cut_off(&mut world, holder);
+    world.run_for(9 * SECOND);
+    assert_eq!(power_losses(&world, since), 1, "{}", tail(&world));
+}
