@@ -461,3 +461,22 @@ fn an_import_says_what_does_not_hold_and_lets_nothing_run_twice() {
     cluster.good("property set batch-limit=7");
     cluster.bad(import, "has a configuration already");
 }
+
+/// clients.md 5: they stayed listed, and no command took them away.
+#[test]
+fn failures_go_with_their_resource() {
+    let Some(cluster) = Cluster::start() else { return };
+    if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
+        return println!("skipped: ocf:pacemaker:Dummy is not installed");
+    }
+    cluster.good("property set stonith-enabled=false");
+    cluster.good("resource create doomed ocf:pacemaker:Dummy state=/nonexistent/state");
+    cluster.good("resource create absent ocf:nobody:Nothing --force");
+    cluster.good("status wait 30");
+    assert!(cluster.good("status").contains("doomed_"), "it has not failed");
+    cluster.good("resource delete doomed absent");
+    cluster.good("status wait 30");
+    for shown in [cluster.good("status"), cluster.good("compat crm_mon -1 -f")] {
+        assert!(!shown.contains("doomed") && !shown.contains("absent"), "{shown}");
+    }
+}

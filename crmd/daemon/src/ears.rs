@@ -11,7 +11,6 @@ use rota_node::links::NO_LINK;
 use rota_node::message::Message;
 use rota_node::state::ClusterState;
 use rota_settings::{Settings, node_of_certificate};
-use rota_wire::join::join_server::JoinServer;
 use rota_wire::peer::envelope::Body;
 use rota_wire::peer::peer_server::{Peer, PeerServer};
 use rota_wire::peer::{Delivered, Envelope, LinksReply, LinksRequest, Looks, TryDevicesRequest};
@@ -40,9 +39,6 @@ const STREAMS_MAX: u32 = 4;
 
 /// How often callers are asked whether they live.
 const CALLERS_LIVE: Duration = Duration::from_secs(10);
-
-/// The largest request of a newcomer: a name, some addresses and a key.
-const JOIN_REQUEST_MAX: usize = 64 << 10;
 
 /// Listens to peers and newcomers on all links. Clones are the same.
 #[derive(Clone)]
@@ -172,19 +168,19 @@ impl Port {
             removed: self.removed.subscribe(),
         };
         let peers = PeerServer::new(ears).max_decoding_message_size(MESSAGE_MAX);
-        let door = JoinServer::new(Door {
+        let door = Door {
             inputs: self.inputs.clone(),
             keys: Arc::clone(&self.keys),
             cluster: self.cluster.clone(),
             turn: Arc::clone(&self.turn),
-        });
+        };
         Ok(Server::builder()
             .tls_config(tls.server.clone())?
             .max_concurrent_streams(STREAMS_MAX)
             // Who lost its power says no goodbye: its streams would stay for ever.
             .http2_keepalive_interval(Some(CALLERS_LIVE))
             .add_service(of_members(peers, self.removed.subscribe(), self.gone_on.clone()))
-            .add_service(door.max_decoding_message_size(JOIN_REQUEST_MAX)))
+            .add_service(door.service()))
     }
 }
 

@@ -10,7 +10,7 @@ use rota_node::level::WITNESSES;
 use rota_node::state::NO_SUCH_TOKEN;
 use rota_node::{Ask, Told};
 use rota_settings::{SECRET_LEN, secret_digest};
-use rota_wire::join::join_server::Join;
+use rota_wire::join::join_server::{Join, JoinServer};
 use rota_wire::join::{JoinReply, JoinRequest, Member};
 use tokio::sync::Mutex;
 use tonic::{Request, Response, Status};
@@ -33,6 +33,16 @@ pub struct Door {
 
 /// How long a newcomer waits for the log; it may ask again, or another member.
 const ADMIT_PATIENCE: Duration = Duration::from_secs(10);
+
+/// The largest request of a newcomer: a name, some addresses and a key.
+const JOIN_REQUEST_MAX: usize = 64 << 10;
+
+impl Door {
+    /// As it is served.
+    pub fn service(self) -> JoinServer<Self> {
+        JoinServer::new(self).max_decoding_message_size(JOIN_REQUEST_MAX)
+    }
+}
 
 #[tonic::async_trait]
 impl Join for Door {
@@ -120,11 +130,8 @@ mod tests {
 
     use super::*;
 
-    /// It was signed for first, on the thread that carries the letters of members.
-    #[tokio::test]
-    async fn nothing_is_worked_out_for_who_brings_no_secret() {
-        let host = tempfile::tempdir().unwrap();
-        let directory = Directory::at(host.path());
+    fn door(host: &std::path::Path) -> Door {
+        let directory = Directory::at(host);
         let text = "cluster = 'a'\nnode = 'n1'\nnode_id = 1\nlinks = []\nstate_dir = '/x'\nrun_dir = '/y'\n";
         std::fs::write(directory.settings_path(), text).unwrap();
         let authority = Authority::found("a").unwrap();
@@ -133,8 +140,24 @@ mod tests {
         // A daemon that knows of no secret any more, for it has ended.
         let inputs = Inputs::new(mpsc::channel().0);
         let keys = Keys::open(&directory, &directory.settings().unwrap(), inputs.clone()).unwrap();
-        let door =
-            Door { inputs, keys: keys.into(), cluster: "a".to_owned(), turn: Arc::default() };
+        Door { inputs, keys: keys.into(), cluster: "a".to_owned(), turn: Arc::default() }
+    }
+
+    /// attacks.md A7, B6: requests of 4 MB each.
+    #[tokio::test]
+    async fn a_large_request_is_not_read() {
+        let host = tempfile::tempdir().unwrap();
+        let mut newcomer =
+            rota_wire::join::join_client::JoinClient::new(door(host.path()).service());
+        let request = JoinRequest { name: "n".repeat(100_000), ..JoinRequest::default() };
+        assert_eq!(newcomer.join(request).await.unwrap_err().code(), tonic::Code::OutOfRange);
+    }
+
+    /// It was signed for first, on the thread that carries the letters of members.
+    #[tokio::test]
+    async fn nothing_is_worked_out_for_who_brings_no_secret() {
+        let host = tempfile::tempdir().unwrap();
+        let door = door(host.path());
         let request = JoinRequest {
             name: "n2".to_owned(),
             secret: vec![0; SECRET_LEN],

@@ -85,6 +85,13 @@ fn the_last_of_a_long_chain_is_heard() {
     assert_eq!(loads(&cib), [0, 0, length]);
 }
 
+/// attacks.md A5: each link once cost a walk along the whole chain.
+#[test]
+fn a_chain_of_three_thousand_is_planned() {
+    let chain = (1..3_000).map(|n| (n, n - 1, 1_000_000));
+    assert_eq!(loads(&cluster(3_000, "", chain)), [3_000, 0, 0]);
+}
+
 /// Where all paths are too many nobody is asked beyond the last hop: there are 300 more at each.
 #[test]
 fn three_hundred_that_avoid_each_other_are_placed_as_nine_are() {

@@ -192,3 +192,18 @@ fn one_link_that_cannot_be_bound_is_silent_and_no_more() {
     let _second = run(config(40, 2, 2));
     first.wait_until_heard(2);
 }
+
+/// attacks.md B7: the main loop asks this in each round, and ends.
+#[test]
+fn a_thread_that_has_died_is_known_to_have() {
+    let dying =
+        rota_membership_net::start(config(77, 1, 2), Box::new(|_| panic!("as if by a fault")))
+            .unwrap();
+    let living = run(config(77, 2, 2));
+    let deadline = Instant::now() + PATIENCE;
+    while dying.is_running() {
+        assert!(Instant::now() < deadline, "it passes for running");
+        std::thread::sleep(Duration::from_millis(10));
+    }
+    assert!(living.handle.is_running());
+}
