@@ -270,6 +270,7 @@ pub(super) const ELSEWHERE: &[Verb] = &[
     Verb::idle("stonith history cleanup", HISTORY),
     Verb::instead(
         "stonith sbd",
-        "use the hosts' power switches: rota stonith create ID fence_ipmilan …",
+        "watchdogs need no sbd here: rota property set stonith-watchdog-timeout=30s; or use the hosts' \
+         power switches: rota stonith create ID fence_ipmilan …",
     ),
 ];

@@ -20,6 +20,7 @@ use crate::node_loop::Inputs;
 /// # Errors
 /// When the system has no thread for it.
 pub fn start(
+    directory: &rota_settings::Directory,
     settings: &Settings,
     life: Incarnation,
     inputs: Inputs,
@@ -42,6 +43,7 @@ pub fn start(
         state: Box::new(state),
         counters,
         history: settings.state_dir.join("history"),
+        key: directory.store_key()?.map(Into::into),
     };
     Lookout::start(config).context("starting the lookout")
 }

@@ -180,7 +180,8 @@ fn live_in_runtime(directory: Directory, settings: Settings, signals: Signals) -
     let reach = Reach::new(inputs.clone(), Arc::clone(&peers), settings.node_id, registry.clone());
     let ears = Port::open(&settings, &keys, &inputs, &reach, &gone_on);
     let counters = Arc::<Counters>::default();
-    let lookout = lookout::start(&settings, life, inputs.clone(), Arc::clone(&counters))?;
+    let lookout =
+        lookout::start(&directory, &settings, life, inputs.clone(), Arc::clone(&counters))?;
     let page = Page::open(&directory, &settings, inputs.clone(), counters, lookout.past())?;
     admin::serve(&settings, Arc::clone(&keys), inputs.clone(), page, reach.clone())?;
     tokio::spawn(reach.clone().keep_looking());

@@ -42,6 +42,8 @@ pub struct Config {
     pub counters: Arc<Counters>,
     /// Where the history is kept.
     pub history: PathBuf,
+    /// What it is sealed with.
+    pub key: Option<rota_store::Key>,
 }
 
 /// Where the loop says what the log has next.
@@ -62,7 +64,7 @@ impl Lookout {
         let shared = Arc::clone(&past);
         thread::Builder::new().name("lookout".to_owned()).spawn(move || {
             // A large history takes a while to open; the log waits in its queue.
-            match Past::open(&config.history) {
+            match Past::open(&config.history, config.key.clone()) {
                 Ok(past) => Watch::new(config, shared.get_or_init(|| past).clone()).run(&log),
                 Err(error) => tracing::error!(%error, "nobody keeps watch on this node"),
             }

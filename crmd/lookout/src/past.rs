@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use std::{fs, io, thread};
 
 use rota_eyes::history::{Place, Record};
-use rota_store::{Archive, Error};
+use rota_store::{Archive, Error, Key};
 use tokio::sync::broadcast;
 
 use crate::limits::{
@@ -45,10 +45,10 @@ impl Past {
     ///
     /// # Errors
     /// When the system has no thread for it.
-    pub fn open(dir: &Path) -> io::Result<Self> {
+    pub fn open(dir: &Path, key: Option<Key>) -> io::Result<Self> {
         let awake = dir.with_extension("awake");
         let awake_ms = fs::read_to_string(&awake).ok().and_then(|text| text.trim().parse().ok());
-        let archive = open(dir);
+        let archive = open(dir, key.clone());
         let last = archive.as_ref().and_then(|archive| archive.last().ok().flatten());
         let (queue, records) = sync_channel(RECORDS_WAITING_MAX);
         let past = Self {
@@ -60,6 +60,7 @@ impl Past {
         };
         let writer = Writer {
             dir: dir.to_owned(),
+            key,
             awake,
             archive: Arc::clone(&past.archive),
             news: past.news.clone(),
@@ -131,9 +132,9 @@ fn place(key: &[u8]) -> Option<Place> {
     Some(Place { entry: u64::from_be_bytes(*entry), part })
 }
 
-fn open(dir: &Path) -> Option<Archive> {
+fn open(dir: &Path, key: Option<Key>) -> Option<Archive> {
     match Archive::open(dir) {
-        Ok(archive) => Some(archive),
+        Ok(archive) => Some(archive.sealed_with(key)),
         Err(error) => {
             tracing::warn!(%error, "there is no history for now");
             None
@@ -143,6 +144,7 @@ fn open(dir: &Path) -> Option<Archive> {
 
 struct Writer {
     dir: PathBuf,
+    key: Option<Key>,
     /// Says when this host was last awake.
     awake: PathBuf,
     archive: Shared,
@@ -227,7 +229,7 @@ impl Writer {
             self.failed = None;
         } else if since.elapsed() >= REOPEN_AFTER {
             self.failed = Some(Instant::now());
-            let opened = open(&self.dir);
+            let opened = open(&self.dir, self.key.clone());
             *self.archive.write().unwrap_or_else(PoisonError::into_inner) = opened;
         }
     }

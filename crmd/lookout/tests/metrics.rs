@@ -119,6 +119,7 @@ fn nodes_that_went_with_the_quorum_are_counted_too() {
         state: Box::new(|| None),
         counters: Arc::clone(&counters),
         history: dir.path().join("history"),
+        key: None,
     };
     let lookout = Lookout::start(config).unwrap();
     lookout.see(Logged::Restored { at: LogIndex(1), state: Box::new(state) });

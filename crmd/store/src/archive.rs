@@ -8,9 +8,9 @@ use std::ops::RangeBounds;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
-use sled::{Config, Db, Mode};
+use sled::{Config, Db, IVec, Mode};
 
-use crate::{Error, limits};
+use crate::{Error, Key, limits};
 
 /// Events in the order of their keys.
 ///
@@ -20,6 +20,7 @@ pub struct Archive {
     db: Db,
     /// Of all keys and events.
     bytes: u64,
+    key: Option<Key>,
 }
 
 /// A key and its event.
@@ -58,7 +59,19 @@ impl Archive {
             let (key, event) = item.map_err(failed)?;
             bytes += size(&key, &event);
         }
-        Ok(Archive { db, bytes })
+        Ok(Archive { db, bytes, key: None })
+    }
+
+    /// The same with its events sealed: changes of fence devices hold their passwords. What this key does not open
+    /// reads as an empty event.
+    #[must_use]
+    pub fn sealed_with(self, key: Option<Key>) -> Self {
+        Self { key, ..self }
+    }
+
+    fn opened(&self, (key, event): (IVec, IVec)) -> Event {
+        let open = |with: &Key| with.open(&key, &event).unwrap_or_default();
+        (key.to_vec(), self.key.as_ref().map_or_else(|| event.to_vec(), open))
     }
 
     /// Adds an event, and drops the oldest while there is more than `bytes_max` of them. It may be lost
@@ -67,6 +80,8 @@ impl Archive {
     /// # Errors
     /// The database's; the event may be missing then.
     pub fn add(&mut self, key: &[u8], event: &[u8], bytes_max: u64) -> Result<(), Error> {
+        let sealed = self.key.as_ref().map(|with| with.seal(key, event)).transpose()?;
+        let event = sealed.as_deref().unwrap_or(event);
         guarded(|| {
             let old = self.db.insert(key, event).map_err(failed)?;
             self.bytes += size(key, event);
@@ -107,7 +122,7 @@ impl Archive {
     /// # Errors
     /// The database's.
     pub fn last(&self) -> Result<Option<Event>, Error> {
-        guarded(|| Ok(self.db.last().map_err(failed)?.map(|(k, e)| (k.to_vec(), e.to_vec()))))
+        guarded(|| Ok(self.db.last().map_err(failed)?.map(|found| self.opened(found))))
     }
 
     /// Events within a range of keys, the oldest first or the newest first.
@@ -116,7 +131,7 @@ impl Archive {
         keys: impl RangeBounds<Vec<u8>>,
     ) -> impl DoubleEndedIterator<Item = Result<Event, Error>> {
         let items = self.db.range(keys);
-        items.map(|item| item.map(|(k, e)| (k.to_vec(), e.to_vec())).map_err(failed))
+        items.map(|item| item.map(|found| self.opened(found)).map_err(failed))
     }
 }
 

@@ -277,6 +277,12 @@ fn a_password_is_seen_by_no_other_user() {
         for place in ["etc/rota", "var/log", "var/lib/rota", "run"] {
             assert_eq!(in_files(&root.join(place)), Vec::<String>::new(), "{}", host.name());
         }
+        // Not even for root is it written there, in the log or in the history.
+        let secret = String::from_utf8_lossy(SECRET);
+        assert_eq!(
+            host.sh(&format!("grep -rlF '{secret}' /var/lib/rota; true")).unwrap().trim(),
+            ""
+        );
     }
     let shown =
         rota(&cluster, "stonith config") + &rota(&cluster, "status") + &rota(&cluster, "history");
