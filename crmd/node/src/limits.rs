@@ -249,3 +249,6 @@ pub const FEED_EVERY: Duration = Duration::from_millis(400);
 
 /// A watchdog that has not bitten so long after its time does not work.
 pub const BITES_WITHIN: Duration = Duration::from_secs(1);
+
+/// How long somebody's wish to fence a node waits for the log. Less than a client waits for its answer.
+pub const FENCE_WISH_HOLDS: Duration = Duration::from_secs(20);

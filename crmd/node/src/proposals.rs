@@ -48,6 +48,7 @@ pub enum Purpose {
 struct Waiting {
     proposal: Proposal,
     purpose: Purpose,
+    since: Moment,
     sent: Option<Moment>,
     times: u32,
 }
@@ -72,7 +73,8 @@ impl Proposals {
         self.next += 1;
         let id = ProposalId { node: self.me, life: self.life, number };
         let proposal = Proposal { id, settled_below: 0, at: now.wall, entry };
-        self.waiting.insert(number, Waiting { proposal, purpose, sent: None, times: 0 });
+        self.waiting
+            .insert(number, Waiting { proposal, purpose, since: now.moment, sent: None, times: 0 });
     }
 
     /// The log has shown this proposal: what it was for, if it was ours and still waited.
@@ -125,12 +127,12 @@ impl Proposals {
         });
     }
 
-    /// Asks no longer for what clients wanted and nobody needs when this boot is over. Whose it was.
-    pub fn give_up_what_ends_with_this_boot(&mut self) -> Vec<RequestId> {
+    /// Asks no longer for those entries of clients that are `over`, given since when they wait. Whose they were.
+    pub fn give_up(&mut self, over: impl Fn(&Entry, Moment) -> bool) -> Vec<RequestId> {
         let mut whose = Vec::new();
         self.waiting.retain(|_, waiting| {
             let Purpose::Client(request) = waiting.purpose else { return true };
-            let is_over = waiting.proposal.entry.is_of_this_boot();
+            let is_over = over(&waiting.proposal.entry, waiting.since);
             whose.extend(is_over.then_some(request));
             !is_over
         });

@@ -183,3 +183,22 @@ fn a_witness_begins_no_service_on_any_order() {
     world.run_for(2 * SECOND);
     assert_eq!(world.active("stray"), [1], "{}", tail(&world));
 }
+
+/// Seed 81000141: asked on a host that was cut off, it was done minutes later to a host that was well.
+#[test]
+fn a_wish_to_fence_does_not_wait_for_a_quorum_for_ever() {
+    let mut world = cluster(3, vec![Piece::plain("vip", Kind::Single)]);
+    world.hosts[1].card = Mood::Refusing;
+    for other in [0, 2] {
+        world.net.cut(1, other, true);
+        world.net.cut(other, 1, true);
+    }
+    world.run_for(5 * SECOND);
+    let since = world.now;
+    world.client_asks_to_reboot(1, 2);
+    world.run_for(60 * SECOND);
+    world.net.heal();
+    world.run_for(60 * SECOND);
+    peace(&world);
+    assert_eq!(power_losses(&world, since), 0, "{}", tail(&world));
+}

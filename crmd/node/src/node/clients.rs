@@ -7,7 +7,7 @@ use rota_replica::LogStore;
 use crate::entry::Entry;
 use crate::event::{Ask, Effect, NOT_WRITTEN_ALONE, Now, RequestId, Told};
 use crate::fencing::configured;
-use crate::limits::CLIENTS_MAX;
+use crate::limits::{CLIENTS_MAX, FENCE_WISH_HOLDS};
 use crate::message::Message;
 use crate::proposals::Purpose;
 use crate::retries::Retry;
@@ -152,8 +152,21 @@ impl<S: LogStore> Node<S> {
 
     /// From now on this node acts alone: who has asked a moment ago is not to wait longer than who asks now.
     pub(super) fn refuse_what_ends_with_this_boot(&mut self) {
-        for request in self.proposals.give_up_what_ends_with_this_boot() {
+        for request in self.proposals.give_up(|entry, _| entry.is_of_this_boot()) {
             self.refuse(request, NOT_WRITTEN_ALONE.into());
+        }
+    }
+
+    /// To a host that is cut off the others look lost, and somebody there asks for them to be fenced. When it is
+    /// back, minutes later, they are well.
+    pub(super) fn refuse_old_wishes_to_fence(&mut self, now: Now) {
+        let is_old = |entry: &Entry, since| {
+            matches!(entry, Entry::FenceAsked { .. }) && now.moment.since(since) >= FENCE_WISH_HOLDS
+        };
+        for request in self.proposals.give_up(is_old) {
+            let why = "the cluster has not agreed in time, and is asked no longer: there is no quorum here, or no \
+                       leader. 'rota status' says more; ask on a node that has a quorum";
+            self.refuse(request, why.into());
         }
     }
 

@@ -73,6 +73,7 @@ impl<S: LogStore> Node<S> {
 
     /// Sends what this node proposes. Whether anything went into its own log.
     pub(super) fn send_proposals(&mut self, now: Now) -> bool {
+        self.refuse_old_wishes_to_fence(now);
         // Before it is a member nobody counts what its program understands.
         let is_introduced = self.state.level_of(&self.config.name) == self.level
             || !self.state.is_member(self.config.me, self.config.life);
