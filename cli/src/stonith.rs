@@ -23,17 +23,19 @@ fn one_node<'a>(words: &Words<'a>) -> Result<&'a str, Error> {
     }
 }
 
-/// `rota stonith fence NODE [--off | --on] [--timeout TIME]`
+/// `rota stonith fence NODE [--off | --on | --cancel] [--timeout TIME]`
 ///
 /// # Errors
 /// When it is refused, or not done in time.
 pub fn fence(words: &Words<'_>) -> Result<(), Error> {
     let node = one_node(words)?;
-    let action = match (words.has("--off"), words.has("--on")) {
-        (true, true) => return Err(Error::Usage("give --off or --on, not both".to_owned())),
-        (true, false) => "off",
-        (false, true) => "on",
-        (false, false) => "reboot",
+    let action = match (words.has("--off"), words.has("--on"), words.has("--cancel")) {
+        (true, true, _) => return Err(Error::Usage("give --off or --on, not both".to_owned())),
+        (false, false, true) => "cancel",
+        (_, _, true) => return Err(Error::Usage("give --cancel alone".to_owned())),
+        (true, false, false) => "off",
+        (false, true, false) => "on",
+        (false, false, false) => "reboot",
     };
     let patience = match words.value("--timeout") {
         None => PATIENCE,
@@ -41,7 +43,10 @@ pub fn fence(words: &Words<'_>) -> Result<(), Error> {
             .ok_or_else(|| Error::Usage(format!("'{text}' is no time; give seconds, or 5min")))?,
     };
     let done = Client::connect()?.fence(node, action, patience)?;
-    out!("{node}: {done}");
+    match action {
+        "cancel" => out!("{node}: taken back. What a device was told already it may yet do."),
+        _ => out!("{node}: {done}"),
+    }
     Ok(())
 }
 

@@ -1,8 +1,10 @@
 //! `rota cluster destroy`: what a cluster left on this host goes, and nothing else.
 
 use std::ffi::OsStr;
+use std::fs::{File, TryLockError};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use rota_settings::Directory;
 
@@ -52,6 +54,9 @@ const KEPT: [&str; 15] = [
     "history",
 ];
 
+/// How long a supervisor may outlive its daemon.
+const SUPERVISOR_ENDS_WITHIN: Duration = Duration::from_secs(5);
+
 /// What a host with an older Rota refuses with when it has forgotten the cluster already.
 const NOTHING_THERE: &str = "holds no cluster";
 
@@ -71,6 +76,7 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
         out!("{} {NOTHING_THERE}. Nothing was removed.", place.path().display());
         return Ok(());
     };
+    let _no_supervisor = keep_supervisors_away(&place)?;
     match orphans::left_by_daemon(&kept.run) {
         Some(what) if !is_forced => {
             return Err(Error::Refused(format!(
@@ -98,6 +104,23 @@ fn runs(place: &Directory) -> bool {
     let run = place.settings().map_or_else(|_| run_dir(place), |settings| settings.run_dir);
     let socket = run.join("rota.sock");
     socket == socket_path() && daemon::runs_on(&socket)
+}
+
+/// Takes the lock of `rotad supervise`. Between two starts of a daemon that keeps failing nobody listens, and the next
+/// one would vote with a log that is being removed.
+fn keep_supervisors_away(place: &Directory) -> Result<Option<File>, Error> {
+    let Ok(directory) = File::open(place.path()) else { return Ok(None) };
+    let deadline = Instant::now() + SUPERVISOR_ENDS_WITHIN;
+    while matches!(directory.try_lock(), Err(TryLockError::WouldBlock)) {
+        if Instant::now() >= deadline {
+            return Err(Error::Refused(
+                "the daemon is started again and again here: end 'rotad supervise' first (SIGTERM)"
+                    .to_owned(),
+            ));
+        }
+        std::thread::sleep(Duration::from_millis(20));
+    }
+    Ok(Some(directory))
 }
 
 /// Where a host keeps what is not in its directory of settings.
@@ -210,6 +233,16 @@ mod tests {
             entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
         names.sort();
         names
+    }
+
+    #[test]
+    fn nothing_is_forgotten_under_a_supervisor() {
+        let root = tempfile::tempdir().expect("a directory");
+        let supervisor = File::open(root.path()).expect("it is there");
+        supervisor.lock().expect("nobody has it");
+        assert!(keep_supervisors_away(&Directory::at(root.path())).is_err());
+        drop(supervisor);
+        assert!(keep_supervisors_away(&Directory::at(root.path())).is_ok());
     }
 
     #[test]

@@ -270,12 +270,13 @@ impl Admin for Desk {
         let target = node.clone();
         let ask = match action.as_str() {
             "confirm" => Ask::Confirm { target, by },
+            "cancel" => Ask::TakeBack { target, by },
             "off" => Ask::Fence { target, wish: Wish::Off, by },
             "on" => Ask::Fence { target, wish: Wish::On, by },
             "" | "reboot" => Ask::Fence { target, wish: Wish::Reboot, by },
             other => {
                 return Err(Status::invalid_argument(format!(
-                    "'{other}' is not one of off, reboot, on, confirm"
+                    "'{other}' is not one of off, reboot, on, cancel, confirm"
                 )));
             }
         };

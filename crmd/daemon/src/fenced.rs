@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use rota_fencing::{History, Outcome, Recorded, Wish};
-use rota_ids::NodeName;
+use rota_fencing::{History, HistoryEntry, Outcome, Recorded, Wish};
+use rota_ids::{NodeName, Text};
 use rota_node::report::{self, NodeCondition, StatusReport};
 use rota_node::sight::Sight;
+use rota_node::state::TAKEN_BACK;
 use rota_wire::admin::FenceReply;
 use tonic::Status;
 
@@ -52,7 +53,14 @@ impl Awaited {
         loop {
             let sight = inputs.look(|node, _| Sight::of(node)).await.ok_or_else(ending)?;
             let stands = sight.state.fence_asked.contains_key(&self.target);
-            let done = self.is_done(last(&sight.state.fencing, &self.target).as_ref());
+            let last = last(&sight.state.fencing, &self.target);
+            let done = self.is_done(last.as_ref());
+            // Nobody sits and waits while the same devices fail again and again.
+            let has_failed = self.news(last.as_ref()).and_then(|news| match &news.outcome {
+                Outcome::Exhausted { why } => Some(why),
+                _ => None,
+            });
+            let has_failed = has_failed.filter(|_| sight.state.watchdog_of(&self.target).is_none());
             let via = via.clone();
             let report = aside(move || Ok(report::status(&sight, &via, now().wall))).await?;
             if !stands {
@@ -61,34 +69,41 @@ impl Awaited {
                 let message = last.map(|event| event.outcome.to_string()).unwrap_or_default();
                 return Ok(FenceReply { done, message });
             }
-            if tokio::time::Instant::now() >= deadline {
-                return Ok(FenceReply { done: false, message: self.how_far(&report) });
+            if has_failed.is_some() || tokio::time::Instant::now() >= deadline {
+                return Ok(FenceReply { done: false, message: self.how_far(&report, has_failed) });
             }
             tokio::time::sleep(LOOK_AGAIN).await;
         }
     }
 
     /// Whether a request that is over was met. Nothing but its end tells that of switching on; whoever was to
-    /// be off is proven so, or the request would stand.
+    /// be off is proven so, unless the request was taken back.
     fn is_done(&self, last: Option<&Recorded>) -> bool {
-        let news = last.filter(|last| self.before.as_ref() != Some(*last));
-        let has_failed = news.is_some_and(|news| {
-            matches!(news.entry.outcome, Outcome::OnFailed { .. } | Outcome::Withdrawn)
-        });
-        self.wish != Wish::On || !has_failed
+        self.news(last).is_none_or(|news| {
+            let has_failed = matches!(news.outcome, Outcome::OnFailed { .. } | Outcome::Withdrawn);
+            news.why != TAKEN_BACK && (self.wish != Wish::On || !has_failed)
+        })
     }
 
-    fn how_far(&self, report: &StatusReport) -> String {
+    fn news<'a>(&self, last: Option<&'a Recorded>) -> Option<&'a HistoryEntry> {
+        last.filter(|last| self.before.as_ref() != Some(*last)).map(|news| &news.entry)
+    }
+
+    fn how_far(&self, report: &StatusReport, has_failed: Option<&Text>) -> String {
         let stuck = report.fencing_now.iter().find(|job| job.target == self.target);
         let mut nodes = report.nodes.iter();
         let unclean =
             nodes.any(|node| node.name == self.target && node.state == NodeCondition::Unclean);
-        let mut message =
-            stuck.map_or_else(|| "no verdict yet".to_owned(), |stuck| stuck.phase.to_string());
-        if unclean {
-            message.push_str("; the node stays unclean, and is tried again");
+        let phase = stuck.map_or_else(|| "no verdict yet".to_owned(), |job| job.phase.to_string());
+        let so_far = has_failed.map_or(phase, |why| format!("no device could do it: {why}"));
+        match unclean {
+            true => format!("{so_far}; the node stays unclean, and is tried again"),
+            false => format!(
+                "{so_far}. It is tried on, and done as soon as a device can; if that is not wanted: rota \
+                 stonith fence {} --cancel",
+                self.target
+            ),
         }
-        message
     }
 }
 
@@ -99,7 +114,6 @@ fn last(history: &History, target: &NodeName) -> Option<Recorded> {
 
 #[cfg(test)]
 mod tests {
-    use rota_fencing::HistoryEntry;
     use rota_ids::WallTime;
 
     use super::*;
@@ -128,5 +142,8 @@ mod tests {
         assert!(awaited(Wish::On).is_done(Some(&failed(5))));
         // Its life is over, as was asked for.
         assert!(awaited(Wish::Reboot).is_done(Some(&failed(9))));
+        let mut taken_back = recorded(9, Wish::Off, Outcome::Withdrawn);
+        taken_back.entry.why = TAKEN_BACK.into();
+        assert!(!awaited(Wish::Off).is_done(Some(&taken_back)));
     }
 }

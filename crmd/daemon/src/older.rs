@@ -17,7 +17,15 @@ use crate::life;
 /// The exit code of a daemon that would fail the same way again: EX_CONFIG of sysexits.h.
 pub const NEEDS_PEOPLE: u8 = 78;
 
-/// Whether the last daemon here met something too new for it.
+/// Has the next daemon read the log before anybody hears of it.
+///
+/// # Errors
+/// When the state directory cannot be written.
+pub fn suspect(state_dir: &Path) -> Result<()> {
+    life::replace(&mark(state_dir), b"the last daemon could not read what is here\n")
+}
+
+/// Whether the last daemon here met something too new for it, or sealed with another key.
 pub fn is_suspected(state_dir: &Path) -> bool {
     mark(state_dir).exists()
 }
@@ -36,7 +44,7 @@ pub fn is_meant(error: &anyhow::Error) -> bool {
 /// # Errors
 /// When the state directory cannot be written.
 pub fn give_up(state_dir: &Path, error: &anyhow::Error) -> Result<ExitCode> {
-    life::replace(&mark(state_dir), b"an older Rota could not read what is here\n")?;
+    suspect(state_dir)?;
     tracing::error!(
         "{error:#}. This host's Rota is older than its cluster's: install the version that the other \
          nodes have, then 'rota cluster start'. Until then this node stays away"

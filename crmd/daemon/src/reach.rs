@@ -79,7 +79,8 @@ pub fn warnings(sight: &Sight, looks: Vec<Look>, now: WallTime) -> Vec<Text> {
     let fences = Fences::of(sight, now);
     let others = fences.nodes.len().saturating_sub(1);
     let reach = reach::Reach::new(fences.world(), looks);
-    let covers = reach.covers.iter().filter(|cover| !cover.devices.is_empty());
+    let covers =
+        reach.covers.iter().filter(|cover| !cover.devices.is_empty() || !cover.flaws.is_empty());
     covers.filter_map(|cover| cover.trouble(others)).collect()
 }
 

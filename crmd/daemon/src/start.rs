@@ -57,6 +57,9 @@ pub fn run(config_dir: &Path) -> Result<ExitCode> {
         Err(error) if settings::is_for_people(&error) => return Ok(wait_for_people(&error)),
         found => found?,
     };
+    if let Err(error @ rota_settings::Error::Damaged { .. }) = directory.store_key() {
+        return Ok(wait_for_people(&error.into()));
+    }
     let (state_dir, run_dir) = (settings.state_dir.clone(), settings.run_dir.clone());
     let (began, was_idle) = (Instant::now(), life::is_idle(&run_dir));
     if was_idle && let Some(why) = room::objection(&state_dir) {
@@ -81,6 +84,7 @@ fn live_and_tell(directory: Directory, settings: Settings, state_dir: &Path) -> 
     match live(directory, settings) {
         Err(error) if older::is_meant(&error) => older::give_up(state_dir, &error),
         Err(error) if matches!(error.downcast_ref(), Some(rota_store::Error::OtherKey)) => {
+            older::suspect(state_dir)?;
             Ok(wait_for_people(&error))
         }
         Err(error) if went_back(&error) => {
@@ -305,6 +309,10 @@ pub fn open_store(directory: &Directory, settings: &Settings) -> Result<Opened<S
     // Larger than any earlier store of this node, as long as its clock does not go back.
     let fresh = StoreId(u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX));
     let dir = settings.state_dir.join("log");
+    if !dir.exists() {
+        // The old key may have been lost with the old log.
+        directory.make_store_key()?;
+    }
     let opened = rota_store::open(&dir, fresh, directory.store_key()?.map(Into::into).as_ref())
         .with_context(|| format!("opening the log in {}", dir.display()))?;
     if let Opened::Damaged { why, moved_to, .. } = &opened {

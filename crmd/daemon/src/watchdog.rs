@@ -13,6 +13,9 @@ use crate::node_loop::now;
 /// A watchdog without it is stopped by a daemon that dies.
 const HAS_MAGIC_CLOSE: u32 = 0x0100;
 
+/// Seconds: what a device has by itself is better than this.
+const SHORTEST_TRIED: i32 = 3;
+
 /// `struct watchdog_info`.
 #[repr(C)]
 #[derive(Default)]
@@ -52,6 +55,10 @@ impl Watchdog {
             return None;
         }
         match &fed {
+            Ok(has) if *has < timeout_s => tracing::warn!(
+                "the watchdog is armed with {has} s and cannot have {timeout_s} s: services have that much less \
+                 time to stop without a quorum"
+            ),
             Ok(timeout_s) => tracing::info!(timeout_s, "the watchdog is armed"),
             Err(why) => tracing::error!("the watchdog cannot be used: {why}"),
         }
@@ -143,10 +150,13 @@ fn set_timeout(file: &File, seconds: u32) -> nix::Result<u32> {
     nix::ioctl_readwrite!(set, b'W', 6, i32);
     nix::ioctl_read!(get, b'W', 7, i32);
     let mut seconds = i32::try_from(seconds).unwrap_or(i32::MAX);
+    // None says which is its longest time.
     // SAFETY: the file is open, and the kernel reads and writes one int, which `seconds` is.
-    unsafe {
-        set(file.as_raw_fd(), &raw mut seconds).or_else(|_| get(file.as_raw_fd(), &raw mut seconds))
-    }?;
+    while seconds > SHORTEST_TRIED && unsafe { set(file.as_raw_fd(), &raw mut seconds) }.is_err() {
+        seconds -= (seconds / 8).max(1);
+    }
+    // SAFETY: as above.
+    unsafe { get(file.as_raw_fd(), &raw mut seconds) }?;
     u32::try_from(seconds).ok().filter(|seconds| *seconds > 0).ok_or(nix::Error::EINVAL)
 }
 

@@ -121,6 +121,13 @@ pub enum Entry {
         /// The life that is to end: the one that the asked node knew of; none when it is off.
         life: Option<Incarnation>,
     },
+    /// Somebody takes that back.
+    FenceTakenBack {
+        /// The node.
+        target: NodeName,
+        /// Who.
+        by: Text,
+    },
     /// What the cluster may count on of a node's watchdog.
     Watchdog {
         /// Whose.
@@ -283,6 +290,7 @@ impl Entry {
             | Self::Verdict(_)
             | Self::FencingNote(_)
             | Self::FenceAsked { .. }
+            | Self::FenceTakenBack { .. }
             | Self::Watchdog { .. }
             | Self::TokenMade { .. }
             | Self::Admitted { .. }
@@ -355,6 +363,7 @@ impl Proposal {
             | Entry::Verdict(_)
             | Entry::FencingNote(_)
             | Entry::FenceAsked { .. }
+            | Entry::FenceTakenBack { .. }
             | Entry::Watchdog { .. }
             | Entry::Admitted { .. }
             | Entry::Removed { .. }

@@ -147,6 +147,13 @@ pub enum Ask {
         /// Who asks.
         by: Text,
     },
+    /// That is wanted no longer.
+    TakeBack {
+        /// Which node.
+        target: NodeName,
+        /// Who says so.
+        by: Text,
+    },
     /// The administrator vouches that a node is off.
     Confirm {
         /// Which.

@@ -47,7 +47,7 @@ pub const SUCCESSORS: u32 = 10;
 /// whose new boot has answered a request to reboot it is switched on should it not join.
 pub const LEFT_RUNNING: u32 = 11;
 
-/// Since then the time of a node's watchdog can prove that it runs nothing.
+/// Since then the time of a node's watchdog can prove that it runs nothing; and a wish to fence can be taken back.
 pub const WATCHDOGS: u32 = 12;
 
 /// The private attribute by which a member says its level. Programs from before there were levels keep it
@@ -64,7 +64,7 @@ impl Entry {
             | Self::LinksTried { .. }
             | Self::Removed { keys: Some(_), .. } => KEYS,
             Self::Admitted { witness: true, .. } => WITNESSES,
-            Self::Watchdog { .. } => WATCHDOGS,
+            Self::Watchdog { .. } | Self::FenceTakenBack { .. } => WATCHDOGS,
             Self::Found { .. }
             | Self::Change(_)
             | Self::Private { .. }

@@ -3,6 +3,7 @@
 use rota_ids::{NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
+mod fences;
 mod keys;
 mod level;
 mod made;

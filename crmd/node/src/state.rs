@@ -35,7 +35,7 @@ mod witnesses;
 
 use costly::Cost;
 pub use dampened::Dampened;
-pub use fencing::FenceAsked;
+pub use fencing::{FenceAsked, TAKEN_BACK};
 pub use members::NO_SUCH_TOKEN;
 pub use migrations::Migration;
 pub use private::PrivateAttributes;
@@ -182,6 +182,8 @@ pub enum News {
     },
     /// A request for fencing stands.
     FenceAsked(NodeName),
+    /// One stands no longer.
+    FenceTakenBack,
     /// Nodes came into the roster or left it.
     Roster,
     /// A configuration named nodes that are none of this cluster; they were left out.
@@ -292,9 +294,7 @@ impl ClusterState {
             Entry::View(view) => self.regroup(&self.of_nodes(view), at, news),
             Entry::Verdict(verdict) => self.verdict(verdict, at, news),
             Entry::FencingNote(note) => {
-                self.switching_on_ended(note);
-                self.note_what_is_owed(note, at);
-                self.fencing.push(at, note.clone());
+                self.take_note(note, at);
                 Ok(None)
             }
             Entry::FenceAsked { target, wish, by, life } => {
@@ -304,6 +304,7 @@ impl ClusterState {
                 news.push(News::FenceAsked(target.clone()));
                 Ok(None)
             }
+            Entry::FenceTakenBack { target, by } => self.take_back(target, by, at, news),
             Entry::Watchdog { node, boot, word } => {
                 self.watchdog_word(*node, *boot, word);
                 Ok(None)

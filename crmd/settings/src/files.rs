@@ -226,6 +226,17 @@ impl Directory {
         (!is_missing).then(|| self.key(STORE_KEY)).transpose()
     }
 
+    /// Makes that key where there is none.
+    ///
+    /// # Errors
+    /// When one is there that cannot be read, or the file system refuses.
+    pub fn make_store_key(&self) -> Result<(), Error> {
+        match self.store_key()? {
+            Some(_) => Ok(()),
+            None => self.write(STORE_KEY, 0o600, &LinkKey::random()?.0),
+        }
+    }
+
     fn key(&self, name: &str) -> Result<[u8; 32], Error> {
         let path = self.0.join(name);
         let bytes = fs::read(&path).map_err(|source| Error::File {
@@ -316,7 +327,7 @@ impl Directory {
     ) -> Result<(), Error> {
         self.create()?;
         self.write_keys(authority, identity, link_key)?;
-        self.write(STORE_KEY, 0o600, &self.store_key()?.unwrap_or(LinkKey::random()?.0))?;
+        self.make_store_key()?;
         self.write_toml("roster.toml", 0o644, roster)?;
         self.write_toml("rotad.toml", 0o644, settings)
     }

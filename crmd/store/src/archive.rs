@@ -71,7 +71,9 @@ impl Archive {
 
     fn opened(&self, (key, event): (IVec, IVec)) -> Event {
         let open = |with: &Key| with.open(&key, &event).unwrap_or_default();
-        (key.to_vec(), self.key.as_ref().map_or_else(|| event.to_vec(), open))
+        // Those from before there was a key begin as a map does.
+        let with = self.key.as_ref().filter(|_| event.first() == Some(&crate::value::SEALED));
+        (key.to_vec(), with.map_or_else(|| event.to_vec(), open))
     }
 
     /// Adds an event, and drops the oldest while there is more than `bytes_max` of them. It may be lost

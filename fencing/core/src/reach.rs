@@ -2,6 +2,7 @@
 //! therefore fence whom. Nothing here decides about a fencing; it tells people beforehand.
 
 mod agenda;
+mod flaws;
 mod words;
 
 use std::collections::BTreeMap;
@@ -10,6 +11,7 @@ use rota_ids::{NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 pub use agenda::{Turn, next_turn};
+pub use flaws::why_unused;
 
 use crate::device::{Device, DeviceId};
 use crate::leg::Executor;
@@ -97,6 +99,9 @@ pub struct Cover {
     pub together: bool,
     /// Why others cannot.
     pub failures: Vec<Failure>,
+    /// What is wrong with its devices and levels as they are configured.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub flaws: Vec<Text>,
 }
 
 /// A device that would not do it.
@@ -260,5 +265,6 @@ fn cover(world: World<'_>, found: &Found<'_>, target: &NodeName) -> Cover {
     }
     let reached = |id: &DeviceId| others().any(|node| is_good(node, id));
     let together = by.is_empty() && ways.iter().any(|way| way.iter().all(reached));
-    Cover { target: target.clone(), devices, by, unasked, together, failures }
+    let flaws = flaws::of(world, target);
+    Cover { target: target.clone(), devices, by, unasked, together, failures, flaws }
 }

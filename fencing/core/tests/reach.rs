@@ -167,3 +167,45 @@ fn a_device_that_was_changed_is_tried_anew() {
     assert_eq!(next_turn(world, &looks, &since, WallTime(1055)), None, "there may come more");
     assert_eq!(next_turn(world, &looks, &since, WallTime(1100)), Some(turn));
 }
+
+#[test]
+fn a_level_that_is_never_used_is_named() {
+    let (devices, nodes, looks) = all_well();
+    for (level, why) in [
+        (vec!["f-n2", "f-n1"], "f-n1 is not for n2"),
+        (vec!["gone"], "gone is disabled, or no fence device"),
+    ] {
+        let mut topology = Topology::new();
+        topology.add("n2".into(), 1, level.into_iter().map(DeviceId::from));
+        let found = reach(&devices, &topology, &nodes, &looks);
+        let [trouble] = found.troubles.as_slice() else { panic!("{found:?}") };
+        assert!(
+            trouble.starts_with("n2 could not be fenced") && trouble.contains(why),
+            "{trouble}"
+        );
+
+        topology.add("n2".into(), 2, [DeviceId::from("f-n2")]);
+        let found = reach(&devices, &topology, &nodes, &looks);
+        assert!(found.is_whole() && found.troubles[0].contains(why), "{found:?}");
+    }
+}
+
+/// A command that was copied, and of which only the names were changed.
+#[test]
+fn boards_of_two_hosts_with_one_address_are_named() {
+    let (_, nodes, looks) = all_well();
+    let troubles = |agent: &str| {
+        let devices =
+            [("n1", "10.0.0.1"), ("n2", "10.0.0.1"), ("n3", "10.0.0.3")].map(|(host, ip)| {
+                let params = [("pcmk_host_list", host), ("ip", ip)];
+                Device::from_params(format!("f-{host}").as_str().into(), agent, params).0
+            });
+        reach(&devices, &Topology::new(), &nodes, &looks).troubles
+    };
+    for agent in ["fence_rota_ipmi", "fence_ipmilan"] {
+        let found = troubles(agent);
+        assert_eq!(found.len(), 2, "{found:?}");
+        assert!(found[0].starts_with("f-n1 is for n1 and has the address of f-n2"), "{found:?}");
+    }
+    assert_eq!(troubles("fence_apc"), Vec::<&str>::new(), "it has outlets");
+}

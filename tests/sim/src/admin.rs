@@ -138,6 +138,12 @@ impl World {
         self.ask(at, Step::Fence(target), Ask::Fence { target: name, wish, by: "admin".into() });
     }
 
+    /// The same administrator wants that no longer.
+    pub fn client_takes_back(&mut self, at: usize, target: usize) {
+        let ask = Ask::TakeBack { target: self.name(target), by: "admin".into() };
+        self.ask(at, Step::Fence(target), ask);
+    }
+
     /// An administrator at random, who takes back later what must not stay.
     pub(crate) fn strike_configuration(&mut self) {
         let pieces = self.setup.pieces.as_ref().map_or(0, |pieces| pieces.pieces.len());

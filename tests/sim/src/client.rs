@@ -277,7 +277,10 @@ impl World {
             Step::Configure => self.client.configured = true,
             Step::Remove(node) => self.was_removed(node),
             Step::Fence(node) => self.may_be_switched_on(node),
-            Step::SwitchOff(node) => self.is_to_stay_off(node),
+            Step::SwitchOff(node) => {
+                self.tell(format!("client at {}: {step:?} is taken", self.name(place)));
+                self.is_to_stay_off(node);
+            }
             Step::Change => {
                 let applied = self.hosts[place]
                     .daemon

@@ -34,6 +34,8 @@ pub struct Setup {
     pub witness: bool,
     /// `stonith-watchdog-timeout`, where it is given.
     pub watchdog_s: Option<u32>,
+    /// The longest time in seconds that their devices can have.
+    pub watchdog_has_s: u32,
     /// After how many entries a log is replaced by a snapshot, and how many stay; else as in a daemon.
     pub short_logs: Option<(u64, u64)>,
 }
@@ -53,6 +55,7 @@ impl Setup {
         no_quorum: None,
         witness: false,
         watchdog_s: None,
+        watchdog_has_s: u32::MAX,
         short_logs: None,
     };
 
@@ -108,6 +111,7 @@ impl Setup {
             no_quorum: None,
             witness: false,
             watchdog_s: None,
+            watchdog_has_s: u32::MAX,
             short_logs: None,
         }
     }

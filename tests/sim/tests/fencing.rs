@@ -202,3 +202,22 @@ fn a_wish_to_fence_does_not_wait_for_a_quorum_for_ever() {
     peace(&world);
     assert_eq!(power_losses(&world, since), 0, "{}", tail(&world));
 }
+
+#[test]
+fn a_wish_that_has_failed_is_met_when_the_card_is_mended_unless_it_was_taken_back() {
+    for is_taken_back in [false, true] {
+        let mut world = cluster(3, vec![Piece::plain("vip", Kind::Single)]);
+        let since = world.now;
+        world.hosts[2].card = Mood::Refusing;
+        world.client_asks_to_reboot(1, 2);
+        world.run_for(10 * SECOND);
+        if is_taken_back {
+            world.client_takes_back(0, 2);
+        }
+        world.run_for(2 * SECOND);
+        world.hosts[2].card = Mood::Good;
+        world.run_for(120 * SECOND);
+        peace(&world);
+        assert_eq!(power_losses(&world, since), usize::from(!is_taken_back), "{}", tail(&world));
+    }
+}

@@ -155,14 +155,17 @@ fn a_stop_that_fails_costs_its_host_and_no_other() {
 
 #[test]
 fn a_switch_that_restarts_costs_no_host() {
-    let (mut world, _) = cluster(setup(5));
-    let since = world.now;
-    (0..5).for_each(|host| cut_off(&mut world, host));
-    world.run_for(60 * SECOND);
-    world.net.heal();
-    world.run_for(30 * SECOND);
-    peace(&world);
-    assert_eq!(power_losses(&world, since), 0, "{}", tail(&world));
+    let with_short_devices = Setup { watchdog_s: Some(120), watchdog_has_s: 8, ..setup(5) };
+    for setup in [setup(5), with_short_devices] {
+        let (mut world, _) = cluster(setup);
+        let since = world.now;
+        (0..5).for_each(|host| cut_off(&mut world, host));
+        world.run_for(60 * SECOND);
+        world.net.heal();
+        world.run_for(30 * SECOND);
+        peace(&world);
+        assert_eq!(power_losses(&world, since), 0, "{}", tail(&world));
+    }
 }
 
 #[test]

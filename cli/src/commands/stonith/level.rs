@@ -3,6 +3,8 @@
 use rota_cib::Text;
 use rota_cib::fencing::{Level, LevelTarget};
 use rota_cib::resource::AgentClass;
+use rota_fencing::DeviceId;
+use rota_fencing::reach::why_unused;
 
 use super::super::error::UserError;
 use super::super::node::node_names;
@@ -73,8 +75,21 @@ pub(super) fn add(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
         }
         None => work.ids().fresh(&format!("fl-{name}-{index}")),
     };
-    work.config.fencing_topology.push(Level { id, target, index, devices });
+    let level = Level { id, target, index, devices };
+    remark_unused(work, &level);
+    work.config.fencing_topology.push(level);
     Ok(())
+}
+
+/// For patterns and attributes `rota status` says it, which knows whom they mean.
+fn remark_unused(work: &mut Work<'_>, level: &Level) {
+    let LevelTarget::Node(node) = &level.target else { return };
+    let zone = rota_settings::system_zone();
+    let enabled = rota_node::fences::of(&work.config, work.context.now, &zone);
+    let ids: Vec<DeviceId> = level.devices.iter().cloned().map(DeviceId).collect();
+    if let Some(why) = why_unused(&enabled, &node.as_str().into(), &ids) {
+        work.remark(format!("warning: {why}"));
+    }
 }
 
 fn check_device(work: &mut Work<'_>, device: &str) -> Result<(), UserError> {
@@ -160,6 +175,7 @@ pub(super) fn verify(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
         {
             return Err(UserError::not_found("node", name, nodes.iter().map(String::as_str)));
         }
+        remark_unused(work, &level);
     }
     Ok(())
 }

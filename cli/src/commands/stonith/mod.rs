@@ -159,7 +159,7 @@ pub(super) const VERBS: &[Verb] = &[
     .needing(Needs::Histories),
     Verb::live(
         "stonith fence",
-        "NODE [--off | --on] [--timeout TIME]",
+        "NODE [--off | --on | --cancel] [--timeout TIME]",
         "switch a node off and on again",
         Live::Fence,
     ),

@@ -37,7 +37,7 @@ impl<S: LogStore> Node<S> {
             Ask::Fence { target, wish, .. } if !self.can_fence(now, &target, wish) => {
                 let why = format!(
                     "no fence device reaches {target}: create one ('rota stonith create'), or name it in \
-                     pcmk_host_list of one that there is"
+                     pcmk_host_list of one that there is; one that is disabled does not count"
                 );
                 return self.refuse(request, why.into());
             }
@@ -45,6 +45,7 @@ impl<S: LogStore> Node<S> {
                 let life = self.life_to_end(&target);
                 Entry::FenceAsked { target, wish, by, life }
             }
+            Ask::TakeBack { target, by } => Entry::FenceTakenBack { target, by },
             Ask::Confirm { target, by } => match self.confirmation(&target, by) {
                 Ok(verdict) => {
                     self.is_vouched_for(now, &verdict.target);

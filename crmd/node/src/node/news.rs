@@ -79,7 +79,7 @@ impl<S: LogStore> Node<S> {
                 self.leaving |= self.is_asked_to_leave();
                 self.stale(now, AbortReason::Status);
             }
-            News::Doubt => self.stale(now, AbortReason::Membership),
+            News::Doubt | News::FenceTakenBack => self.stale(now, AbortReason::Membership),
             News::Roster => {
                 self.replica.keep_commit();
                 self.forget_old_devices(now);
@@ -109,20 +109,26 @@ impl<S: LogStore> Node<S> {
         }
         self.tell_of_the_log(Story::Proven { target: node.clone(), proof: proof.clone() });
         let id = self.state.node_named(node).map(|member| member.id);
-        if self.was_ended(id) {
-            const REACTION: [&str; 2] = ["fencing-reaction", "fence-reaction"];
-            let reaction = book::rare_property(&self.state.cib, &REACTION, now.wall, &self.zone);
-            if reaction.is_some_and(|reaction| reaction.eq_ignore_ascii_case("panic")) {
-                self.todo.push(Effect::ResetHost);
-            }
-            let why = "the cluster holds this node's life for proven over: it must not go on";
-            self.todo.push(Effect::Die(why.into()));
-        }
+        self.end_if_proven_over(now, id);
         if matches!(proof, Proof::Watchdog { .. }) {
             self.fencer_step(now, rota_fencing::Event::Waited { target: node.clone(), proof });
         }
         self.withdraw(now, node);
         self.with_controller(now, |controller, desk| controller.node_ended(node, id, desk));
+    }
+
+    /// If it is this node and its own life, that ends now.
+    pub(super) fn end_if_proven_over(&mut self, now: Now, id: Option<NodeId>) {
+        const REACTION: [&str; 2] = ["fencing-reaction", "fence-reaction"];
+        if !self.was_ended(id) {
+            return;
+        }
+        let reaction = book::rare_property(&self.state.cib, &REACTION, now.wall, &self.zone);
+        if reaction.is_some_and(|reaction| reaction.eq_ignore_ascii_case("panic")) {
+            self.todo.push(Effect::ResetHost);
+        }
+        let why = "the cluster holds this node's life for proven over: it must not go on";
+        self.todo.push(Effect::Die(why.into()));
     }
 
     /// The log names who is here now.

@@ -23,6 +23,8 @@ impl<S: LogStore> Node<S> {
             self.count_on();
             self.say_that_it_leaves(now);
         }
+        // The verdict may be behind it, too.
+        self.end_if_proven_over(now, Some(self.config.me));
         self.follow_level()
     }
 

@@ -160,7 +160,10 @@ impl<S: LogStore> Node<S> {
         let Some(timeout_s) = self.guard.fed_with.or(armed.map(|armed| armed.timeout_s)) else {
             return;
         };
-        let is_hungry = now.moment.since(self.guard.fed_at) > 2 * lease_holds(timeout_s);
+        // Not by the time that was asked for: the device may have a shorter one, and say so late or to another life.
+        let has = self.guard.shows.clone().and_then(Result::ok).unwrap_or(timeout_s);
+        let shortest = watchdog::timeout_for(watchdog::WAIT_MIN).min(timeout_s).min(has);
+        let is_hungry = now.moment.since(self.guard.fed_at) > 2 * lease_holds(shortest);
         self.guard.rests = self.guard.rests || is_hungry && self.is_empty();
         let is_to_end =
             armed.is_some_and(|armed| armed.is_doomed) || self.local.is_held_for_over(&self.state);

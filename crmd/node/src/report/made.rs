@@ -10,11 +10,9 @@ use rota_ids::{NodeId, NodeName, Text, WallTime};
 use super::warnings::{NO_LOG, warnings};
 use super::{
     DatagramReport, FailureReport, FencingNow, FencingReport, KeysReport, NodeCondition,
-    NodeReport, ResourceReport, Restraint, StatusReport, keys, level, watchdogs,
+    NodeReport, ResourceReport, Restraint, StatusReport, fences, keys, level, watchdogs,
 };
 use crate::book;
-use crate::entry::Member;
-use crate::fencing::{configured, strangers};
 use crate::sight::Sight;
 use crate::state::ClusterState;
 
@@ -56,14 +54,15 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
         .warnings
         .extend(spoiling.into_iter().map(|f| format!("wrong in the configuration: {f}").into()));
     report.warnings.extend(left_alone(sight, now));
-    report.warnings.extend(off_and_heard(sight));
-    report.warnings.extend(copies(sight));
+    report.warnings.extend(fences::off_and_heard(sight));
+    report.warnings.extend(fences::copies(sight));
+    report.warnings.extend(fences::still_wanted(state));
     report.warnings.extend(keys::stands_still(sight));
     report.warnings.extend(keys::stay_with(state, now));
     report.warnings.extend(level::holds_back(state));
-    report.warnings.extend(unprotected(sight, report.fencing, now));
+    report.warnings.extend(fences::unprotected(sight, report.fencing, now));
     report.warnings.extend(watchdogs::warnings(sight, now));
-    report.warnings.extend(mistaken(sight, now));
+    report.warnings.extend(fences::mistaken(sight, now));
     report.warnings.extend(state.left_behind.iter().map(|(node, left)| {
         let ids: Vec<&str> = left.iter().map(|one| one.id.as_str()).collect();
         Text::from(format!(
@@ -162,86 +161,6 @@ fn left_alone(sight: &Sight, now: WallTime) -> Option<Text> {
         "maintenance mode: services are left as they are, and nothing is recovered, until 'rota property \
          set maintenance-mode=false'"
             .into()
-    })
-}
-
-/// Nodes that no fence device reaches, where others have one: it is too late to hear of it when they
-/// are lost.
-fn unprotected(sight: &Sight, fencing: bool, now: WallTime) -> Option<Text> {
-    let devices = configured::devices(&sight.state, now, &sight.zone);
-    let state = &sight.state;
-    let has_watchdogs = !state.watchdogs.armed.is_empty();
-    let is_reached = |name: &NodeName| {
-        state.watchdog_of(name).is_some() || devices.iter().any(|one| one.fences(name))
-    };
-    // Who is away says anew whether it has a watchdog.
-    let may_have_one = |id| has_watchdogs && !state.view.members.contains_key(&id);
-    let needs_one = |member: &&Member| !state.is_witness(member.id) && !may_have_one(member.id);
-    let names = sight.state.roster.values().filter(needs_one).map(|member| &member.name);
-    let bare: Vec<&str> = names.filter(|name| !is_reached(name)).map(|n| n.0.as_str()).collect();
-    (fencing && (has_watchdogs || !devices.is_empty()) && !bare.is_empty()).then(|| {
-        format!(
-            "no fence device reaches {}: nothing could be recovered from there. Name the node in \
-             pcmk_host_list of a device, or create one ('rota stonith create')",
-            bare.join(", ")
-        )
-        .into()
-    })
-}
-
-/// Devices that are not asked for their node any more.
-fn mistaken(sight: &Sight, now: WallTime) -> impl Iterator<Item = Text> {
-    let known = strangers::known(&sight.state, now, &sight.zone);
-    known.into_iter().map(|known| {
-        let (node, device) = (known.target, known.device.id);
-        Text::from(format!(
-            "{device} said that {node} was off while it was heard: it switches another host, and is not asked \
-             for {node} any more. Correct it ('rota stonith update {device}'), or have it try again: rota \
-             stonith fence {node}"
-        ))
-    })
-}
-
-/// Nodes whose life was proven over and that live: whoever proved it was wrong.
-fn off_and_heard(sight: &Sight) -> impl Iterator<Item = Text> {
-    let state = &sight.state;
-    state.roster.values().filter_map(|member| {
-        let ended = state.ended.get(&member.id)?;
-        let heard = sight.hearing.rows.get(&member.id)?.incarnation;
-        let said_goodbye = state.view.left.get(&member.id) == Some(ended);
-        let name = &member.name;
-        // Who has stopped everything is not reset by its watchdog before it hears of the verdict.
-        let was_waited_for = || {
-            let mut notes = state.fencing.iter().rev().filter(|note| note.entry.target == *name);
-            notes.next().is_some_and(|note| matches!(note.entry.outcome, Outcome::Proven(Proof::Watchdog { .. })))
-        };
-        (heard.boot == ended.boot && !said_goodbye && !was_waited_for() && !state.view.members.contains_key(&member.id))
-            .then(|| {
-                format!(
-                    "{name} was proven off and is heard: its fence device switches something else. \
-                     What ran there may run twice. Correct the device ('rota stonith config'), then: \
-                     rota stonith fence {name}"
-                )
-                .into()
-            })
-    })
-}
-
-/// Nodes that speak from another machine than the one that was lost.
-fn copies(sight: &Sight) -> impl Iterator<Item = Text> {
-    let state = &sight.state;
-    state.roster.values().filter_map(|member| {
-        let heard = sight.hearing.rows.get(&member.id)?.incarnation;
-        let name = &member.name;
-        (state.is_copy(member.id, heard) || state.displaced_by(member.id, heard).is_some()).then(|| {
-            format!(
-                "{name} is heard from another machine than the one that was lost: a copy of its disk, \
-                 perhaps, while the original may wake up. No device is asked, for it may switch the \
-                 new one; it is let in when the original is switched off for good and you say so: rota \
-                 stonith confirm {name}"
-            )
-            .into()
-        })
     })
 }
 

@@ -1,11 +1,15 @@
 //! What of fencing is owed: requests without an answer, and nodes that are to be on again.
 
-use rota_fencing::{HistoryEntry, Proof, Verdict};
+use rota_fencing::{HistoryEntry, Outcome, Proof, Verdict};
 use rota_ids::{Incarnation, NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
-use super::ClusterState;
+use super::{ClusterState, News};
+use crate::entry::Member;
 use crate::level;
+
+/// The reason in the history where somebody has taken a request back.
+pub const TAKEN_BACK: &str = "taken back by hand";
 
 /// A request for fencing by somebody.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -19,10 +23,57 @@ pub struct FenceAsked {
 }
 
 impl ClusterState {
+    /// What the fencer has to say.
+    pub(super) fn take_note(&mut self, note: &HistoryEntry, at: WallTime) {
+        self.switching_on_ended(note);
+        self.note_what_is_owed(note, at);
+        let is_said = self.last_of_fencing(&note.target).is_some_and(|last| last.why == TAKEN_BACK);
+        if !(is_said && note.outcome == Outcome::Withdrawn) {
+            self.fencing.push(at, note.clone());
+        }
+    }
+
+    /// What the history holds last of a node.
+    pub(crate) fn last_of_fencing(&self, target: &NodeName) -> Option<&HistoryEntry> {
+        self.fencing.iter().rev().map(|note| &note.entry).find(|note| note.target == *target)
+    }
+
+    /// What somebody has asked for is wanted no longer. What the cluster needs by itself goes on.
+    pub(super) fn take_back(
+        &mut self,
+        target: &NodeName,
+        by: &Text,
+        at: WallTime,
+        news: &mut Vec<News>,
+    ) -> Result<Option<Member>, Text> {
+        if self.watchdog_of(target).is_some_and(|armed| armed.is_doomed) {
+            return Err(
+                format!("it is too late: the watchdog of {target} is not fed any more").into()
+            );
+        }
+        let Some(asked) = self.fence_asked.remove(target) else {
+            return Err(format!(
+                "nobody's wish to fence {target} stands; for a node that is lost see 'rota stonith confirm'"
+            )
+            .into());
+        };
+        let note = HistoryEntry {
+            target: target.clone(),
+            incarnation: asked.life,
+            wish: asked.wish,
+            requested_by: by.clone(),
+            why: TAKEN_BACK.into(),
+            outcome: Outcome::Withdrawn,
+            took: std::time::Duration::ZERO,
+        };
+        self.fencing.push(at, note);
+        news.push(News::FenceTakenBack);
+        Ok(None)
+    }
+
     /// A request to switch on has no verdict that answers it: it is over when that was tried, or
     /// every leader to come would try it again.
-    pub(super) fn switching_on_ended(&mut self, note: &HistoryEntry) {
-        use rota_fencing::Outcome;
+    fn switching_on_ended(&mut self, note: &HistoryEntry) {
         let was_tried = match note.outcome {
             Outcome::TurnedOn | Outcome::OnFailed { .. } | Outcome::Withdrawn => true,
             Outcome::Proven(_) | Outcome::Exhausted { .. } => false,
@@ -52,8 +103,8 @@ impl ClusterState {
     }
 
     /// A reboot is over when the node is on again; until then every leader owes it that.
-    pub(super) fn note_what_is_owed(&mut self, note: &HistoryEntry, at: WallTime) {
-        use rota_fencing::{Outcome, Wish};
+    fn note_what_is_owed(&mut self, note: &HistoryEntry, at: WallTime) {
+        use rota_fencing::Wish;
         match (&note.outcome, note.wish) {
             (Outcome::Proven(Proof::PoweredOff { .. }), Wish::Reboot) => {
                 self.owes_on.insert(note.target.clone());

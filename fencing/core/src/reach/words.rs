@@ -32,6 +32,18 @@ pub(super) fn verdict(nodes: &str, covers: &[Cover], others: usize) -> Text {
 
 /// What is wrong with the protection of one node, and what to do; none if nothing is.
 pub(super) fn trouble(cover: &Cover, others: usize) -> Option<Text> {
+    let (target, flaws) = (&cover.target, cover.flaws.join("; "));
+    match found_in_trials(cover, others) {
+        found if flaws.is_empty() => found,
+        _ if cover.devices.is_empty() => {
+            Some(format!("{target} could not be fenced: {flaws} ('rota stonith config')").into())
+        }
+        Some(found) => Some(format!("{flaws}; {found}").into()),
+        None => Some(format!("{flaws} ('rota stonith config')").into()),
+    }
+}
+
+fn found_in_trials(cover: &Cover, others: usize) -> Option<Text> {
     let Cover { target, devices, by, unasked, .. } = cover;
     if others == 0 {
         return None;

@@ -57,8 +57,8 @@ pub(super) struct Economy {
     shot_by: BTreeMap<usize, (usize, u64)>,
     /// When that was.
     shot_at: BTreeMap<usize, Time>,
-    /// Which boot somebody has asked to end for good, by host.
-    ends: BTreeMap<usize, Option<rota_ids::BootId>>,
+    /// Which boot somebody has asked to end for good, by host; and whether the cluster knew of it.
+    ends: BTreeMap<usize, (Option<rota_ids::BootId>, bool)>,
     /// Whom somebody wants to stay off, and since when.
     stays_off: BTreeMap<usize, Time>,
     /// Whom somebody wanted fenced, and when.
@@ -82,7 +82,7 @@ impl World {
         // A request is about the boot of its moment, or the one before if there is none: another one has
         // answered it.
         let boot = self.hosts[place].boot;
-        if self.expect.economy.ends.get(&place) == Some(&boot) {
+        if self.expect.economy.ends.get(&place) == Some(&(boot, true)) {
             self.expect.economy.stays_off.insert(place, self.now);
         }
     }
@@ -92,8 +92,8 @@ impl World {
         self.asked_to_fence(place);
         // Till it is a member the cluster knows only of the boot before.
         let is_known = self.dc().is_some_and(|(dc, ..)| self.is_seen_by(dc, place));
-        let boot = self.hosts[place].boot.filter(|_| is_known);
-        self.expect.economy.ends.insert(place, boot);
+        let boot = self.hosts[place].boot;
+        self.expect.economy.ends.insert(place, (boot, is_known || boot.is_none()));
     }
 
     /// It is on, or somebody wants it to be.

@@ -30,6 +30,7 @@ impl World {
         if self.local_time(place, late).moment > until {
             return;
         }
+        let timeout_s = timeout_s.min(self.setup.watchdog_has_s);
         let timeout = Time::from(timeout_s) * SECOND;
         let dog = Dog { timeout, bites_at: self.now + late + timeout, held_by: serial };
         let before = self.hosts[place].run.dog.replace(dog);
