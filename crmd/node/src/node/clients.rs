@@ -15,6 +15,14 @@ use crate::state::{Answer, NO_SUCH_TOKEN};
 
 use super::Node;
 
+fn unreached(target: &NodeName) -> Text {
+    format!(
+        "no fence device reaches {target}: create one ('rota stonith create'), or name it in pcmk_host_list of \
+         one that there is; one that is disabled does not count"
+    )
+    .into()
+}
+
 impl<S: LogStore> Node<S> {
     pub(super) fn tell(&mut self, request: RequestId, answer: Answer) {
         let told = match answer {
@@ -35,11 +43,7 @@ impl<S: LogStore> Node<S> {
             Ask::Dampened(asked) => Entry::Dampened(asked),
             // The wish would outlive whoever has it, and be carried out when somebody makes a device.
             Ask::Fence { target, wish, .. } if !self.can_fence(now, &target, wish) => {
-                let why = format!(
-                    "no fence device reaches {target}: create one ('rota stonith create'), or name it in \
-                     pcmk_host_list of one that there is; one that is disabled does not count"
-                );
-                return self.refuse(request, why.into());
+                return self.refuse(request, unreached(&target));
             }
             Ask::Fence { target, wish, by } => {
                 let life = self.life_to_end(&target);

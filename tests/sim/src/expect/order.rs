@@ -100,7 +100,9 @@ impl World {
             let ordered = &self.expect.ordered;
             let (own, others) = (ordered.at(&name, op), ordered.at(&self.name(host), other));
             let was_ordered_first = own.zip(others).is_some_and(|(own, others)| own < others);
-            let why = if is_itself || was_ordered_first || !self.obeys_a_dc(host) {
+            // Where nobody is fenced silence is taken for death, also that of a host which only stands still.
+            let is_given_up = !self.setup.fences && !self.is_seen_by(place, host);
+            let why = if is_itself || was_ordered_first || is_given_up || !self.obeys_a_dc(host) {
                 None
             } else if is_one_phase(other, name.as_str()) {
                 too_early(pieces, before, begins, true)
