@@ -149,14 +149,16 @@ fn options(file: &File) -> nix::Result<u32> {
 fn set_timeout(file: &File, seconds: u32) -> nix::Result<u32> {
     nix::ioctl_readwrite!(set, b'W', 6, i32);
     nix::ioctl_read!(get, b'W', 7, i32);
-    let mut seconds = i32::try_from(seconds).unwrap_or(i32::MAX);
+    let ask = |call: unsafe fn(i32, *mut i32) -> nix::Result<i32>, mut seconds: i32| {
+        // SAFETY: the file is open, and the kernel reads and writes one int, which `seconds` is.
+        unsafe { call(file.as_raw_fd(), &raw mut seconds) }.map(|_| seconds)
+    };
     // None says which is its longest time.
-    // SAFETY: the file is open, and the kernel reads and writes one int, which `seconds` is.
-    while seconds > SHORTEST_TRIED && unsafe { set(file.as_raw_fd(), &raw mut seconds) }.is_err() {
-        seconds -= (seconds / 8).max(1);
-    }
-    // SAFETY: as above.
-    unsafe { get(file.as_raw_fd(), &raw mut seconds) }?;
+    let less =
+        |seconds: &i32| Some(seconds - (seconds / 8).max(1)).filter(|less| *less > SHORTEST_TRIED);
+    let mut times = std::iter::successors(Some(i32::try_from(seconds).unwrap_or(i32::MAX)), less);
+    let seconds =
+        times.find_map(|seconds| ask(set, seconds).ok()).map_or_else(|| ask(get, 0), Ok)?;
     u32::try_from(seconds).ok().filter(|seconds| *seconds > 0).ok_or(nix::Error::EINVAL)
 }
 

@@ -29,6 +29,7 @@ int ioctl(int fd, unsigned long request, ...) {
         return 0;
     }
     if (request == WDIOC_SETTIMEOUT) {
+        if (*(int *)argument > 5) return -1; /* less than is asked for */
         unsigned char told = 128 + *(int *)argument;
         return write(fd, &told, 1) == 1 ? 0 : -1;
     }
