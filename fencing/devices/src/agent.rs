@@ -329,8 +329,9 @@ pub(crate) fn without_corosync(agent: &str) -> Option<Reply> {
 /// The end of what the agent said, without its secrets.
 fn last_words(ended: &Ended, params: &Params) -> String {
     let text = if ended.stderr.is_empty() { &ended.stdout } else { &ended.stderr };
-    let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
-    let last = lines.last().copied().unwrap_or("no words");
+    // Upstream agents end with a pointer to their help, whatever has gone wrong.
+    let says_something = |line: &&str| !line.is_empty() && !line.ends_with("'-h' for usage");
+    let last = text.lines().map(str::trim).rfind(says_something).unwrap_or("no words");
     // Upstream agents write the time before it, which makes equal reasons different.
     let mut words = last.split_once(" ERROR: ").map_or(last, |(_, why)| why).to_owned();
     for (name, value) in params.iter() {

@@ -141,7 +141,8 @@ async fn failures_carry_the_agents_last_words_without_the_password() {
     let directory = tempfile::tempdir().unwrap();
     let registry = agent(
         directory.path(),
-        "echo one >&2; echo '2026-12-18 21:29:36,953 ERROR: login with s3cret-pass failed' >&2; exit 1",
+        "echo one >&2; echo '2026-12-18 21:29:36,953 ERROR: login with s3cret-pass failed' >&2; \
+         echo \"ERROR: Please use '-h' for usage\" >&2; exit 1",
     );
     assert_eq!(
         off(&registry).await.to_string(),
