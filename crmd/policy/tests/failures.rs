@@ -214,3 +214,19 @@ fn an_instance_recovers_though_what_is_paired_with_it_is_blocked() {
     };
     assert!(does("stop") && does("start"));
 }
+
+/// Seed 82000856: an address was stopped beneath a group that was still stopping.
+#[test]
+fn a_base_stops_behind_its_group_though_what_follows_the_group_is_blocked() {
+    let case = include_bytes!("group-before-blocked.xml");
+    let mut cib = rota_cib::xml::read(case).unwrap();
+    let made = plan(&cib, NOW, &Options::default());
+    let lines = rota_policy::simulate::execute(&mut cib, &made.graph, &Vec::new(), NOW);
+    let stop = |id: &str| {
+        let is_it = |line: &String| {
+            line.split_whitespace().collect::<Vec<_>>().windows(2).any(|two| two == [id, "stop"])
+        };
+        lines.iter().position(is_it).unwrap_or_else(|| panic!("{id}: {lines:#?}"))
+    };
+    assert!(stop("gb") < stop("ga") && stop("ga") < stop("vip"), "{lines:#?}");
+}

@@ -138,14 +138,13 @@ fn taken_back(world: &World<'_>, acts: &mut Actions) {
     }
 }
 
-/// Instances go down though something that should have gone down before them cannot: the points around
-/// that are there all the same, so that nothing starts before all are down, and those who want to be told
-/// are. (`crm_simulate` calls its own plan invalid then.)
+/// Instances or members go down though something that should have gone down before them cannot: the points
+/// around that are there all the same, so that nothing starts, nor stops beneath them, before all are down, and
+/// those who want to be told are. (`crm_simulate` calls its own plan invalid then.)
 pub(crate) fn down_in_part(acts: &mut Actions) {
     for aid in 0..acts.acts.len() {
         let act = &acts.acts[aid];
-        let down = matches!(act.verb, Verb::Stop | Verb::Demote)
-            && matches!(act.collect, Collect::Least(_));
+        let down = matches!(act.verb, Verb::Stop | Verb::Demote) && act.collect != Collect::No;
         if !down || act.runnable || !crate::act::notify::any_happens(acts, aid) {
             continue;
         }
