@@ -1,12 +1,11 @@
 //! `rota cluster destroy`: what a cluster left on this host goes, and nothing else.
 
 use std::ffi::OsStr;
-use std::fs::{File, TryLockError};
+use std::fs::File;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
-use rota_settings::Directory;
+use rota_settings::{Directory, supervisor};
 
 use super::{daemon, hosts, orphans, remote, run_dir, state_dir};
 use crate::client::socket_path;
@@ -53,9 +52,6 @@ const KEPT: [&str; 15] = [
     "journal",
     "history",
 ];
-
-/// How long a supervisor may outlive its daemon.
-const SUPERVISOR_ENDS_WITHIN: Duration = Duration::from_secs(5);
 
 /// What a host with an older Rota refuses with when it has forgotten the cluster already.
 const NOTHING_THERE: &str = "holds no cluster";
@@ -109,18 +105,10 @@ fn runs(place: &Directory) -> bool {
 /// Takes the lock of `rotad supervise`. Between two starts of a daemon that keeps failing nobody listens, and the next
 /// one would vote with a log that is being removed.
 fn keep_supervisors_away(place: &Directory) -> Result<Option<File>, Error> {
-    let Ok(directory) = File::open(place.path()) else { return Ok(None) };
-    let deadline = Instant::now() + SUPERVISOR_ENDS_WITHIN;
-    while matches!(directory.try_lock(), Err(TryLockError::WouldBlock)) {
-        if Instant::now() >= deadline {
-            return Err(Error::Refused(
-                "the daemon is started again and again here: end 'rotad supervise' first (SIGTERM)"
-                    .to_owned(),
-            ));
-        }
-        std::thread::sleep(Duration::from_millis(20));
-    }
-    Ok(Some(directory))
+    // Where no lock can be taken no supervisor has one.
+    let Ok(held) = supervisor::lock(place.path(), supervisor::ENDS_WITHIN) else { return Ok(None) };
+    let why = "the daemon is started again and again here: end 'rotad supervise' first (SIGTERM)";
+    held.map(Some).ok_or_else(|| Error::Refused(why.to_owned()))
 }
 
 /// Where a host keeps what is not in its directory of settings.

@@ -6,7 +6,6 @@ use rota_fencing::{History, HistoryEntry, Outcome, Recorded, Wish};
 use rota_ids::{NodeName, Text};
 use rota_node::report::{self, NodeCondition, StatusReport};
 use rota_node::sight::Sight;
-use rota_node::state::TAKEN_BACK;
 use rota_wire::admin::FenceReply;
 use tonic::Status;
 
@@ -21,8 +20,8 @@ const LOOK_AGAIN: Duration = Duration::from_millis(50);
 pub struct Awaited {
     target: NodeName,
     wish: Wish,
-    /// What was last known of the node's fencing when it was asked for.
-    before: Option<Recorded>,
+    /// What was known of the node's fencing when it was asked for.
+    before: Vec<Recorded>,
 }
 
 impl Awaited {
@@ -33,7 +32,7 @@ impl Awaited {
     pub async fn new(inputs: &Inputs, target: &NodeName, wish: Wish) -> Result<Self, Status> {
         let target = target.clone();
         let about = target.clone();
-        let look = inputs.look(move |node, _| last(&node.state().fencing, &about));
+        let look = inputs.look(move |node, _| known(&node.state().fencing, &about));
         let before = look.await.ok_or_else(ending)?;
         Ok(Self { target, wish, before })
     }
@@ -53,10 +52,10 @@ impl Awaited {
         loop {
             let sight = inputs.look(|node, _| Sight::of(node)).await.ok_or_else(ending)?;
             let stands = sight.state.fence_asked.contains_key(&self.target);
-            let last = last(&sight.state.fencing, &self.target);
-            let done = self.is_done(last.as_ref());
+            let news = self.news(&sight.state.fencing);
+            let done = self.is_done(&news);
             // Nobody sits and waits while the same devices fail again and again.
-            let has_failed = self.news(last.as_ref()).and_then(|news| match &news.outcome {
+            let has_failed = news.last().and_then(|news| match &news.outcome {
                 Outcome::Exhausted { why } => Some(why),
                 _ => None,
             });
@@ -78,15 +77,25 @@ impl Awaited {
 
     /// Whether a request that is over was met. Nothing but its end tells that of switching on; whoever was to
     /// be off is proven so, unless the request was taken back.
-    fn is_done(&self, last: Option<&Recorded>) -> bool {
-        self.news(last).is_none_or(|news| {
-            let has_failed = matches!(news.outcome, Outcome::OnFailed { .. } | Outcome::Withdrawn);
-            news.why != TAKEN_BACK && (self.wish != Wish::On || !has_failed)
-        })
+    fn is_done(&self, news: &[HistoryEntry]) -> bool {
+        let has_failed = |last: &HistoryEntry| {
+            matches!(last.outcome, Outcome::OnFailed { .. } | Outcome::Withdrawn)
+        };
+        // Not the last one alone: a round that was under way may tell of its failure afterwards.
+        !news.iter().any(HistoryEntry::is_taken_back)
+            && (self.wish != Wish::On || !news.last().is_some_and(has_failed))
     }
 
-    fn news<'a>(&self, last: Option<&'a Recorded>) -> Option<&'a HistoryEntry> {
-        last.filter(|last| self.before.as_ref() != Some(*last)).map(|news| &news.entry)
+    /// What the history has come to hold of the node since it was asked for, oldest first.
+    fn news(&self, history: &History) -> Vec<HistoryEntry> {
+        let mut news = known(history, &self.target);
+        // One for one: the same may happen twice within a second.
+        for old in &self.before {
+            if let Some(place) = news.iter().position(|known| known == old) {
+                news.remove(place);
+            }
+        }
+        news.into_iter().map(|known| known.entry).collect()
     }
 
     fn how_far(&self, report: &StatusReport, has_failed: Option<&Text>) -> String {
@@ -107,9 +116,9 @@ impl Awaited {
     }
 }
 
-/// What is last known of a node's fencing.
-fn last(history: &History, target: &NodeName) -> Option<Recorded> {
-    history.iter().rev().find(|known| known.entry.target == *target).cloned()
+/// What is known of a node's fencing, oldest first.
+fn known(history: &History, target: &NodeName) -> Vec<Recorded> {
+    history.iter().filter(|known| known.entry.target == *target).cloned().collect()
 }
 
 #[cfg(test)]
@@ -118,32 +127,41 @@ mod tests {
 
     use super::*;
 
-    fn recorded(at: i64, wish: Wish, outcome: Outcome) -> Recorded {
-        let entry = HistoryEntry {
-            target: "n3".into(),
-            incarnation: None,
-            wish,
-            requested_by: "root".into(),
-            why: "by hand".into(),
-            outcome,
-            took: Duration::ZERO,
-        };
-        Recorded { at: WallTime(at), entry }
+    fn ended(wish: Wish, outcome: Outcome) -> HistoryEntry {
+        HistoryEntry { why: "by hand".into(), wish, outcome, ..taken_back() }
+    }
+
+    fn taken_back() -> HistoryEntry {
+        HistoryEntry::taken_back("n3".into(), None, Wish::Off, "root".into())
+    }
+
+    /// Whether a wish was met, with this in the history before and after it was made; all in one second.
+    fn is_met(wish: Wish, before: &[HistoryEntry], after: &[HistoryEntry]) -> bool {
+        let (mut history, target) = (History::default(), NodeName::from("n3"));
+        before.iter().for_each(|entry| history.push(WallTime(5), entry.clone()));
+        let awaited = Awaited { before: known(&history, &target), target, wish };
+        after.iter().for_each(|entry| history.push(WallTime(5), entry.clone()));
+        awaited.is_done(&awaited.news(&history))
     }
 
     #[test]
     fn a_host_that_could_not_be_switched_on_is_not_done() {
-        let failed = |at| recorded(at, Wish::On, Outcome::OnFailed { why: "refused".into() });
-        let on = recorded(9, Wish::On, Outcome::TurnedOn);
-        let awaited = |wish| Awaited { target: "n3".into(), wish, before: Some(failed(5)) };
-        assert!(!awaited(Wish::On).is_done(Some(&failed(9))));
-        assert!(awaited(Wish::On).is_done(Some(&on)));
+        let failed = [ended(Wish::On, Outcome::OnFailed { why: "refused".into() })];
+        assert!(!is_met(Wish::On, &failed, &failed));
+        assert!(is_met(Wish::On, &failed, &[ended(Wish::On, Outcome::TurnedOn)]));
         // It came by itself; the old failure is no answer.
-        assert!(awaited(Wish::On).is_done(Some(&failed(5))));
+        assert!(is_met(Wish::On, &failed, &[]));
         // Its life is over, as was asked for.
-        assert!(awaited(Wish::Reboot).is_done(Some(&failed(9))));
-        let mut taken_back = recorded(9, Wish::Off, Outcome::Withdrawn);
-        taken_back.entry.why = TAKEN_BACK.into();
-        assert!(!awaited(Wish::Off).is_done(Some(&taken_back)));
+        assert!(is_met(Wish::Reboot, &[], &failed));
+    }
+
+    #[test]
+    fn a_wish_that_was_taken_back_is_not_done_whatever_follows() {
+        let late = ended(Wish::Off, Outcome::Exhausted { why: "refused".into() });
+        assert!(!is_met(Wish::Off, &[], &[taken_back()]));
+        assert!(!is_met(Wish::Off, &[], &[taken_back(), late]));
+        assert!(!is_met(Wish::Off, &[taken_back()], &[taken_back()]));
+        // That was another wish.
+        assert!(is_met(Wish::Off, &[taken_back()], &[]));
     }
 }

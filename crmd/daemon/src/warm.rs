@@ -1,15 +1,12 @@
 //! Sessions with BMCs that this host keeps open, since it would be the one to use them.
 
-use rota_fencing::{Device, executors_of};
+use rota_fencing::{Device, keeps_session};
 use rota_fencing_devices::{Params, ipmi};
 use rota_ids::NodeId;
 use rota_node::fences;
 use rota_node::sight::Sight;
 
 use crate::node_loop::{Inputs, now};
-
-/// Who would drive a device, and who would after that one.
-const KEEPERS: usize = 2;
 
 /// Runs until the daemon ends.
 pub async fn keep(inputs: Inputs, me: NodeId) {
@@ -36,13 +33,5 @@ fn wanted(sight: &Sight, me: NodeId) -> Vec<Params> {
         return Vec::new();
     }
     let nodes = fences::executors(&sight.state);
-    let is_ours = |device: &&Device| {
-        let targets = nodes.iter().filter(|node| node.id != me && device.fences(&node.name));
-        targets
-            .flat_map(|target| {
-                executors_of(&device.id, &target.name, &nodes, dc).into_iter().take(KEEPERS)
-            })
-            .any(|node| node.id == me)
-    };
-    devices.iter().filter(is_ours).map(params).collect()
+    devices.iter().filter(|device| keeps_session(device, &nodes, dc, me)).map(params).collect()
 }

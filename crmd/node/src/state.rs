@@ -35,7 +35,7 @@ mod witnesses;
 
 use costly::Cost;
 pub use dampened::Dampened;
-pub use fencing::{FenceAsked, TAKEN_BACK};
+pub use fencing::FenceAsked;
 pub use members::NO_SUCH_TOKEN;
 pub use migrations::Migration;
 pub use private::PrivateAttributes;

@@ -18,6 +18,7 @@ pub mod marks;
 pub mod private;
 mod seen;
 mod settings;
+pub mod supervisor;
 mod zone;
 
 pub use files::{Directory, Error};

@@ -6,9 +6,10 @@ use std::time::Duration;
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
 
 use crate::device::{Device, DeviceId};
+use crate::executors::Executor;
 use crate::history::{HistoryEntry, Outcome};
 use crate::job::{FencingJob, JobEvent, Phase};
-use crate::leg::{AttemptId, Executor, Surroundings};
+use crate::leg::{AttemptId, Surroundings};
 use crate::proof::{Proof, Reply, Verdict};
 use crate::request::{Action, Chance, Pause, Request, Wish};
 use crate::strangers::{Mistaken, Strangers};

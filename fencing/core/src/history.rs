@@ -29,6 +29,29 @@ pub struct HistoryEntry {
     pub took: Duration,
 }
 
+/// Why a wish is withdrawn that somebody has taken back. The words are in logs and snapshots: they stay.
+const TAKEN_BACK: &str = "taken back by hand";
+
+impl HistoryEntry {
+    /// That somebody wants no longer what was wished for this life of a node.
+    pub fn taken_back(target: NodeName, life: Option<Incarnation>, wish: Wish, by: Text) -> Self {
+        Self {
+            target,
+            incarnation: life,
+            wish,
+            requested_by: by,
+            why: TAKEN_BACK.into(),
+            outcome: Outcome::Withdrawn,
+            took: Duration::ZERO,
+        }
+    }
+
+    /// Whether it was made by [`Self::taken_back`]. The fencer withdraws too, what is answered in another way.
+    pub fn is_taken_back(&self) -> bool {
+        self.outcome == Outcome::Withdrawn && self.why == TAKEN_BACK
+    }
+}
+
 /// What came of a fencing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]

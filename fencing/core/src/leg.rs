@@ -7,6 +7,7 @@ use rota_ids::{Moment, NodeId, NodeName, Text};
 use serde::{Deserialize, Serialize};
 
 use crate::device::{Device, DeviceId};
+use crate::executors::{Executor, executors_of};
 use crate::fencer::Effect;
 use crate::limits::{OUTSTANDING_MAX, REASONS_MAX, REPLY_GRACE};
 use crate::proof::Reply;
@@ -20,35 +21,6 @@ use crate::topology::Topology;
 )]
 #[serde(transparent)]
 pub struct AttemptId(pub u64);
-
-/// A node that may drive fence devices: an online member.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Executor {
-    /// Its id.
-    pub id: NodeId,
-    /// Its name.
-    pub name: NodeName,
-    /// Devices that its last monitor reached.
-    pub verified: BTreeSet<DeviceId>,
-    /// Devices that it must not drive (a location constraint of -INFINITY).
-    pub barred: BTreeSet<DeviceId>,
-}
-
-/// Who may drive this device, best first: verified access, then the node that decides; the target itself only when
-/// nobody else is left.
-pub fn executors_of<'n>(
-    device: &DeviceId,
-    target: &NodeName,
-    nodes: &'n [Executor],
-    decides: NodeId,
-) -> Vec<&'n Executor> {
-    let mut able: Vec<_> = nodes.iter().filter(|node| !node.barred.contains(device)).collect();
-    able.sort_by_key(|node| {
-        let verified = node.verified.contains(device);
-        (node.name == *target, !verified, node.id != decides, node.id)
-    });
-    able
-}
 
 /// What a job sees of the rest of the cluster during one step.
 #[derive(Debug)]

@@ -13,6 +13,7 @@
 
 pub mod agents;
 mod device;
+mod executors;
 mod fencer;
 mod history;
 mod job;
@@ -30,10 +31,11 @@ mod strangers;
 mod topology;
 
 pub use device::{Attempts, Delay, Device, DeviceId, Targets, Timeouts};
+pub use executors::{Executor, keeps_session};
 pub use fencer::{Effect, Event, Fencer, JobView};
 pub use history::{History, HistoryEntry, Outcome, Recorded};
 pub use job::{FencingJob, JobEvent, Phase};
-pub use leg::{AttemptId, Executor, Surroundings, executors_of};
+pub use leg::{AttemptId, Surroundings};
 pub use limits::HISTORY_ENTRIES_MAX;
 pub use params::{Finding, TIMEOUT};
 pub use proof::{DeviceProof, Proof, Reply, Verdict};

@@ -14,7 +14,7 @@ pub use agenda::{Turn, next_turn};
 pub use flaws::why_unused;
 
 use crate::device::{Device, DeviceId};
-use crate::leg::Executor;
+use crate::executors::Executor;
 use crate::proof::Reply;
 use crate::topology::Topology;
 

@@ -209,3 +209,19 @@ fn boards_of_two_hosts_with_one_address_are_named() {
     }
     assert_eq!(troubles("fence_apc"), Vec::<&str>::new(), "it has outlets");
 }
+
+#[test]
+fn sessions_are_kept_by_the_two_that_would_drive_a_device_first() {
+    let keepers = |nodes: &[rota_fencing::Executor], dc| {
+        let keeps = |me: &u32| {
+            let id = rota_ids::NodeId;
+            rota_fencing::keeps_session(&common::device("bmc", "n3"), nodes, id(dc), id(*me))
+        };
+        (1..=5).filter(keeps).collect::<Vec<_>>()
+    };
+    let mut nodes: Vec<_> = (1..=5).map(|id| common::node(id, &[])).collect();
+    assert_eq!(keepers(&nodes, 4), [1, 4]);
+    assert_eq!(keepers(&nodes, 3), [1, 2], "not the target, be it the DC");
+    nodes[4] = common::node(5, &["bmc"]);
+    assert_eq!(keepers(&nodes, 4), [4, 5], "who has reached it comes first");
+}

@@ -140,8 +140,11 @@ impl World {
 
     /// The same administrator wants that no longer.
     pub fn client_takes_back(&mut self, at: usize, target: usize) {
+        self.tell(format!("* administrator: {} is not to be fenced after all", self.name(target)));
+        // Its answer may be lost.
+        self.may_be_switched_on(target);
         let ask = Ask::TakeBack { target: self.name(target), by: "admin".into() };
-        self.ask(at, Step::Fence(target), ask);
+        self.ask(at, Step::TakeBack(target), ask);
     }
 
     /// An administrator at random, who takes back later what must not stay.

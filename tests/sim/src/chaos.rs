@@ -55,6 +55,8 @@ pub struct Profile {
     pub dc: u64,
     /// Whether logs are large, so that daemons need long to open them.
     pub logs: u64,
+    /// Whether administrators take back what they have asked to be fenced.
+    pub regrets: bool,
 }
 
 impl Profile {
@@ -80,6 +82,7 @@ impl Profile {
         lies: 0,
         dc: 0,
         logs: 0,
+        regrets: false,
     };
 
     /// The profile of a seed: some kinds are left out, so that others show what they do alone.

@@ -41,6 +41,8 @@ pub enum Step {
     Fence(usize),
     /// Asks for a node to be switched off, and to stay so.
     SwitchOff(usize),
+    /// Wants no longer that a node is fenced.
+    TakeBack(usize),
     /// Vouches that a node is off, if it is.
     Confirm(usize),
     /// Waits until there is nothing left to do.
@@ -186,6 +188,7 @@ impl World {
                 let (target, wish) = (self.name(node), rota_fencing::Wish::Off);
                 self.ask(some, step, Ask::Fence { target, wish, by: "admin".into() });
             }
+            Step::TakeBack(node) => self.client_takes_back(some, node),
             Step::Confirm(node) => {
                 // An administrator who walks there, looks, and cuts the cord.
                 if self.hosts[node].boot.is_none() {
@@ -276,7 +279,7 @@ impl World {
             Step::Token(newcomer) => self.later(0, What::Client(Step::Admit(newcomer))),
             Step::Configure => self.client.configured = true,
             Step::Remove(node) => self.was_removed(node),
-            Step::Fence(node) => self.may_be_switched_on(node),
+            Step::Fence(node) | Step::TakeBack(node) => self.may_be_switched_on(node),
             Step::SwitchOff(node) => {
                 self.tell(format!("client at {}: {step:?} is taken", self.name(place)));
                 self.is_to_stay_off(node);

@@ -221,3 +221,33 @@ fn a_wish_that_has_failed_is_met_when_the_card_is_mended_unless_it_was_taken_bac
         assert_eq!(power_losses(&world, since), usize::from(!is_taken_back), "{}", tail(&world));
     }
 }
+
+/// Seed 81000296: the host that was asked had missed a reboot of the target, and named the boot before. That was
+/// over, so the wish was met; and the host that was to stay off was switched on.
+#[test]
+fn a_wish_to_fence_means_the_boot_of_now_also_on_a_host_whose_log_is_behind() {
+    let mut world = cluster(5, vec![Piece::plain("vip", Kind::Single)]);
+    let (behind, target) = (3, 4);
+    let cut_letters = |world: &mut World, cut| {
+        (0..3).for_each(|other| world.net.post(other, behind).cut = cut);
+    };
+    world.hosts[behind].card = Mood::Refusing;
+    cut_letters(&mut world, true);
+    world.power_off(target);
+    world.run_for(60 * SECOND);
+    assert!(world.hosts[target].boot.is_some(), "{}", tail(&world));
+
+    world.hosts[target].card = Mood::Refusing;
+    world.hang(target, 60 * SECOND);
+    world.run_for(10 * SECOND);
+    let wish = rota_fencing::Wish::Off;
+    let ask = rota_node::Ask::Fence { target: "n5".into(), wish, by: "admin".into() };
+    world.ask(behind, Step::SwitchOff(target), ask);
+    cut_letters(&mut world, false);
+    world.run_for(10 * SECOND);
+    world.hosts[target].card = Mood::Good;
+    world.run_for(120 * SECOND);
+    fine(&world);
+    assert!(world.client.done.contains(&Step::SwitchOff(target)), "{}", tail(&world));
+    assert!(world.hosts[target].boot.is_none(), "{}", tail(&world));
+}

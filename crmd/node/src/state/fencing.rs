@@ -8,9 +8,6 @@ use super::{ClusterState, News};
 use crate::entry::Member;
 use crate::level;
 
-/// The reason in the history where somebody has taken a request back.
-pub const TAKEN_BACK: &str = "taken back by hand";
-
 /// A request for fencing by somebody.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct FenceAsked {
@@ -27,7 +24,7 @@ impl ClusterState {
     pub(super) fn take_note(&mut self, note: &HistoryEntry, at: WallTime) {
         self.switching_on_ended(note);
         self.note_what_is_owed(note, at);
-        let is_said = self.last_of_fencing(&note.target).is_some_and(|last| last.why == TAKEN_BACK);
+        let is_said = self.last_of_fencing(&note.target).is_some_and(HistoryEntry::is_taken_back);
         if !(is_said && note.outcome == Outcome::Withdrawn) {
             self.fencing.push(at, note.clone());
         }
@@ -57,15 +54,7 @@ impl ClusterState {
             )
             .into());
         };
-        let note = HistoryEntry {
-            target: target.clone(),
-            incarnation: asked.life,
-            wish: asked.wish,
-            requested_by: by.clone(),
-            why: TAKEN_BACK.into(),
-            outcome: Outcome::Withdrawn,
-            took: std::time::Duration::ZERO,
-        };
+        let note = HistoryEntry::taken_back(target.clone(), asked.life, asked.wish, by.clone());
         self.fencing.push(at, note);
         news.push(News::FenceTakenBack);
         Ok(None)

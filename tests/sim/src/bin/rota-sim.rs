@@ -49,6 +49,12 @@ struct Args {
     /// Hosts have watchdogs, which are waited for so many seconds where no card answers.
     #[arg(long)]
     watchdog: Option<u32>,
+    /// Their devices give so many seconds at most, whatever they are asked for.
+    #[arg(long, requires = "watchdog")]
+    watchdog_has: Option<u32>,
+    /// Administrators take back half of what they ask to be fenced.
+    #[arg(long)]
+    regrets: bool,
     /// Wall clocks jump, and failures are forgotten after a while.
     #[arg(long)]
     walls: bool,
@@ -78,6 +84,8 @@ fn plan(args: &Args, seed: u64) -> Plan {
     setup.hosts = args.hosts.unwrap_or(setup.hosts);
     setup.witness = args.witness;
     setup.watchdog_s = args.watchdog;
+    setup.watchdog_has_s = args.watchdog_has.unwrap_or(setup.watchdog_has_s);
+    profile.regrets = args.regrets;
     if args.tangled {
         setup = setup.tangled(seed);
     }

@@ -93,12 +93,26 @@ impl World {
                 self.client_step(Step::Leave(host));
                 self.later(span + 5 * SECOND, What::Undo(Undo::Return(host)));
             }
-            2 => self.client_step(Step::Fence(host)),
+            2 => {
+                self.client_step(Step::Fence(host));
+                self.regret(host);
+            }
             3 => {
                 self.client_step(Step::SwitchOff(host));
+                self.regret(host);
                 self.later(span + 20 * SECOND, What::Undo(Undo::PowerOn(host)));
             }
             _ => self.client_step(Step::Cleanup(0)),
+        }
+    }
+
+    /// Whoever has asked for a host to be fenced may think better of it: while its card is at work, or after rounds
+    /// that have failed.
+    fn regret(&mut self, host: usize) {
+        if self.profile.regrets && self.rng.chance(500) {
+            let within = if self.rng.chance(600) { SECOND / 4 } else { 10 * SECOND };
+            let after = self.rng.between(1, within);
+            self.later(after, What::Client(Step::TakeBack(host)));
         }
     }
 
