@@ -8,6 +8,8 @@
 
 mod world;
 
+use std::collections::BTreeMap;
+
 use rota_ids::NodeId;
 use rota_replica::{Input, Seat};
 use world::World;
@@ -20,14 +22,14 @@ fn bad_day(seed: u64, count: u32, ticks: u64) -> u64 {
     world.delay = world.random.below(4);
     world.keep_entries = 1 + world.random.below(10);
     for n in 0..ticks {
-        trouble(&mut world, count, n);
+        trouble(&mut world, count, n, true);
         world.tick();
     }
     heal(&mut world, count);
     world.committed.len() as u64
 }
 
-fn trouble(world: &mut World, count: u32, n: u64) {
+fn trouble(world: &mut World, count: u32, n: u64, loses_disks: bool) {
     let me = NodeId(1 + world.random.below(u64::from(count)) as u32);
     let running = world.nodes[&me].replica.is_some();
     match world.random.below(100) {
@@ -62,8 +64,8 @@ fn trouble(world: &mut World, count: u32, n: u64) {
             world.flush(me);
         }
         78..79 if running => world.input(me, Input::PeerUnreachable(NodeId(1))),
-        79..80 if running => lose_disk(world, me, count),
-        80..83 => rejoin(world),
+        79..80 if running && loses_disks => lose_disk(world, me, count),
+        80..83 => rejoin(world, false),
         _ => {}
     }
 }
@@ -92,8 +94,8 @@ fn lose_disk(world: &mut World, me: NodeId, count: u32) {
     }
 }
 
-/// Whoever is empty asks the leader again and again to be let in.
-fn rejoin(world: &mut World) {
+/// Whoever is empty asks the leader again and again to be let in; `for_all`: also who has no vote.
+fn rejoin(world: &mut World, for_all: bool) {
     let Some(leader) = world.leader() else { return };
     for me in world.up() {
         if world.nodes[&leader].replica.is_none() {
@@ -101,7 +103,8 @@ fn rejoin(world: &mut World) {
         }
         let store = world.replica(me).store_id();
         let known = world.replica(leader).members().stores.get(&me).copied();
-        if known != Some(store) {
+        let votes = world.replica(leader).members().meant_to_vote.contains(&me);
+        if known != Some(store) || (for_all && !votes) {
             let _ = world.replica(leader).add_member(me, store, Seat::Voter);
             world.flush(leader);
         }
@@ -120,7 +123,7 @@ fn heal(world: &mut World, count: u32) {
     }
     for _ in 0..10 {
         world.run(60);
-        rejoin(world);
+        rejoin(world, true);
     }
     world.commit("the end");
     world.run(20);
@@ -133,6 +136,53 @@ fn heal(world: &mut World, count: u32) {
         let has: Vec<u64> = node.state.keys().copied().collect();
         assert_eq!(has, all, "{}: {me} lacks what was committed", world.what);
     }
+}
+
+/// The same trouble for three whose votes come and go, and of whom one goes on alone when two vote and the other one
+/// is off. How often that happened.
+fn shrinking_day(seed: u64) -> u64 {
+    let mut world = World::cluster(seed, 3);
+    world.loss = world.random.below(25);
+    world.delay = world.random.below(4);
+    let (mut off_until, mut times) = (BTreeMap::new(), 0);
+    for n in 0..400 {
+        let ids = (1..=3).map(NodeId);
+        off_until.extend(ids.filter(|id| world.nodes[id].replica.is_none()).map(|id| (id, n)));
+        if world.random.percent(15) {
+            reseat(&mut world);
+        }
+        for me in world.up() {
+            // Together with the others in its present life: it has what was proposed since it began.
+            let since = off_until.get(&me).copied().unwrap_or(0);
+            let number = |data: &Vec<u8>| String::from_utf8_lossy(data).parse::<u64>().unwrap_or(0);
+            if world.nodes[&me].state.values().any(|data| number(data) > since) {
+                times += u64::from(go_on_alone(&mut world, me));
+            }
+        }
+        // No disk is lost: with a vote on its way out that is a second loss of three.
+        trouble(&mut world, 3, n, false);
+        world.tick();
+    }
+    heal(&mut world, 3);
+    times
+}
+
+/// The leader takes somebody's vote away, or gives it back.
+fn reseat(world: &mut World) {
+    let Some(leader) = world.leader() else { return };
+    let node = NodeId(1 + world.random.below(3) as u32);
+    let seat = if world.random.percent(40) { Seat::Learner } else { Seat::Voter };
+    let Some(replica) = &world.nodes[&node].replica else { return };
+    let store = replica.store_id();
+    let _ = world.replica(leader).add_member(node, store, seat);
+    world.flush(leader);
+}
+
+fn go_on_alone(world: &mut World, me: NodeId) -> bool {
+    let off: Vec<NodeId> = (1..=3).map(NodeId).filter(|id| !world.up().contains(id)).collect();
+    let does = off.into_iter().any(|other| world.replica(me).vote_alone(other));
+    world.flush(me);
+    does
 }
 
 /// `ROTA_SEEDS` makes it a long run.
@@ -152,6 +202,13 @@ fn three_replicas_never_lose_what_was_committed() {
 #[test]
 fn five_replicas_never_lose_what_was_committed() {
     many(10_000, 250, 5);
+}
+
+#[test]
+fn who_goes_on_alone_is_the_only_leader_and_loses_nothing() {
+    let seeds = std::env::var("ROTA_SEEDS").map_or(300, |text| text.parse().unwrap());
+    let times: u64 = (20_000..20_000 + seeds).map(shrinking_day).sum();
+    assert!(times > seeds / 2, "only {times} went on alone: nothing was tested");
 }
 
 #[test]

@@ -447,6 +447,23 @@ fn of_two_the_one_that_is_left_votes_alone_until_the_other_one_has_caught_up() {
     all_agree(&world);
 }
 
+/// The newcomer's vote would be committed by the one alone; the newcomer and the one that was left out, who knows
+/// nothing of that, would be two of three.
+#[test]
+fn of_two_nobody_goes_on_alone_while_a_third_is_given_its_vote() {
+    let mut world = World::cluster(26, 2);
+    let leader = world.leader().unwrap();
+    let dead = world.up().into_iter().find(|id| *id != leader).unwrap();
+    let store = world.newcomer(CAROL);
+    world.replica(leader).add_member(CAROL, store, Seat::Learner).unwrap();
+    world.run(20);
+    world.cut.insert((dead, leader));
+    world.replica(leader).add_member(CAROL, store, Seat::Voter).unwrap();
+    world.run(1);
+    world.power_off(dead, 0);
+    assert!(!world.replica(leader).vote_alone(dead));
+}
+
 #[test]
 fn of_three_nobody_goes_on_alone() {
     let mut world = World::cluster(24, 3);

@@ -9,7 +9,7 @@ use rota_ids::NodeId;
 
 use super::Replica;
 use crate::record::{ChangeContext, ChangeSingle, ChangeType, ConfChange, EntryType, Person};
-use crate::{LogStore, Refused, Role, StoreId, check, limits, raft_types as types};
+use crate::{LogStore, Refused, StoreId, check, limits, raft_types as types};
 
 impl<S: LogStore> Replica<S> {
     /// The other one of two that vote has come back with this new, empty store. This replica votes alone
@@ -93,26 +93,42 @@ impl<S: LogStore> Replica<S> {
         }
     }
 
-    /// Whether the log holds no change that may have been committed and by which others could have voted since.
+    /// Whether the log holds no change by which others could vote without this replica. A leader's own are no
+    /// exception: alone it would commit them, and whoever reads them before the entry on who was left out would
+    /// count that one's vote.
     fn knows_who_votes(&self) -> bool {
-        if self.role() == Role::Leader {
-            // What this replica has not committed, nobody has.
-            return true;
-        }
+        let is_harmless = |one: &ChangeSingle| {
+            one.node != self.me && one.change_type != i32::from(ChangeType::AddVoter)
+        };
+        self.changes_to_come().is_some_and(|changes| changes.iter().all(is_harmless))
+    }
+
+    /// Whether a vote of `other` for this replica is to be counted. Where three vote and the log goes on to make them
+    /// two, that may be committed, and one of the two may have gone on alone: the third makes no majority any more.
+    pub(super) fn counts_vote_of(&self, other: u64) -> bool {
+        let conf = &self.roll().conf;
+        let leaves = |one: &ChangeSingle| {
+            [self.me, other].contains(&one.node)
+                && one.change_type != i32::from(ChangeType::AddVoter)
+        };
+        conf.voters.len() != 3
+            || self.changes_to_come().is_some_and(|changes| !changes.iter().any(leaves))
+    }
+
+    /// The changes of members that are in the log and not applied; none if they cannot be read.
+    fn changes_to_come(&self) -> Option<Vec<ChangeSingle>> {
         let log = &self.raw.raft.raft_log;
         let (next, end) = (self.applied + 1, log.last_index() + 1);
         if next >= end {
-            return true;
+            return Some(Vec::new());
         }
-        let context = GetEntriesContext::empty(false);
-        let Ok(entries) = log.slice(next, end, None, context) else { return false };
-        entries.into_iter().map(types::entry_from_raft).all(|entry| {
-            let is_harmless = |one: &ChangeSingle| {
-                one.node != self.me && one.change_type != i32::from(ChangeType::AddVoter)
-            };
-            entry.entry_type != i32::from(EntryType::ConfChangeV2)
-                || check::conf_change(&entry.data)
-                    .is_ok_and(|(change, _)| change.changes.iter().all(is_harmless))
-        })
+        let entries = log.slice(next, end, None, GetEntriesContext::empty(false)).ok()?;
+        let mut changes = Vec::new();
+        for entry in entries.into_iter().map(types::entry_from_raft) {
+            if entry.entry_type == i32::from(EntryType::ConfChangeV2) {
+                changes.extend(check::conf_change(&entry.data).ok()?.0.changes);
+            }
+        }
+        Some(changes)
     }
 }

@@ -65,6 +65,11 @@ impl<S: LogStore> Replica<S> {
             // What this node promised before it lost its disk is unknown.
             return false;
         }
+        let is_vote =
+            is(MessageType::RequestVoteResponse) || is(MessageType::RequestPreVoteResponse);
+        if is_vote && !message.reject && !self.counts_vote_of(from) {
+            return false;
+        }
         if leading
             && is(MessageType::AppendResponse)
             && message.index > self.raw.raft.raft_log.last_index()
