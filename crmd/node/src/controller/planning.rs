@@ -149,6 +149,8 @@ impl Controller {
             }
             (Task::Resource(op), Some(node)) => match op.operation.as_str() {
                 "start" => book::has_failed_before(cib, node, &op.resource),
+                // It has come with a parameter that it has yet to take up.
+                "migrate_from" => op.digests.all != op.digests.start,
                 "stop" => !begun.contains(&op.resource),
                 _ => false,
             },
