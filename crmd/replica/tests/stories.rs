@@ -447,21 +447,36 @@ fn of_two_the_one_that_is_left_votes_alone_until_the_other_one_has_caught_up() {
     all_agree(&world);
 }
 
-/// The newcomer's vote would be committed by the one alone; the newcomer and the one that was left out, who knows
-/// nothing of that, would be two of three.
+/// The one alone committed the newcomer's vote; and the newcomer and the one that was left out, who knew nothing of
+/// that, were two of three.
 #[test]
-fn of_two_nobody_goes_on_alone_while_a_third_is_given_its_vote() {
-    let mut world = World::cluster(26, 2);
-    let leader = world.leader().unwrap();
-    let dead = world.up().into_iter().find(|id| *id != leader).unwrap();
-    let store = world.newcomer(CAROL);
-    world.replica(leader).add_member(CAROL, store, Seat::Learner).unwrap();
-    world.run(20);
-    world.cut.insert((dead, leader));
-    world.replica(leader).add_member(CAROL, store, Seat::Voter).unwrap();
-    world.run(1);
-    world.power_off(dead, 0);
-    assert!(!world.replica(leader).vote_alone(dead));
+fn who_goes_on_alone_takes_back_the_vote_that_it_was_giving_to_a_third() {
+    for seed in 0..20 {
+        let mut world = World::cluster(seed, 2);
+        let leader = world.leader().unwrap();
+        let dead = world.up().into_iter().find(|id| *id != leader).unwrap();
+        let store = world.newcomer(CAROL);
+        world.replica(leader).add_member(CAROL, store, Seat::Learner).unwrap();
+        world.run(20);
+        // It is given its vote when it is heard again.
+        world.isolate(CAROL);
+        world.run(60);
+        world.replica(leader).add_member(CAROL, store, Seat::Voter).unwrap();
+        world.run(5);
+        world.power_off(dead, 0);
+        world.cut.clear();
+        world.run(10);
+        assert!(world.replica(leader).vote_alone(dead));
+        // The newcomer hears a part of what follows.
+        world.loss = 50;
+        world.run(1);
+        world.loss = 0;
+        world.isolate(leader);
+        world.power_on(dead);
+        world.run(200);
+        let leaders = [dead, CAROL].map(|id| world.replica(id).role() == Role::Leader);
+        assert_eq!(leaders, [false; 2], "seed {seed}");
+    }
 }
 
 #[test]

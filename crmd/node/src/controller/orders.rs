@@ -106,6 +106,8 @@ impl Controller {
     /// nothing is planned until each has answered again, or is lost.
     pub fn has_overslept(&mut self) {
         self.sync.answered.retain(|node| *node == self.me);
+        // What they answer makes no plan by itself.
+        self.stale.get_or_insert(AbortReason::Membership);
     }
 
     /// Every member is asked once a term, also one that comes back in the middle of it: orders of

@@ -8,8 +8,11 @@ use raft::GetEntriesContext;
 use rota_ids::NodeId;
 
 use super::Replica;
-use crate::record::{ChangeContext, ChangeSingle, ChangeType, ConfChange, EntryType, Person};
-use crate::{LogStore, Refused, StoreId, check, limits, raft_types as types};
+use crate::record::{
+    ChangeContext, ChangeSingle, ChangeType, ConfChange, Entry, EntryType, Message, MessageType,
+    Person,
+};
+use crate::{LogStore, Refused, Role, StoreId, check, limits, raft_types as types};
 
 impl<S: LogStore> Replica<S> {
     /// The other one of two that vote has come back with this new, empty store. This replica votes alone
@@ -65,6 +68,9 @@ impl<S: LogStore> Replica<S> {
     }
 
     fn leave_out(&mut self, change_type: ChangeType, node: u64) -> bool {
+        if !self.take_back_votes(node) {
+            return false;
+        }
         // It is given a vote again by whoever decides that, and not for having caught up long ago.
         let known = self.roll().people.get(&node).copied();
         let people = known.map(|known| Person { votes: false, ..known }).into_iter().collect();
@@ -93,30 +99,57 @@ impl<S: LogStore> Replica<S> {
         }
     }
 
-    /// Whether the log holds no change by which others could vote without this replica. A leader's own are no
-    /// exception: alone it would commit them, and whoever reads them before the entry on who was left out would
-    /// count that one's vote.
+    /// Whether the log holds no change that may have been committed and by which others could have voted since.
     fn knows_who_votes(&self) -> bool {
-        let is_harmless = |one: &ChangeSingle| {
-            one.node != self.me && one.change_type != i32::from(ChangeType::AddVoter)
+        // What a leader has not committed, nobody has.
+        let leads = self.role() == Role::Leader;
+        let is_harmless = |(index, one): &(u64, ChangeSingle)| {
+            leads && *index > self.raw.raft.raft_log.committed
+                || one.node != self.me && !gives_vote(one)
         };
         self.changes_to_come().is_some_and(|changes| changes.iter().all(is_harmless))
+    }
+
+    /// Ends the log before a vote that this leader was about to give to a third. Alone it would commit that; and
+    /// the third, having read so far, would be two of three with the one that is left out. Whether that was done.
+    ///
+    /// Entries are replaced only by those of a later term (Raft §5.3), so it takes an empty one of the next term
+    /// as if from a leader. That term has none, for nobody wins it without this replica's vote.
+    fn take_back_votes(&mut self, other: u64) -> bool {
+        let changes = self.changes_to_come().unwrap_or_default();
+        let Some(&(index, _)) = changes.iter().find(|(_, one)| gives_vote(one)) else {
+            return true;
+        };
+        let Ok(log_term) = self.raw.raft.raft_log.term(index - 1) else { return false };
+        let term = self.raw.raft.term + 1;
+        let append = Message {
+            msg_type: MessageType::Append.into(),
+            from: other,
+            to: self.me,
+            term,
+            index: index - 1,
+            log_term,
+            entries: vec![Entry { index, term, ..Entry::default() }],
+            ..Message::default()
+        };
+        let is_taken = types::message_to_raft(append).is_some_and(|one| self.raw.step(one).is_ok());
+        self.raw.raft.become_follower(term, raft::INVALID_ID);
+        is_taken
     }
 
     /// Whether a vote of `other` for this replica is to be counted. Where three vote and the log goes on to make them
     /// two, that may be committed, and one of the two may have gone on alone: the third makes no majority any more.
     pub(super) fn counts_vote_of(&self, other: u64) -> bool {
         let conf = &self.roll().conf;
-        let leaves = |one: &ChangeSingle| {
-            [self.me, other].contains(&one.node)
-                && one.change_type != i32::from(ChangeType::AddVoter)
+        let leaves = |(_, one): &(u64, ChangeSingle)| {
+            [self.me, other].contains(&one.node) && !gives_vote(one)
         };
         conf.voters.len() != 3
             || self.changes_to_come().is_some_and(|changes| !changes.iter().any(leaves))
     }
 
-    /// The changes of members that are in the log and not applied; none if they cannot be read.
-    fn changes_to_come(&self) -> Option<Vec<ChangeSingle>> {
+    /// The changes of members that are in the log and not applied, with their indexes; none if they cannot be read.
+    fn changes_to_come(&self) -> Option<Vec<(u64, ChangeSingle)>> {
         let log = &self.raw.raft.raft_log;
         let (next, end) = (self.applied + 1, log.last_index() + 1);
         if next >= end {
@@ -126,9 +159,14 @@ impl<S: LogStore> Replica<S> {
         let mut changes = Vec::new();
         for entry in entries.into_iter().map(types::entry_from_raft) {
             if entry.entry_type == i32::from(EntryType::ConfChangeV2) {
-                changes.extend(check::conf_change(&entry.data).ok()?.0.changes);
+                let (change, _) = check::conf_change(&entry.data).ok()?;
+                changes.extend(change.changes.into_iter().map(|one| (entry.index, one)));
             }
         }
         Some(changes)
     }
+}
+
+fn gives_vote(change: &ChangeSingle) -> bool {
+    change.change_type == i32::from(ChangeType::AddVoter)
 }

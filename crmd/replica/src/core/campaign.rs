@@ -36,6 +36,10 @@ impl<S: LogStore> Replica<S> {
 
     fn campaign_if_due(&mut self, ticked: bool) -> Result<(), Error> {
         let raft = &self.raw.raft;
+        // Alone it would lead at once, and raft-rs ends the process of a new leader with entries that are not written.
+        if self.is_alone() && raft.raft_log.persisted < raft.raft_log.last_index() {
+            return Ok(());
+        }
         let now = Situation {
             alone: self.is_alone(),
             leading: raft.state == StateRole::Leader,

@@ -288,11 +288,7 @@ impl<S: LogStore> Replica<S> {
     }
 
     fn standing(&self, node: u64) -> Standing {
-        // Not while the other one of two is silent: a vote that is on its way keeps this one from going on alone.
-        let answers = |peer| members::node_id(peer).is_some_and(|peer| self.hears_letters_of(peer));
-        let is_missed = |peer: &u64| *peer != self.me && !answers(*peer);
-        let voters = &self.roll().conf.voters;
-        let reachable = self.is_heard(node) && !(voters.len() == 2 && voters.iter().any(is_missed));
+        let reachable = self.is_heard(node);
         let committed = self.raw.raft.raft_log.committed;
         let caught_up = self.raw.raft.prs().get(node).is_some_and(|progress| {
             // Not its state: it may stay in "probe" until there is a next entry.
