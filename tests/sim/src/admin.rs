@@ -141,8 +141,7 @@ impl World {
     /// The same administrator wants that no longer.
     pub fn client_takes_back(&mut self, at: usize, target: usize) {
         self.tell(format!("* administrator: {} is not to be fenced after all", self.name(target)));
-        // Its answer may be lost.
-        self.may_be_switched_on(target);
+        self.asked_to_take_back(target);
         let ask = Ask::TakeBack { target: self.name(target), by: "admin".into() };
         self.ask(at, Step::TakeBack(target), ask);
     }

@@ -279,7 +279,11 @@ impl World {
             Step::Token(newcomer) => self.later(0, What::Client(Step::Admit(newcomer))),
             Step::Configure => self.client.configured = true,
             Step::Remove(node) => self.was_removed(node),
-            Step::Fence(node) | Step::TakeBack(node) => self.may_be_switched_on(node),
+            Step::Fence(node) => self.may_be_switched_on(node),
+            Step::TakeBack(node) => {
+                self.tell(format!("client at {}: {step:?} is taken", self.name(place)));
+                self.may_be_switched_on(node);
+            }
             Step::SwitchOff(node) => {
                 self.tell(format!("client at {}: {step:?} is taken", self.name(place)));
                 self.is_to_stay_off(node);

@@ -96,6 +96,12 @@ impl World {
         self.expect.economy.ends.insert(place, (boot, is_known || boot.is_none()));
     }
 
+    /// Nothing is promised any more, whichever answer comes first or is lost.
+    pub(crate) fn asked_to_take_back(&mut self, place: usize) {
+        self.may_be_switched_on(place);
+        self.expect.economy.ends.entry(place).and_modify(|(_, is_promised)| *is_promised = false);
+    }
+
     /// It is on, or somebody wants it to be.
     pub(crate) fn may_be_switched_on(&mut self, place: usize) {
         self.expect.economy.stays_off.remove(&place);
