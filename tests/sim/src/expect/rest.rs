@@ -21,8 +21,9 @@ const EXPIRES_WITHIN: Time = 2 * SECOND;
 /// What was seen at the last look.
 #[derive(Debug, Default)]
 pub(super) struct Rest {
-    /// The DC, its term, and the entry that it had applied.
-    seen: (usize, u64, u64),
+    /// The DC, its term, the entry that it had applied, and whom it could not do without: that changes with
+    /// whom it hears, before any entry says so.
+    seen: (usize, u64, u64, BTreeSet<Text>),
     since: Time,
     /// When a plan was made last to see whether it is empty.
     planned: Time,
@@ -34,7 +35,7 @@ impl World {
         let &[(place, term)] = leaders.as_slice() else { return };
         let Some(daemon) = self.hosts[place].daemon.as_ref() else { return };
         let node = &daemon.node;
-        let seen = (place, term, node.replica().applied().0);
+        let seen = (place, term, node.replica().applied().0, node.needed());
         let idle = node.is_idle() && node.fencing_jobs().is_empty();
         let ready = idle && node.is_quorate() && self.hosts[place].is_working(self.now);
         let rest = &mut self.expect.rest;
