@@ -3,13 +3,14 @@
 mod common;
 
 use rota_sim::admin::Deed;
+use rota_sim::client::Step;
 use rota_sim::clock::SECOND;
 use rota_sim::habits::Habits;
-use rota_sim::pieces::{Kind, Piece};
+use rota_sim::pieces::{Kind, Piece, Tie};
 use rota_sim::setup::Setup;
-use rota_sim::world::World;
+use rota_sim::world::{What, World};
 
-use common::{peace, place, stands, until};
+use common::{peace, place, stands, tail, until};
 
 /// Seed 83000449: it went on as it was until the next plan, a quarter of an hour later.
 #[test]
@@ -31,4 +32,34 @@ fn what_migrates_with_a_parameter_to_take_up_does_so_when_it_has_arrived() {
     assert_ne!(place(&world, "vm"), old);
     world.run_for(10 * SECOND);
     peace(&world);
+}
+
+/// Seed 83001092: while the DC stood still the other member had lost its quorum, and stopped what it ran. A
+/// third gave the DC its majority back, and it began a service on top of what was gone.
+#[test]
+fn a_dc_that_has_stood_still_hears_its_members_before_it_plans() {
+    let db = Piece { monitor_s: Some(3), ..Piece::plain("db", Kind::Single) };
+    let tie = Tie { first: 0, then: 1, order: Some("Mandatory"), colocation: None };
+    let mut world =
+        stands(Setup::of_pieces(vec![Piece::plain("vip", Kind::Single), db], vec![tie]));
+    let dc = world.leaders()[0].0;
+    let (other, third) = ((dc + 1) % 3, (dc + 2) % 3);
+    world.later(0, What::Client(Step::Leave(third)));
+    world.administer(Deed::Ban(0, dc, 600));
+    world.run_for(10 * SECOND);
+    world.administer(Deed::Ban(1, other, 600));
+    world.run_for(10 * SECOND);
+    assert_eq!((place(&world, "vip"), place(&world, "db")), (other, dc), "{}", tail(&world));
+
+    world.pause(dc, 20 * SECOND);
+    world.kill_service(dc, "db");
+    world.run_for(10 * SECOND);
+    assert!(world.active("vip").is_empty(), "{}", tail(&world));
+    world.pause(other, 60 * SECOND);
+    world.hosts[third].departed = false;
+    world.start_daemon(third);
+    let since = world.now;
+    until(&mut world, 40 * SECOND, "nothing is recovered", |w| !w.active("vip").is_empty());
+    let is_early = |(at, line): &(_, String)| *at > since && line.contains("begins db_start");
+    assert!(!world.story.iter().any(is_early), "{}", tail(&world));
 }

@@ -102,6 +102,14 @@ impl Controller {
         }
     }
 
+    /// This node has stood still for so long that members may have lost their quorum, and stopped what they ran:
+    /// nothing is planned until each has answered again, or is lost.
+    pub fn has_overslept(&mut self) {
+        self.sync.answered.retain(|node| *node == self.me);
+        // What they answer makes no plan by itself.
+        self.stale.get_or_insert(AbortReason::Membership);
+    }
+
     /// Every member is asked once a term, also one that comes back in the middle of it: orders of
     /// an older DC that it took are part of the plan, and it takes no others.
     pub(super) fn have_all_answered(&mut self, desk: &mut Desk<'_>) -> bool {
