@@ -135,6 +135,10 @@ pub const RESTART_PAUSE: Duration = Duration::from_millis(100);
 /// See [`RESTART_PAUSE`].
 pub const RESTART_PAUSE_MAX: Duration = Duration::from_secs(10);
 
+/// For so long after its fencing was called off a member may yet turn out to be off: a card has to act, and the
+/// silence has to come into the log.
+pub const MAY_HAVE_HIT: Duration = Duration::from_secs(5);
+
 /// How long after a node was switched off for a reboot whoever drove the device waits for a leader
 /// that sees to the "on". An election takes a fraction of it.
 pub const OWED_ON_PATIENCE: Duration = Duration::from_secs(5);

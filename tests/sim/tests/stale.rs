@@ -3,14 +3,16 @@
 mod common;
 
 use rota_sim::admin::Deed;
+use rota_sim::agents::Trick;
 use rota_sim::client::Step;
 use rota_sim::clock::SECOND;
+use rota_sim::fence::Mood;
 use rota_sim::habits::Habits;
 use rota_sim::pieces::{Kind, Piece, Tie};
 use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 
-use common::{peace, place, stands, tail, until};
+use common::{fine, peace, place, power_losses, stands, tail, until};
 
 /// Seed 83000449: it went on as it was until the next plan, a quarter of an hour later.
 #[test]
@@ -62,4 +64,32 @@ fn a_dc_that_has_stood_still_hears_its_members_before_it_plans() {
     until(&mut world, 40 * SECOND, "nothing is recovered", |w| !w.active("vip").is_empty());
     let is_early = |(at, line): &(_, String)| *at > since && line.contains("begins db_start");
     assert!(!world.story.iter().any(is_early), "{}", tail(&world));
+}
+
+/// Seed 84002507: a stop has failed everywhere, and one host is being shot for it when the DC is asked to leave. That
+/// one is needed now, and its fencing is called off, too late. The DC was shot for the same stop.
+#[test]
+fn a_shot_that_was_called_off_may_have_hit() {
+    let pieces = vec![Piece::plain("sick", Kind::Clone), Piece::plain("vip", Kind::Single)];
+    let mut world = stands(Setup { hosts: 5, ..Setup::of_pieces(pieces, Vec::new()) });
+    let dc = world.leaders()[0].0;
+    let away = [(dc + 1) % 5, (dc + 2) % 5];
+    for host in away {
+        world.later(0, What::Client(Step::Leave(host)));
+        world.run_for(10 * SECOND);
+    }
+    let since = world.now;
+    world.break_package("sick", "stop", Trick::Fail);
+    world.administer(Deed::Disable(0, true));
+    world.run_for(10 * SECOND);
+    assert_eq!(power_losses(&world, since), 0, "all are needed\n{}", tail(&world));
+
+    (0..5).for_each(|host| world.hosts[host].card = Mood::Mute);
+    world.hosts[away[0]].departed = false;
+    world.start_daemon(away[0]);
+    until(&mut world, 20 * SECOND, "nobody is shot", |w| power_losses(w, since) > 0);
+    world.later(0, What::Client(Step::Leave(dc)));
+    world.run_for(15 * SECOND);
+    fine(&world);
+    assert_eq!(power_losses(&world, since), 1, "{}", tail(&world));
 }

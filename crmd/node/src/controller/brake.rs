@@ -10,7 +10,9 @@ use rota_replica::Members;
 use rota_transition::{AbortReason, Action, FenceAction, Task};
 
 use crate::book;
-use crate::limits::{RESTART_PAUSE, RESTART_PAUSE_MAX, RESTARTS_AT_ONCE, RESTARTS_IN_A_ROW_WITHIN};
+use crate::limits::{
+    MAY_HAVE_HIT, RESTART_PAUSE, RESTART_PAUSE_MAX, RESTARTS_AT_ONCE, RESTARTS_IN_A_ROW_WITHIN,
+};
 use crate::state::ClusterState;
 
 use super::{Controller, Desk, Want};
@@ -45,6 +47,8 @@ pub(super) struct Brake {
     members: Arc<Members>,
     /// Whom no fence device has reached so far; they are tried again and again.
     stuck: BTreeSet<NodeName>,
+    /// Whose fencing was called off of late, and when.
+    called_off: BTreeMap<NodeName, Moment>,
 }
 
 impl Brake {
@@ -135,12 +139,21 @@ impl Controller {
 
     /// What failed on a node that was needed when the last plan was made may call for fencing now.
     pub(super) fn look_who_is_needed_no_more(&mut self, desk: &mut Desk<'_>) {
+        self.brake.called_off.retain(|_, at| desk.now.moment.since(*at) < MAY_HAVE_HIT);
         if !self.needed_then.is_empty()
             && self.has_fresh_plan()
             && !self.needed_then.is_subset(&self.needed(desk.state))
         {
             self.stale(AbortReason::Status, desk);
         }
+    }
+
+    /// These are to be fenced no longer. Their devices may have been told already.
+    pub(super) fn call_off(&mut self, is_meant: impl Fn(&NodeName) -> bool, now: Moment) {
+        let told =
+            self.fencing.iter().filter(|one| is_meant(one) && !self.brake.stuck.contains(*one));
+        self.brake.called_off.extend(told.map(|one| (one.clone(), now)));
+        self.fencing.retain(|one| !is_meant(one));
     }
 
     /// This one is fenced beside others that no device has reached so far, and may yet reach. Where both
@@ -161,7 +174,7 @@ impl Controller {
     pub(super) fn spare_who_is_needed_now(&mut self, desk: &mut Desk<'_>) {
         let mercy = Mercy::of(self, desk.state);
         let before = self.fencing.len();
-        self.fencing.retain(|target| !mercy.is_needed(target));
+        self.call_off(|target| mercy.is_needed(target), desk.now.moment);
         if self.fencing.len() != before {
             desk.wants.push(Want::FenceOnly(self.fencing.clone()));
         }
@@ -172,6 +185,8 @@ impl Controller {
 pub(super) struct Mercy {
     /// Who is being fenced for what failed there, but for those that no device reaches.
     fencing: BTreeSet<NodeName>,
+    /// Members whose fencing was called off, perhaps too late.
+    called_off: BTreeSet<NodeName>,
     /// Live members that are to be fenced and are not yet.
     waiting: BTreeSet<NodeName>,
     alive: BTreeMap<NodeName, NodeId>,
@@ -205,7 +220,7 @@ impl Mercy {
             }
             _ => None,
         };
-        let Brake { members, stuck, .. } = &controller.brake;
+        let Brake { members, stuck, called_off, .. } = &controller.brake;
         // It is silent as soon as it is off, and its end is not in the log yet.
         let is_at_it = |target: &&NodeName| there.contains_key(*target) && !stuck.contains(*target);
         // The DC before may have shot it, for the very stop that would cost the next one.
@@ -214,6 +229,7 @@ impl Mercy {
         let waiting = controller.executor.iter().flat_map(rota_transition::Executor::waiting);
         Self {
             fencing: controller.fencing.iter().filter(is_at_it).chain(unproven).cloned().collect(),
+            called_off: called_off.keys().filter(is_at_it).cloned().collect(),
             waiting: waiting.filter_map(target).collect(),
             members: members.clone(),
             dc: state.name_of(controller.me).cloned(),
@@ -250,7 +266,7 @@ impl Mercy {
         }
         let is_last = self.waiting.iter().all(|other| other == target);
         let spares = self.has_shot
-            || self.fencing.iter().any(|other| other != target)
+            || self.fencing.iter().chain(&self.called_off).any(|other| other != target)
             || self.is_needed(target)
             || (self.dc.as_ref() == Some(target) && !is_last);
         if !spares {
@@ -277,6 +293,7 @@ mod tests {
         };
         Mercy {
             fencing: BTreeSet::new(),
+            called_off: BTreeSet::new(),
             waiting: BTreeSet::new(),
             alive: alive.into_iter().map(|id| (name(id), NodeId(id))).collect(),
             members: Arc::new(members),

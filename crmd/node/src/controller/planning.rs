@@ -182,7 +182,7 @@ impl Controller {
                 return;
             }
         };
-        self.fencing.retain(|target| made.fences.contains(target));
+        self.call_off(|target| !made.fences.contains(target), desk.now.moment);
         desk.wants.push(Want::FenceOnly(made.fences));
         self.all_leave = lets_all_go(&graph, desk.state);
         self.recheck_at = graph.recheck_at.map(WallTime);
