@@ -1,5 +1,7 @@
 //! Deliberate bugs, each in the world and none in the product, and which checker finds them.
 
+use std::ops::RangeInclusive;
+
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
 use rota_sim::bugs::Bug;
@@ -15,8 +17,8 @@ use rota_sim::world::{What, World};
 
 /// What a checker found in the first seed in which one found anything.
 #[track_caller]
-fn found(seeds: u64, setup: &Setup, profile: &Profile, bug: Bug) -> String {
-    for seed in 1..=seeds {
+fn found(seeds: RangeInclusive<u64>, setup: &Setup, profile: &Profile, bug: Bug) -> String {
+    for seed in seeds.clone() {
         let plan = Plan {
             bug: Some(bug),
             profile: Some(profile.clone()),
@@ -24,23 +26,25 @@ fn found(seeds: u64, setup: &Setup, profile: &Profile, bug: Bug) -> String {
             ..Plan::of(seed, 4)
         };
         if let Some(violation) = run(&plan).violation {
+            println!("{bug:?} shows in seed {seed}");
             return violation.what;
         }
     }
-    panic!("nobody noticed the bug in {seeds} seeds");
+    panic!("nobody noticed the bug in the seeds {seeds:?}");
 }
 
 #[test]
 fn recovery_without_proof_is_caught() {
     let profile = Profile { cut: 4, pause: 4, ..Profile::CALM };
-    let what = found(5, &Setup::SMALL, &profile, Bug::NoProof);
+    let what = found(1..=5, &Setup::SMALL, &profile, Bug::NoProof);
     assert!(what.contains("held for off") || what.contains("is active on"), "{what}");
 }
 
 #[test]
 fn a_vote_forgotten_at_a_restart_is_caught() {
     let profile = Profile { pace_ms: 300, weather: 6, crash: 6, pause: 2, ..Profile::CALM };
-    let what = found(400, &Setup::SMALL, &profile, Bug::ForgetsVote);
+    // It is rare, and a seed takes seconds: the search begins with the one that showed it last.
+    let what = found(64..=400, &Setup::SMALL, &profile, Bug::ForgetsVote);
     let words = ["leaders in term", "differ", "Diverged"];
     assert!(words.iter().any(|word| what.contains(word)), "{what}");
 }
@@ -48,7 +52,7 @@ fn a_vote_forgotten_at_a_restart_is_caught() {
 #[test]
 fn an_order_of_an_old_dc_that_is_obeyed_is_caught() {
     let profile = Profile { weather: 6, pause: 2, crash: 2, admin: 6, agents: 2, ..Profile::CALM };
-    let what = found(30, &Setup::SMALL, &profile, Bug::ObeysOldOrders);
+    let what = found(1..=30, &Setup::SMALL, &profile, Bug::ObeysOldOrders);
     assert!(what.contains("is active on") || what.contains("behind"), "{what}");
 }
 
