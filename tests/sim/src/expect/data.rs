@@ -97,6 +97,14 @@ impl World {
         // Of two primaries, as there can be without fencing, one is demoted; no promotion follows that it could hear of.
         let has_rival = || self.promoted(&op.resource).iter().any(|other| *other != place);
         if op.operation == "demote" && !self.setup.fences && has_rival() {
+            // Nor could those who followed it.
+            let is_lost = |host: &usize| *host == place || self.follows(*host, place, &op.resource);
+            let lost: Vec<usize> = (0..self.hosts.len()).filter(is_lost).collect();
+            let lost = lost.into_iter().map(|host| (host, op.resource.clone()));
+            self.expect.data.failed_to_follow.extend(lost);
+        }
+        // What a failed start has left, blocked, is found running after a cleanup: no start follows, and no notification.
+        if op.operation == "start" && outcome.rc != 0 {
             self.expect.data.failed_to_follow.insert((place, op.resource.clone()));
         }
         if matches!(op.key.operation.as_str(), "post_notify_promote" | "post_notify_start") {
