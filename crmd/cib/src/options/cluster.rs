@@ -53,7 +53,7 @@ pub const CLUSTER: &[Known] = &[
         "How long a fence action may take, if its device does not say",
     )
     .also(&["fencing-timeout"]),
-    Known::new("stonith-max-attempts", Integer, "10", "Where it is set: rounds of fencing that fail before the next waits for 'cluster-recheck-interval'")
+    Known::new("stonith-max-attempts", Integer, "0", "Rounds of fencing that fail before the next waits for 'cluster-recheck-interval'; 0 is without a limit")
         .also(&["fencing-max-attempts"]),
     Known::new(
         "stonith-watchdog-timeout",
