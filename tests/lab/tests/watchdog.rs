@@ -126,9 +126,11 @@ fn without_any_fence_device_a_frozen_host_is_reset_and_then_its_address_moves() 
 
         let from = Instant::now();
         frozen.pause().unwrap();
-        let (new, outage) = probe.moved(&holder, from, SOON).unwrap();
-        println!("{holder} -> {new} after {outage:?}");
-        assert!(!frozen.is_on() && outage >= WAIT, "{outage:?}");
+        // Not the longest silence: a frozen host of the lab may answer once more while it is being killed.
+        let (new, _) = probe.moved(&holder, from, SOON).unwrap();
+        let waited = from.elapsed();
+        println!("{holder} -> {new} after {waited:?}");
+        assert!(!frozen.is_on() && waited >= WAIT, "{waited:?}");
         let history = rota(&cluster, via, "stonith history");
         assert!(history.contains("watchdog of 6 s") && !history.contains("no device"), "{history}");
 
