@@ -251,3 +251,25 @@ fn a_wish_to_fence_means_the_boot_of_now_also_on_a_host_whose_log_is_behind() {
     assert!(world.client.done.contains(&Step::SwitchOff(target)), "{}", tail(&world));
     assert!(world.hosts[target].boot.is_none(), "{}", tail(&world));
 }
+
+/// Seed 85001307: the card had had its order. The host that drove it left the "on" to the leader, which would have the
+/// lost one fenced; but no plan fences a witness, nor anybody where fencing is switched off.
+#[test]
+fn a_reboot_that_is_taken_back_too_late_ends_with_the_host_on() {
+    for (witness, fences) in [(false, true), (true, true), (false, false)] {
+        let pieces = vec![Piece::plain("vip", Kind::Single)];
+        let mut world = stands(Setup { witness, fences, ..Setup::of_pieces(pieces, Vec::new()) });
+        let since = world.now;
+        world.hosts[2].card = Mood::Mute;
+        world.client_asks_to_reboot(0, 2);
+        until(&mut world, 5 * SECOND, "it is not shot", |w| power_losses(w, since) > 0);
+        world.client_takes_back(0, 2);
+        world.hosts[2].card = Mood::Good;
+        world.run_for(30 * SECOND);
+        assert!(
+            world.hosts[2].boot.is_some(),
+            "witness {witness}, fences {fences}\n{}",
+            tail(&world)
+        );
+    }
+}

@@ -120,12 +120,14 @@ impl ClusterState {
         }
     }
 
-    /// Whether a leader has this node proven off, or will when it is silent.
-    pub(crate) fn is_to_be_off(&self, target: &NodeName) -> bool {
+    /// Whether a leader has this node proven off, or will when it is silent. No plan asks that for a witness, nor
+    /// for anybody unless the cluster `fences`.
+    pub(crate) fn is_to_be_off(&self, target: &NodeName, fences: bool) -> bool {
         let is_asked = |asked: &FenceAsked| asked.wish.needs_off();
         let is_awaited = |id| self.unclean.contains_key(&id) || self.view.members.contains_key(&id);
+        let is_planned = |id| fences && is_awaited(id) && !self.runs_nothing(id);
         self.fence_asked.get(target).is_some_and(is_asked)
-            || self.node_named(target).is_some_and(|member| is_awaited(member.id))
+            || self.node_named(target).is_some_and(|member| is_planned(member.id))
     }
 
     /// The life of a node that is a member now.

@@ -14,10 +14,11 @@ impl<S: LogStore> Node<S> {
     /// Switches on what was switched off for a reboot and was left so.
     pub(in crate::node) fn switch_on_what_is_owed(&mut self, now: Now) {
         let first = AttemptId(u64::from(self.config.life.start.0) << 32);
-        let (state, neighbours) = (&self.state, &self.neighbours);
+        let (state, neighbours, zone) = (&self.state, &self.neighbours, &self.zone);
         let look = |target: &NodeName| Seen {
             is_heard: state.node_named(target).is_some_and(|member| neighbours.hears(member.id)),
-            is_to_be_off: state.is_to_be_off(target),
+            is_to_be_off: state
+                .is_to_be_off(target, rota_policy::fences(&state.cib, now.wall, zone)),
         };
         let is_led = self.replica.leader().is_some();
         self.owed.alone(now.moment, is_led, look, first, &mut self.todo);
