@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test may fail")]
 
+use std::io::{BufRead, BufReader};
 use std::os::unix::net::UnixDatagram;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
@@ -198,6 +199,36 @@ fn a_successor_that_has_only_begun_leaves_in_order_as_well() {
     kill(pid, Signal::SIGTERM).unwrap();
     let ended = daemon.0.wait().unwrap();
     assert_eq!(ended.code(), Some(0), "{ended}");
+}
+
+/// The same a moment earlier: another thread of the old program took the signal, and was replaced with it. The
+/// host's shutdown waited for 21 minutes.
+#[test]
+fn a_signal_to_end_is_not_lost_with_the_program_that_is_replaced() {
+    let Some(host) = Host::new() else { return };
+    let systemd = UnixDatagram::bind(host.path("notify")).unwrap();
+    let mut daemon = host.daemon(&host.rotad);
+    daemon.env("NOTIFY_SOCKET", host.path("notify")).env_remove("WATCHDOG_PID");
+    let mut daemon = Running(daemon.env("WATCHDOG_USEC", "900000000").spawn().unwrap());
+    let deadline = Instant::now() + Duration::from_secs(60);
+    host.comes_up(deadline);
+    // Its last word before it is replaced is to systemd: while nobody reads that, it stands at the very end.
+    let other = || UnixDatagram::unbound().inspect(|it| it.set_nonblocking(true).unwrap()).unwrap();
+    while other().send_to(b"\n", host.path("notify")).is_ok() {}
+    let pid = Pid::from_raw(daemon.0.id().try_into().unwrap());
+    kill(pid, Signal::SIGHUP).unwrap();
+    let mut log = BufReader::new(daemon.0.stdout.take().unwrap()).lines().map(Result::unwrap);
+    assert!(log.any(|line| line.contains("the program on disk takes over")));
+    std::thread::sleep(Duration::from_millis(400));
+    kill(pid, Signal::SIGTERM).unwrap();
+    std::thread::sleep(Duration::from_millis(100));
+
+    systemd.set_read_timeout(Some(Duration::from_millis(50))).unwrap();
+    while daemon.0.try_wait().unwrap().is_none() {
+        assert!(Instant::now() < deadline, "it runs on");
+        let _ = systemd.recv(&mut [0; 256]);
+    }
+    assert_eq!(daemon.0.wait().unwrap().code(), Some(0));
 }
 
 /// A large log takes longer to open than the watchdog of systemd waits: the successor was killed, and began anew.

@@ -1,14 +1,16 @@
 //! Signals that end the daemon (`systemctl stop`, the host's shutdown, `kill`): it leaves in order, as
 //! with 'rota cluster stop'. Gone without a word it would be fenced.
 
+use std::fs::File;
 use std::os::unix::process::CommandExt as _;
+use std::path::Path;
 use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use nix::sys::signal::{SigSet, Signal as Number};
+use nix::sys::signal::{SigSet, Signal as Number, raise};
 use rota_node::{Ask, Told};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
@@ -28,6 +30,12 @@ const SAME_WISH: Duration = Duration::from_secs(1);
 /// How long the program on disk may take to read this host's files.
 const CHECKED_WITHIN: Duration = Duration::from_secs(5);
 
+/// In the run directory: holds a byte for each signal to end that this process has had.
+const ASKED_TO_END: &str = "asked-to-end";
+
+/// In the environment of a program that takes another one's place: their process id, since children inherit it.
+const IS_SUCCESSOR: &str = "ROTA_SUCCESSOR";
+
 /// Signals that come from now on; what comes before they are obeyed waits.
 pub struct Signals {
     terminate: Signal,
@@ -46,7 +54,7 @@ pub fn hold() {
 ///
 /// # Errors
 /// When signals cannot be listened to.
-pub fn listen() -> Result<Signals> {
+pub fn listen(run_dir: &Path) -> Result<Signals> {
     // Whoever listens hears through any runtime of the process, also a later one.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build();
     let runtime = runtime.context("listening to signals")?;
@@ -57,8 +65,27 @@ pub fn listen() -> Result<Signals> {
         interrupt: to(SignalKind::interrupt())?,
         hangup: to(SignalKind::hangup())?,
     };
+    // A full /run must not keep the daemon from coming back.
+    if let Err(error) = hand_down(&run_dir.join(ASKED_TO_END)) {
+        tracing::warn!(%error, "a signal to end that meets an upgrade may be lost");
+    }
     ours().thread_unblock().context("letting signals in")?;
     Ok(signals)
+}
+
+/// Takes up a signal to end that the program before has had and not obeyed, and notes those to come for the next.
+/// Only the thread that puts the successor in place can hold signals back: any other one takes them up to the last
+/// moment, and is gone then. So the handler itself writes them down.
+fn hand_down(mark: &Path) -> std::io::Result<()> {
+    let is_successor = std::env::var(IS_SUCCESSOR) == Ok(std::process::id().to_string());
+    if is_successor && mark.metadata().is_ok_and(|mark| mark.len() > 0) {
+        raise(Number::SIGTERM)?;
+    }
+    let mark = File::create(mark)?;
+    for signal in [Number::SIGTERM, Number::SIGINT] {
+        signal_hook::low_level::pipe::register(signal as i32, mark.try_clone()?)?;
+    }
+    Ok(())
 }
 
 fn ours() -> SigSet {
@@ -168,7 +195,8 @@ fn begin_anew() -> std::io::Error {
     // The successor inherits that, and what has come meanwhile.
     hold();
     service::wait_for_successor();
-    let error = std::process::Command::new(program).args(words).exec();
+    let mut successor = std::process::Command::new(program);
+    let error = successor.args(words).env(IS_SUCCESSOR, std::process::id().to_string()).exec();
     service::wait_as_usual();
     let _ = ours().thread_unblock();
     error

@@ -136,7 +136,7 @@ fn live(directory: Directory, settings: Settings) -> Result<ExitCode> {
     private::state_dir(&settings.state_dir)?;
     private::run_dir(&settings.run_dir)?;
     have_enough_files();
-    let signals = signals::listen()?;
+    let signals = signals::listen(&settings.run_dir)?;
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(1)
         // What hangs on a dead disk keeps its thread, and fence agents need one all the same.
