@@ -35,6 +35,10 @@ umount "$DIR/groups" && exec unshare --cgroup "$@""#;
 const NO_GROUP: &str = r#"mount -t cgroup2 groups "$DIR/groups" &&
 find "$DIR/groups/$GROUP" -depth -type d -exec rmdir {} + ; umount "$DIR/groups""#;
 
+/// What a host with systemd is at, for whoever wonders.
+const WHAT_IT_DOES: &str = "ps -eo pid,stat,args; timeout 5 systemctl list-jobs; \
+    journalctl --no-pager --output short-precise --lines 60 | cut -c1-240";
+
 /// A host of the lab. It can be off.
 #[derive(Debug)]
 pub struct Host {
@@ -169,12 +173,18 @@ impl Host {
     /// # Errors
     /// It does not end within this time, or does not come back.
     pub fn reboot(&self, within: Duration) -> Result<()> {
+        let boots = self.boots();
         self.sh("systemctl reboot")?;
-        wait_until("the host is down", within, || {
+        let is_down = || {
             let mut machine = self.machine();
-            let parent = machine.as_mut().map(|machine| machine.parent.0.try_wait());
-            Ok(parent.transpose()?.flatten().is_some())
-        })?;
+            match machine.as_mut().filter(|_| self.boots() == boots) {
+                Some(machine) => Ok(machine.parent.0.try_wait()?.is_some()),
+                None => bail!("it was fenced while it shut down"),
+            }
+        };
+        // Its files may be gone when somebody reads of this.
+        wait_until("the host is down", within, is_down)
+            .with_context(|| self.sh(WHAT_IT_DOES).unwrap_or_else(|error| error.to_string()))?;
         let mut place = self.machine();
         place.take();
         self.has_ended();
