@@ -24,6 +24,9 @@ pub(crate) struct Data {
     behind: BTreeSet<(usize, Text)>,
     /// Whose own agent failed to follow.
     failed_to_follow: BTreeSet<(usize, Text)>,
+    /// Whose last start failed. What that has left, blocked, is found running after a cleanup: no start follows,
+    /// and no notification.
+    failed_to_start: BTreeSet<(usize, Text)>,
     /// Since when an instance is better than another one: the first host, and the second.
     better: BTreeMap<(Text, usize, usize), Time>,
 }
@@ -103,19 +106,17 @@ impl World {
             let lost = lost.into_iter().map(|host| (host, op.resource.clone()));
             self.expect.data.failed_to_follow.extend(lost);
         }
-        // What a failed start has left, blocked, is found running after a cleanup: no start follows, and no notification.
-        if op.operation == "start" && outcome.rc != 0 {
-            self.expect.data.failed_to_follow.insert((place, op.resource.clone()));
-        }
-        if matches!(op.key.operation.as_str(), "post_notify_promote" | "post_notify_start") {
-            let (key, failed) =
-                ((place, op.resource.clone()), &mut self.expect.data.failed_to_follow);
-            if outcome.rc == 0 {
-                failed.remove(&key)
-            } else {
-                failed.insert(key)
-            };
-        }
+        let failed = match op.key.operation.as_str() {
+            "start" => &mut self.expect.data.failed_to_start,
+            "post_notify_promote" | "post_notify_start" => &mut self.expect.data.failed_to_follow,
+            _ => return,
+        };
+        let key = (place, op.resource.clone());
+        if outcome.rc == 0 {
+            failed.remove(&key)
+        } else {
+            failed.insert(key)
+        };
     }
 
     /// What each instance says of itself, as the DC knows it, beside what it holds.
@@ -193,11 +194,12 @@ impl World {
     pub(super) fn forgotten_replica(&self) -> Option<String> {
         self.databases().into_iter().find_map(|leaf| {
             let &[promoted] = self.promoted(&leaf).as_slice() else { return None };
-            let failed = &self.expect.data.failed_to_follow;
+            let Data { failed_to_follow, failed_to_start, .. } = &self.expect.data;
             let host = self.active(&leaf).into_iter().find(|host| {
                 *host != promoted
                     && !self.follows(*host, promoted, &leaf)
-                    && !failed.contains(&(*host, leaf.clone()))
+                    && !failed_to_follow.contains(&(*host, leaf.clone()))
+                    && !failed_to_start.contains(&(*host, leaf.clone()))
                     // Where it did not stop, its host was to be fenced, and spared: nobody is told anything there.
                     && !self.expect.failed_to_stop.contains(&(*host, leaf.clone()))
             })?;
