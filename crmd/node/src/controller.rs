@@ -276,14 +276,11 @@ impl Controller {
         }
         self.tell_for_earlier_dcs(desk);
         let now = desk.now;
-        if self.recheck_at.is_some_and(|at| now.wall >= at)
-            || self.recheck_every.is_some_and(|every| now.moment.since(self.planned_at.moment) >= every)
-            // A ban that was over may hold again.
-            || now.wall < self.planned_at.wall
-        {
+        if self.is_outdated_by_time(now) {
             self.recheck_at = None;
             self.stale(AbortReason::Time, desk);
         }
+        self.brake.forget_old_shots(now.moment);
         self.look_who_is_needed_no_more(desk);
         if self.plans_in_a_row > 0 && now.moment.since(self.planned_at.moment) >= CALM_DOWN {
             self.plans_in_a_row = 0;

@@ -8,7 +8,7 @@ use crate::state::ClusterState;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = WATCHDOGS;
+pub const LEVEL: u32 = WISHES;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -49,6 +49,9 @@ pub const LEFT_RUNNING: u32 = 11;
 
 /// Since then the time of a node's watchdog can prove that it runs nothing; and a wish to fence can be taken back.
 pub const WATCHDOGS: u32 = 12;
+
+/// Since then the end of one boot does not answer a wish to fence another.
+pub const WISHES: u32 = 13;
 
 /// The private attribute by which a member says its level. Programs from before there were levels keep it
 /// for the others, and have none.

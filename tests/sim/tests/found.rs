@@ -596,3 +596,20 @@ fn a_move_is_not_called_off_for_its_own_first_steps() {
     };
     fine(&rota_sim::run::run(&plan).world);
 }
+
+/// All had booted anew, and somebody wanted the new DC fenced. The end of its old boot ended that job as well; the
+/// next DC took the wish up, a minute and a half later.
+#[test]
+fn a_wish_to_fence_is_not_forgotten_with_the_boot_before() {
+    let seed = 85_001_900;
+    let setup = Setup { hosts: 5, ..Setup::rough(seed).with_habits(seed) }.with_short_logs(seed);
+    let profile =
+        rota_sim::chaos::Profile { regrets: true, ..rota_sim::chaos::Profile::rough(seed) };
+    let plan = rota_sim::run::Plan {
+        setup: Some(setup),
+        profile: Some(profile),
+        until: Some(160 * SECOND),
+        ..rota_sim::run::Plan::rough(seed, 10)
+    };
+    fine(&rota_sim::run::run(&plan).world);
+}

@@ -93,3 +93,27 @@ fn a_shot_that_was_called_off_may_have_hit() {
     fine(&world);
     assert_eq!(power_losses(&world, since), 1, "{}", tail(&world));
 }
+
+/// Seed 85001900: the end of the lost boot ended the DC's job for the new one, or answered the wish. It was forgotten,
+/// or taken up by the next DC, minutes later.
+#[test]
+fn a_wish_to_fence_a_boot_outlives_the_end_of_the_one_before() {
+    for asked_after in [0, SECOND / 1000, SECOND / 50] {
+        let pieces = vec![Piece::plain("vip", Kind::Single)];
+        let mut world = stands(Setup::of_pieces(pieces, Vec::new()));
+        let target = (world.leaders()[0].0 + 1) % 3;
+        world.hosts[target].card = Mood::Refusing;
+        world.power_off(target);
+        world.run_for(5 * SECOND);
+        world.power_on(target, SECOND);
+        until(&mut world, 5 * SECOND, "it does not boot", |w| w.hosts[target].daemon.is_some());
+        world.run_for(asked_after);
+        let boot = world.hosts[target].boot;
+        world.client_asks_to_reboot(target, target);
+        world.run_for(5 * SECOND);
+        world.hosts[target].card = Mood::Good;
+        world.run_for(60 * SECOND);
+        peace(&world);
+        assert_ne!(world.hosts[target].boot, boot, "after {asked_after}\n{}", tail(&world));
+    }
+}

@@ -80,6 +80,11 @@ impl Brake {
         self.holding.extend(held);
     }
 
+    /// Who is still a member so long after its fencing was called off was not hit.
+    pub fn forget_old_shots(&mut self, now: Moment) {
+        self.called_off.retain(|_, at| now.since(*at) < MAY_HAVE_HIT);
+    }
+
     /// What is held is looked at anew.
     pub fn forget_what_is_held(&mut self) {
         self.holding.clear();
@@ -139,7 +144,6 @@ impl Controller {
 
     /// What failed on a node that was needed when the last plan was made may call for fencing now.
     pub(super) fn look_who_is_needed_no_more(&mut self, desk: &mut Desk<'_>) {
-        self.brake.called_off.retain(|_, at| desk.now.moment.since(*at) < MAY_HAVE_HIT);
         if !self.needed_then.is_empty()
             && self.has_fresh_plan()
             && !self.needed_then.is_subset(&self.needed(desk.state))

@@ -9,7 +9,7 @@ use rota_transition::executor::Input as StepInput;
 use rota_transition::{AbortReason, Executor, ResourceOp, Task};
 
 use crate::book;
-use crate::event::Effect;
+use crate::event::{Effect, Now};
 use crate::limits::PLAN_PATIENCE;
 use crate::order::OrderTask;
 use crate::planner::{PlanJob, PlanMade, Ticket};
@@ -62,6 +62,15 @@ impl Planning {
 }
 
 impl Controller {
+    /// Whether time alone calls for another plan.
+    pub(super) fn is_outdated_by_time(&self, now: Now) -> bool {
+        let since = now.moment.since(self.planned_at.moment);
+        self.recheck_at.is_some_and(|at| now.wall >= at)
+            || self.recheck_every.is_some_and(|every| since >= every)
+            // A ban that was over may hold again.
+            || now.wall < self.planned_at.wall
+    }
+
     pub(super) fn ask_for_plan(&mut self, desk: &mut Desk<'_>) {
         // However the present plan was found to be stale, and be it younger than what made it so: what it
         // began from here on the next one would know nothing of. (A service was started by both.)

@@ -76,10 +76,11 @@ impl<S: LogStore> Node<S> {
     /// that is heard and belongs to no view, or stands still. What the log names is taken only where it is up to
     /// date: a boot of long ago is over, and the wish would be met with nothing done. None leaves it to the log.
     pub(super) fn life_to_end(&self, target: &NodeName) -> Option<Incarnation> {
-        let node = self.state.node_named(target)?.id;
-        let own = (node == self.config.me).then_some(self.config.life);
+        // By its name: a daemon that has just begun has yet to learn from the log who is who.
+        let own = (*target == self.config.name).then_some(self.config.life);
+        let heard = || self.neighbours.audible_life_of(self.state.node_named(target)?.id);
         let written = || self.life_of(target).filter(|_| self.is_quorate());
-        own.or_else(|| self.neighbours.audible_life_of(node)).or_else(written)
+        own.or_else(heard).or_else(written)
     }
 
     /// Somebody asks by hand; or did, and a new DC takes it over with all that was found out since.

@@ -113,7 +113,10 @@ impl<S: LogStore> Node<S> {
         if matches!(proof, Proof::Watchdog { .. }) {
             self.fencer_step(now, rota_fencing::Event::Waited { target: node.clone(), proof });
         }
-        self.withdraw(now, node);
+        // A wish that still stands is for another boot, and nobody would take it up before the next DC.
+        if !self.state.fence_asked.contains_key(node) {
+            self.withdraw(now, node);
+        }
         self.with_controller(now, |controller, desk| controller.node_ended(node, id, desk));
     }
 

@@ -76,6 +76,9 @@ impl ClusterState {
     /// A verdict answers whoever asked. Who wanted the node to stay off wants that of all leaders to come: one
     /// of them may have it fenced once more, for a life that was lost before.
     pub(super) fn fencing_is_answered(&mut self, verdict: &Verdict, at: WallTime) {
+        if self.is_wish_for_another_boot(verdict) {
+            return;
+        }
         let Some(asked) = self.fence_asked.remove(&verdict.target) else { return };
         let is_off = matches!(verdict.proof, Proof::PoweredOff { .. });
         if is_off && asked.wish == rota_fencing::Wish::Off {
@@ -89,6 +92,16 @@ impl ClusterState {
         {
             self.switched_on.insert(verdict.target.clone(), at);
         }
+    }
+
+    /// Whether somebody wants another boot ended than the one of this verdict: it may have begun since, and be heard
+    /// though it is no member yet. A word and a watchdog speak of the host, whatever it had booted.
+    fn is_wish_for_another_boot(&self, verdict: &Verdict) -> bool {
+        let asked = self.fence_asked.get(&verdict.target).filter(|asked| asked.wish.needs_off());
+        let lives = asked.and_then(|asked| asked.life).zip(verdict.incarnation);
+        self.level() >= level::WISHES
+            && matches!(verdict.proof, Proof::PoweredOff { .. } | Proof::NewBoot { .. })
+            && lives.is_some_and(|(wished, ended)| wished.boot != ended.boot)
     }
 
     /// A reboot is over when the node is on again; until then every leader owes it that.

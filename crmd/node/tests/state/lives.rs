@@ -208,3 +208,28 @@ fn a_late_verdict_on_one_life_does_not_end_another_that_was_lost_since() {
         assert!(log.state.unclean.is_empty());
     }
 }
+
+/// The new boot is heard and no member yet when somebody wants it off; then the end of the lost one comes into the log.
+/// Whoever asked was told that it is done, and the host ran on.
+#[test]
+fn the_end_of_one_boot_does_not_answer_a_wish_for_the_next() {
+    let off = || Proof::PoweredOff { devices: Vec::new() };
+    for (proof, level, stands) in [
+        (Proof::NewBoot { seen: life(22, 1) }, LEVEL, true),
+        (off(), LEVEL, true),
+        // That says of the host that it is off now, whatever it had booted.
+        (Proof::Administrator { who: "test".into() }, LEVEL, false),
+        (off(), LOCKS, false),
+    ] {
+        let mut log = Log::new();
+        log.view(&[(1, life(1, 1)), (3, life(3, 1))], &[]);
+        log.all_understand(level);
+        let (wish, next) = (rota_fencing::Wish::Off, Some(life(22, 1)));
+        log.propose(Entry::FenceAsked { target: "n2".into(), wish, by: "test".into(), life: next });
+        log.propose(Entry::Verdict(Verdict::new("n2".into(), Some(life(2, 1)), proof.clone())));
+        assert!(log.state.unclean.is_empty());
+        assert_eq!(!log.state.fence_asked.is_empty(), stands, "{proof:?} at level {level}");
+        log.propose(Entry::Verdict(Verdict::new("n2".into(), next, off())));
+        assert!(log.state.fence_asked.is_empty());
+    }
+}

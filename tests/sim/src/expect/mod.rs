@@ -22,6 +22,7 @@ mod patience;
 mod rest;
 mod shown;
 mod truth;
+mod wishes;
 
 /// After a node was without quorum (which stops what its policy says, in an order of its own) its
 /// actions say nothing about orders of a DC for so long.
@@ -39,6 +40,7 @@ pub struct Expect {
     honesty: honesty::Honesty,
     patience: patience::Patience,
     shown: shown::Shown,
+    wishes: wishes::Wishes,
     bases: order::Bases,
     ordered: order::Ordered,
     /// What databases hold.
@@ -143,6 +145,7 @@ impl World {
         }
         self.expect_told_in_time();
         self.expect_rest();
+        self.expect_wishes_in_hand();
         self.expect_shown_as_it_is();
         self.look_for_causes();
         self.expect_honest_counts();

@@ -1,0 +1,39 @@
+//! *Wishes*: as long as somebody's wish to fence a host stands, the DC is at it. One that lies forgotten is
+//! taken up by the next DC, and hits a host that has been healthy ever since.
+
+use std::collections::BTreeMap;
+
+use rota_ids::NodeName;
+
+use crate::clock::{SECOND, Time};
+use crate::world::World;
+
+/// How long a job may be over before its verdict has gone through the log, on slow disks.
+const ANSWERED_WITHIN: Time = 15 * SECOND;
+
+/// Since when the DC of a term has no job for a wish that stands.
+#[derive(Debug, Default)]
+pub(super) struct Wishes(BTreeMap<(u64, NodeName), Time>);
+
+impl World {
+    pub(super) fn expect_wishes_in_hand(&mut self) {
+        let before = std::mem::take(&mut self.expect.wishes.0);
+        let &[(dc, term)] = self.leaders().as_slice() else { return };
+        let host = &self.hosts[dc];
+        let node = host.daemon.as_ref().map(|daemon| &daemon.node);
+        let Some(node) = node.filter(|node| node.is_quorate() && host.is_working(self.now)) else {
+            return;
+        };
+        let jobs = node.fencing_jobs();
+        let is_forgotten = |wished: &&NodeName| jobs.iter().all(|(target, _)| target != *wished);
+        let forgotten = node.state().fence_asked.keys().filter(is_forgotten);
+        let keys = forgotten.map(|target| (term, target.clone()));
+        let since = |key: &(u64, NodeName)| before.get(key).copied().unwrap_or(self.now);
+        let now: BTreeMap<_, _> = keys.map(|key| (key.clone(), since(&key))).collect();
+        let overdue = now.iter().find(|(_, since)| self.now > **since + ANSWERED_WITHIN);
+        if let Some(((_, target), _)) = overdue {
+            self.violated(format!("somebody wants {target} fenced, and the DC is not at it"));
+        }
+        self.expect.wishes.0 = now;
+    }
+}
