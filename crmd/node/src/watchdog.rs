@@ -103,9 +103,7 @@ pub fn wait_of(value: &str) -> Option<Duration> {
 /// host is to be reset under what people do.
 pub fn wait(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Duration> {
     let wait = wait_of(&book::rare_property(cib, &OPTION, now, zone)?)?;
-    let mode = book::rare_property(cib, &["maintenance-mode"], now, zone);
-    let is_left_alone = mode.is_some_and(|mode| parse_bool(&mode) == Some(true));
-    (rota_policy::fences(cib, now, zone) && !is_left_alone).then_some(wait)
+    book::plans_fence(cib, now, zone).then_some(wait)
 }
 
 /// Whether something may run on this node that nobody there has begun or seen: what is not managed somebody may

@@ -253,12 +253,16 @@ fn a_wish_to_fence_means_the_boot_of_now_also_on_a_host_whose_log_is_behind() {
 }
 
 /// Seed 85001307: the card had had its order. The host that drove it left the "on" to the leader, which would have the
-/// lost one fenced; but no plan fences a witness, nor anybody where fencing is switched off.
+/// lost one fenced; but no plan fences a witness, nor anybody where fencing is switched off or in maintenance mode.
 #[test]
 fn a_reboot_that_is_taken_back_too_late_ends_with_the_host_on() {
-    for (witness, fences) in [(false, true), (true, true), (false, false)] {
+    let cases =
+        [(false, true, false), (true, true, false), (false, false, false), (false, true, true)];
+    for (witness, fences, maintenance) in cases {
         let pieces = vec![Piece::plain("vip", Kind::Single)];
         let mut world = stands(Setup { witness, fences, ..Setup::of_pieces(pieces, Vec::new()) });
+        world.administer(Deed::Maintenance(maintenance));
+        world.run_for(SECOND);
         let since = world.now;
         world.hosts[2].card = Mood::Mute;
         world.client_asks_to_reboot(0, 2);
@@ -268,7 +272,7 @@ fn a_reboot_that_is_taken_back_too_late_ends_with_the_host_on() {
         world.run_for(30 * SECOND);
         assert!(
             world.hosts[2].boot.is_some(),
-            "witness {witness}, fences {fences}\n{}",
+            "witness {witness}, fences {fences}, maintenance {maintenance}\n{}",
             tail(&world)
         );
     }

@@ -151,6 +151,17 @@ pub fn rare_property(cib: &Cib, names: &[&str], at: WallTime, zone: &Zone) -> Op
     names.iter().filter(may_stand).find_map(|name| property(cib, name, at, zone))
 }
 
+/// Whether the whole cluster is in maintenance mode.
+pub fn is_all_left_alone(cib: &Cib, at: WallTime, zone: &Zone) -> bool {
+    let mode = rare_property(cib, &["maintenance-mode"], at, zone);
+    mode.is_some_and(|mode| rota_cib::value::parse_bool(&mode) == Some(true))
+}
+
+/// Whether plans have a lost node fenced: not with fencing switched off, nor in maintenance mode.
+pub fn plans_fence(cib: &Cib, at: WallTime, zone: &Zone) -> bool {
+    rota_policy::fences(cib, at, zone) && !is_all_left_alone(cib, at, zone)
+}
+
 /// Limits of the executor, as far as the properties set them.
 pub fn limits(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Limits> {
     let limit = property(cib, "node-action-limit", now, zone)?;

@@ -156,8 +156,7 @@ fn condition(
 
 /// What people forget to end: while it lasts nothing is recovered.
 fn left_alone(sight: &Sight, now: WallTime) -> Option<Text> {
-    let mode = book::property(&sight.state.cib, "maintenance-mode", now, &sight.zone)?;
-    (rota_cib::value::parse_bool(&mode) == Some(true)).then(|| {
+    book::is_all_left_alone(&sight.state.cib, now, &sight.zone).then(|| {
         "maintenance mode: services are left as they are, and nothing is recovered, until 'rota property \
          set maintenance-mode=false'"
             .into()

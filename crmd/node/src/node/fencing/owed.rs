@@ -4,6 +4,7 @@ use rota_fencing::{AttemptId, Request, RequestDelay};
 use rota_ids::{NodeName, WallTime};
 use rota_replica::LogStore;
 
+use crate::book;
 use crate::event::Now;
 use crate::fencing::Seen;
 use crate::limits::ON_AGAIN_WITHIN_S;
@@ -17,8 +18,7 @@ impl<S: LogStore> Node<S> {
         let (state, neighbours, zone) = (&self.state, &self.neighbours, &self.zone);
         let look = |target: &NodeName| Seen {
             is_heard: state.node_named(target).is_some_and(|member| neighbours.hears(member.id)),
-            is_to_be_off: state
-                .is_to_be_off(target, rota_policy::fences(&state.cib, now.wall, zone)),
+            is_to_be_off: state.is_to_be_off(target, book::plans_fence(&state.cib, now.wall, zone)),
         };
         let is_led = self.replica.leader().is_some();
         self.owed.alone(now.moment, is_led, look, first, &mut self.todo);

@@ -8,7 +8,6 @@ use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use rota_cib::value::parse_bool;
 use rota_fencing::{
     Action, AttemptId, Chance, Device, Effect as Step, Event, Mistaken, Outcome, Reply, Verdict,
     Wish,
@@ -117,8 +116,7 @@ impl<S: LogStore> Node<S> {
         if !rota_policy::fences(&self.state.cib, now.wall, &self.zone) {
             return Means::Word;
         }
-        let mode = book::property(&self.state.cib, "maintenance-mode", now.wall, &self.zone);
-        if mode.and_then(|word| parse_bool(&word)) == Some(true) {
+        if book::is_all_left_alone(&self.state.cib, now.wall, &self.zone) {
             return Means::Patience;
         }
         let proves = |name| self.race_devices(now, name).iter().any(|device| device.fences(name));
