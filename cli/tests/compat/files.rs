@@ -1,0 +1,234 @@
+//! What tools change in a file, and what they leave.
+
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::{Command, Stdio};
+
+use crate::{ROTA, run, stories, words};
+
+/// `pcs` keeps its file open, lets tools work on it, and reads it again from there.
+#[test]
+fn a_file_is_edited_in_place_and_keeps_what_nobody_asked_to_change() {
+    use std::io::{Read, Seek};
+    let directory = tempfile::tempdir().unwrap();
+    let cib = directory.path().join("cib.xml");
+    std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
+    let mut open = std::fs::File::open(&cib).unwrap();
+    let shown = run(&words("crm_resource --ban -r vip --node alpha"), &[], &cib, false);
+    assert!(shown.ends_with("rc=0\n"), "{shown}");
+    let mut text = String::new();
+    open.rewind().unwrap();
+    open.read_to_string(&mut text).unwrap();
+    assert!(text.contains("cli-ban-vip-on-alpha"), "{text}");
+    assert!(text.contains("have-quorum=\"1\" dc-uuid=\"2\""), "{text}");
+}
+
+#[test]
+fn a_shadow_copy_changes_only_what_was_changed_on_it() {
+    let directory = tempfile::tempdir().unwrap();
+    let cib = directory.path().join("cib.xml");
+    std::fs::copy(stories().join("rules.xml"), &cib).unwrap();
+    let on_copy = [("CIB_shadow", "try")];
+    let good = |line: &str, environment| {
+        let shown = run(&words(line), environment, &cib, false);
+        assert!(shown.ends_with("rc=0\n"), "{line}: {shown}");
+        shown
+    };
+    good("crm_attribute -n cluster-name -v shop", &[]);
+    good("crm_shadow -b -c try", &[]);
+    // There are passwords in it.
+    for copy in std::fs::read_dir(directory.path()).unwrap().map(Result::unwrap) {
+        let mode = copy.metadata().unwrap().permissions().mode() & 0o777;
+        assert!(copy.path() == cib || mode == 0o600, "{copy:?}: {mode:o}");
+    }
+    good("crm_attribute -n batch-limit -v 3", &on_copy);
+    // Somebody else works on the cluster meanwhile.
+    good("crm_attribute -n migration-limit -v 4", &[]);
+    good("crm_shadow -b -C try -f", &on_copy);
+    assert!(good("crm_attribute -n batch-limit -G", &[]).contains("value=3"));
+    assert!(good("crm_attribute -n migration-limit -G", &[]).contains("value=4"));
+    // What was brought over once is not brought over again.
+    good("crm_attribute -n batch-limit -v 5", &[]);
+    good("crm_attribute -n cluster-delay -v 61s", &on_copy);
+    good("crm_shadow -b -C try -f", &on_copy);
+    assert!(good("crm_attribute -n batch-limit -G", &[]).contains("value=5"));
+    assert!(good("crm_attribute -n cluster-delay -G", &[]).contains("value=61s"));
+}
+
+#[test]
+fn what_would_spoil_the_document_or_is_not_understood_is_refused() {
+    let directory = tempfile::tempdir().unwrap();
+    let cib = directory.path().join("cib.xml");
+    std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
+    let code = |line: &str| {
+        let shown = run(&words(line), &[], &cib, false);
+        shown.trim_end().rsplit_once("rc=").map(|(_, code)| code.to_owned()).unwrap()
+    };
+    assert_eq!(code("crm_attribute -N alpha -n rack -v 1 -s racks"), "0");
+    assert_eq!(code("crm_attribute -N beta -n rack -v 1 -s racks"), "78", "the set is alpha's");
+    assert_eq!(code("crm_attribute -N beta -n rack -v 1"), "0");
+    assert_eq!(code("crm_attribute -N beta -n rack -G"), "0");
+    assert_eq!(code("cibadmin -D --xpath '//primitive['"), "64");
+}
+
+/// Whoever works on a file believes that nothing happens to the cluster, and loses nothing in it.
+#[test]
+fn a_file_is_changed_whole_and_nothing_moves_in_it() {
+    use std::os::unix::fs::PermissionsExt;
+    let directory = tempfile::tempdir().unwrap();
+    let cib = directory.path().join("cib.xml");
+    std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
+    std::fs::set_permissions(&cib, std::fs::Permissions::from_mode(0o640)).unwrap();
+    let before = std::fs::read(&cib).unwrap();
+    let rota = |line: &str| {
+        let mut command = Command::new(ROTA);
+        command.args(words(line)).env("CIB_file", &cib).stdin(Stdio::null());
+        command.env("ROTA_SOCKET", directory.path().join("no-such-socket")).output().unwrap()
+    };
+    let done = rota("resource move vip beta");
+    let said = String::from_utf8_lossy(&done.stderr);
+    assert!(!done.status.success() && said.contains("not a file"), "{said}");
+    assert_eq!(std::fs::read(&cib).unwrap(), before);
+    // The file is asked, not a daemon.
+    let spec = directory.path().join("spec");
+    std::fs::write(&spec, rota("topology example collapsed").stdout).unwrap();
+    let done = rota(&format!("topology generate collapsed --spec {} --apply", spec.display()));
+    let said = String::from_utf8_lossy(&done.stderr);
+    assert!(said.contains("this cluster has the members"), "{said}");
+
+    let link = directory.path().join("link.xml");
+    std::os::unix::fs::symlink(&cib, &link).unwrap();
+    assert!(rota(&format!("-f {} property set batch-limit=7", link.display())).status.success());
+    assert!(std::fs::read_to_string(&cib).unwrap().contains("batch-limit"));
+    assert!(link.is_symlink());
+    assert_eq!(std::fs::metadata(&cib).unwrap().permissions().mode() & 0o777, 0o640);
+    let left = std::fs::read_dir(directory.path()).unwrap().count();
+    assert_eq!(left, 3, "nothing is left beside it");
+}
+
+/// `stonith_admin --reboot n1 --help` reboots nobody.
+#[test]
+fn whoever_asks_for_help_changes_nothing() {
+    let directory = tempfile::tempdir().unwrap();
+    let cib = directory.path().join("cib.xml");
+    std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
+    let before = std::fs::read(&cib).unwrap();
+    for line in [
+        "crm_attribute -n x -v 1 --help",
+        "crm_attribute -n x -v 1 -h",
+        "crm_resource -r vip --ban -N alpha -?",
+        "crm_standby -N alpha -v on --version",
+    ] {
+        let shown = run(&words(line), &[], &cib, false);
+        assert!(shown.ends_with("rc=0\n") && shown.contains("  out: "), "{line}: {shown}");
+        assert_eq!(std::fs::read(&cib).unwrap(), before, "{line}");
+    }
+    let shown = run(&words("crm_attribute -n x -v --help"), &[], &cib, false);
+    assert!(shown.ends_with("rc=0\n"), "{shown}");
+    assert!(std::fs::read_to_string(&cib).unwrap().contains("value=\"--help\""));
+    let install = Command::new(ROTA)
+        .args(["compat", "install", "--help"])
+        .current_dir(directory.path())
+        .output()
+        .unwrap();
+    assert!(!install.status.success() && !directory.path().join("--help").exists());
+}
+
+/// `cibadmin -D -o constraints -x FILE`, the file being a section as `-Q` gives it.
+#[test]
+fn of_a_section_what_stands_in_it_is_deleted_and_never_the_section() {
+    let directory = tempfile::tempdir().unwrap();
+    let cib = directory.path().join("cib.xml");
+    std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
+    let left = |line: &str| {
+        let shown = run(&words(line), &[], &cib, false);
+        assert_eq!(shown, "  rc=0\n", "{line}");
+        run(&words("cibadmin -Q -o constraints"), &[], &cib, false)
+    };
+    let location = "<rsc_location id=\"vip-likes-alpha\"/>";
+    let all = left("cibadmin -D -o constraints -X '<constraints/>'");
+    assert!(all.contains("vip-likes-alpha"), "{all}");
+    let elsewhere = format!("cibadmin -D -o resources -X '<constraints>{location}</constraints>'");
+    assert_eq!(left(&elsewhere), all);
+    let fewer =
+        left(&format!("cibadmin -D -o constraints -X '<constraints>{location}</constraints>'"));
+    assert!(!fewer.contains("vip-likes-alpha") && fewer.contains("web-with-db"), "{fewer}");
+    let order = "<cib><configuration><constraints><rsc_order id=\"db-before-web\"/></constraints>\
+                 </configuration></cib>";
+    let fewest = left(&format!("cibadmin -D -X '{order}'"));
+    assert!(!fewest.contains("db-before-web") && fewest.contains("web-with-db"), "{fewest}");
+}
+
+/// Of a clone's value and one inside, the latter counts; a member of a cloned group is no clone.
+#[test]
+fn a_meta_attribute_is_changed_where_it_counts_and_of_nobody_else() {
+    let directory = tempfile::tempdir().unwrap();
+    let cib = directory.path().join("cib.xml");
+    std::fs::copy(stories().join("odd.xml"), &cib).unwrap();
+    let changed = |line: &str| {
+        let shown = run(&words(&format!("crm_resource -m {line}")), &[], &cib, false);
+        assert!(shown.ends_with("rc=0\n"), "{line}: {shown}");
+        let set =
+            shown.lines().find_map(|line| line.split_once("ed '").or(line.split_once("Set '")));
+        let id = set.and_then(|(_, rest)| rest.split_once('\'')).map(|(id, _)| id.to_owned());
+        (id.unwrap(), shown.contains("Performing "))
+    };
+    let of = |id: &str, is_told| (id.to_owned(), is_told);
+    assert_eq!(changed("-r two -p target-role -v Stopped"), of("two", false));
+    assert_eq!(changed("-r pair -p target-role -v Stopped"), of("pairs", true));
+    assert_eq!(changed("-r pair -p target-role -v Started --force"), of("pair", false));
+    assert_eq!(changed("-r pairs -p target-role -v Stopped"), of("pair", true));
+    assert_eq!(changed("-r pairs -d target-role"), of("pair", true));
+    assert_eq!(changed("-r pairs -d target-role"), of("pairs", false));
+}
+
+/// Some agents write the name of their host in small letters, whatever the cluster has.
+#[test]
+fn a_node_s_name_is_known_in_other_letters() {
+    let directory = tempfile::tempdir().unwrap();
+    let cib = directory.path().join("cib.xml");
+    std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
+    let ban = run(&words("crm_resource -B -r vip -N ALPHA"), &[], &cib, false);
+    assert!(ban.contains("'cli-ban-vip-on-alpha'") && ban.ends_with("rc=0\n"), "{ban}");
+    let clear = run(&words("crm_resource -U -r vip -N Alpha"), &[], &cib, false);
+    assert_eq!(clear, "  out: Removing constraint: cli-ban-vip-on-alpha\n  rc=0\n");
+    let why = run(&words("crm_resource --why -r vip -N ALPHA"), &[], &cib, false);
+    assert!(why.ends_with("rc=0\n"), "{why}");
+}
+
+#[test]
+fn a_resource_leaves_where_it_runs_and_a_clone_where_it_is_promoted() {
+    let directory = tempfile::tempdir().unwrap();
+    let cib = directory.path().join("cib.xml");
+    std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
+    for (line, made) in [
+        ("crm_resource --move -r vip -N beta --force", ["cli-prefer-vip", "cli-ban-vip-on-alpha"]),
+        ("crm_resource --ban -r db-clone", ["cli-ban-db-clone-on-beta", ""]),
+    ] {
+        let shown = run(&words(line), &[], &cib, false);
+        assert!(shown.ends_with("rc=0\n"), "{line}: {shown}");
+        let constraints = run(&words("cibadmin -Q -o constraints"), &[], &cib, false);
+        assert!(made.iter().all(|id| constraints.contains(id)), "{line}: {constraints}");
+    }
+}
+
+#[test]
+fn a_clean_up_reaches_the_whole_group_and_what_was_deleted() {
+    let directory = tempfile::tempdir().unwrap();
+    let cib = directory.path().join("cib.xml");
+    let stray = "<lrm_resources><lrm_resource id=\"old\" class=\"ocf\" provider=\"pacemaker\" \
+                 type=\"Dummy\"><lrm_rsc_op id=\"old_last_0\" operation_key=\"old_stop_0\" \
+                 operation=\"stop\" transition-key=\"1:1:0:x\" transition-magic=\"0:1;1:1:0:x\" \
+                 call-id=\"90\" rc-code=\"1\" op-status=\"0\" interval=\"0\"/></lrm_resource>";
+    let shop = std::fs::read_to_string(stories().join("shop.xml")).unwrap();
+    std::fs::write(&cib, shop.replacen("<lrm_resources>", stray, 1)).unwrap();
+    let cleaned = |line: &str, id: &str| {
+        let shown = run(&words(line), &[], &cib, false);
+        assert!(shown.ends_with("rc=0\n"), "{line}: {shown}");
+        shown.contains(&format!("skipping clean-up of {id} on"))
+    };
+    assert!(
+        cleaned("crm_resource -C -r disk", "disk") && cleaned("crm_resource -C -r disk", "site")
+    );
+    assert!(!cleaned("crm_resource -C -r disk --force", "site"));
+    assert!(cleaned("crm_resource -C -r old", "old") && cleaned("crm_resource -C", "old"));
+}

@@ -1,0 +1,175 @@
+//! What tools show, and where.
+
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use crate::{ROTA, run, stories, words};
+
+/// `crm_simulate -LS`, as agents call it, and what `pcs resource move` reads of it.
+#[test]
+fn what_would_happen_is_told_of_the_cluster_itself_and_saved() {
+    let directory = tempfile::tempdir().unwrap();
+    let (cib, saved) = (directory.path().join("cib.xml"), directory.path().join("saved.xml"));
+    let graph = directory.path().join("graph.xml");
+    std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
+    let line = format!("crm_simulate -LS -I {} -G {}", saved.display(), graph.display());
+    let shown = run(&words(&line), &[], &cib, false);
+    assert!(shown.contains("out: Transition Summary:\n"), "{shown}");
+    assert_eq!(std::fs::read(&saved).unwrap(), std::fs::read(&cib).unwrap());
+    let graph = std::fs::read_to_string(graph).unwrap();
+    assert!(graph.starts_with("<transition_graph cluster-delay=\"60s\""), "{graph}");
+    assert!(graph.contains("operation=\"start\" operation_key=\"vip_start_0\" on_node=\"alpha\""));
+}
+
+/// A rule of the configuration means the afternoon where the cluster stands.
+#[test]
+fn dates_without_a_zone_are_meant_by_the_clocks_of_this_host() {
+    let odd = std::fs::read_to_string(stories().join("odd.xml")).unwrap();
+    // 06:00 UTC on the day of the rule.
+    let then = odd.replacen("dc-uuid", "execution-date=\"1795327200\" dc-uuid", 1);
+    let rule = r#"<cluster_property_set id="noon" score="1"><rule id="noon-rule" score="INFINITY">
+        <date_expression id="noon-date" operation="gt" start="2026-11-22 12:00:00"/></rule>
+        <nvpair id="noon-mode" name="maintenance-mode" value="true"/></cluster_property_set>
+        </crm_config>"#;
+    let directory = tempfile::tempdir().unwrap();
+    let cib = directory.path().join("cib.xml");
+    std::fs::write(&cib, then.replacen("</crm_config>", rule, 1)).unwrap();
+    let is_unmanaged = |zone| {
+        let words = ["crm_mon", "-1", "-r"].map(str::to_owned);
+        run(&words, &[("TZ", zone)], &cib, false).contains("(unmanaged)")
+    };
+    assert!(!is_unmanaged("UTC"), "it is morning");
+    assert!(is_unmanaged("JST-9"), "it is afternoon");
+}
+
+/// Lines but those that tell of the moment, or of a daemon.
+fn timeless(text: &str) -> Vec<String> {
+    let marks = ["<pacemakerd ", "<last_update ", "Status of pacemakerd", "Last updated"];
+    let keeps = |line: &&str| !marks.iter().any(|mark| line.contains(mark));
+    text.lines().filter(keeps).map(str::to_owned).collect()
+}
+
+#[test]
+fn a_real_cluster_is_shown_as_the_real_tool_showed_it() {
+    let shared = std::env::var_os("ROTA_SHARED")
+        .map_or_else(|| Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared"), PathBuf::from);
+    let golden = shared.join("reference/golden");
+    if !golden.is_dir() {
+        eprintln!("skipped: there is no {}", golden.display());
+        return;
+    }
+    for state in ["up", "n3dead"] {
+        let directory = tempfile::tempdir().unwrap();
+        let cib = directory.path().join("cib.xml");
+        std::fs::copy(golden.join(format!("{state}_cibadmin_--query_--local.txt")), &cib).unwrap();
+        for line in ["crm_mon -X --inactive", "crm_mon -1 -r"] {
+            let recorded = golden.join(format!("{state}_{}.txt", line.replace(' ', "_")));
+            let real = std::fs::read_to_string(recorded).unwrap();
+            let output = Command::new(ROTA)
+                .arg("compat")
+                .args(line.split(' '))
+                .env("CIB_file", &cib)
+                .output()
+                .unwrap();
+            let ours = String::from_utf8(output.stdout).unwrap();
+            assert_eq!(timeless(&ours), timeless(&real), "{state}: {line}");
+        }
+    }
+}
+
+#[test]
+fn the_xml_of_crm_mon_follows_its_schema() {
+    const SCHEMA: &str = "/usr/share/pacemaker/api/api-result.rng";
+    let has_xmllint = Command::new("xmllint").arg("--version").output().is_ok();
+    if !has_xmllint || !Path::new(SCHEMA).exists() {
+        eprintln!("skipped: xmllint and {SCHEMA} are needed");
+        return;
+    }
+    let directory = tempfile::tempdir().unwrap();
+    let shown = directory.path().join("shown.xml");
+    for (cib, line) in [
+        ("shop.xml", "crm_mon --output-as=xml"),
+        ("shop.xml", "crm_mon -n --output-as xml"),
+        ("odd.xml", "crm_mon --output-as=xml"),
+        ("remote.xml", "crm_mon --output-as=xml"),
+        ("../../../tests/corpus/policy/stop-failed-where-fenced.xml", "crm_mon --output-as=xml"),
+        ("shop.xml", "crm_resource --why --output-as=xml"),
+        ("shop.xml", "crm_resource --digests -r vip -N alpha --output-as=xml"),
+        ("rules.xml", "crm_rule -c -r past --output-as=xml"),
+    ] {
+        let output = Command::new(ROTA)
+            .arg("compat")
+            .args(line.split(' '))
+            .env("CIB_file", stories().join(cib))
+            .output()
+            .unwrap();
+        std::fs::write(&shown, &output.stdout).unwrap();
+        let check =
+            Command::new("xmllint").args(["--noout", "--relaxng", SCHEMA]).arg(&shown).output();
+        let check = check.unwrap();
+        assert!(check.status.success(), "{line}: {}", String::from_utf8_lossy(&check.stderr));
+    }
+}
+
+/// As `ocf:pacemaker:ClusterMon` calls it: a page that is kept up to date, and a number to end it by.
+#[test]
+fn the_state_is_written_into_a_page_by_a_daemon_until_it_is_ended() {
+    let directory = tempfile::tempdir().unwrap();
+    let (page, pid) = (directory.path().join("page.html"), directory.path().join("pid"));
+    let cib = directory.path().join("cib.xml");
+    std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
+    let line = format!("crm_mon -p {} -d -i 1 -h {}", pid.display(), page.display());
+    let shown = run(&words(&line), &[], &cib, false);
+    assert_eq!(shown, "  rc=0\n");
+    let number = std::fs::read_to_string(&pid).unwrap().trim().to_owned();
+    let deadline = std::time::Instant::now() + std::time::Duration::from_secs(60);
+    let is_whole = || std::fs::read_to_string(&page).is_ok_and(|text| text.contains("</html>"));
+    while !is_whole() && std::time::Instant::now() < deadline {
+        std::thread::sleep(std::time::Duration::from_millis(20));
+    }
+    let text = std::fs::read_to_string(&page).unwrap_or_default();
+    let ended = Command::new("kill").arg(&number).status().unwrap();
+    assert!(ended.success(), "{number} did not live");
+    assert!(text.contains("<h2>Active Resources</h2>\n"), "{text}");
+}
+
+/// On a terminal it goes on by itself, unless it is asked for one look.
+#[test]
+fn one_look_is_one_look_on_a_terminal_too() {
+    let directory = tempfile::tempdir().unwrap();
+    let cib = directory.path().join("cib.xml");
+    std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
+    for once in ["-1", "--one-shot", "-1r"] {
+        let line = format!("'{ROTA}' compat crm_mon {once}");
+        let shown = Command::new("timeout")
+            .args(["60", "script", "-qec", &line, "/dev/null"])
+            .env("CIB_file", &cib)
+            .stdin(Stdio::null())
+            .output()
+            .unwrap();
+        let text = String::from_utf8_lossy(&shown.stdout);
+        assert!(shown.status.success() && text.contains("alpha"), "crm_mon {once}: {text}");
+    }
+}
+
+#[test]
+fn a_node_that_comes_for_the_first_time_takes_part_in_the_rehearsal() {
+    let directory = tempfile::tempdir().unwrap();
+    let cib = directory.path().join("cib.xml");
+    std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
+    let shown = run(&words("crm_simulate -LS -u fresh"), &[], &cib, false);
+    assert!(shown.contains("Start      ping:2     ( fresh )"), "{shown}");
+}
+
+#[test]
+fn answers_go_where_they_are_sent_and_are_what_was_asked_for() {
+    let directory = tempfile::tempdir().unwrap();
+    let (cib, said) = (directory.path().join("cib.xml"), directory.path().join("said"));
+    std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
+    let line = format!("crm_resource -W -r vip --output-to={}", said.display());
+    assert_eq!(run(&words(&line), &[], &cib, false), "  rc=0\n");
+    let said = std::fs::read_to_string(said).unwrap();
+    assert_eq!(said, "resource vip is running on: alpha\n");
+    let shown = run(&words("crm_resource -L --output-as=xml"), &[], &cib, false);
+    assert!(shown.contains("written as text only") && shown.ends_with("rc=64\n"), "{shown}");
+}

@@ -1,0 +1,123 @@
+//! Agents that are described, or tried by hand.
+
+use std::process::{Command, Stdio};
+
+use crate::{ROTA, run, words};
+
+/// `pcs` asks for it before it makes a resource of a unit or an init script.
+#[test]
+fn services_that_cannot_speak_for_themselves_are_described() {
+    let directory = tempfile::tempdir().unwrap();
+    let tool = |line: &str| run(&words(line), &[], &directory.path().join("none"), false);
+    let units = tool("crm_resource --list-agents systemd");
+    let Some(unit) = units.lines().find_map(|line| line.strip_prefix("  out: ")) else {
+        eprintln!("skipped: this host has no units");
+        return;
+    };
+    let shown = tool(&format!("crm_resource --show-metadata systemd:{unit}"));
+    assert!(shown.contains("<action name=\"monitor\"") && shown.ends_with("rc=0\n"), "{shown}");
+}
+
+/// A host with one agent of its own, `ocf:test:own`, and settings of a daemon.
+fn host_with_agent(script: &str) -> (tempfile::TempDir, Vec<(&'static str, String)>) {
+    let host = tempfile::tempdir().unwrap();
+    let at = |name: &str| host.path().join(name);
+    for directory in ["ocf/resource.d/test", "tools"] {
+        std::fs::create_dir_all(at(directory)).unwrap();
+    }
+    let script = format!("#!/bin/sh\ncd {}\n{script}\n", host.path().display());
+    rota_test_programs::write_program(&at("ocf/resource.d/test/own"), &script);
+    let place = host.path().display().to_string();
+    let settings = format!(
+        "cluster = \"c\"\nnode = \"n1\"\nnode_id = 1\nlinks = [\"127.0.0.1:5405\"]\n\
+         state_dir = \"{place}\"\nrun_dir = \"{place}\"\nocf_root = \"{place}/ocf\"\n\
+         [agent_env]\nOURS = \"yes\"\n"
+    );
+    std::fs::write(at("rotad.toml"), settings).unwrap();
+    (host, vec![("ROTA_CONFIG", place)])
+}
+
+/// With other tools an agent would fail for another reason than below the daemon.
+#[test]
+fn an_agent_that_is_tried_finds_the_tools_and_the_environment_of_the_daemon() {
+    let (host, environment) = host_with_agent("echo $HA_SBIN_DIR $OURS");
+    let environment: Vec<_> = environment.iter().map(|(n, v)| (*n, v.as_str())).collect();
+    let line = words("crm_resource --force-check --class ocf --provider test --agent own");
+    let shown = run(&line, &environment, &host.path().join("none"), false);
+    let tools = format!("  out: {}/tools yes\n", host.path().display());
+    assert!(shown.starts_with(&tools) && shown.ends_with("rc=0\n"), "{shown}");
+}
+
+/// Its template, its group and its clone have a say as well, and so have rules that ask for the node.
+#[test]
+fn an_agent_that_is_tried_gets_what_the_cluster_gives_it_on_this_node() {
+    let says =
+        "echo $OCF_RESKEY_a $OCF_RESKEY_b $OCF_RESKEY_c $OCF_RESKEY_d $OCF_RESKEY_CRM_meta_on_node";
+    let (host, mut environment) = host_with_agent(says);
+    environment.push(("OCF_RESKEY_CRM_meta_on_node", "beta".to_owned()));
+    let environment: Vec<_> = environment.iter().map(|(n, v)| (*n, v.as_str())).collect();
+    let set = |id: &str, rule: &str, pairs: &[(&str, &str)]| {
+        let pairs = pairs.iter().map(|(name, value)| {
+            format!("<nvpair id=\"{id}-{name}\" name=\"{name}\" value=\"{value}\"/>")
+        });
+        let pairs: String = pairs.collect();
+        format!("<instance_attributes id=\"{id}\">{rule}{pairs}</instance_attributes>")
+    };
+    let here = "<rule id=\"r\" score=\"INFINITY\"><expression id=\"e\" attribute=\"rack\" \
+                operation=\"eq\" value=\"r2\"/></rule>";
+    let text = format!(
+        "<cib validate-with=\"pacemaker-3.9\" epoch=\"1\" num_updates=\"0\" admin_epoch=\"0\">\
+         <configuration><crm_config/><nodes><node id=\"1\" uname=\"alpha\"/>\
+         <node id=\"2\" uname=\"beta\">{}</node></nodes><resources>\
+         <template id=\"t\" class=\"ocf\" provider=\"test\" type=\"own\">{}</template>\
+         <clone id=\"all\">{}<group id=\"some\">{}<primitive id=\"one\" template=\"t\">{}</primitive>\
+         </group></clone></resources><constraints/></configuration><status/></cib>",
+        set("nodes-2", "", &[("rack", "r2")]),
+        set("ti", "", &[("a", "template"), ("b", "template")]),
+        set("ci", "", &[("c", "clone"), ("d", "clone")]),
+        set("gi", "", &[("c", "group")]),
+        set("pi", here, &[("b", "here")]),
+    );
+    let cib = host.path().join("cib.xml");
+    std::fs::write(&cib, text).unwrap();
+    let shown = run(&words("crm_resource --force-check -r one"), &environment, &cib, false);
+    assert!(shown.starts_with("  out: template here group clone beta\n"), "{shown}");
+    assert!(shown.contains("force-check for one (ocf:test:own) returned 0"), "{shown}");
+}
+
+#[test]
+fn an_agent_that_is_tried_tells_more_if_it_is_asked_to() {
+    let (host, environment) = host_with_agent("echo $HA_debug$OCF_TRACE_RA");
+    let environment: Vec<_> = environment.iter().map(|(n, v)| (*n, v.as_str())).collect();
+    for (more, says) in [("", "  out: 0\n"), (" -V", "  out: 11\n")] {
+        let line =
+            format!("crm_resource --force-check --class ocf --provider test --agent own{more}");
+        let shown = run(&words(&line), &environment, &host.path().join("none"), false);
+        assert!(shown.starts_with(says), "{line}: {shown}");
+    }
+}
+
+#[test]
+fn an_agent_that_is_tried_is_heard_at_once_and_does_not_hang_for_ever() {
+    use std::io::BufRead as _;
+    let script = "case $1 in monitor) echo waiting
+        for i in $(seq 100); do [ -e heard ] && exit 0; sleep 0.1; done; exit 1;; esac
+        echo begun; sleep 300";
+    let (host, environment) = host_with_agent(script);
+    let tool = |line: &str| {
+        let mut command = Command::new(ROTA);
+        let agent = words("--class ocf --provider test --agent own");
+        command.arg("compat").args(words(line)).args(agent).envs(environment.clone());
+        command.env("ROTA_SOCKET", host.path().join("none")).stdout(Stdio::piped());
+        command
+    };
+    let mut check = tool("crm_resource --force-check").spawn().unwrap();
+    let mut heard = String::new();
+    std::io::BufReader::new(check.stdout.as_mut().unwrap()).read_line(&mut heard).unwrap();
+    std::fs::write(host.path().join("heard"), "").unwrap();
+    assert_eq!(heard, "waiting\n");
+    assert!(check.wait().unwrap().success());
+    let hanging = tool("crm_resource --force-stop --timeout=1s").output().unwrap();
+    assert_eq!(hanging.status.code(), Some(124));
+    assert_eq!(String::from_utf8_lossy(&hanging.stdout), "begun\n");
+}
