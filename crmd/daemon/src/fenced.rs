@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use rota_fencing::{History, HistoryEntry, Outcome, Recorded, Wish};
 use rota_ids::{NodeName, Text};
-use rota_node::report::{self, NodeCondition, StatusReport};
+use rota_node::report::{self, FencingReport, NodeCondition, StatusReport};
 use rota_node::sight::Sight;
 use rota_wire::admin::FenceReply;
 use tonic::Status;
@@ -63,10 +63,7 @@ impl Awaited {
             let via = via.clone();
             let report = aside(move || Ok(report::status(&sight, &via, now().wall))).await?;
             if !stands {
-                let mut events = report.fencing_history.iter().rev();
-                let last = events.find(|event| event.target == self.target);
-                let message = last.map(|event| event.outcome.to_string()).unwrap_or_default();
-                return Ok(FenceReply { done, message });
+                return Ok(FenceReply { done, message: self.told(&report.fencing_history, &news) });
             }
             if has_failed.is_some() || tokio::time::Instant::now() >= deadline {
                 return Ok(FenceReply { done: false, message: self.how_far(&report, has_failed) });
@@ -84,6 +81,16 @@ impl Awaited {
         // Not the last one alone: a round that was under way may tell of its failure afterwards.
         !news.iter().any(HistoryEntry::is_taken_back)
             && (self.wish != Wish::On || !news.last().is_some_and(has_failed))
+    }
+
+    /// What came of it, from the proof on: "switched on again" alone says nothing of what was asked for.
+    fn told(&self, history: &[FencingReport], news: &[HistoryEntry]) -> String {
+        let proof = news.iter().rev().position(|news| matches!(news.outcome, Outcome::Proven(_)));
+        let events = history.iter().rev().filter(|event| event.target == self.target);
+        let last = events.take(proof.unwrap_or_default() + 1);
+        let mut lines: Vec<&str> = last.map(|event| event.outcome.as_str()).collect();
+        lines.reverse();
+        lines.join("; ")
     }
 
     /// What the history has come to hold of the node since it was asked for, oldest first.
