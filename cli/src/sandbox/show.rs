@@ -45,7 +45,7 @@ pub fn would_be_fenced(place: &Place, host: Host) -> bool {
     let Some(report) = best_report(place) else { return false };
     let found = report.nodes.iter().find(|node| node.name.as_str() == host.name());
     let is_there = |state| !matches!(state, NodeCondition::Offline | NodeCondition::Pending);
-    found.is_some_and(|node| !node.witness && is_there(node.state))
+    report.fencing && found.is_some_and(|node| !node.witness && is_there(node.state))
 }
 
 /// The host that answers for the service now.
