@@ -307,7 +307,8 @@ fn recoveries(cib: &Cib, graph: &Graph, fences: bool, findings: &mut Vec<Finding
                 before[a.id.index()]
                     && match &a.task {
                         Task::Resource(other) => {
-                            (is_stop(other, &op.resource) || finds_nothing(other, &op.resource))
+                            other.resource == op.resource
+                                && (other.operation == "stop" || finds_nothing(other))
                                 && a.node.as_ref().is_some_and(|n| n.0 == state.uname)
                         }
                         Task::Fence { target, action, .. } => {
@@ -330,13 +331,9 @@ fn recoveries(cib: &Cib, graph: &Graph, fences: bool, findings: &mut Vec<Finding
     }
 }
 
-fn is_stop(op: &ResourceOp, resource: &str) -> bool {
-    op.resource == resource && op.operation == "stop"
-}
-
 /// A look that expects nothing there: if it finds something, no more of the plan begins.
-fn finds_nothing(op: &ResourceOp, resource: &str) -> bool {
-    op.resource == resource && op.is_probe && op.expected_rc == 7
+fn finds_nothing(op: &ResourceOp) -> bool {
+    op.is_probe && op.expected_rc == 7
 }
 
 /// All actions that are complete when an action begins.

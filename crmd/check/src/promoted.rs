@@ -6,7 +6,7 @@ use rota_cib::{Cib, Text};
 use rota_ids::leaf;
 use rota_transition::{FenceAction, Graph, Task};
 
-use super::{Finding, ancestors, there};
+use super::{Finding, ancestors, finds_nothing, there};
 
 /// Whether the records of one instance on one node say that it is promoted there.
 fn is_promoted(operations: &[OperationRecord]) -> bool {
@@ -54,7 +54,8 @@ pub(super) fn promotions(cib: &Cib, graph: &Graph, fences: bool, findings: &mut 
                 before[other.id.index()]
                     && match &other.task {
                         Task::Resource(down) => {
-                            matches!(down.operation.as_str(), "demote" | "stop")
+                            (matches!(down.operation.as_str(), "demote" | "stop")
+                                || finds_nothing(down))
                                 && down.leaf() == resource
                                 && other.node.as_ref().is_some_and(|n| n.0 == state.uname)
                         }

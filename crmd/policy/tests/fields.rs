@@ -4,6 +4,7 @@
 
 use rota_check::{Finding, check};
 use rota_cib::Cib;
+use rota_cib::nvset::{NvPair, NvSet};
 use rota_ids::{NodeName, WallTime};
 use rota_policy::agents::AgentParams;
 use rota_policy::{Options, plan};
@@ -349,4 +350,29 @@ fn a_monitor_says_when_its_resource_is_left_alone() {
         let is_left = meta.contains(&("CRM_meta_is_managed".into(), "false".into()));
         assert_eq!(is_left, managed == "false");
     }
+}
+
+/// Nobody knows what it is there, and the plan begins with a look. Refused, it left the service without a primary.
+#[test]
+fn a_look_makes_room_for_a_promotion_where_a_failed_demotion_has_expired() {
+    let expires = r#"<meta_attributes id="e"><nvpair id="t" name="failure-timeout" value="7s"/></meta_attributes>"#;
+    let clone = format!(
+        r#"<clone id="c"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/>
+           </meta_attributes>{}</clone>"#,
+        dummy("db", expires)
+    );
+    let wish = r#"<rsc_location id="l" rsc="c" role="Promoted" node="n1" score="9"/>"#;
+    let unfenced = r#"<nvpair id="f" name="stonith-enabled" value="false"/>"#;
+    let failed = record("db", "demote", 1, r#"last-rc-change="1600000000""#);
+    let mut cib = cluster(unfenced, &clone, wish, [&record("db", "stop", 0, ""), &failed]);
+    let score =
+        NvPair { name: Some("master-db".into()), value: Some("9".into()), ..NvPair::default() };
+    cib.status.nodes[0].attributes.push(NvSet { pairs: vec![score], ..NvSet::default() });
+    let mut graph = plan(&cib, NOW, &Options::default()).graph;
+    operation(&graph, "db", "promote");
+    assert_eq!(check(&cib, &graph, false), []);
+
+    graph.actions.iter_mut().for_each(|action| action.inputs.clear());
+    let found = check(&cib, &graph, false);
+    assert!(matches!(found[..], [Finding::MayBePromoted { .. }]), "{found:?}");
 }
