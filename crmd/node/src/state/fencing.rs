@@ -133,6 +133,12 @@ impl ClusterState {
         }
     }
 
+    /// Whom every leader has to switch on. Not one that somebody has come to want off since: the verdict on the
+    /// reboot may have answered that wish, with no note of its own.
+    pub fn owed_on(&self) -> impl Iterator<Item = &NodeName> {
+        self.owes_on.difference(&self.left_off)
+    }
+
     /// Whether a leader has this node proven off, or will when it is silent. No plan asks that for a witness, nor
     /// for anybody unless the cluster `fences`.
     pub(crate) fn is_to_be_off(&self, target: &NodeName, fences: bool) -> bool {

@@ -50,7 +50,7 @@ fn a_reboot_is_owed_until_the_node_is_on_again() {
         })
     };
     let off = || Outcome::Proven(Proof::PoweredOff { devices: Vec::new() });
-    let owed = |log: &Log| log.state.owes_on.contains(&NodeName::from("n2"));
+    let owed = |log: &Log| log.state.owed_on().any(|target| *target == NodeName::from("n2"));
     let mut log = Log::new();
     log.propose(note(off(), Wish::Reboot));
     assert!(owed(&log));
@@ -61,6 +61,20 @@ fn a_reboot_is_owed_until_the_node_is_on_again() {
     assert!(log.state.switched_on.contains_key(&NodeName::from("n2")), "a slow card may be late");
     log.propose(note(off(), Wish::Off));
     assert!(!owed(&log), "it is to stay off");
+
+    // Somebody wants it off while the proof for its reboot is on its way.
+    let mut log = Log::new();
+    let (target, life) = (NodeName::from("n2"), Some(life(2, 1)));
+    log.propose(Entry::FenceAsked {
+        target: target.clone(),
+        wish: Wish::Off,
+        by: "a".into(),
+        life,
+    });
+    log.propose(note(off(), Wish::Reboot));
+    let proof = Proof::PoweredOff { devices: Vec::new() };
+    log.propose(Entry::Verdict(Verdict::new(target, life, proof)));
+    assert!(log.state.fence_asked.is_empty() && !owed(&log), "who asked was told that it is off");
 }
 
 /// A host was switched off for good, and the next DC fenced its older life once more: "reboot", so that it

@@ -25,7 +25,7 @@ impl<S: LogStore> Node<S> {
         if self.controller.is_none() {
             return;
         }
-        let owed = self.state.owes_on.iter().map(|target| (target.clone(), false));
+        let owed = self.state.owed_on().map(|target| (target.clone(), false));
         // Not weeks later under another DC: somebody may have it open by then.
         let is_new =
             |at: WallTime| (0..=ON_AGAIN_WITHIN_S).contains(&now.wall.0.saturating_sub(at.0));
