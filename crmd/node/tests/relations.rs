@@ -69,6 +69,7 @@ fn who_waits_for_whom() {
         // With notifications there is one step at a time.
         ("demote redis n2", "start redis n1", true),
         ("promote redis n2", "notify redis n3", true),
+        ("start redis n3", "notify redis n1", true),
         // A look is waited for by nobody.
         ("stop db n1", "monitor db n1", false),
         ("monitor db n2", "start db n1", false),

@@ -239,10 +239,10 @@ impl Executor {
         Loss { is_missed, is_broken: self.draining && self.drain() }
     }
 
-    /// Somebody wants something left alone from now on: what has not begun will not, whatever was announced,
+    /// Somebody wants primitives left alone from now on: what they have not begun they will not, whatever was announced,
     /// but for the rest of a migration. The next plan knows what is still to be done. What follows comes
     /// with the next step.
-    pub fn hold_off(&mut self) {
+    pub fn hold_off(&mut self, is_meant: &dyn Fn(&str) -> bool) {
         let unit_of = |action: &Action| action.unit.map(|place| place.unit);
         let migrations = self.graph.actions.iter().filter(|action| is_migration(action));
         let migrations: BTreeSet<UnitId> = migrations.filter_map(unit_of).collect();
@@ -252,7 +252,8 @@ impl Executor {
             let moves = unit_of(action).is_some_and(|unit| migrations.contains(&unit));
             let has_begun =
                 self.progress[index].is_over() || self.progress[index] == Progress::InFlight;
-            if is_main && !moves && !has_begun && matches!(action.task, Task::Resource(_)) {
+            let is_meant = matches!(&action.task, Task::Resource(op) if is_meant(op.leaf()));
+            if is_main && !moves && !has_begun && is_meant {
                 self.enter_ended(action.id, Progress::Failed);
             }
         }

@@ -200,7 +200,7 @@ fn that_a_unit_is_broken_off_with_a_node_is_said() {
 fn what_was_only_announced_is_not_done_any_more_when_all_is_to_be_left_alone() {
     let mut e = promotion();
     step(&mut e, Input::Begin);
-    e.hold_off();
+    e.hold_off(&|_| true);
     assert_eq!(step(&mut e, done(0)), []);
     assert_eq!(step(&mut e, done(1)), []);
     assert!(e.is_finished());
@@ -210,6 +210,6 @@ fn what_was_only_announced_is_not_done_any_more_when_all_is_to_be_left_alone() {
     step(&mut e, Input::Begin);
     step(&mut e, done(0));
     assert_eq!(step(&mut e, done(1)), [3]);
-    e.hold_off();
+    e.hold_off(&|_| true);
     assert_eq!(step(&mut e, done(3)), [5, 6]);
 }

@@ -1,6 +1,9 @@
 //! What administrators do to a rough world's configuration while faults are under way.
 
+use rota_cib::Config;
 use rota_cib::change::{Change, Configure, Edit, Item, List, OperationFilter};
+use rota_cib::fresh::Ids;
+use rota_cib::nvset::set_values;
 use rota_node::Ask;
 
 use crate::client::Step;
@@ -73,7 +76,8 @@ impl World {
             Deed::Add => {
                 let extra = Piece::plain("extra", Kind::Single);
                 let edits = Setup::of_pieces(vec![extra], Vec::new()).edits();
-                self.configure(edits.into_iter().filter(|edit| puts(edit, "extra")).collect());
+                let edits = edits.into_iter().filter(|edit| puts(edit, "extra"));
+                self.configure(edits.map(managed).collect());
             }
             Deed::Delete => {
                 let has = self.cib().is_some_and(|cib| {
@@ -201,4 +205,15 @@ fn ban(name: &str, host: usize, until: i64, role: &str) -> String {
 fn puts(edit: &Edit, name: &str) -> bool {
     matches!(edit, Edit::Put { item, .. }
         if matches!(&**item, Item::Resource(resource) if resource.id() == name))
+}
+
+/// With a word on who is left alone, which is nobody else's business.
+fn managed(mut edit: Edit) -> Edit {
+    if let Edit::Put { item, .. } = &mut edit
+        && let Item::Resource(resource) = &mut **item
+    {
+        let mut ids = Ids::new(&Config::default());
+        set_values(resource.meta_mut(), "extra-managed", &[("is-managed", "true")], &mut ids);
+    }
+    edit
 }

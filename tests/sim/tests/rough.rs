@@ -160,6 +160,20 @@ fn a_demotion_makes_no_false_failures() {
     peace(&world);
 }
 
+/// Somebody said of another service whether it is managed: all had heard of a demotion that never came.
+#[test]
+fn what_was_announced_is_done_whoever_else_is_to_be_left_alone() {
+    let mut world = cluster(vec![Piece::promotable("pg", Character::Stateful)], Vec::new());
+    let (old, since) = (world.promoted("pg")[0], world.now);
+    world.trick(old, "pg", "pre_notify_demote", Trick::Slow);
+    world.administer(Deed::Disable(0, true));
+    let is_announced = |w: &World| told(w, since, "begins pg_pre_notify_demote_0") == 3;
+    until(&mut world, 5 * SECOND, "nobody hears of it", is_announced);
+    world.administer(Deed::Add);
+    until(&mut world, 30 * SECOND, "it is not stopped", |w| w.active("pg").is_empty());
+    assert_eq!(told(&world, since, "begins pg_pre_notify_demote_0"), 3, "{}", tail(&world));
+}
+
 /// resources-live.md 1: one sick replica held up the failover of all.
 #[test]
 fn a_notification_that_fails_stops_nothing() {

@@ -1,6 +1,7 @@
 //! How what happens is written down: as changes of the Cib, with Pacemaker's names and numbers.
 
 mod awaited;
+mod hands_off;
 mod left;
 mod members;
 mod records;
@@ -16,7 +17,6 @@ use rota_cib::evaluate::{RuleContext, resolve};
 use rota_cib::index::Index;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::Resource;
-use rota_cib::rule::Rule;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config, Header};
 use rota_ids::{NodeId, Text, WallTime};
@@ -25,6 +25,7 @@ use rota_transition::executor::Limits;
 use crate::state::News;
 
 pub use awaited::*;
+pub use hands_off::*;
 pub use left::*;
 pub use members::*;
 pub use records::*;
@@ -166,22 +167,6 @@ pub fn plans_fence(cib: &Cib, at: WallTime, zone: &Zone) -> bool {
 pub fn limits(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Limits> {
     let limit = property(cib, "node-action-limit", now, zone)?;
     Some(Limits { per_node: limit.parse().ok().filter(|n| *n > 0)? })
-}
-
-/// Everything that says what is to be left alone, with whose it is and when it holds.
-pub fn hands_off(cib: &Cib) -> Vec<(&str, &NvPair, Option<&Rule>)> {
-    const NAMES: [&str; 4] =
-        ["maintenance-mode", "maintenance", "is-managed", "is-managed-default"];
-    let mut sets: Vec<(&str, &NvSet)> = Vec::new();
-    cib.config.all_sets(|_, owner, set| sets.push((owner, set)));
-    for state in &cib.status.nodes {
-        sets.extend(state.attributes.iter().map(|set| (state.uname.as_str(), set)));
-    }
-    let says = |pair: &&NvPair| pair.name.as_deref().is_some_and(|name| NAMES.contains(&name));
-    let pairs = sets.into_iter().flat_map(|(owner, set)| {
-        set.pairs.iter().filter(says).map(move |pair| (owner, pair, set.rule.as_ref()))
-    });
-    pairs.collect()
 }
 
 /// Whether at most one instance of the resource may be active anywhere: it is part of no clone.

@@ -215,12 +215,12 @@ impl Controller {
         let Some(then) = self.made_of.as_ref().filter(|then| !Arc::ptr_eq(then, now)) else {
             return;
         };
-        if book::hands_off(then) == book::hands_off(now) {
-            return;
+        let Some(hands_off) = book::hands_off(then, now) else { return };
+        let rests = self.carried.iter_mut().map(|rest| &mut rest.executor);
+        for executor in rests.chain(&mut self.executor) {
+            executor.hold_off(&|primitive| hands_off.concerns(primitive));
         }
         self.made_of = Some(Arc::clone(now));
-        let rests = self.carried.iter_mut().map(|rest| &mut rest.executor);
-        rests.chain(&mut self.executor).for_each(Executor::hold_off);
         self.go_on(desk);
     }
 

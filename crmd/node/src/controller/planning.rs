@@ -125,7 +125,7 @@ impl Controller {
             // alone since nobody would put right, though: a service that is stopped by such a plan stays so.
             Outdated::Overtaken => {
                 std::mem::replace(&mut self.thrown_away, true)
-                    && book::hands_off(&planning.cib) == book::hands_off(&desk.state.cib)
+                    && book::hands_off(&planning.cib, &desk.state.cib).is_none()
             }
             Outdated::Wrong => false,
         };
