@@ -32,6 +32,15 @@ impl Pieces {
             }
             let first = rng.index(then);
             let order = [None, Some("Mandatory"), Some("Optional")][rng.index(3)];
+            // A clone that waits for a promotion may be placed where it never starts. Who is to be beside it and
+            // does not wait for it starts there all the same, with Pacemaker too.
+            let is_promotable =
+                |place: usize| matches!(self.pieces[place].kind, Kind::Promotable(_));
+            let waits = |tie: &Tie| {
+                tie.then == first && tie.order == Some("Mandatory") && is_promotable(tie.first)
+            };
+            let is_held = self.pieces[first].is_clone() && self.ties.iter().any(waits);
+            let order = if is_held { Some("Mandatory") } else { order };
             // In peace everything has to run, and clones everywhere.
             let colocation = match (self.pieces[first].kind, self.pieces[then].is_clone()) {
                 (Kind::Clone | Kind::ClonedGroup(_), _) => Some("INFINITY"),
