@@ -107,6 +107,10 @@ fn write(
         && let Some(client) = source.client()
     {
         attribute::known_node(TOOL, cib, &node)?;
+        if sets_delay && delay.is_zero() {
+            // What has waited comes out with the end of the delay, and must not come after the new value.
+            client.set_delayed(&name, delay, true, None)?;
+        }
         client.set_delayed(&name, delay, sets_delay, Some((&node, value)))?;
         return Ok(());
     }
