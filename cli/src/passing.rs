@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use rota_cib::change::{Author, Change, Configure, diff};
 use rota_cib::{Cib, Text};
-use rota_ids::leaf;
+use rota_ids::{NodeName, leaf};
 use rota_node::report::StatusReport;
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -95,28 +95,51 @@ pub fn stop_first(
     if is_gone(&report, &outcome.deleted) {
         return Ok(false);
     }
+    let mut going = report.resources.iter().filter(|one| is_among(&one.id, &outcome.deleted));
+    if let Some(one) = going.find(|one| !one.nodes.is_empty() && (one.blocked || !one.managed)) {
+        let (id, is) = (leaf(&one.id), if one.blocked { "blocked" } else { "not managed" });
+        return Err(Error::Refused(format!(
+            "{id} is {is}, and would not be stopped; nothing has changed. 'rota status {id}' says more; --force \
+             deletes it as it is"
+        )));
+    }
     let author = Author { client: "rota".into(), ..Author::default() };
     let (base, edits) = (Some(cib.header.version), diff(&cib.config, stopped));
     match client.change(&Change::Configure(Configure { base, edits, force: true, author })) {
         Err(Error::Stale(_)) => return Ok(true),
         done => done?,
     };
-    let before = settled::Before { cib, fenced: Some(report.fencing_history) };
+    let before = settled::Before { cib, fenced: Some(report.fencing_history.clone()) };
     let check = |client: &mut Client| settled::check(client, words, &before);
     let ended = wait_until_gone(client, &outcome.deleted, edit::patience(outcome), &check);
-    if is_gone(&client.status()?, &outcome.deleted) {
+    let now = client.status()?;
+    if is_gone(&now, &outcome.deleted) {
+        let was_there = |host: &NodeName| {
+            let mut going =
+                report.resources.iter().filter(|one| is_among(&one.id, &outcome.deleted));
+            going.any(|one| one.nodes.contains(host))
+        };
+        let fenced = now.fencing_history.iter().filter(|one| one.proven && was_there(&one.target));
+        for new in fenced.filter(|one| !report.fencing_history.contains(one)) {
+            eprintln!("{}", settled::was_fenced(new.target.as_str()));
+        }
         return Ok(true);
     }
     let why = ended.err().map_or_else(|| "it still runs".to_owned(), |error| error.to_string());
     Err(Error::Unsettled(format!(
-        "{why}. So it is disabled, and still configured: mend that and delete it again, or with --force as it is"
+        "{why}. So it is disabled and tied to nothing else, and still configured: mend that and delete it again, or \
+         with --force as it is; 'rota history' has what it was"
     )))
 }
 
 /// Whether nothing runs of what was or will be deleted.
 fn is_gone(report: &StatusReport, deleted: &[Text]) -> bool {
     let mut active = report.resources.iter().filter(|one| !one.nodes.is_empty());
-    !active.any(|one| deleted.iter().any(|id| id == leaf(&one.id)))
+    !active.any(|one| is_among(&one.id, deleted))
+}
+
+fn is_among(instance: &str, ids: &[Text]) -> bool {
+    ids.iter().any(|id| id == leaf(instance))
 }
 
 /// Waits until the cluster has stopped what is no longer configured, whatever else it is busy with. `asked` is

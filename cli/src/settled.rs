@@ -85,6 +85,11 @@ fn left_on(view: &View, words: &[&str], own: &str) -> Option<String> {
     })
 }
 
+/// What is said of a host that a stop has cost.
+pub fn was_fenced(host: &str) -> String {
+    format!("{host}, where it ran, was fenced meanwhile   -> rota history {host}")
+}
+
 /// Why resources do not run or are left alone, by their ids.
 pub fn reasons(cib: &Cib, report: &StatusReport) -> Vec<(Text, String)> {
     let options = report.restraint.clone().into_options(rota_settings::system_zone());
@@ -109,7 +114,9 @@ impl Asked<'_> {
                 let why = reasons.iter().find(|(known, _)| *known == one.full_id);
                 let why = match why {
                     // That it is disabled is why it should stop, not why it does not.
-                    _ if one.is_active() && one.blocked => format!("   -> rota status {}", one.id),
+                    _ if one.is_active() && (one.blocked || one.failed && self.ends_it()) => {
+                        format!("   -> rota status {}", one.id)
+                    }
                     _ if one.is_active() && !one.managed => {
                         format!(": nobody manages it there   -> rota resource why {}", one.id)
                     }
@@ -130,6 +137,12 @@ impl Asked<'_> {
                 true => format!("{id} is stopped."),
                 false => format!("{id} runs on {}.", Vec::from_iter(places).join(", ")),
             });
+            let promoted = instances.iter().filter(|one| one.role == Role::Promoted);
+            let places: BTreeSet<&str> =
+                promoted.flat_map(|one| &one.nodes).map(Text::as_str).collect();
+            if !places.is_empty() {
+                lines.push(format!("{id} is promoted on {}.", Vec::from_iter(places).join(", ")));
+            }
         }
         Ok(lines)
     }
@@ -139,12 +152,8 @@ impl Asked<'_> {
         let named = self.named(view);
         let places: BTreeSet<&Text> =
             named.iter().flat_map(|id| self.places(self.before, id)).collect();
-        let hosts = fenced.iter().filter(|host| places.contains(host));
-        hosts
-            .map(|host| {
-                format!("{host}, where it ran, was fenced meanwhile   -> rota history {host}")
-            })
-            .collect()
+        let hosts = places.into_iter().filter(|host| fenced.contains(host));
+        hosts.map(|host| was_fenced(host)).collect()
     }
 
     /// Several can be switched on or off at once; else the first name is what the command is about.
@@ -205,6 +214,7 @@ impl Asked<'_> {
     fn misplaced(&self, view: &View, id: &str) -> Option<String> {
         let (now, before) = (self.places(view, id), self.places(self.before, id));
         let list = now.iter().map(|node| node.as_str()).collect::<Vec<_>>().join(", ");
+        let list = if list.is_empty() { "no node".to_owned() } else { list };
         let target = self.words.iter().find(|word| view.node(word).is_some());
         let is_on = |name: &str| now.iter().any(|node| *node == name);
         match (self.verb, target) {
@@ -292,7 +302,7 @@ mod tests {
         let (before, now) = (view("Started", 0), view("Stopped", 0));
         let asked = Asked { verb: "disable", words: &["web"], before: &before };
         assert_eq!(asked.paid(&now, &["n2".into()]), [""; 0]);
-        let told = asked.paid(&now, &["n1".into()]);
+        let told = asked.paid(&now, &["n1".into(), "n1".into()]);
         assert!(told.len() == 1 && told[0].starts_with("n1, where it ran, was fenced"), "{told:?}");
     }
 

@@ -23,7 +23,18 @@ fn several_services_stop_in_their_order_before_they_go() {
 }
 
 #[test]
-fn one_service_has_no_order_and_who_insists_does_not_wait() {
-    assert_eq!(meanwhile(&done("resource delete db")), "");
+fn one_service_stops_with_its_own_options_too_and_takes_nobody_along() {
+    let alone = meanwhile(&done("resource delete db"));
+    assert!(
+        alone.contains("db-meta_attributes-target-role") && !alone.contains("together"),
+        "{alone}"
+    );
+    let member = meanwhile(&done("resource delete ip"));
+    assert_eq!(member.matches("Stopped").count(), 1, "{member}");
+    assert!(member.find("id=\"www\"") < member.find("id=\"ip-meta_attributes\""), "{member}");
+}
+
+#[test]
+fn who_insists_does_not_wait() {
     assert_eq!(meanwhile(&done("resource delete g --force")), "");
 }

@@ -19,7 +19,7 @@ pub(super) fn exists(config: &Config, id: &str) -> bool {
     groups(config).any(|group| group.id == id)
 }
 
-fn group_mut<'c>(config: &'c mut Config, id: &str) -> Option<&'c mut Group> {
+pub(super) fn group_mut<'c>(config: &'c mut Config, id: &str) -> Option<&'c mut Group> {
     match find::find_mut(config, id) {
         Some(find::Found::Group(group)) => Some(group),
         _ => None,

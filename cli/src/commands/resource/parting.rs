@@ -1,7 +1,8 @@
-//! What is deleted stops first, in its order: that stands in the configuration, and goes with it.
+//! What is deleted stops first: its order, the time that its stop may take and what follows if that fails stand in
+//! the configuration, and go with it.
 //!
 //! A group of a volume and its filesystem was deleted. Both were stopped at once, the volume was in use and did not
-//! stop, and its host was fenced for that.
+//! stop, and its host was fenced for that. Another one was, since its database got 20 s to stop and not its 120.
 
 use std::collections::BTreeSet;
 
@@ -11,15 +12,10 @@ use rota_cib::resource::Resource;
 use rota_cib::{Config, Text};
 
 use super::super::{find, refs, sets};
+use super::group::group_mut;
 
-/// The configuration in which all that goes is stopped, if it is several services. Who stays does not wait for them,
-/// and runs on.
+/// The configuration in which all that goes is stopped. Who stays does not wait for it, and runs on.
 pub(super) fn stopped(config: &Config, gone: &BTreeSet<Text>) -> Option<Config> {
-    let is_whole = |resource: &&Resource| gone.contains(resource.id());
-    let whole: Vec<&Resource> = config.resources.iter().filter(is_whole).collect();
-    if whole.iter().map(|resource| resource.primitives().len()).sum::<usize>() < 2 {
-        return None;
-    }
     let all = config.resources.iter().flat_map(Resource::ids).map(Text::from);
     let staying: BTreeSet<Text> = all.filter(|id| !gone.contains(id)).collect();
     let names = |constraint: &Constraint, some: &BTreeSet<Text>| {
@@ -32,14 +28,19 @@ pub(super) fn stopped(config: &Config, gone: &BTreeSet<Text>) -> Option<Config> 
         .constraints
         .retain(|constraint| !names(constraint, gone) || !names(constraint, &staying));
     let mut ids = Ids::all(config);
-    for resource in whole {
-        // What is inside may have been enabled by itself, and would run on.
-        let inside = resource.ids().into_iter().filter(|id| *id != resource.id().as_str());
-        let roles = inside.map(|id| (id, "")).chain([(resource.id().as_str(), "Stopped")]);
-        for (id, role) in roles {
+    for resource in &config.resources {
+        let is_whole = gone.contains(resource.id());
+        let going = resource.ids().into_iter().filter(|id| gone.contains(*id));
+        for id in going {
+            // What is inside may have been enabled by itself, and would run on.
+            let role = if is_whole && id != resource.id().as_str() { "" } else { "Stopped" };
             let found = find::need(&mut stopped, id).ok()?;
             let base = format!("{id}-meta_attributes");
             sets::set_values(found.meta(), &base, &[("target-role", role)], &mut ids);
+        }
+        // Behind the last members of a group nobody stops with them.
+        if let Some(group) = resource.group().and_then(|group| group_mut(&mut stopped, &group.id)) {
+            group.members.sort_by_key(|member| gone.contains(&member.id));
         }
     }
     Some(stopped)
