@@ -1,5 +1,6 @@
 //! The daemon on this host, reached by its socket.
 
+mod document;
 mod doors;
 mod soon;
 
@@ -8,17 +9,17 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use hyper_util::rt::TokioIo;
+use rota_cib::Version;
 use rota_cib::change::{Change, NewValue};
-use rota_cib::{Cib, Version, xml};
 use rota_eyes::history::{Place, Record};
 use rota_fencing::reach::Reach;
 use rota_node::report::StatusReport;
 use rota_wire::admin::admin_client::AdminClient;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{
-    AlterRequest, ChangeReply, ChangeRequest, CibRequest, FenceRequest, HistoryRequest,
-    PrivateReply, PrivateRequest, RemoveNodeRequest, SetDelayedRequest, SetPrivateRequest,
-    StatusRequest, StopRequest, TryDevicesRequest, WaitRequest,
+    AlterRequest, ChangeReply, ChangeRequest, FenceRequest, HistoryRequest, PrivateReply,
+    PrivateRequest, RemoveNodeRequest, SetDelayedRequest, SetPrivateRequest, StatusRequest,
+    StopRequest, TryDevicesRequest, WaitRequest,
 };
 use soon::soon;
 use tokio::runtime::Runtime;
@@ -132,36 +133,6 @@ impl Client {
         let asked = self.admin.status(StatusRequest::default());
         let reply = self.runtime.block_on(soon(asked))?;
         Ok(reply.into_inner().json)
-    }
-
-    /// The CIB as XML.
-    ///
-    /// # Errors
-    /// When the daemon cannot answer.
-    pub fn cib_xml(&mut self) -> Result<Vec<u8>, Error> {
-        let reply = self.runtime.block_on(soon(self.admin.cib(CibRequest::default())))?;
-        Ok(reply.into_inner().xml)
-    }
-
-    /// The CIB.
-    ///
-    /// # Errors
-    /// When the daemon cannot answer.
-    pub fn cib(&mut self) -> Result<Cib, Error> {
-        self.cib_and_name(Histories::Wanted).map(|(cib, _)| cib)
-    }
-
-    /// The CIB, and the name of the node that answers.
-    ///
-    /// # Errors
-    /// When the daemon cannot answer.
-    pub fn cib_and_name(&mut self, histories: Histories) -> Result<(Cib, String), Error> {
-        let request = CibRequest { without_history: histories == Histories::LeftOut };
-        let reply = self.runtime.block_on(soon(self.admin.cib(request)))?;
-        let reply = reply.into_inner();
-        let cib = xml::read_known(&reply.xml)
-            .map_err(|error| Error::Refused(format!("the daemon's CIB cannot be read: {error}")))?;
-        Ok((cib, reply.via))
     }
 
     /// Asks for a change and waits until it is committed.

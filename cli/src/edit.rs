@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use rota_cib::change::Author;
+use rota_cib::change::{Author, Change, Configure, Edit, Place, diff};
 use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
 use rota_node::report::Restraint;
@@ -73,19 +73,20 @@ fn on_cluster(words: &[String]) -> Result<Outcome, Error> {
 /// When it is refused.
 pub fn make(client: &mut Client, words: &[String]) -> Result<(Outcome, Cib), Error> {
     for attempt in 1..=ATTEMPTS {
-        let (cib, via) = match commands::needs(words) {
-            Needs::Nothing | Needs::NoCluster => (Cib::default(), None),
-            Needs::Configuration => client.cib_and_name(Histories::LeftOut).map(known)?,
-            Needs::Histories => client.cib_and_name(Histories::Wanted).map(known)?,
+        let (outcome, cib) = match on_excerpt(client, words)? {
+            Some(worked_out) => worked_out,
+            None => on_whole(client, words)?,
         };
-        let restraint = restraint(client, &cib)?;
-        let outcome = work_out(words, &cib, via.as_deref().zip(Some(&restraint)))?;
         if passing::stop_first(client, words, &outcome, &cib)? {
             continue;
         }
         let author = Author { client: "rota".into(), ..Author::default() };
         let mut refused = None;
-        for change in outcome.changes_for(&cib, author) {
+        let mut changes = outcome.changes_for(&cib, author);
+        if changes.is_empty() && commands::is_change(words) {
+            changes.push(nothing_since(&cib));
+        }
+        for change in changes {
             if let Err(error) = client.change(&change) {
                 refused = Some(error);
                 break;
@@ -99,6 +100,38 @@ pub fn make(client: &mut Client, words: &[String]) -> Result<(Outcome, Cib), Err
         }
     }
     Err(Error::Refused("the configuration keeps changing; try again".to_owned()))
+}
+
+/// A change of nothing, which is refused as stale if the configuration is another by now. That something is so
+/// already only the leader can say: this node may not have heard yet that somebody has changed it back.
+pub fn nothing_since(cib: &Cib) -> Change {
+    Change::Configure(Configure { base: Some(cib.header.version), ..Configure::default() })
+}
+
+fn on_whole(client: &mut Client, words: &[String]) -> Result<(Outcome, Cib), Error> {
+    let (cib, via) = match commands::needs(words) {
+        Needs::Nothing | Needs::NoCluster => (Cib::default(), None),
+        Needs::Named | Needs::Configuration => {
+            client.cib_and_name(Histories::LeftOut).map(known)?
+        }
+        Needs::Histories => client.cib_and_name(Histories::Wanted).map(known)?,
+    };
+    let restraint = restraint(client, &cib)?;
+    Ok((work_out(words, &cib, via.as_deref().zip(Some(&restraint)))?, cib))
+}
+
+/// None if the command needs the whole. Only that is a reason for a refusal: what seems to be missing may have
+/// been left out.
+fn on_excerpt(client: &mut Client, words: &[String]) -> Result<Option<(Outcome, Cib)>, Error> {
+    let Some(ids) = commands::about(words) else { return Ok(None) };
+    let (cib, via) = client.cib_about(ids)?;
+    let outcome = work_out(words, &cib, Some((&via, &Restraint::default()))).ok();
+    // Whatever else than one resource in its own place might take away what was left out.
+    let is_safe = |outcome: &Outcome| {
+        let edits = outcome.config.iter().flat_map(|config| diff(&cib.config, config));
+        edits.into_iter().all(|edit| matches!(edit, Edit::Put { place: Place::Same, .. }))
+    };
+    Ok(outcome.filter(is_safe).map(|outcome| (outcome, cib)))
 }
 
 /// Whom the DC does not fence. Only where something has failed is that worth a second question.

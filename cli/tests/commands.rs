@@ -12,6 +12,8 @@ mod complete;
 mod counting;
 #[path = "commands/everyday.rs"]
 mod everyday;
+#[path = "commands/excerpt.rs"]
+mod excerpt;
 #[path = "commands/golden.rs"]
 mod golden;
 #[path = "commands/grammar.rs"]

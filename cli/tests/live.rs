@@ -2,9 +2,14 @@
 
 #![expect(clippy::unwrap_used, reason = "a test may fail")]
 
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
+
+use nix::unistd::{Group, User, geteuid};
 
 const ROTA: &str = env!("CARGO_BIN_EXE_rota");
 
@@ -260,6 +265,8 @@ fn what_is_deleted_together_stops_in_its_order() {
         }
     });
     assert!(!state("mount").exists() && !state("volume").exists());
+    cluster.good("resource unmanage web");
+    cluster.bad("resource delete web", "nothing has changed");
     let left = cluster.good("resource config");
     assert!(!left.contains("storage") && !left.contains("volume"), "{left}");
 }
@@ -314,6 +321,23 @@ fn a_document_with_two_equal_ids_does_not_get_in() {
     std::fs::write(cluster.path("part.xml"), part).unwrap();
     cluster.bad("cluster cib-push part.xml scope=resources --force", "in use already");
     cluster.good("config");
+}
+
+#[test]
+fn who_changes_one_resource_leaves_the_others_and_may_name_them() {
+    let Some(cluster) = Cluster::start() else { return };
+    for id in ["a", "b", "c"] {
+        cluster.good(&format!("resource create {id} ocf:pacemaker:Dummy --force --disabled"));
+    }
+    cluster.good("constraint order a then b");
+    cluster.good("tag create both a c");
+    cluster.good("resource meta b priority=7");
+    cluster.good("resource unmanage both");
+    cluster.bad("resource disable bb", "'b'");
+    let said = cluster.good("config");
+    for (text, times) in [("priority=7", 1), ("is-managed=false", 2), ("'a' then start", 1)] {
+        assert_eq!(said.matches(text).count(), times, "{text} in {said}");
+    }
 }
 
 /// Where systemd runs the daemon, its log is the journal; a file may be left from before.
@@ -479,4 +503,56 @@ fn failures_go_with_their_resource() {
     for shown in [cluster.good("status"), cluster.good("compat crm_mon -1 -f")] {
         assert!(!shown.contains("doomed") && !shown.contains("absent"), "{shown}");
     }
+}
+
+#[test]
+fn an_alert_hears_what_an_agent_did() {
+    let Some(cluster) = Cluster::start() else { return };
+    // Alert agents do not run as root.
+    let (agent, heard) = (cluster.path("alert"), cluster.path("heard"));
+    std::fs::write(&heard, "").unwrap();
+    std::fs::set_permissions(&heard, Permissions::from_mode(0o666)).unwrap();
+    std::fs::set_permissions(cluster.path(""), Permissions::from_mode(0o755)).unwrap();
+    let script = "#!/bin/sh\necho $CRM_alert_task $CRM_alert_rsc >>\"$CRM_alert_recipient\"\n";
+    rota_test_programs::write_program(&agent, script);
+    cluster.good(&format!("alert create id=ear path={}", agent.display()));
+    cluster.good(&format!("alert recipient add ear value={}", heard.display()));
+    cluster.good("resource create web ocf:test:None --force");
+    let deadline = Instant::now() + Duration::from_secs(30);
+    while !std::fs::read_to_string(&heard).unwrap().contains(" web") {
+        assert!(Instant::now() < deadline, "no alert: {}", cluster.good("status"));
+        std::thread::sleep(Duration::from_millis(20));
+    }
+}
+
+#[test]
+fn access_rules_bind_whoever_is_not_root() {
+    let group = Group::from_name("haclient").unwrap().filter(|_| geteuid().is_root());
+    let Some((user, group)) = User::from_name("nobody").unwrap().zip(group) else {
+        assert!(std::env::var_os("CI").is_none(), "CI has root and the group haclient");
+        return eprintln!("skipped: it takes root and the group haclient");
+    };
+    let Some(cluster) = Cluster::start() else { return };
+    for directory in ["", "etc"] {
+        std::fs::set_permissions(cluster.path(directory), Permissions::from_mode(0o755)).unwrap();
+    }
+    let may = |words: &str| {
+        // The program may lie where only root can go.
+        let mut command = Command::new("/proc/self/fd/0");
+        command.arg0("rota").stdin(std::fs::File::open(ROTA).unwrap()).args(words.split(' '));
+        command.uid(user.uid.as_raw()).gid(group.gid.as_raw()).current_dir("/");
+        let done = command.env("ROTA_SOCKET", cluster.path("etc/run/rota.sock")).output().unwrap();
+        done.status.success().then_some(()).ok_or_else(|| String::from_utf8(done.stderr).unwrap())
+    };
+    cluster.good("resource create web ocf:test:None --force --disabled");
+    assert_eq!(may("property set batch-limit=7"), Ok(()));
+    cluster.good("acl role create reader read xpath /cib");
+    cluster.good("acl role create operator write id web");
+    cluster.good("acl user create nobody reader");
+    cluster.good("acl enable");
+    for words in ["property set batch-limit=8", "stonith fence n1", "resource unmanage web"] {
+        assert!(may(words).is_err_and(|why| why.contains("roles")), "{words}: {:?}", may(words));
+    }
+    cluster.good("acl role assign operator to nobody");
+    assert_eq!(may("resource unmanage web"), Ok(()));
 }

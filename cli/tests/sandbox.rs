@@ -172,6 +172,17 @@ fn slow_a_host_without_power_is_fenced_and_its_service_moves() {
     sandbox.until_all_are_back();
     assert_eq!(sandbox.answer(), after);
 
+    // Who asks for it is told the proof, though the host is on again by then.
+    let asking = after.split_whitespace().next().unwrap();
+    let told = sandbox.say(&["exec", asking, "stonith", "fence", &host]);
+    assert!(told.contains(&format!("{host}: proven off: ")), "{told}");
+    sandbox.until_all_are_back();
+    sandbox.say(&["exec", asking, "stonith", "fence", &host, "--off"]);
+    let told = sandbox.say(&["exec", asking, "compat", "stonith_admin", "-H", &host]);
+    assert!(told.contains(&format!("was able to turn off node {host}")), "{told}");
+    sandbox.say(&["power", &host, "on"]);
+    sandbox.until_all_are_back();
+
     // People do things twice. A host that cannot rejoin is missed by nobody, and not waited for.
     sandbox.say(&["cut", &host]);
     sandbox.say(&["cut", &host]);
@@ -420,6 +431,23 @@ fn slow_changes_that_are_made_at_the_same_time_are_all_kept() {
     for writer in ["a", "b", "c", "d"] {
         assert!(config.contains(&format!("  {writer}={EACH}\n")), "{config}");
     }
+}
+
+/// `disable` on a host that had not heard of the `enable` a moment before was "done", and the service ran.
+#[test]
+fn slow_a_host_that_lags_does_not_say_that_something_is_so_already() {
+    let sandbox = Sandbox::new();
+    sandbox.say(&["up"]);
+    let on = |node: &str, line: &str| {
+        sandbox.run(&[vec!["exec", node], line.split(' ').collect()].concat())
+    };
+    for line in ["property set stonith-enabled=false --force", "node standby n3 --wait=60"] {
+        assert!(on("n3", line).status.success(), "{line}");
+    }
+    sandbox.say(&["cut", "n3"]);
+    assert!(on("n1", "node unstandby n3").status.success());
+    assert!(!on("n3", "node standby n3").status.success(), "nobody else knows of it");
+    assert!(on("n3", "node attribute").status.success(), "a question needs no quorum");
 }
 
 /// An agent that starts when it is let: well, or with a failure.

@@ -128,6 +128,8 @@ pub enum Needs {
     NoCluster,
     /// Nothing of it: what it asks for is the same whatever the cluster has.
     Nothing,
+    /// The resources that it names, if it is given no option: see [`super::about`].
+    Named,
     /// What people configured; [`rota_cib::Cib::without_history`] will do.
     Configuration,
     /// What agents did, too: where a resource is active, what failed.

@@ -152,12 +152,54 @@ pub fn members_of(config: &Config, name: &str) -> Result<Vec<Text>, UserError> {
     Ok(ids.iter().flat_map(|id| find::primitives_of(config, id)).collect())
 }
 
+/// Whether a command is there to change something, though it may have found nothing to change. Some tell what
+/// there is unless they are given a value.
+pub fn is_change(args: &[String]) -> bool {
+    const ALWAYS: [&str; 16] = [
+        "add",
+        "assign",
+        "ban",
+        "clear",
+        "delete|remove",
+        "disable",
+        "enable",
+        "maintenance",
+        "manage",
+        "meta",
+        "safe-disable",
+        "standby",
+        "unmaintenance",
+        "unmanage",
+        "unstandby",
+        "update",
+    ];
+    const WITH_VALUES: [&str; 3] = ["attribute", "defaults", "utilization"];
+    Asked::read(args).is_ok_and(|Asked { verb, words }| {
+        let last = verb.name.rsplit(' ').next().unwrap_or_default();
+        let has_value = words.words().iter().any(|word| word.contains('='));
+        let changes = ALWAYS.contains(&last) || has_value && WITH_VALUES.contains(&last);
+        changes && !words.has("--dry-run") && !words.has("--simulate")
+    })
+}
+
+/// The resources whose [`Config::excerpt`] will do for a command in place of the whole, unless it is refused
+/// there. Options ask for more: what else is touched, where it runs, that errors are let in.
+pub fn about(args: &[String]) -> Option<Vec<String>> {
+    let asked = Asked::read(args).ok().filter(|asked| asked.verb.needs == Needs::Named)?;
+    let ids = asked.words.words().iter().filter(|word| !word.contains('='));
+    asked.words.is_plain().then(|| ids.map(|id| (*id).to_owned()).collect())
+}
+
 /// What a command must be given of the Cib; without a command, nothing.
 pub fn needs(args: &[String]) -> Needs {
     match Asked::read(args) {
         // Plans are made from what runs.
         Ok(asked) if Wish::of(&asked).is_any() => Needs::Histories,
         Ok(asked) if asked.verb.name == "property set" => property::needs(asked.words.words()),
+        // Who waits is told what became of the hosts where it ran.
+        Ok(asked) if asked.verb.needs == Needs::Named && asked.words.has("--wait") => {
+            Needs::Histories
+        }
         Ok(asked) => asked.verb.needs,
         Err(_) => Needs::NoCluster,
     }

@@ -170,6 +170,11 @@ impl<'a> Words<'a> {
         &self.words
     }
 
+    /// Whether there are no options.
+    pub(super) fn is_plain(&self) -> bool {
+        self.options.is_empty()
+    }
+
     /// Whether an option is there.
     pub fn has(&self, name: &str) -> bool {
         self.asked.borrow_mut().push(name.to_owned());

@@ -202,7 +202,7 @@ pub fn set(
         Scope::Properties | Scope::ResourceDefaults | Scope::OperationDefaults => {
             match option_change(cib, scope, filter, &name, value) {
                 Some(change) => change,
-                None => return Ok(()),
+                None => return source.is_so_already(cib),
             }
         }
     };

@@ -207,6 +207,17 @@ impl Source {
         }
     }
 
+    /// There was nothing to change in this: see [`crate::edit::nothing_since`].
+    ///
+    /// # Errors
+    /// When the cluster's configuration is another by now, or nobody can say.
+    pub fn is_so_already(&mut self, cib: &Cib) -> Result<(), Failure> {
+        match self {
+            Self::Cluster { .. } => self.change(&crate::edit::nothing_since(cib)),
+            Self::File { .. } => Ok(()),
+        }
+    }
+
     /// Writes the whole document into the file. It stays the same file: clients keep it open while
     /// tools work on it, and read the result from there.
     ///

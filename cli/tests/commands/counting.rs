@@ -37,7 +37,7 @@ const SHOP: &str = r#"<cib validate-with="pacemaker-3.9" epoch="5" num_updates="
 
 const NOW: WallTime = WallTime(1_714_564_800);
 
-fn shop(defaults: &str) -> Cib {
+pub fn shop(defaults: &str) -> Cib {
     let defaults = match defaults {
         "" => String::new(),
         pairs => format!("<meta_attributes id=\"d\">{pairs}</meta_attributes>"),

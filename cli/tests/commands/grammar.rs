@@ -186,3 +186,15 @@ fn whatever_the_page_asks_for_is_a_command() {
         assert!(read.is_ok(), "{}: {:?}", words.join(" "), read.err());
     }
 }
+
+/// A question is answered without a quorum; that a change is needless is not.
+#[test]
+fn changes_are_told_from_questions() {
+    let is_change = |line: &str| crate::commands::is_change(&crate::stories::words(line));
+    for line in ["node standby", "resource clear a", "node attribute n1 a=", "stonith disable f"] {
+        assert!(is_change(line), "{line}");
+    }
+    for line in ["node attribute", "resource status node=n1", "resource disable a --simulate"] {
+        assert!(!is_change(line), "{line}");
+    }
+}

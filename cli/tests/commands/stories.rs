@@ -93,7 +93,7 @@ fn answer(cib: &mut Cib, line: &str) -> String {
     // What the program does when it is given less must come to the same.
     let less = match needs(&words[1..]) {
         Needs::Nothing | Needs::NoCluster => Cib::default(),
-        Needs::Configuration => cib.without_history(),
+        Needs::Named | Needs::Configuration => cib.without_history(),
         Needs::Histories => cib.clone(),
     };
     let again = run(&words[1..], &Context { cib: &less, ..context });

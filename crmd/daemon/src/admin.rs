@@ -159,7 +159,7 @@ impl Admin for Desk {
 
     async fn cib(&self, request: Request<CibRequest>) -> Result<Response<CibReply>, Status> {
         let (_, access) = self.admit(&request, Need::Part).await?;
-        let without_history = request.into_inner().without_history;
+        let CibRequest { without_history, about } = request.into_inner();
         let sight = self.inputs.look(|node, _| Sight::of(node)).await.ok_or_else(ending)?;
         let xml = aside(move || {
             let mut cib = if without_history {
@@ -169,7 +169,13 @@ impl Admin for Desk {
             };
             cib.header.have_quorum = Some(sight.quorum);
             cib.header.dc_uuid = sight.leader.map(|id| id.to_string().into());
-            let seen = access.visible(Arc::new(cib))?;
+            let mut seen = access.visible(Arc::new(cib))?;
+            let about: Vec<_> = about.iter().map(Into::into).collect();
+            if !about.is_empty()
+                && let Some(excerpt) = seen.config.excerpt(&about)
+            {
+                Arc::make_mut(&mut seen).config = excerpt;
+            }
             Ok(rota_cib::xml::write(&seen).into())
         });
         Ok(Response::new(CibReply { xml: xml.await?, via: self.settings.node.clone() }))

@@ -85,13 +85,14 @@ pub(super) const VERBS: &[Verb] = &[
         .needing(Needs::NoCluster),
     Verb::edit("resource agents", "[CLASS[:PROVIDER]]", "names of agents", catalog::agents)
         .needing(Needs::NoCluster),
-    Verb::edit("resource enable", "ID…", "let it run", enable),
+    Verb::edit("resource enable", "ID…", "let it run", enable).needing(Needs::Named),
     Verb::edit(
         "resource disable",
         "ID… [--safe] [--simulate] [--brief] [--no-strict]",
         "stop it, and keep it stopped; with --safe only if nothing else is touched",
         disable,
-    ),
+    )
+    .needing(Needs::Named),
     Verb::edit(
         "resource safe-disable",
         "ID… [--simulate] [--brief] [--no-strict]",
@@ -165,7 +166,8 @@ pub(super) const VERBS: &[Verb] = &[
         "look at it here by hand",
         Live::Debug,
     ),
-    Verb::edit("resource meta", "ID NAME=VALUE…", "how the cluster treats it", meta),
+    Verb::edit("resource meta", "ID NAME=VALUE…", "how the cluster treats it", meta)
+        .needing(Needs::Named),
     Verb::edit(
         "resource op add",
         "ID ACTION [NAME=VALUE…]",
@@ -211,8 +213,10 @@ pub(super) const VERBS: &[Verb] = &[
         |work, words| clone::clone(work, words, true),
     ),
     Verb::edit("resource unclone", "ID", "run it once again", clone::unclone),
-    Verb::edit("resource manage", "ID… [--monitor]", "let the cluster act on it", state::manage),
-    Verb::edit("resource unmanage", "ID… [--monitor]", "leave it as it is", state::unmanage),
+    Verb::edit("resource manage", "ID… [--monitor]", "let the cluster act on it", state::manage)
+        .needing(Needs::Named),
+    Verb::edit("resource unmanage", "ID… [--monitor]", "leave it as it is", state::unmanage)
+        .needing(Needs::Named),
     Verb::edit(
         "resource utilization",
         "[ID [NAME=VALUE…]]",

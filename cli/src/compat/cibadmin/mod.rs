@@ -361,7 +361,8 @@ pub fn commit(source: &mut Source, call: &str, old: &Element, mut new: Element) 
     if is_same_config {
         // A whole document may carry another status; what runs where is found out, not written.
         return if after.status == before.status || call == "replace" {
-            Ok(())
+            let is_raised = after.header.version.admin_epoch > before.header.version.admin_epoch;
+            if is_raised { Ok(()) } else { source.is_so_already(&before) }
         } else {
             let why = "the status of a live cluster is found out, not written; see crm_attribute \
                        and crm_resource --cleanup";

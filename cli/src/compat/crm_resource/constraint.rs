@@ -212,7 +212,7 @@ pub fn clear(
         }
     }
     if gone.is_empty() {
-        return Ok(());
+        return source.is_so_already(cib);
     }
     let remove = |id: &Text| Edit::Remove { list: List::Constraints, id: id.clone() };
     let edits = gone.iter().map(remove).collect();

@@ -266,8 +266,8 @@ pub fn delete(source: &mut Source, cib: &Cib, id: &str, name: &str, args: &Args)
     let kind = Kind::of(args);
     let (target, whose) = target(cib, id, name, kind, args);
     let mut resource = find(cib, &target)?.clone();
-    let Some(all) = sets(&mut resource, &target, kind) else { return Ok(()) };
-    let Some((set, pair)) = place(all, name, args)? else { return Ok(()) };
+    let Some(all) = sets(&mut resource, &target, kind) else { return source.is_so_already(cib) };
+    let Some((set, pair)) = place(all, name, args)? else { return source.is_so_already(cib) };
     let pair_id = all[set].pairs.remove(pair).id;
     put(source, resource)?;
     whose.tell("deletion", name, &target, id);

@@ -1,0 +1,52 @@
+//! The CIB, whole or in part.
+
+use rota_cib::{Cib, xml};
+use rota_wire::admin::CibRequest;
+
+use super::soon::soon;
+use super::{Client, Histories};
+use crate::error::Error;
+
+impl Client {
+    /// The CIB as XML.
+    ///
+    /// # Errors
+    /// When the daemon cannot answer.
+    pub fn cib_xml(&mut self) -> Result<Vec<u8>, Error> {
+        let reply = self.runtime.block_on(soon(self.admin.cib(CibRequest::default())))?;
+        Ok(reply.into_inner().xml)
+    }
+
+    /// The CIB.
+    ///
+    /// # Errors
+    /// When the daemon cannot answer.
+    pub fn cib(&mut self) -> Result<Cib, Error> {
+        self.cib_and_name(Histories::Wanted).map(|(cib, _)| cib)
+    }
+
+    /// The CIB, and the name of the node that answers.
+    ///
+    /// # Errors
+    /// When the daemon cannot answer.
+    pub fn cib_and_name(&mut self, histories: Histories) -> Result<(Cib, String), Error> {
+        let without_history = histories == Histories::LeftOut;
+        self.cib_as_asked(CibRequest { without_history, about: Vec::new() })
+    }
+
+    /// The same without histories, and perhaps no more than [`rota_cib::Config::excerpt`] of these resources.
+    ///
+    /// # Errors
+    /// When the daemon cannot answer.
+    pub fn cib_about(&mut self, about: Vec<String>) -> Result<(Cib, String), Error> {
+        self.cib_as_asked(CibRequest { without_history: true, about })
+    }
+
+    fn cib_as_asked(&mut self, request: CibRequest) -> Result<(Cib, String), Error> {
+        let reply = self.runtime.block_on(soon(self.admin.cib(request)))?;
+        let reply = reply.into_inner();
+        let cib = xml::read_known(&reply.xml)
+            .map_err(|error| Error::Refused(format!("the daemon's CIB cannot be read: {error}")))?;
+        Ok((cib, reply.via))
+    }
+}
