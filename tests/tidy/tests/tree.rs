@@ -149,8 +149,9 @@ fn functions_and_files_stay_short() {
 }
 
 #[test]
-fn the_tests_that_the_threat_model_names_are_there() {
-    let text = fs::read_to_string(top().join("SECURITY.md")).expect("SECURITY.md");
+fn the_tests_that_the_threat_model_and_the_list_of_faults_name_are_there() {
+    let pages = ["SECURITY.md", "tests/FAULTS.md"];
+    let text = pages.map(|page| fs::read_to_string(top().join(page)).expect(page)).concat();
     let is_test = |word: &&str| word.matches('_').count() > 2;
     let mut missing: BTreeSet<&str> = text.split('`').skip(1).step_by(2).filter(is_test).collect();
     assert!(missing.len() > 10, "{missing:?}");
