@@ -32,15 +32,6 @@ impl Pieces {
             }
             let first = rng.index(then);
             let order = [None, Some("Mandatory"), Some("Optional")][rng.index(3)];
-            // A clone that waits for a promotion may be placed where it never starts. Who is to be beside it and
-            // does not wait for it starts there all the same, with Pacemaker too.
-            let is_promotable =
-                |place: usize| matches!(self.pieces[place].kind, Kind::Promotable(_));
-            let waits = |tie: &Tie| {
-                tie.then == first && tie.order == Some("Mandatory") && is_promotable(tie.first)
-            };
-            let is_held = self.pieces[first].is_clone() && self.ties.iter().any(waits);
-            let order = if is_held { Some("Mandatory") } else { order };
             // In peace everything has to run, and clones everywhere.
             let colocation = match (self.pieces[first].kind, self.pieces[then].is_clone()) {
                 (Kind::Clone | Kind::ClonedGroup(_), _) => Some("INFINITY"),
@@ -50,5 +41,21 @@ impl Pieces {
             self.ties.push(Tie { first, then, order, colocation });
         }
         self.ties.sort_by_key(|tie| tie.then);
+        self.wait_for_what_may_never_start();
+    }
+
+    /// An instance that waits for a promotion on its own host is placed also where there is none. Who is to be
+    /// beside it and does not wait for it starts there all the same, with Pacemaker too.
+    fn wait_for_what_may_never_start(&mut self) {
+        let mut held = vec![false; self.pieces.len()];
+        for tie in &mut self.ties {
+            if held[tie.first] && tie.colocation == Some("INFINITY") {
+                tie.order = Some("Mandatory");
+            }
+            let is_promotable = matches!(self.pieces[tie.first].kind, Kind::Promotable(_));
+            held[tie.then] |= (is_promotable || held[tie.first])
+                && tie.order == Some("Mandatory")
+                && self.pieces[tie.then].is_clone();
+        }
     }
 }
