@@ -320,10 +320,11 @@ impl Entry {
 }
 
 impl Proposal {
-    /// The resource of which it tells that an operation has ended.
+    /// The resource of which it tells that an operation has ended, or is repeated no more.
     pub(crate) fn result_of(&self) -> Option<&Text> {
         match &self.entry {
             Entry::Result(result) if result.recorded => Some(&result.resource),
+            Entry::Cancelled { resource, .. } => Some(resource),
             _ => None,
         }
     }
