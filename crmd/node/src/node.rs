@@ -31,7 +31,7 @@ use crate::following::Following;
 use crate::local::Local;
 use crate::logged::Logged;
 use crate::minority::Minority;
-use crate::order::OrderId;
+use crate::order::{OrderId, Token};
 use crate::proposals::{Proposals, Purpose};
 use crate::recall::recall;
 use crate::retries::Retries;
@@ -106,6 +106,8 @@ pub struct Node<S: LogStore> {
     waiting_for_idle: Vec<RequestId>,
     leaving: bool,
     departing: Option<Departing>,
+    /// The plan that lets this node leave, and knew nothing of a service here.
+    put_off: Option<Token>,
     snapshot_wanted: bool,
     /// Whether what was begun in this boot is known; else it has to be looked for.
     knows_itself: bool,
@@ -158,6 +160,7 @@ impl<S: LogStore> Node<S> {
             waiting_for_idle: Vec::new(),
             leaving: false,
             departing: None,
+            put_off: None,
             snapshot_wanted: false,
             knows_itself,
             retries: Retries::default(),

@@ -316,6 +316,39 @@ fn what_was_refreshed_and_deleted_at_once_is_stopped_all_the_same() {
     until(&mut world, 20 * SECOND, "it runs for ever", |w| w.active("extra").is_empty());
 }
 
+/// The same, and its host is shut down: no plan knew of anything there, and it said goodbye with the service running.
+#[test]
+fn what_nobody_knows_of_is_stopped_before_the_goodbye() {
+    for round in 0..4 {
+        let (mut world, host) = with_an_extra_service();
+        world.run_for(450 * MS * round);
+        let (resource, filter) = ("extra".into(), OperationFilter::All);
+        world.administer(Deed::Delete);
+        world.change(Change::ForgetOperations { resource, node: None, filter });
+        world.later(0, What::Client(Step::Leave(host)));
+        until(&mut world, 10 * SECOND, "it does not leave", |w| w.hosts[host].daemon.is_none());
+        fine(&world);
+    }
+}
+
+/// The letter that told of the end of a monitor was written again after the next monitor had begun: the log
+/// forgot that one, and what it had found.
+#[test]
+fn the_end_of_a_monitor_is_told_before_the_beginning_of_the_next() {
+    let mut world = cluster(vec![Piece::plain("web", Kind::Clone)], Vec::new());
+    world.loses = Some(|letter| {
+        let Message::Propose(bytes) = letter else { return false };
+        matches!(Proposal::decode(bytes).expect("it can be read").entry, Entry::Cancelled { .. })
+    });
+    for on in [true, false] {
+        world.administer(Deed::Maintenance(on));
+        world.run_for(150 * MS);
+    }
+    world.loses = None;
+    world.run_for(30 * SECOND);
+    peace(&world);
+}
+
 #[test]
 fn what_was_deleted_while_its_daemon_lost_its_memory_is_stopped_all_the_same() {
     let (mut world, host) = with_an_extra_service();

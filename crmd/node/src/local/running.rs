@@ -55,6 +55,11 @@ impl Begun {
         !then.is_empty() && !now.is_empty() && then != now || self.is_another(op)
     }
 
+    /// Whether no configuration names it any more.
+    fn is_orphan(&self, cib: &Cib) -> bool {
+        !self.resource.is_empty() && cib.config.resource_holding(leaf(&self.resource)).is_none()
+    }
+
     /// Whether another agent is to look after it now.
     fn is_another(&self, op: &ResourceOp) -> bool {
         (&self.class, &self.provider, &self.agent) != (&op.class, &op.provider, &op.agent)
@@ -165,12 +170,9 @@ impl Running {
         let own = cib.status.nodes.iter().filter(|state| state.uname == node.0);
         let known: BTreeSet<&Text> =
             own.flat_map(|state| &state.history).map(|history| &history.id).collect();
-        let begun = self.0.iter().filter(|(_, begun)| !begun.resource.is_empty());
-        begun
-            .filter(|(_, begun)| !known.contains(&begun.resource))
-            .filter(|(_, begun)| cib.config.resource_holding(leaf(&begun.resource)).is_none())
-            .map(|(name, begun)| begun.look(name))
-            .collect()
+        let begun = self.0.iter().filter(|(_, begun)| !known.contains(&begun.resource));
+        let strays = begun.filter(|(_, begun)| begun.is_orphan(cib));
+        strays.map(|(name, begun)| begun.look(name)).collect()
     }
 
     /// Writes it into a Cib that is to be planned with, as found running on this node: all, or what its
@@ -298,6 +300,16 @@ impl Local {
         let services = stops.iter().filter(|stop| stop.class != "stonith");
         services.for_each(|stop| self.running.learn(stop));
         self.changed = true;
+    }
+
+    /// Whether something was begun here that no configuration names any more.
+    pub fn has_orphans(&self, cib: &Cib) -> bool {
+        self.running.0.values().any(|begun| begun.is_orphan(cib))
+    }
+
+    /// Whether no history knows of it either, though it may be looked for by now.
+    pub fn has_strays(&self, cib: &Cib) -> bool {
+        !self.running.strays(cib, &self.name).is_empty()
     }
 
     /// What has to be run to look for services that were begun here and that nobody else knows of.

@@ -13,7 +13,7 @@ use rota_ids::NodeId;
 use rota_replica as replica;
 use rota_replica::LogStore;
 
-use super::{Departing, Node};
+use super::Node;
 
 impl<S: LogStore> Node<S> {
     pub(super) fn peer(&mut self, now: Now, from: NodeId, message: Message) {
@@ -129,8 +129,7 @@ impl<S: LogStore> Node<S> {
         let id = order.id;
         if order.task == OrderTask::Leave && order.token >= self.local.newest() {
             self.local.see(order.token);
-            self.departing.get_or_insert(Departing { since: now.moment, gone: false });
-            return;
+            return self.leave_unless_strays(now, order.token);
         }
         // Whoever is on its way out begins nothing more: it would say goodbye with it running. And nobody waits
         // for the end of a lost witness: whatever a DC may think, it has begun nothing.

@@ -9,10 +9,11 @@ use crate::book;
 use crate::entry::Entry;
 use crate::event::Now;
 use crate::minority;
+use crate::order::Token;
 use crate::proposals::Purpose;
 use crate::retries::Retry;
 
-use super::Node;
+use super::{Departing, Node};
 
 impl<S: LogStore> Node<S> {
     /// A daemon that has lost the memory of its boot does not know which monitors it is to repeat, and
@@ -52,6 +53,18 @@ impl<S: LogStore> Node<S> {
         !self.knows_itself || self.proposals.waits_for(Purpose::Itself)
     }
 
+    /// A goodbye says that nothing runs here. The plan that allows it did not know of a stray: if that is found,
+    /// another plan follows, and if it is not, this one holds.
+    pub(super) fn leave_unless_strays(&mut self, now: Now, plan: Token) {
+        let (local, cib) = (&self.local, &self.state.cib);
+        if local.has_strays(cib) || self.put_off == Some(plan) && local.has_orphans(cib) {
+            self.put_off = Some(plan);
+        } else {
+            self.put_off = None;
+            self.departing.get_or_insert(Departing { since: now.moment, gone: false });
+        }
+    }
+
     /// Looks for what was begun here and has neither a definition nor a history: the DC learns of it by the
     /// result, and stops it. (A history was refreshed, and the resource deleted before anybody had looked
     /// for it again.)
@@ -59,6 +72,9 @@ impl<S: LogStore> Node<S> {
         self.look_for_itself(now);
         if !self.is_in_doubt() {
             self.local.knows_itself_again();
+        }
+        if let Some(plan) = self.put_off.filter(|plan| *plan >= self.local.newest()) {
+            self.leave_unless_strays(now, plan);
         }
         if !quorate || !self.retries.take_turn(Retry::LookForStrays, now.moment) {
             return;
