@@ -24,9 +24,9 @@ pub(crate) struct Data {
     behind: BTreeSet<(usize, Text)>,
     /// Whose own agent failed to follow.
     failed_to_follow: BTreeSet<(usize, Text)>,
-    /// Whose last start failed, or a look since whose failure blocks. What that has left is found running after a
-    /// cleanup: no start follows, and no notification.
-    may_be_blocked: BTreeSet<(usize, Text)>,
+    /// Whose last start failed. What that has left, blocked, is found running after a cleanup: no start follows,
+    /// and no notification.
+    failed_to_start: BTreeSet<(usize, Text)>,
     /// Since when an instance is better than another one: the first host, and the second.
     better: BTreeMap<(Text, usize, usize), Time>,
 }
@@ -106,13 +106,8 @@ impl World {
             let lost = lost.into_iter().map(|host| (host, op.resource.clone()));
             self.expect.data.failed_to_follow.extend(lost);
         }
-        let piece = self.setup.pieces.as_ref().and_then(|pieces| pieces.of(&op.resource));
-        let blocks = piece.is_some_and(|piece| piece.on_fail_of("monitor") == Some("block"));
         let failed = match op.key.operation.as_str() {
-            "monitor" if blocks && op.interval > 0 && outcome.rc == 1 => {
-                &mut self.expect.data.may_be_blocked
-            }
-            "start" => &mut self.expect.data.may_be_blocked,
+            "start" => &mut self.expect.data.failed_to_start,
             "post_notify_promote" | "post_notify_start" => &mut self.expect.data.failed_to_follow,
             _ => return,
         };
@@ -199,12 +194,14 @@ impl World {
     pub(super) fn forgotten_replica(&self) -> Option<String> {
         self.databases().into_iter().find_map(|leaf| {
             let &[promoted] = self.promoted(&leaf).as_slice() else { return None };
-            let Data { failed_to_follow, may_be_blocked, .. } = &self.expect.data;
+            let Data { failed_to_follow, failed_to_start, .. } = &self.expect.data;
             let host = self.active(&leaf).into_iter().find(|host| {
                 *host != promoted
                     && !self.follows(*host, promoted, &leaf)
                     && !failed_to_follow.contains(&(*host, leaf.clone()))
-                    && !may_be_blocked.contains(&(*host, leaf.clone()))
+                    && !failed_to_start.contains(&(*host, leaf.clone()))
+                    // What is blocked hears of nothing, and is found running after a cleanup.
+                    && !self.expect.left_alone.contains(&(*host, leaf.clone()))
                     // Where it did not stop, its host was to be fenced, and spared: nobody is told anything there.
                     && !self.expect.failed_to_stop.contains(&(*host, leaf.clone()))
             })?;
