@@ -41,16 +41,16 @@ impl Pieces {
             self.ties.push(Tie { first, then, order, colocation });
         }
         self.ties.sort_by_key(|tie| tie.then);
-        self.wait_for_what_may_never_start();
+        self.untie_from_what_may_never_start();
     }
 
     /// An instance that waits for a promotion on its own host is placed also where there is none. Who is to be
-    /// beside it and does not wait for it starts there all the same, with Pacemaker too.
-    fn wait_for_what_may_never_start(&mut self) {
+    /// beside it would start there all the same, with Pacemaker too.
+    fn untie_from_what_may_never_start(&mut self) {
         let mut held = vec![false; self.pieces.len()];
         for tie in &mut self.ties {
             if held[tie.first] && tie.colocation == Some("INFINITY") {
-                tie.order = Some("Mandatory");
+                tie.colocation = None;
             }
             let is_promotable = matches!(self.pieces[tie.first].kind, Kind::Promotable(_));
             held[tie.then] |= (is_promotable || held[tie.first])
