@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use rota_cib::Cib;
+use rota_cib::nvset::remove_value;
 use rota_cib::zone::Zone;
 use rota_ids::{Moment, NodeName, WallTime};
 use rota_transition::executor::{Effect as Step, Input as StepInput, Limits};
@@ -263,6 +264,8 @@ pub fn to_empty_node(
 ) -> Vec<ResourceOp> {
     let mut cib = alone(state, name, local, now);
     book::stop_without_quorum(&mut cib);
+    // Nobody looks for anything meanwhile, and it may be deleted before that ends.
+    remove_value(&mut cib.config.properties, "maintenance-mode");
     let graph = plan(&mut cib, now, zone);
     let stops = graph.actions.iter().filter_map(|action| match &action.task {
         Task::Resource(op) if op.operation == "stop" && action.node.as_ref() == Some(name) => {

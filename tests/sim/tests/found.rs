@@ -15,7 +15,7 @@ use rota_sim::fence::Mood;
 use rota_sim::pieces::{Kind, Piece, Tie};
 use rota_sim::script::Character;
 use rota_sim::setup::Setup;
-use rota_sim::world::{What, World};
+use rota_sim::world::{Loses, What, World};
 
 use common::{fine, peace, stands, tail, until};
 
@@ -331,22 +331,40 @@ fn what_nobody_knows_of_is_stopped_before_the_goodbye() {
     }
 }
 
-/// The letter that told of the end of a monitor was written again after the next monitor had begun: the log
-/// forgot that one, and what it had found.
+/// The order to end a monitor, or the letter that told of its end, was written again after the next monitor had
+/// begun: nobody looked after the service any more, or the log forgot what had been found.
 #[test]
-fn the_end_of_a_monitor_is_told_before_the_beginning_of_the_next() {
-    let mut world = cluster(vec![Piece::plain("web", Kind::Clone)], Vec::new());
-    world.loses = Some(|letter| {
+fn the_end_of_a_monitor_does_not_come_after_the_beginning_of_the_next() {
+    let orders: Loses = |letter| matches!(letter, Message::Order(order) if matches!(order.task, OrderTask::Cancel { .. }));
+    let answers: Loses = |letter| {
         let Message::Propose(bytes) = letter else { return false };
         matches!(Proposal::decode(bytes).expect("it can be read").entry, Entry::Cancelled { .. })
-    });
-    for on in [true, false] {
-        world.administer(Deed::Maintenance(on));
-        world.run_for(150 * MS);
+    };
+    for loses in [orders, answers] {
+        let mut world = cluster(vec![Piece::plain("web", Kind::Clone)], Vec::new());
+        world.loses = Some(loses);
+        for on in [true, false] {
+            world.administer(Deed::Maintenance(on));
+            world.run_for(150 * MS);
+        }
+        world.loses = None;
+        world.run_for(30 * SECOND);
+        peace(&world);
     }
-    world.loses = None;
-    world.run_for(30 * SECOND);
-    peace(&world);
+}
+
+#[test]
+fn a_memory_that_is_lost_in_maintenance_leaves_nothing_behind_that_is_deleted_then() {
+    let (mut world, host) = with_an_extra_service();
+    world.administer(Deed::Maintenance(true));
+    world.run_for(SECOND);
+    world.crash(host, 200 * MS);
+    world.hosts[host].run.memory = None;
+    world.run_for(5 * SECOND);
+    world.administer(Deed::Delete);
+    world.run_for(SECOND);
+    world.administer(Deed::Maintenance(false));
+    until(&mut world, 20 * SECOND, "it runs for ever", |w| w.active("extra").is_empty());
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rota_ids::{NodeId, NodeName, Term};
 use rota_transition::executor::Input as StepInput;
-use rota_transition::{AbortReason, Action, FenceAction, ResourceOp, Task};
+use rota_transition::{AbortReason, Action, FenceAction, OpKey, ResourceOp, Task};
 
 use crate::book;
 use crate::entry::{Entry, Member};
@@ -206,7 +206,22 @@ impl Controller {
                 self.brake.started(&op.key.resource, &member.name, desk.now.moment);
             }
         }
+        let overtaken = self.cancels_overtaken_by(&task, member.id);
         self.hand_over(member, task, Some((action, place)), desk);
+        overtaken.into_iter().for_each(|order| self.end_is_void(order, desk));
+    }
+
+    /// Orders to end the very monitor that this begins, which its node has not taken yet: said once more, they
+    /// would end the new one.
+    fn cancels_overtaken_by(&self, task: &OrderTask, node: NodeId) -> Vec<OrderId> {
+        let OrderTask::Run(op) = task else { return Vec::new() };
+        if op.interval == 0 {
+            return Vec::new();
+        }
+        let OpKey { resource, operation, interval } = op.key.clone();
+        let cancel = OrderTask::Cancel { resource, operation, interval };
+        let open = self.given.values().filter(|given| given.node == node && !given.taken);
+        open.filter(|given| given.order.task == cancel).map(|given| given.order.id).collect()
     }
 
     /// Gives an order; for which action, if it is one of a plan of this term.
