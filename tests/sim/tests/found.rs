@@ -360,9 +360,20 @@ fn a_memory_that_is_lost_in_maintenance_leaves_nothing_behind_that_is_deleted_th
     world.run_for(SECOND);
     world.crash(host, 200 * MS);
     world.hosts[host].run.memory = None;
-    world.run_for(5 * SECOND);
+    // Before anybody has looked for it again.
+    let has_forgotten = |w: &World| {
+        let states = w.cib().into_iter().flat_map(|cib| &cib.status.nodes);
+        let mut own = states.filter(|state| state.uname == w.name(host).0);
+        own.all(|state| state.history.iter().all(|history| history.id != "extra"))
+    };
+    world.loses = Some(|letter| matches!(letter, Message::Order(_)));
+    until(&mut world, 5 * SECOND, "the log does not forget", has_forgotten);
     world.administer(Deed::Delete);
-    world.run_for(SECOND);
+    world.run_for(100 * MS);
+    // And the orders to look are not given again.
+    world.crash(world.leaders()[0].0, 200 * MS);
+    world.loses = None;
+    world.run_for(5 * SECOND);
     world.administer(Deed::Maintenance(false));
     until(&mut world, 20 * SECOND, "it runs for ever", |w| w.active("extra").is_empty());
 }
