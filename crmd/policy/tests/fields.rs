@@ -365,9 +365,7 @@ fn a_look_makes_room_for_a_promotion_where_a_failed_demotion_has_expired() {
     let unfenced = r#"<nvpair id="f" name="stonith-enabled" value="false"/>"#;
     let failed = record("db", "demote", 1, r#"last-rc-change="1600000000""#);
     let mut cib = cluster(unfenced, &clone, wish, [&record("db", "stop", 0, ""), &failed]);
-    let score =
-        NvPair { name: Some("master-db".into()), value: Some("9".into()), ..NvPair::default() };
-    cib.status.nodes[0].attributes.push(NvSet { pairs: vec![score], ..NvSet::default() });
+    is_glad_to_be_promoted(&mut cib);
     let mut graph = plan(&cib, NOW, &Options::default()).graph;
     operation(&graph, "db", "promote");
     assert_eq!(check(&cib, &graph, false), []);
@@ -375,4 +373,30 @@ fn a_look_makes_room_for_a_promotion_where_a_failed_demotion_has_expired() {
     graph.actions.iter_mut().for_each(|action| action.inputs.clear());
     let found = check(&cib, &graph, false);
     assert!(matches!(found[..], [Finding::MayBePromoted { .. }]), "{found:?}");
+}
+
+/// It was banned from its role, and so did not count: another one was promoted beside it.
+#[test]
+fn who_stays_promoted_since_it_is_left_alone_takes_up_the_place() {
+    let clone = format!(
+        r#"<clone id="c"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/>
+           </meta_attributes>{}</clone>"#,
+        dummy(
+            "db",
+            r#"<operations><op id="b" name="demote" interval="0" on-fail="block"/></operations>"#
+        )
+    );
+    let ban = r#"<rsc_location id="l" rsc="c" role="Promoted" node="n2" score="-INFINITY"/>"#;
+    let unfenced = r#"<nvpair id="f" name="stonith-enabled" value="false"/>"#;
+    let ran = [record("db", "start", 0, ""), record("db", "demote", 1, "")];
+    let mut cib = cluster(unfenced, &clone, ban, [&ran[0], &ran[1]]);
+    is_glad_to_be_promoted(&mut cib);
+    assert_eq!(check(&cib, &plan(&cib, NOW, &Options::default()).graph, false), []);
+}
+
+/// The agent on n1 says so of `db`.
+fn is_glad_to_be_promoted(cib: &mut Cib) {
+    let score =
+        NvPair { name: Some("master-db".into()), value: Some("9".into()), ..NvPair::default() };
+    cib.status.nodes[0].attributes.push(NvSet { pairs: vec![score], ..NvSet::default() });
 }

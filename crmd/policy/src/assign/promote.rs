@@ -130,6 +130,8 @@ pub(crate) fn set_roles(world: &mut World<'_>, state: &mut Assign, clone: Rid) {
             promoted += 1;
             set_role(world, child, Role::Promoted);
         } else {
+            // Nobody demotes it, whatever is said against its role: one more would be one too many.
+            promoted += usize::from(promoted_for_good(world, child));
             demoted(world, child);
         }
     }
