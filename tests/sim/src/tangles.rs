@@ -45,12 +45,12 @@ impl Pieces {
     }
 
     /// An instance that waits for a promotion on its own host is placed also where there is none. Who is to be
-    /// beside it would start there all the same, with Pacemaker too.
+    /// beside it would start there all the same, or not everywhere; with Pacemaker too.
     fn untie_from_what_may_never_start(&mut self) {
         let mut held = vec![false; self.pieces.len()];
         for tie in &mut self.ties {
             if held[tie.first] && tie.colocation == Some("INFINITY") {
-                tie.colocation = None;
+                (tie.colocation, tie.order) = (None, None);
             }
             let is_promotable = matches!(self.pieces[tie.first].kind, Kind::Promotable(_));
             held[tie.then] |= (is_promotable || held[tie.first])
