@@ -189,7 +189,7 @@ fn what_could_never_start_can_be_stopped() {
 
 #[test]
 fn what_is_tracked_fails_the_monitor_or_lowers_the_score() {
-    let Some([host]) = hosts() else { return };
+    let Some([host, _peer]) = hosts() else { return };
     let directory = tempfile::tempdir().unwrap();
     let path = |name: &str| directory.path().join(name).display().to_string();
     let (complaints, told) = (path("complaints"), path("told"));
@@ -202,7 +202,13 @@ fn what_is_tracked_fails_the_monitor_or_lowers_the_score() {
         let ended = host.agent("vip", "monitor", &[("ip", V4), parameter]);
         let code = if reason.is_empty() { SUCCESS } else { FAILED };
         assert_eq!((ended.code, ended.reason.as_str()), (code, reason), "{parameter:?}");
-        let weighed = [("ip", V4), parameter, ("track_weight", "20"), ("PATH", &search)];
+        let weighed = [
+            ("ip", V4),
+            parameter,
+            ("track_weight", "20"),
+            ("PATH", &search),
+            ("HA_RSCTMP", &path("run")),
+        ];
         assert_eq!(vip(&host, "monitor", &weighed), SUCCESS, "{parameter:?}");
         assert_eq!(
             fs::read_to_string(&told).unwrap(),
@@ -213,11 +219,49 @@ fn what_is_tracked_fails_the_monitor_or_lowers_the_score() {
     check(("track_interface", "eth0 eth7"), "there is no interface eth7", "-20");
     check(("track_route", "10.0.0.0/24 10.0.0.77"), "", "0");
     check(("track_route", "10.0.0.0/28"), "there is no route to 10.0.0.0/28", "-20");
+    check(("track_peer", "10.0.0.2 2001:db8::2"), "", "0");
+    check(("track_peer", "10.0.0.2 10.0.0.9"), "10.0.0.9 has answered none of 3 requests", "-20");
+    check(("track_peer", "2001:db8::9"), "2001:db8::9 has answered none of 3 requests", "-20");
+    let no_way = "192.0.2.1 cannot be asked: Network is unreachable (os error 101)";
+    check(("track_peer", "192.0.2.1"), no_way, "-20");
     check(("track_script", "exit 0"), "", "0");
     check(("track_script", "echo no; exit 3"), "'echo no; exit 3': exit status: 3, no", "-20");
     check(("track_file", &complaints), "", "0");
     fs::write(&complaints, "3\n").unwrap();
     check(("track_file", &complaints), &format!("{complaints} says 3"), "-60");
+}
+
+#[test]
+fn a_host_that_is_back_has_its_priority_only_after_the_delay() {
+    let Some([host]) = hosts() else { return };
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name).display().to_string();
+    let (complaints, told, notes) = (path("complaints"), path("told"), path("run"));
+    write_program(path("attrd_updater").as_ref(), &format!("#!/bin/sh\necho \"$3\" >{told}\n"));
+    let search = format!("{}:/usr/bin:/bin", directory.path().display());
+    let name = nix::unistd::gethostname().unwrap().into_string().unwrap();
+    let priority = format!("other:7 {name}:150");
+    let score = |action: &str, delay: &str| {
+        let own = [("priority", &*priority), ("preempt_delay", delay), ("track_file", &complaints)];
+        let around = [("ip", V4), ("PATH", &search), ("HA_RSCTMP", &notes)];
+        vip(&host, action, &[own, around].concat());
+        fs::read_to_string(&told).unwrap().trim().trim_start_matches("--update=").to_owned()
+    };
+    assert_eq!(score("monitor", "1"), "0");
+    std::thread::sleep(Duration::from_secs(1));
+    assert_eq!(score("monitor", "3600"), "0");
+    assert_eq!(score("monitor", "1"), "150");
+    // After each fault it waits anew.
+    fs::write(&complaints, "1").unwrap();
+    assert_eq!(score("monitor", "0"), "0");
+    fs::remove_file(&complaints).unwrap();
+    assert_eq!(score("monitor", "1"), "0");
+    // Who has the address keeps it against those that are worse.
+    assert_eq!(score("start", "3600"), "150");
+    assert_eq!(score("monitor", "3600"), "150");
+    for wrong in [("priority", "150"), ("preempt_delay", "5"), ("track_peer", "router")] {
+        assert_eq!(vip(&host, "validate-all", &[("ip", V4), wrong]), 6, "{wrong:?}");
+    }
 }
 
 #[test]

@@ -79,6 +79,23 @@ pub fn claim(frame: &[u8]) -> Option<Claim> {
     }
 }
 
+/// Asks a peer to send `mark` back; without the header of IP. The kernel sums up that of version 6.
+pub fn echo_request(peer: IpAddr, mark: [u8; 4]) -> Vec<u8> {
+    let mut body = [[if peer.is_ipv4() { 8 } else { 128 }, 0, 0, 0], mark].concat();
+    let sum = checksum(body.clone());
+    body[2..4].copy_from_slice(&sum);
+    body
+}
+
+/// Whether this is the answer to that. Raw sockets of version 4 hand the header of IP over, too.
+pub fn is_echo_reply(peer: IpAddr, packet: &[u8], mark: [u8; 4]) -> bool {
+    let (begin, reply) = match peer {
+        IpAddr::V4(_) => (packet.first().map_or(0, |first| usize::from(first & 0x0f) * 4), 0),
+        IpAddr::V6(_) => (0, 129),
+    };
+    packet.get(begin) == Some(&reply) && packet.get(begin + 4..begin + 8) == Some(&mark)
+}
+
 fn arp(operation: u8, from: (Mac, Ipv4Addr), to: (Mac, Ipv4Addr)) -> Vec<u8> {
     let mut frame = ethernet(from.0, BROADCAST, ARP);
     // Ethernet, IPv4, and the lengths of their addresses.

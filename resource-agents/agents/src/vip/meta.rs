@@ -17,7 +17,7 @@ for its neighbours there is ocf:heartbeat:IPaddr2.
 The track_ parameters are for what Keepalived's users track. Without track_weight, what is not well \
 fails the start and the monitor, and the address goes elsewhere. With track_weight, each fault lowers \
 the node attribute track-NAME (NAME is the resource's) by it, for a location rule with that attribute \
-as its score. The other nodes have to look, too: add a second monitor with role=Stopped. For a service \
+as its score; priority raises it. The other nodes have to look, too: add a second monitor with role=Stopped. For a service \
 in the same cluster use a colocation constraint instead.";
 
 /// All of it.
@@ -143,11 +143,28 @@ pub const META: Meta = Meta {
             ..Parameter::TEXT
         },
         Parameter {
+            name: "track_peer",
+            reloadable: true,
+            short: "Addresses that have to answer",
+            long: "Addresses that have to answer, a router's for example, separated by spaces. Each \
+                   is sent echo requests at each monitor, and is down when three in a row are not \
+                   answered.",
+            ..Parameter::TEXT
+        },
+        Parameter {
+            name: "track_peer_wait",
+            kind: Kind::Integer,
+            default: Some("100"),
+            reloadable: true,
+            short: "Milliseconds that a peer has for each answer",
+            ..Parameter::TEXT
+        },
+        Parameter {
             name: "track_script",
             reloadable: true,
             short: "A command that has to succeed",
             long: "A command that has to succeed, given to /bin/sh at each monitor and ended with \
-                   it. To see whether a router can be reached: ping -c 3 -i 0.2 -W 1 10.0.0.1",
+                   it.",
             ..Parameter::TEXT
         },
         Parameter {
@@ -165,6 +182,23 @@ pub const META: Meta = Meta {
             short: "How much each fault lowers the node's score",
             long: "How much each fault lowers the node attribute. When it is not set, a fault \
                    fails the monitor.",
+            ..Parameter::TEXT
+        },
+        Parameter {
+            name: "priority",
+            reloadable: true,
+            short: "The nodes' scores when all is well",
+            long: "The nodes' scores when all is well, as in: node1:150 node2:100. Others have 0.",
+            ..Parameter::TEXT
+        },
+        Parameter {
+            name: "preempt_delay",
+            kind: Kind::Integer,
+            default: Some("0"),
+            reloadable: true,
+            short: "Seconds before a node that is back takes the address from another",
+            long: "For so many seconds a node has to be back, and without a fault, before its \
+                   priority counts. It gets the address earlier only when its holder loses it.",
             ..Parameter::TEXT
         },
     ],

@@ -1,6 +1,6 @@
 //! `ocf:rota:vip`: addresses that are on one host of the cluster at a time.
 //!
-//! There are no notes beside the kernel's own list: what it holds is what runs. An address on a
+//! No note stands beside the kernel's own list: what it holds is what runs. An address on a
 //! loopback interface is not ours unless `nic` says so: servers behind a director have it there.
 
 mod frame;
@@ -8,6 +8,8 @@ mod host;
 mod kernel;
 mod link;
 mod meta;
+mod peer;
+mod score;
 mod segment;
 mod settings;
 mod track;
@@ -19,6 +21,7 @@ use std::time::Duration;
 use crate::ocf::{Agent, Call, Failure, Meta, State};
 use crate::program::begin;
 use host::Host;
+use score::Scoring;
 use settings::Settings;
 
 /// The task of telling the neighbours again.
@@ -37,15 +40,17 @@ impl Agent for Vip {
     }
 
     fn validate(&self, call: &Call) -> Result<(), Failure> {
-        Settings::read(call).map(drop)
+        Settings::read(call)?;
+        Scoring::read(call)?;
+        track::check(call)
     }
 
     fn monitor(&self, call: &Call) -> Result<State, Failure> {
         let settings = Settings::read(call)?;
         let host = Host::look()?;
-        track::publish(call, &host.links)?;
         let ips = settings.ips();
         let held = host.held(&ips, settings.nic.as_deref())?;
+        let fault = tracked(call, &host, !held.is_empty())?;
         if held.is_empty() {
             return Ok(State::Stopped);
         }
@@ -65,7 +70,7 @@ impl Agent for Vip {
             }
         }
         if !call.is_probe() {
-            track::demand(call, &host.links)?;
+            fault.map_or(Ok(()), Err)?;
             for _ in 0..call.integer("arp_count_refresh")?.unwrap_or(0) {
                 host.announce(&held);
             }
@@ -76,7 +81,7 @@ impl Agent for Vip {
     fn start(&self, call: &Call) -> Result<(), Failure> {
         let settings = Settings::read(call)?;
         let host = Host::look()?;
-        track::demand(call, &host.links)?;
+        tracked(call, &host, true)?.map_or(Ok(()), Err)?;
         let (ips, nic) = (settings.ips(), settings.nic.as_deref());
         if let Err(failure) = host.take_all(call, &settings) {
             host.remove_all(&ips, nic)?;
@@ -120,4 +125,22 @@ impl Agent for Vip {
         }
         Ok(())
     }
+}
+
+/// Looks at what is tracked and tells the cluster the score, if there is one. Returns the first fault
+/// that has no weight: where the address `is_here` that is a failure.
+fn tracked(call: &Call, host: &Host, is_here: bool) -> Result<Option<Failure>, Failure> {
+    let scoring = Scoring::read(call)?;
+    if scoring.is_none() && !is_here {
+        return Ok(None);
+    }
+    let faults = track::faults(call, &host.links)?;
+    if let Some(scoring) = scoring {
+        scoring.publish(call, &faults, is_here);
+        if scoring.weight.is_some() {
+            faults.iter().for_each(|fault| eprintln!("{}", fault.what));
+            return Ok(None);
+        }
+    }
+    Ok(faults.first().map(|fault| Failure::generic(&fault.what)))
 }

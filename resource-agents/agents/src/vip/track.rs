@@ -2,71 +2,31 @@
 //! tracks.
 //!
 //! Without `track_weight`, what is not well fails the start and the monitor, and the cluster takes
-//! the address elsewhere. With it, it lowers a node attribute, and the cluster's rules decide.
+//! the address elsewhere. With it, it lowers the [score](super::score), and the cluster's rules decide.
 
 use std::fs;
 use std::process::Command;
 use std::time::Duration;
 
-use super::kernel;
 use super::link::Link;
 use super::settings::{address, words};
+use super::{kernel, peer};
 use crate::ocf::{Call, Failure};
 use crate::program::run;
 
-/// How long the cluster's own tool may take.
-const TOOL_PATIENCE: Duration = Duration::from_secs(10);
-
 /// Something that is not well.
-struct Fault {
-    what: String,
+pub struct Fault {
+    /// In words.
+    pub what: String,
     /// How often the weight counts; more than once only for the number in a file.
-    times: u64,
+    pub times: u64,
 }
 
-/// Refuses when something tracked is not well and has no weight.
-///
-/// # Errors
-/// With what it is.
-pub fn demand(call: &Call, links: &[Link]) -> Result<(), Failure> {
-    if call.integer("track_weight")?.is_some() {
-        return Ok(());
-    }
-    match faults(call, links)?.first() {
-        Some(fault) => Err(Failure::generic(&fault.what)),
-        None => Ok(()),
-    }
-}
-
-/// Tells the cluster how well this host does, where there is a weight. A cluster that does not
-/// listen is no fault of the address.
+/// All that is tracked and not well.
 ///
 /// # Errors
 /// When a parameter makes no sense.
-pub fn publish(call: &Call, links: &[Link]) -> Result<(), Failure> {
-    let Some(weight) = call.integer("track_weight")? else { return Ok(()) };
-    let faults = faults(call, links)?;
-    let lost = faults.iter().fold(0, |sum: u64, fault| {
-        eprintln!("{}", fault.what);
-        sum.saturating_add(fault.times.saturating_mul(weight))
-    });
-    let score = if lost == 0 { "0".to_owned() } else { format!("-{lost}") };
-    let mut tool = Command::new("attrd_updater");
-    tool.args(["-n", &attribute(call), &format!("--update={score}")]);
-    match run(&mut tool, TOOL_PATIENCE) {
-        Ok(ended) if ended.status.success() => {}
-        Ok(ended) => eprintln!("attrd_updater: {}", ended.said),
-        Err(failure) => eprintln!("{failure}"),
-    }
-    Ok(())
-}
-
-/// The node attribute that says how well a host does.
-fn attribute(call: &Call) -> String {
-    format!("track-{}", call.resource())
-}
-
-fn faults(call: &Call, links: &[Link]) -> Result<Vec<Fault>, Failure> {
+pub fn faults(call: &Call, links: &[Link]) -> Result<Vec<Fault>, Failure> {
     let mut faults = Vec::new();
     let mut find = |what: Option<String>, times| {
         faults.extend(what.map(|what| Fault { what, times }));
@@ -77,6 +37,10 @@ fn faults(call: &Call, links: &[Link]) -> Result<Vec<Fault>, Failure> {
     }
     for word in words(call.text("track_route").unwrap_or_default()) {
         find(route_fault(word)?, 1);
+    }
+    let wait = Duration::from_millis(call.integer("track_peer_wait")?.unwrap_or(0));
+    for word in words(call.text("track_peer").unwrap_or_default()) {
+        find(peer_fault(word, wait)?, 1);
     }
     for path in words(call.text("track_file").unwrap_or_default()) {
         // Nobody has complained where there is no file.
@@ -94,6 +58,23 @@ fn faults(call: &Call, links: &[Link]) -> Result<Vec<Fault>, Failure> {
         find(what, 1);
     }
     Ok(faults)
+}
+
+/// Whether all that is to be tracked can be.
+///
+/// # Errors
+/// With the first word that is no address.
+pub fn check(call: &Call) -> Result<(), Failure> {
+    let lists = ["track_route", "track_peer"].map(|name| call.text(name).unwrap_or_default());
+    lists.into_iter().flat_map(words).try_for_each(|word| address(word).map(drop))
+}
+
+fn peer_fault(word: &str, wait: Duration) -> Result<Option<String>, Failure> {
+    Ok(match peer::answers(address(word)?.0, wait) {
+        Ok(true) => None,
+        Ok(false) => Some(format!("{word} has answered none of {} requests", peer::REQUESTS)),
+        Err(error) => Some(format!("{word} cannot be asked: {error}")),
+    })
 }
 
 /// What is wrong with the way to an address or a network.

@@ -56,7 +56,7 @@ impl Host {
         }
         for (name, value) in parameters {
             // What is no parameter is a variable of another kind.
-            let is_variable = name.chars().all(|letter| letter.is_ascii_uppercase());
+            let is_variable = name.chars().all(|letter| !letter.is_ascii_lowercase());
             let name = if is_variable { (*name).to_owned() } else { format!("OCF_RESKEY_{name}") };
             command.env(name, value);
         }

@@ -1,0 +1,45 @@
+//! Whether a peer answers, a router for example: echo requests (RFC 792, RFC 4443 §4), judged as BFD
+//! judges its own packets (RFC 5880 §6.8.4): it is down when several in a row are not answered.
+
+use std::io::{self, ErrorKind, Read as _};
+use std::net::{IpAddr, SocketAddr};
+use std::time::{Duration, Instant};
+
+use socket2::{Domain, Protocol, Socket, Type};
+
+use super::frame::{echo_request, is_echo_reply};
+
+/// How many have to be lost.
+pub const REQUESTS: u32 = 3;
+
+/// Whether it answers one of [`REQUESTS`], each within `wait`.
+///
+/// # Errors
+/// When this host cannot ask, as it has no route there for example.
+pub fn answers(peer: IpAddr, wait: Duration) -> io::Result<bool> {
+    let (domain, protocol) = match peer {
+        IpAddr::V4(_) => (Domain::IPV4, Protocol::ICMPV4),
+        IpAddr::V6(_) => (Domain::IPV6, Protocol::ICMPV6),
+    };
+    let socket = Socket::new(domain, Type::RAW, Some(protocol))?;
+    // From now on it hears this peer alone.
+    socket.connect(&SocketAddr::new(peer, 0).into())?;
+    let mark = std::process::id().to_be_bytes();
+    let mut packet = [0; 256];
+    for _ in 0..REQUESTS {
+        socket.send(&echo_request(peer, mark))?;
+        let sent = Instant::now();
+        loop {
+            // Once more when the time is up: on a busy host the answer may have lain there for long.
+            let left = wait.saturating_sub(sent.elapsed());
+            socket.set_read_timeout(Some(left.max(Duration::from_micros(1))))?;
+            match (&socket).read(&mut packet) {
+                Ok(length) if is_echo_reply(peer, &packet[..length], mark) => return Ok(true),
+                Ok(_) if !left.is_zero() => {}
+                Err(error) if error.kind() != ErrorKind::WouldBlock => return Err(error),
+                _ => break,
+            }
+        }
+    }
+    Ok(false)
+}
