@@ -3,6 +3,9 @@
 
 #![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
 
+#[path = "galera/gone.rs"]
+mod gone;
+
 use std::fs;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};

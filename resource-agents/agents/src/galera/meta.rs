@@ -19,7 +19,8 @@ pub static META: Meta = Meta {
            of wsrep_cluster_address has said how new its data is. When one of them will not return, \
            an administrator says on which node to found it without that one: \
            rota compat attrd_updater -n RESOURCE-found -U yes -N NODE. All others copy its data \
-           then. Set notify=true, so that nobody waits for a monitor. What the server needs (wsrep_on, \
+           then. Set notify=true, so that nobody waits for a monitor, nor for a node that is \
+           known to be off. What the server needs (wsrep_on, \
            wsrep_provider and so on) stands in its own configuration.",
     parameters: PARAMETERS,
     actions: &[

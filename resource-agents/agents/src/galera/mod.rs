@@ -5,6 +5,7 @@
 
 mod damage;
 mod election;
+mod gone;
 mod meta;
 mod node;
 mod nodes;
@@ -108,11 +109,14 @@ impl Agent for Galera {
     }
 
     fn notify(&self, call: &Call) -> Result<(), Failure> {
-        let node = Node::of(call)?;
-        let is_waiting = matches!(node.word(), Some(Word::Waits(_))) && !node.server.runs()?;
-        if is_waiting && call.meta_attribute("notify_type") == Some("post") {
-            node.look_around(VOTES)?;
+        if call.meta_attribute("notify_type") != Some("post") {
+            return Ok(());
         }
-        Ok(())
+        let node = Node::of(call)?;
+        match (node.word(), node.server.runs()?) {
+            (Some(Word::Waits(_)), false) => node.look_around(VOTES),
+            (_, true) if call.is_after("stop") => gone::evict(call, &node.server),
+            _ => Ok(()),
+        }
     }
 }

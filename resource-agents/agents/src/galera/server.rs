@@ -259,7 +259,15 @@ impl<'a> Server<'a> {
         self.ask(ANSWER)
     }
 
-    fn ask(&self, limit: Duration) -> Result<Status, Failure> {
+    /// Has it carry out a statement; the rows of its answer.
+    ///
+    /// # Errors
+    /// When it does not.
+    pub fn query(&self, statement: &str) -> Result<String, Failure> {
+        done(&mut self.client(statement)?, ANSWER)
+    }
+
+    fn client(&self, statement: &str) -> Result<Command, Failure> {
         let mut client = Command::new(self.call.needed("client_binary")?);
         if let Some(config) = self.call.text("config") {
             client.arg(format!("--defaults-file={config}"));
@@ -271,7 +279,12 @@ impl<'a> Server<'a> {
         if let Some(password) = self.call.text("check_passwd") {
             client.env("MYSQL_PWD", password);
         }
-        let ended = run(client.args(["--batch", "--skip-column-names", "-e", QUESTION]), limit)?;
+        client.args(["--batch", "--skip-column-names", "-e", statement]);
+        Ok(client)
+    }
+
+    fn ask(&self, limit: Duration) -> Result<Status, Failure> {
+        let ended = run(&mut self.client(QUESTION)?, limit)?;
         if ended.status.success() {
             return Ok(read(&ended.said));
         }

@@ -50,6 +50,12 @@ impl Call {
         self.meta_attribute("interval").is_none_or(|interval| interval == "0")
     }
 
+    /// Whether this notification says that an action, such as `stop`, was done.
+    pub fn is_after(&self, action: &str) -> bool {
+        self.meta_attribute("notify_type") == Some("post")
+            && self.meta_attribute("notify_operation") == Some(action)
+    }
+
     /// What is left of this action's time when it is to end in order: a tenth, at most 5 s, is kept
     /// back. A day when the manager sets no time.
     pub fn time_left(&self) -> Duration {

@@ -10,7 +10,8 @@ pub const START: u32 = 3600;
 pub static META: Meta = Meta {
     name: "rabbitmq",
     short: "A node of a RabbitMQ cluster",
-    long: "A clone. The nodes make the cluster themselves, once, and keep it: users, policies and \
+    long: "A clone; with notify=true nobody waits for a node that is known to be off. \
+           The nodes make the cluster themselves, once, and keep it: users, policies and \
            messages are there again after all nodes were down. The configuration needs no \
            cluster_formation; .erlang.cookie has to be the same on all hosts. A node that was \
            removed from the cluster manager is forgotten by RabbitMQ as well. After all nodes were \
@@ -21,6 +22,7 @@ pub static META: Meta = Meta {
         Action::once("start", START),
         Action::once("stop", 120),
         Action::monitor(60, 10),
+        Action::once("notify", 30),
         Action::once("validate-all", 5),
         Action::once("meta-data", 5),
     ],

@@ -7,6 +7,7 @@
 mod copies;
 mod database;
 mod formation;
+mod gone;
 mod meta;
 mod node;
 mod server;
@@ -73,6 +74,13 @@ impl Agent for RabbitMq {
         peers::not_needed(copies::end(call));
         node.server.stop()?;
         node.forget()
+    }
+
+    fn notify(&self, call: &Call) -> Result<(), Failure> {
+        if call.is_after("stop") && Node::of(call)?.server.runs()? {
+            gone::disconnect(call)?;
+        }
+        Ok(())
     }
 
     fn background(&self, task: &str, call: &Call) -> Result<(), Failure> {

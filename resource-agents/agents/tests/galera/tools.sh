@@ -51,6 +51,18 @@ mariadb)
         echo "ERROR 1045 (28000): Access denied for user 'root'@'localhost' (using password: NO)"
         exit 1
     fi
+    case $word in
+    *"SET GLOBAL"*)
+        echo "$word" | grep -o "'[^']*'" >>data/told
+        echo "evs.auto_evict = 0; evs.join_retrans_period = PT2S; evs.version = 1"
+        exit 0
+        ;;
+    *wsrep_cluster_members*)
+        printf '0b-2\tnode2\n'
+        grep -qs evict=0c-3 data/told || printf '0c-3\tnode3\n'
+        exit 0
+        ;;
+    esac
     printf '%s\t%s\n' wsrep_cluster_status Primary wsrep_ready ON wsrep_local_state_comment Synced
     ;;
 esac
