@@ -3,7 +3,7 @@
 use crate::catalog::Port;
 use crate::places::{Job, Places};
 use crate::site::{DATABASE, Host, INTERNAL, Vip};
-use crate::spec::{Agents, Kind, Role};
+use crate::spec::{Kind, Role};
 
 /// With strict limits HAProxy does not start where a process may open fewer files than twice `maxconn`.
 const BEGIN: &str = "\
@@ -33,6 +33,22 @@ const FORWARDED: &str = "    option forwardfor\n";
 
 /// Each API tells its versions to whoever asks.
 const VERSIONS: &str = "    option httpchk GET /\n";
+
+/// Asks `galera-health`: a node that is cut off, or is copied, takes connections as well as any other.
+const GALERA: &str = "    mode tcp
+    option tcplog
+    option httpchk
+    timeout check 3s
+    timeout client 1h
+    timeout server 1h
+    stick-table type integer size 1 peers balancers
+    stick on int(1)
+";
+
+/// A host that is off is left out within a second: `inter` is also the time for its kernel to take the
+/// connection. One that is only busy has `timeout check` for its answer.
+const GALERA_CHECK: &str =
+    "check port 9200 inter 300ms fastinter 100ms fall 2 on-marked-down shutdown-sessions";
 
 /// Where Swift's proxies listen.
 const OBJECTS: u16 = 8080;
@@ -88,18 +104,9 @@ fn galera(places: &Places<'_>) -> String {
         .iter()
         .map(|host| format!("    peer {} {}:1024\n", host.name, host.address))
         .collect();
-    let (question, check) = match places.site.agents {
-        Agents::Rota => ("    option httpchk\n", "check port 9200 inter 1s"),
-        Agents::Upstream => ("", "check inter 1s"),
-    };
     format!(
-        "\npeers balancers\n{peers}{}    mode tcp\n    option tcplog\n{question}    timeout client 1h\n    \
-         timeout server 1h\n    stick-table type integer size 1 peers balancers\n    stick on int(1)\n{}",
+        "\npeers balancers\n{peers}{}{GALERA}{}",
         section("galera", 3306, &places.site.database_vips()),
-        servers(
-            &places.hosts(Job::Database),
-            3306,
-            &format!("{check} on-marked-down shutdown-sessions")
-        ),
+        servers(&places.hosts(Job::Database), 3306, GALERA_CHECK),
     )
 }

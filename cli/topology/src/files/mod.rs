@@ -20,6 +20,17 @@ pub struct File {
 
 const HEAD: &str = "# Made by 'rota topology generate'.\n";
 
+/// HAProxy binds VIPs that are on another host, and is there when they come.
+const ANY_ADDRESS: &str = "net.ipv4.ip_nonlocal_bind = 1\n";
+
+/// A client of the database that waits for an answer when the VIP's host loses its power is told nothing.
+/// Its kernel asks after 5 s instead of two hours, and the VIP's next host refuses the connection.
+const KEEP_ALIVE: &str = "\
+net.ipv4.tcp_keepalive_time = 5
+net.ipv4.tcp_keepalive_intvl = 1
+net.ipv4.tcp_keepalive_probes = 5
+";
+
 /// All files, by host.
 pub fn all(places: &Places<'_>) -> Vec<File> {
     places.site.hosts.iter().flat_map(|host| of_host(places, host)).collect()
@@ -34,8 +45,13 @@ fn of_host(places: &Places<'_>, host: &Host) -> Vec<File> {
     };
     if does(Job::Balancer) {
         add("/etc/haproxy/haproxy.cfg", balancer::haproxy(places));
-        // HAProxy binds VIPs that are on another host, and is there when they come.
-        add("/etc/sysctl.d/60-rota.conf", "net.ipv4.ip_nonlocal_bind = 1\n".to_owned());
+    }
+    let kernel = [(Job::Balancer, ANY_ADDRESS), (Job::Api, KEEP_ALIVE), (Job::Volume, KEEP_ALIVE)];
+    let mut kernel: Vec<&str> =
+        kernel.into_iter().filter_map(|(job, text)| does(job).then_some(text)).collect();
+    kernel.dedup();
+    if !kernel.is_empty() {
+        add("/etc/sysctl.d/60-rota.conf", kernel.concat());
     }
     if does(Job::Database) {
         match site.database.kind {

@@ -51,14 +51,12 @@ fn galera(orders: &mut Orders<'_>) {
     };
     orders.give(&format!("resource create galera {create}"));
     orders.place("galera-clone", Job::Database);
-    if orders.is_own() {
-        // HAProxy asks it which of them takes queries.
-        orders.give(&format!(
-            "resource create galera-health ocf:rota:galera-health op monitor interval=10s meta {AGAIN} \
-             clone interleave=true"
-        ));
-        orders.place("galera-health-clone", Job::Database);
-    }
+    // HAProxy asks it which of them takes queries. Upstream has no agent for that.
+    orders.give(&format!(
+        "resource create galera-health ocf:rota:galera-health op monitor interval=10s meta {AGAIN} \
+         clone interleave=true"
+    ));
+    orders.place("galera-health-clone", Job::Database);
 }
 
 fn replication(orders: &mut Orders<'_>) {

@@ -19,7 +19,9 @@ pub(super) fn add_queue(orders: &mut Orders<'_>) {
             orders.places.site.unit("rabbitmq-server")
         ),
     };
-    orders.give(&format!("{create} meta {AGAIN} clone interleave=true"));
+    // Our agent, once told that a host is off, has nobody wait for it.
+    let told = if orders.is_own() { " notify=true" } else { "" };
+    orders.give(&format!("{create} meta {AGAIN} clone interleave=true{told}"));
     orders.place("rabbitmq-clone", Job::Queue);
     orders.stages.push((Stage::Ground, "rabbitmq-clone".to_owned()));
 }
