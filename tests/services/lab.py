@@ -22,8 +22,8 @@ def built():
 class Lab:
     """Gone with everything in it when this process ends."""
 
-    def __init__(self, tool, *with_cluster):
-        words = [tool, "up", str(len(NODES)), *with_cluster]
+    def __init__(self, tool, *with_cluster, hosts=len(NODES)):
+        words = [tool, "up", str(hosts), *with_cluster]
         self._holder = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         said = self._holder.stdout.readline().split()
         if len(said) != 3:
@@ -60,17 +60,15 @@ class Lab:
 
     def power_off(self, host):
         """A power-cut: no process of the host is left when this returns."""
-        self._is_last(host)
+        # Or the kernel would end each connection in order as the processes die, which no real one does.
+        self.isolate(host)
         self._ask(host, "set power 0")
-
-    def _is_last(self, host):
-        """Commands go elsewhere."""
-        self.by_age.remove(host)
-        self.by_age.append(host)
 
     def isolate(self, host):
         """Cuts it off from everybody but the BMCs, until it is fenced."""
-        self._is_last(host)
+        # Commands go elsewhere.
+        self.by_age.remove(host)
+        self.by_age.append(host)
         self.run(host, "ip link set ring0 down; ip link set ring1 down")
 
     def power_on(self, host):

@@ -33,6 +33,10 @@ class Stack:
         """The nodes that are online."""
         return [node.get("name") for node in self._shown("nodes/node[@online='true']")]
 
+    def is_fenced(self, node):
+        """Whether it is known to be off."""
+        return bool(list(self._shown(f"nodes/node[@name='{node}'][@online='false'][@unclean='false']")))
+
     def make_ready(self):
         """What both need before a service: fencing, and hosts that take their time to boot."""
         wait_until("all nodes are online", 120, lambda: len(self.members()) == len(NODES))

@@ -43,13 +43,11 @@ class ByRota(Rota):
         assert self.command("rota cluster cib --config") == once, "applied again, it has changed something"
         self.command("rota resource delete memcached cinder-api cinder-scheduler --force")
         self.command("rota resource create cache lsb:memcached op monitor interval=10s clone")
+        # A host of the lab that is on again at once would refuse its old connections, and so tell everybody.
+        self.command("rota property set stonith-action=off")
         self.command("rota property unset maintenance-mode")
         self.settle(300)
         return services
-
-    def cut_power(self, host):
-        """Fencing switches it on again."""
-        self.lab.power_off(host)
 
 
 class ByKeepalived:
@@ -69,10 +67,6 @@ class ByKeepalived:
             self.lab.run(node, f"chmod 755 /etc/rota-lab/boot; setsid /etc/rota-lab/boot {founds} >/dev/null 2>&1 &")
             wait_until(f"Galera serves on {node}", 120, lambda: self.lab.run(node, "mariadb -e 'SELECT 1'"), 1)
         return services
-
-    def cut_power(self, host):
-        self.lab.power_off(host)
-        self.lab.power_on(host)
 
     def settle(self, limit_s):
         """Nobody plans anything."""

@@ -12,13 +12,8 @@ class Balancer(GaleraOwn):
     """All writes go through the address, and to one node of Galera."""
 
     name = "balancer"
-    steps = ["kill -9", "power-cut", "moved", "reloaded", "all cut"]
+    steps = ["kill -9", "power-cut", "left off", "moved", "reloaded", "all cut"]
     address = "10.10.0.106"
-    # As docs/services/galera.md says for those to whom 6 s are too long.
-    patience = (
-        "; evs.keepalive_period=PT0.25S; evs.inactive_check_period=PT0.25S; evs.suspect_timeout=PT1S; "
-        "evs.inactive_timeout=PT5S; evs.install_timeout=PT5S"
-    )
 
     def blocks(self):
         return [("galera.md", 1), ("haproxy.md", 3), ("haproxy.md", 1)]
@@ -40,7 +35,16 @@ class Balancer(GaleraOwn):
 
     def crash(self, host):
         """The server that gets the writes dies."""
-        super().crash(self.client().ask("SELECT @@wsrep_node_name")[0][0])
+        super().crash(self._writer())
+
+    def before(self, step):
+        """The worst that one host can take along: the address, and the server that gets the writes."""
+        if step == "left off" and self.victim() != self._writer():
+            self.stack.command(f"rota resource move proxy-ip {self._writer()}")
+            self.stack.settle(self.patience_s)
+
+    def _writer(self):
+        return self.client().ask("SELECT @@wsrep_node_name")[0][0]
 
     def move(self, host):
         self.stack.command("rota resource move proxy-ip")
@@ -53,7 +57,7 @@ class Balancer(GaleraOwn):
 
 
 # As `rota topology generate` writes it.
-CHECK = "check port 9200 inter 1s on-marked-down shutdown-sessions"
+CHECK = "check port 9200 inter 300ms fastinter 100ms fall 2 on-marked-down shutdown-sessions"
 CONFIGURATION = f"""global
  user haproxy
  group haproxy
@@ -66,6 +70,7 @@ peers balancers
 {{peers}}listen galera
  bind :{PORT}
  option httpchk
+ timeout check 3s
  stick-table type integer size 1 peers balancers
  stick on int(1)
 {{servers}}"""

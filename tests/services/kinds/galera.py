@@ -12,10 +12,9 @@ class Galera(Service):
     addresses = list(ADDRESSES.values())
     process = "pidof mariadbd"
     patience_s = 240
-    steps = ["kill -9", "power-cut", "isolated", "data lost", "all cut"]
+    steps = ["kill -9", "power-cut", "left off", "isolated", "data lost", "all cut"]
     data = "/var/lib/mysql"
-    #: More of Galera's own options.
-    patience = ""
+    _founded = 0
 
     def prepare(self):
         # What the founder tells the others before its promotion has ended is an invitation to begin
@@ -25,7 +24,7 @@ class Galera(Service):
 
     def fill(self):
         for node in NODES:
-            text = CONFIGURATION.format(node=node, address=ADDRESSES[node], patience=self.patience)
+            text = CONFIGURATION.format(node=node, address=ADDRESSES[node])
             self.lab.write(node, "/etc/mysql/mariadb.conf.d/99-galera.cnf", text)
             self.lab.run(node, FILL)
 
@@ -44,6 +43,12 @@ class Galera(Service):
         is_member = node.status("wsrep_cluster_status") == "Primary" and node.status("wsrep_ready") == "ON"
         return set(node.status("wsrep_incoming_addresses").split(",")) if is_member else None
 
+    def founders(self):
+        """By the servers' own logs."""
+        count = "cat /var/log/mysql/*.log | grep -ac 'Connecting with bootstrap option: 1' || true"
+        before, self._founded = self._founded, sum(int(self.lab.run(node, count)) for node in NODES)
+        return self._founded - before
+
     def is_whole(self):
         nodes = [self.connect(address) for address in self.addresses]
         words = itertools.chain.from_iterable(
@@ -56,7 +61,7 @@ class GaleraOwn(Galera):
     """With our own agent."""
 
     name, block = "galera-own", 1
-    steps = ["kill -9", "hung", "power-cut", "isolated", "data lost", "all cut"]
+    steps = ["kill -9", "hung", "power-cut", "left off", "isolated", "data lost", "all cut"]
 
     def prepare(self):
         self.own_agent("galera")
@@ -79,7 +84,7 @@ wsrep_cluster_address = gcomm://node1,node2,node3
 wsrep_node_name = {node}
 wsrep_node_address = {address}
 wsrep_sst_method = rsync
-wsrep_provider_options = "gcache.size=32M; gmcast.listen_addr=tcp://{address}:4567{patience}"
+wsrep_provider_options = "gcache.size=32M; gmcast.listen_addr=tcp://{address}:4567"
 """
 
 FILL = """set -e

@@ -1,6 +1,7 @@
 """RabbitMQ with a quorum queue: a message is answered when a majority has it."""
 
 import json
+import time
 
 import pika
 
@@ -57,16 +58,24 @@ cluster_formation.classic_config.nodes.3 = rabbit@node3
     def missing(self, answered):
         """Takes out what was written until now; more is being written meanwhile."""
         channel, last = Connection(self.addresses[0]).channel, max(answered)
+        # What an earlier look was sent and did not take comes again, behind newer messages.
+        late = None
         for delivery, _, body in channel.consume("numbers", inactivity_timeout=10):
-            if delivery is None or int(body) > last:
+            if delivery is None:
                 break
             self._taken.add(int(body))
             channel.basic_ack(delivery.delivery_tag)
-        channel.cancel()
+            if int(body) >= last:
+                late = late or time.monotonic() + 10
+                if answered <= self._taken or time.monotonic() > late:
+                    break
+        channel.connection.close()
         return answered - self._taken
 
     def victim(self):
-        return NODES[-1]
+        """Who leads the queue."""
+        said = self.lab.run(self.lab.by_age[0], "rabbitmqctl -s list_queues name leader").decode()
+        return said.split("rabbit@")[1].split()[0]
 
     def is_whole(self):
         return all(len(self._running(node)) == len(NODES) for node in NODES)
@@ -80,6 +89,9 @@ class RabbitMqAgent(RabbitMq):
     """The upstream agent, which makes the cluster itself."""
 
     name, block = "rabbitmq-agent", 1
+    steps = ["kill -9", "power-cut", "left off", "isolated", "data lost", "all cut"]
+    data = "/var/lib/rabbitmq/mnesia"
+    process = "pgrep beam.smp"
     configuration = "loopback_users = none\n"
 
 
@@ -87,7 +99,7 @@ class RabbitMqOwn(RabbitMq):
     """With our own agent, which makes the cluster, too."""
 
     name, block = "rabbitmq-own", 2
-    steps = ["kill -9", "hung", "power-cut", "isolated", "data lost", "all cut"]
+    steps = ["kill -9", "hung", "power-cut", "left off", "isolated", "data lost", "all cut"]
     data = "/var/lib/rabbitmq/mnesia"
     process = "pgrep beam.smp"
     configuration = "loopback_users = none\n"

@@ -73,6 +73,9 @@ class Service:
         """Whether every instance does its part."""
         raise NotImplementedError
 
+    def before(self, step):
+        """What is arranged before a step, by its name."""
+
     def crash(self, host):
         """Ends the service on a host without a word."""
         self.lab.run(host, f"kill -9 $({self.process})")
@@ -96,6 +99,10 @@ class Service:
     def come_back(self, host):
         """What the administrator has to do after a failure on the primary's host; whether it was anything."""
         return False
+
+    def founders(self):
+        """How often it was founded anew since this was last asked; None where that means nothing."""
+        return None
 
     def victim(self):
         """The host that will be hit: the primary's."""
