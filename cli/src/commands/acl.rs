@@ -12,7 +12,12 @@ use super::work::{Format, Work};
 
 /// What `rota acl` knows.
 pub(super) const VERBS: &[Verb] = &[
-    Verb::edit("acl [config|show]", "[--output-format FORMAT]", "roles, and who has them", config),
+    Verb::question(
+        "acl [config|show]",
+        "[--output-format FORMAT]",
+        "roles, and who has them",
+        config,
+    ),
     Verb::edit("acl enable", "", "enforce them", |work, _| {
         property::set(work, &["enable-acl=true"])
     })

@@ -16,7 +16,7 @@ use super::{json, words};
 
 /// What `rota alert` knows.
 pub(super) const VERBS: &[Verb] = &[
-    Verb::edit(
+    Verb::question(
         "alert [config|show]",
         "[--show-secrets] [--output-format FORMAT]",
         "programs that are told of events, and whom they tell",

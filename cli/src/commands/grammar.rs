@@ -17,6 +17,8 @@ pub struct Verb {
     pub needs: Needs,
     /// Who does it.
     pub run: Run,
+    /// Whether with these words it is there to change something, though it may find nothing to change.
+    pub(super) changes: fn(&[&str]) -> bool,
 }
 
 /// A function that works a command out on the configuration.
@@ -137,14 +139,29 @@ pub enum Needs {
 }
 
 impl Verb {
-    /// A command on what people configured.
+    /// A command that changes what people configured.
     pub(super) const fn edit(
         name: &'static str,
         takes: &'static str,
         does: &'static str,
         run: Edit,
     ) -> Self {
-        Self { name, takes, does, needs: Needs::Configuration, run: Run::Edit(run) }
+        Self::question(name, takes, does, run).changing_if(|_| true)
+    }
+
+    /// A command that tells of it.
+    pub(super) const fn question(
+        name: &'static str,
+        takes: &'static str,
+        does: &'static str,
+        run: Edit,
+    ) -> Self {
+        Self { needs: Needs::Configuration, run: Run::Edit(run), ..Self::own(name, takes, does) }
+    }
+
+    /// The same, but a change where its words are so.
+    pub(super) const fn changing_if(self, changes: fn(&[&str]) -> bool) -> Self {
+        Self { changes, ..self }
     }
 
     /// A command of the living cluster.
@@ -154,12 +171,12 @@ impl Verb {
         does: &'static str,
         live: Live,
     ) -> Self {
-        Self { name, takes, does, needs: Needs::Nothing, run: Run::Live(live) }
+        Self { needs: Needs::Nothing, run: Run::Live(live), ..Self::own(name, takes, does) }
     }
 
     /// A command with a grammar of its own.
     pub(super) const fn own(name: &'static str, takes: &'static str, does: &'static str) -> Self {
-        Self { name, takes, does, needs: Needs::NoCluster, run: Run::Own }
+        Self { name, takes, does, needs: Needs::NoCluster, run: Run::Own, changes: |_| false }
     }
 
     /// A command that scripts give, and for which there is nothing to do here.
@@ -169,8 +186,7 @@ impl Verb {
 
     /// A command that people know from elsewhere.
     pub(super) const fn instead(name: &'static str, advice: &'static str) -> Self {
-        let (takes, does) = ("", "");
-        Self { name, takes, does, needs: Needs::NoCluster, run: Run::Instead(advice) }
+        Self { run: Run::Instead(advice), ..Self::own(name, "", "") }
     }
 
     /// A command that has another name here.

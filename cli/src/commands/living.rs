@@ -160,14 +160,14 @@ pub(super) const VERBS: &[Verb] = &[
         Live::Monitor,
     ),
     Verb::live("web", "", "a link to the same in a browser, where you may do what you may here", Live::Web),
-    Verb::edit(
+    Verb::question(
         "status resources",
         "[ID | TAG] [node=NODE] [--hide-inactive]",
         "resources only",
         running::services,
     )
     .needing(Needs::Histories),
-    Verb::edit(
+    Verb::question(
         "status query resource",
         query::FORMS,
         "for scripts: the exit code is 0 for yes and 2 for no; STATE: started, stopped, promoted, failed, \

@@ -152,33 +152,10 @@ pub fn members_of(config: &Config, name: &str) -> Result<Vec<Text>, UserError> {
     Ok(ids.iter().flat_map(|id| find::primitives_of(config, id)).collect())
 }
 
-/// Whether a command is there to change something, though it may have found nothing to change. Some tell what
-/// there is unless they are given a value.
+/// Whether a command is there to change something, though it may have found nothing to change.
 pub fn is_change(args: &[String]) -> bool {
-    const ALWAYS: [&str; 16] = [
-        "add",
-        "assign",
-        "ban",
-        "clear",
-        "delete|remove",
-        "disable",
-        "enable",
-        "maintenance",
-        "manage",
-        "meta",
-        "safe-disable",
-        "standby",
-        "unmaintenance",
-        "unmanage",
-        "unstandby",
-        "update",
-    ];
-    const WITH_VALUES: [&str; 3] = ["attribute", "defaults", "utilization"];
     Asked::read(args).is_ok_and(|Asked { verb, words }| {
-        let last = verb.name.rsplit(' ').next().unwrap_or_default();
-        let has_value = words.words().iter().any(|word| word.contains('='));
-        let changes = ALWAYS.contains(&last) || has_value && WITH_VALUES.contains(&last);
-        changes && !words.has("--dry-run") && !words.has("--simulate")
+        (verb.changes)(words.words()) && !words.has("--dry-run") && !words.has("--simulate")
     })
 }
 

@@ -33,18 +33,20 @@ pub(super) const VERBS: &[Verb] = &[
         "look after what is there again",
         |work, nodes| switch(work, nodes, "maintenance", None),
     ),
-    Verb::edit(
+    Verb::question(
         "node attribute",
         "[NODE [NAME=VALUE…]] [--name NAME] [--output-format FORMAT]",
         "for rules to look at; an empty value removes",
         attribute,
-    ),
-    Verb::edit(
+    )
+    .changing_if(words::has_value),
+    Verb::question(
         "node utilization",
         "[NODE [NAME=VALUE…]] [--name NAME] [--output-format FORMAT]",
         "what it has to give; an empty value removes",
         utilization,
-    ),
+    )
+    .changing_if(words::has_value),
 ];
 
 /// Names of all nodes, configured or seen.

@@ -21,19 +21,19 @@ pub(super) const VERBS: &[Verb] = &[
     Verb::edit("property set", "NAME=VALUE…", "an empty value removes", set)
         .needing(Needs::Nothing),
     Verb::edit("property unset", "NAME…", "back to the default", unset),
-    Verb::edit(
+    Verb::question(
         "property [config|show|list]",
         "[NAME…] [--all | --defaults] [--output-format FORMAT]",
         "what is set, or with --all what counts",
         config,
     ),
-    Verb::edit(
+    Verb::question(
         "property defaults",
         "[NAME…] [--full]",
         "what counts where nothing is set",
         defaults,
     ),
-    Verb::edit(
+    Verb::question(
         "property describe",
         "[NAME…] [--full] [--output-format FORMAT]",
         "what they mean (FORMAT: text, json)",

@@ -12,7 +12,7 @@ use super::{cmd, json, refs};
 
 /// What `rota tag` knows.
 pub(super) const VERBS: &[Verb] = &[
-    Verb::edit(
+    Verb::question(
         "tag [config|list|show]",
         "[TAG…] [--output-format FORMAT]",
         "the tags that there are",

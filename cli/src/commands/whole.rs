@@ -14,19 +14,19 @@ use super::{acl, alert, cmd, constraint, property, show, stonith, tag};
 
 /// What is about all of it.
 pub(super) const VERBS: &[Verb] = &[
-    Verb::edit(
+    Verb::question(
         "config [show]",
         "[--show-secrets] [--output-format FORMAT]",
         "all that is configured (FORMAT: text; cmd: the commands that make it)",
         config,
     ),
-    Verb::edit(
+    Verb::question(
         "cluster verify",
         "[--full]",
         "whether the configuration is right; with --full also what is merely odd",
         verify,
     ),
-    Verb::edit("quorum config", "", "who decides, and what happens without them", quorum),
+    Verb::question("quorum config", "", "who decides, and what happens without them", quorum),
 ];
 
 /// A part of the configuration: its heading, and who shows it.

@@ -244,6 +244,11 @@ pub(super) fn pair(word: &str) -> Result<(&str, &str), UserError> {
     }
 }
 
+/// Whether any of the words gives a name its value.
+pub(super) fn has_value(words: &[&str]) -> bool {
+    words.iter().any(|word| word.contains('='))
+}
+
 /// All words as `name=value`.
 pub(super) fn pairs<'a>(words: &[&'a str]) -> Result<Pairs<'a>, UserError> {
     each_once(words.iter().map(|word| pair(word)).collect::<Result<_, _>>()?)

@@ -194,6 +194,12 @@ fn changes_are_told_from_questions() {
     for line in ["node standby", "resource clear a", "node attribute n1 a=", "stonith disable f"] {
         assert!(is_change(line), "{line}");
     }
+    for line in ["resource cleanup", "resource failcount reset", "resource defaults set delete d"] {
+        assert!(is_change(line), "{line}");
+    }
+    for line in ["resource failcount", "resource defaults", "constraint ref a", "stonith level"] {
+        assert!(!is_change(line), "{line}");
+    }
     for line in ["node attribute", "resource status node=n1", "resource disable a --simulate"] {
         assert!(!is_change(line), "{line}");
     }

@@ -20,13 +20,13 @@ use super::work::Work;
 
 /// What `rota constraint` knows.
 pub(super) const VERBS: &[Verb] = &[
-    Verb::edit(
+    Verb::question(
         "constraint [config|show|list]",
         "[--all] [--full] [--output-format FORMAT]",
         "all of them",
         show::all,
     ),
-    Verb::edit(
+    Verb::question(
         "constraint location [config|show|list]",
         "[resources [RESOURCE…] | nodes [NODE…]] [--all] [--full] [--output-format FORMAT]",
         "where things may run, by resource or by node",
@@ -49,7 +49,7 @@ pub(super) const VERBS: &[Verb] = &[
          date gt 2030-01-01",
         location::wish,
     ),
-    Verb::edit(
+    Verb::question(
         "constraint order [config|show|list]",
         "[--full] [--output-format FORMAT]",
         "what starts after what",
@@ -75,7 +75,7 @@ pub(super) const VERBS: &[Verb] = &[
          Serialize",
         order::pair,
     ),
-    Verb::edit(
+    Verb::question(
         "constraint colocation [config|show|list]",
         "[--full] [--output-format FORMAT]",
         "what runs where something else does",
@@ -100,7 +100,7 @@ pub(super) const VERBS: &[Verb] = &[
         "take it back",
         colocation::remove,
     ),
-    Verb::edit(
+    Verb::question(
         "constraint ticket [config|show|list]",
         "[--full] [--output-format FORMAT]",
         "what needs a ticket",
@@ -124,7 +124,7 @@ pub(super) const VERBS: &[Verb] = &[
         "take it back",
         ticket::remove,
     ),
-    Verb::edit("constraint ref", "RESOURCE…", "which constraints name it", show::referring),
+    Verb::question("constraint ref", "RESOURCE…", "which constraints name it", show::referring),
     Verb::edit("constraint delete|remove", "ID…", "constraints, or rules of them", delete),
     Verb::edit("constraint rule delete|remove", "ID…", "the same", delete),
 ];

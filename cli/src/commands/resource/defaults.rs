@@ -9,6 +9,11 @@ use super::super::work::Work;
 use super::super::{rule, sets, show, words};
 use super::create::check_new_id;
 
+/// Whether the words change defaults, and do not ask for them.
+pub(in super::super) fn changes_defaults(given: &[&str]) -> bool {
+    words::has_value(given) || matches!(given, ["set", "create" | "delete" | "remove", ..])
+}
+
 /// Which defaults.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Which {

@@ -184,6 +184,11 @@ pub(in super::super) const FAILCOUNT_FORMS: &str = "\
 [show] [ID] [node=NODE] [operation=ACTION [interval=TIME]] [--full]
 reset [ID] [node=NODE] [operation=ACTION [interval=TIME]]";
 
+/// Whether the words behind `failcount` have failures forgotten.
+pub(in super::super) fn is_reset(given: &[&str]) -> bool {
+    matches!(given, ["reset", ..])
+}
+
 /// `rota resource failcount [show|reset] …`
 pub(in super::super) fn failcount(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
     match given {

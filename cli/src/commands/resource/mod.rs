@@ -19,20 +19,23 @@ use super::error::UserError;
 use super::grammar::{Live, Needs, Verb};
 use super::running;
 use super::show;
+use super::words::has_value;
 use super::work::Work;
 use super::{find, sets};
 use super::{refs, relations};
 
 pub(super) use create::{Sections, build, check_new_id, primitive_words};
-pub(super) use defaults::{FORMS as DEFAULTS_FORMS, operation_defaults, resource_defaults};
-pub(super) use failures::{Depth, FAILCOUNT_FORMS, cleanup, failcount};
+pub(super) use defaults::{
+    FORMS as DEFAULTS_FORMS, changes_defaults, operation_defaults, resource_defaults,
+};
+pub(super) use failures::{Depth, FAILCOUNT_FORMS, cleanup, failcount, is_reset};
 pub(super) use operations::default_operations;
 pub(super) use state::{disable, enable};
 pub(super) use update::{agent_of, update};
 
 /// What `rota resource` knows.
 pub(super) const VERBS: &[Verb] = &[
-    Verb::edit(
+    Verb::question(
         "resource [status]",
         "[ID | TAG] [node=NODE] [--hide-inactive]",
         "what runs where, and why not",
@@ -59,31 +62,31 @@ pub(super) const VERBS: &[Verb] = &[
         "stop it, and forget it with all that is inside and all that refers to it",
         delete,
     ),
-    Verb::edit(
+    Verb::question(
         "resource config|show",
         "[ID…] [--show-secrets] [--output-format FORMAT]",
         "what is configured (FORMAT: text, json, cmd)",
         show::resources,
     ),
-    Verb::edit(
+    Verb::question(
         "resource list",
         "[FILTER] [--nodesc]",
         "agents that are installed here",
         catalog::services,
     )
     .needing(Needs::NoCluster),
-    Verb::edit(
+    Verb::question(
         "resource describe",
         "[CLASS:[PROVIDER:]]AGENT [--full]",
         "what an agent does and takes",
         catalog::describe_service,
     )
     .needing(Needs::NoCluster),
-    Verb::edit("resource standards", "", "classes of agents", catalog::standards)
+    Verb::question("resource standards", "", "classes of agents", catalog::standards)
         .needing(Needs::NoCluster),
-    Verb::edit("resource providers", "", "who made the OCF agents", catalog::providers)
+    Verb::question("resource providers", "", "who made the OCF agents", catalog::providers)
         .needing(Needs::NoCluster),
-    Verb::edit("resource agents", "[CLASS[:PROVIDER]]", "names of agents", catalog::agents)
+    Verb::question("resource agents", "[CLASS[:PROVIDER]]", "names of agents", catalog::agents)
         .needing(Needs::NoCluster),
     Verb::edit("resource enable", "ID…", "let it run", enable).needing(Needs::Named),
     Verb::edit(
@@ -101,7 +104,7 @@ pub(super) const VERBS: &[Verb] = &[
     ),
     Verb::edit("resource restart", "ID [NODE]", "stop it and start it again", restart::restart)
         .needing(Needs::Histories),
-    Verb::edit(
+    Verb::question(
         "resource why",
         "ID [NODE] [--output-format FORMAT]",
         "what puts it here and keeps it off there, and what to do (FORMAT: text, json)",
@@ -135,7 +138,7 @@ pub(super) const VERBS: &[Verb] = &[
         "take back what move and ban left",
         placement::clear,
     ),
-    Verb::edit(
+    Verb::question(
         "resource relations",
         "ID [--full]",
         "what it hangs together with, as a tree",
@@ -180,12 +183,13 @@ pub(super) const VERBS: &[Verb] = &[
         "the operation that has these values",
         operations::remove,
     ),
-    Verb::edit(
+    Verb::question(
         "resource op defaults",
         defaults::FORMS,
         "values for operations that have none of their own",
         defaults::operation_defaults,
-    ),
+    )
+    .changing_if(changes_defaults),
     Verb::edit(
         "resource group add",
         "GROUP ID… [--before ID | --after ID]",
@@ -199,7 +203,7 @@ pub(super) const VERBS: &[Verb] = &[
         group::remove,
     ),
     Verb::edit("resource ungroup", "GROUP [ID…]", "the same", group::remove),
-    Verb::edit("resource group [list]", "", "groups and their members", group::list),
+    Verb::question("resource group [list]", "", "groups and their members", group::list),
     Verb::edit(
         "resource clone",
         "ID [CLONE-ID] [meta] [NAME=VALUE…]",
@@ -217,18 +221,20 @@ pub(super) const VERBS: &[Verb] = &[
         .needing(Needs::Named),
     Verb::edit("resource unmanage", "ID… [--monitor]", "leave it as it is", state::unmanage)
         .needing(Needs::Named),
-    Verb::edit(
+    Verb::question(
         "resource utilization",
         "[ID [NAME=VALUE…]]",
         "what it needs of a node",
         utilization,
-    ),
-    Verb::edit(
+    )
+    .changing_if(has_value),
+    Verb::question(
         "resource defaults",
         defaults::FORMS,
         "meta attributes for resources that have none of their own",
         defaults::resource_defaults,
-    ),
+    )
+    .changing_if(changes_defaults),
     Verb::edit(
         "resource cleanup",
         "[ID] [node=NODE] [operation=ACTION [interval=TIME]] [--strict]",
@@ -243,7 +249,8 @@ pub(super) const VERBS: &[Verb] = &[
         |work, words| cleanup(work, words, Depth::Everything),
     )
     .needing(Needs::Histories),
-    Verb::edit("resource failcount", FAILCOUNT_FORMS, "failures that count", failcount)
+    Verb::question("resource failcount", FAILCOUNT_FORMS, "failures that count", failcount)
+        .changing_if(is_reset)
         .needing(Needs::Histories),
 ];
 

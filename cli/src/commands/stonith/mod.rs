@@ -23,21 +23,21 @@ use super::{find, running, show};
 
 /// What `rota stonith` knows.
 pub(super) const VERBS: &[Verb] = &[
-    Verb::edit(
+    Verb::question(
         "stonith [status]",
         "[ID | TAG] [node=NODE] [--hide-inactive]",
         "fence devices, where they are watched from, and why not",
         running::devices,
     )
     .needing(Needs::Histories),
-    Verb::edit(
+    Verb::question(
         "stonith list",
         "[FILTER] [--nodesc]",
         "fence agents that are installed here",
         catalog::devices,
     )
     .needing(Needs::NoCluster),
-    Verb::edit(
+    Verb::question(
         "stonith describe",
         "AGENT [--full]",
         "what an agent does and takes",
@@ -92,26 +92,29 @@ pub(super) const VERBS: &[Verb] = &[
         "the operation that has these values",
         resource::operations::remove,
     ),
-    Verb::edit(
+    Verb::question(
         "stonith op defaults",
         resource::DEFAULTS_FORMS,
         "the same as 'resource op defaults'",
         resource::operation_defaults,
-    ),
-    Verb::edit(
+    )
+    .changing_if(resource::changes_defaults),
+    Verb::question(
         "stonith defaults",
         resource::DEFAULTS_FORMS,
         "the same as 'resource defaults'",
         resource::resource_defaults,
-    ),
-    Verb::edit(
+    )
+    .changing_if(resource::changes_defaults),
+    Verb::question(
         "stonith failcount",
         resource::FAILCOUNT_FORMS,
         "failures that count",
         resource::failcount,
     )
+    .changing_if(resource::is_reset)
     .needing(Needs::Histories),
-    Verb::edit(
+    Verb::question(
         "stonith config|show",
         "[ID…] [--show-secrets] [--output-format FORMAT]",
         "what is configured (FORMAT: text, json, cmd)",
@@ -136,8 +139,8 @@ pub(super) const VERBS: &[Verb] = &[
         "take back all, or all of one",
         level::clear,
     ),
-    Verb::edit("stonith level verify", "", "whether devices and nodes exist", level::verify),
-    Verb::edit(
+    Verb::question("stonith level verify", "", "whether devices and nodes exist", level::verify),
+    Verb::question(
         "stonith level [config]",
         "[--output-format FORMAT]",
         "the levels that there are",
