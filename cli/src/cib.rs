@@ -161,6 +161,8 @@ pub fn push(
     words: &Words<'_>,
     work_out: impl for<'c> Fn(&'c Cib) -> Result<(Config, &'c Cib), Error>,
 ) -> Result<(), Error> {
+    // The document may have been read at a node that is ahead of this one.
+    client.catch_up()?;
     for attempt in 1..=ATTEMPTS {
         let (now, _) = client.cib_and_name(Histories::LeftOut)?;
         let (config, base) = work_out(&now)?;

@@ -72,6 +72,10 @@ fn on_cluster(words: &[String]) -> Result<Outcome, Error> {
 /// # Errors
 /// When it is refused.
 pub fn make(client: &mut Client, words: &[String]) -> Result<(Outcome, Cib), Error> {
+    // The version that a change is tied to says nothing of what ran and failed.
+    if commands::is_change(words) && commands::needs(words) == Needs::Histories {
+        client.catch_up()?;
+    }
     for attempt in 1..=ATTEMPTS {
         let (outcome, cib) = match on_excerpt(client, words)? {
             Some(worked_out) => worked_out,

@@ -446,7 +446,20 @@ fn slow_a_host_that_lags_does_not_say_that_something_is_so_already() {
     }
     sandbox.say(&["cut", "n3"]);
     assert!(on("n1", "node unstandby n3").status.success());
-    assert!(!on("n3", "node standby n3").status.success(), "nobody else knows of it");
+    assert!(on("n1", "resource create new ocf:test:None --force --disabled").status.success());
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("cib.xml").display().to_string();
+    assert!(on("n1", &format!("cluster cib {file}")).status.success());
+    let push = format!("cluster cib-push {file}");
+    // Each waits for a quorum as long as the daemon lets it.
+    std::thread::scope(|scope| {
+        for line in ["node standby n3", "resource cleanup new", &push] {
+            scope.spawn(move || {
+                let said = String::from_utf8(on("n3", line).stderr).unwrap();
+                assert!(said.contains("quorum"), "{line}: {said}");
+            });
+        }
+    });
     assert!(on("n3", "node attribute").status.success(), "a question needs no quorum");
 }
 

@@ -1,5 +1,6 @@
 //! The CIB, whole or in part.
 
+use rota_cib::change::{Change, Configure};
 use rota_cib::{Cib, xml};
 use rota_wire::admin::CibRequest;
 
@@ -8,6 +9,19 @@ use super::{Client, Histories};
 use crate::error::Error;
 
 impl Client {
+    /// Returns when this node knows all that anybody has been told is done: only the leader can say that a change
+    /// of nothing is one, and its word is passed on when this node has applied as much.
+    ///
+    /// # Errors
+    /// When the cluster has no quorum.
+    pub fn catch_up(&mut self) -> Result<(), Error> {
+        match self.change(&Change::Configure(Configure::default())) {
+            // Whom access rules bind has each change tied to this node's version. A refusal is as late as a yes.
+            Ok(_) | Err(Error::Stale(_)) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+
     /// The CIB as XML.
     ///
     /// # Errors
