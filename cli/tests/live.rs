@@ -555,4 +555,14 @@ fn access_rules_bind_whoever_is_not_root() {
     }
     cluster.good("acl role assign operator to nobody");
     assert_eq!(may("resource unmanage web"), Ok(()));
+    // What is hidden from somebody is neither in their way nor lost by them.
+    for made in ["a --group g", "b --group g", "c --group g", "d clone"] {
+        let (id, place) = made.split_once(' ').unwrap();
+        cluster.good(&format!("resource create {id} ocf:test:None {place} --force --disabled"));
+    }
+    cluster.good("acl permission add operator write id g deny id b deny id d");
+    cluster.good("acl permission add operator read xpath //nvpair[@name='target-role']");
+    assert_eq!(may("status"), Ok(()));
+    assert_eq!(may("resource meta c priority=1"), Ok(()));
+    assert_eq!(cluster.good("resource group list"), "g: a b c\n");
 }

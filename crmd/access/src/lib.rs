@@ -8,6 +8,7 @@
 mod change;
 mod marks;
 pub mod veil;
+mod whole;
 
 use rota_cib::Config;
 use rota_cib::acl::{AclSubject, are_enforced};
@@ -15,6 +16,7 @@ use rota_tree::{Element, XPath};
 
 pub use change::Forbidden;
 use marks::{Marks, Permission};
+pub use whole::keep_hidden_members;
 
 /// Users whom no rule binds.
 const FREE: [&str; 2] = ["root", "hacluster"];
@@ -59,9 +61,11 @@ impl Rights {
     }
 
     /// What they may see of a document; none if that is nothing. Of an element that is hidden, with
-    /// something inside that is not, its name and id remain.
+    /// something inside that is not, its name and id remain, where these make an element.
     pub fn visible(&self, document: &Element) -> Option<Element> {
-        Marks::of(self, document).visible(document)
+        let mut seen = Marks::of(self, document).visible(document)?;
+        whole::leave_out_shells(&mut seen);
+        Some(seen)
     }
 
     /// Whether they may see all of a document.

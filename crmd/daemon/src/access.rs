@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use rota_access::{Rights, veil};
+use rota_access::{Rights, keep_hidden_members, veil};
 use rota_cib::change::{Change, Lifetime, Refused, apply_live, doubled};
 use rota_cib::{Cib, xml};
 use rota_tree::Element;
@@ -57,16 +57,7 @@ impl Access {
             veil::hide(&mut Arc::make_mut(&mut cib).config);
         }
         let Some(rights) = &self.rights else { return Ok(cib) };
-        let seen = rights.visible(&tree(&cib)?).ok_or_else(|| {
-            Status::permission_denied("your roles do not let you see anything of the cluster")
-        })?;
-        let seen = xml::read_known(seen.text().as_bytes()).map_err(|error| {
-            Status::permission_denied(format!(
-                "what your roles let you see makes no whole ({error}); let them read the elements \
-                 around it, too"
-            ))
-        })?;
-        Ok(Arc::new(seen))
+        seen(rights, &tree(&cib)?).map(Arc::new)
     }
 
     /// Checks that they may do what a request needs.
@@ -90,8 +81,8 @@ impl Access {
         )))
     }
 
-    /// Checks a change, and ties it to the configuration that it was checked on. Passwords that were
-    /// hidden from whoever made it stay as they are. No id may come to stand twice, whoever asks.
+    /// Checks a change, and ties it to the configuration that it was checked on. Passwords and members of
+    /// groups that were hidden from whoever made it stay as they are. No id may come to stand twice, whoever asks.
     ///
     /// # Errors
     /// When they may not make it, or nobody could.
@@ -107,22 +98,28 @@ impl Access {
         veil::lift(change, &cib.config)
             .map_err(|unknown| Status::failed_precondition(unknown.to_string()))?;
         let version = cib.header.version;
-        let (rights, asked) = (self.rights.clone(), change.clone());
+        let (rights, mut asked) = (self.rights.clone(), change.clone());
         let is_bound = rights.is_some();
         let check = move || {
+            let bound =
+                rights.map(|rights| tree(&cib).map(|before| (rights, before))).transpose()?;
+            // Whoever sees nothing has made the change of nothing that is there.
+            if let Some(Ok(seen)) = bound.as_ref().map(|(rights, before)| seen(rights, before)) {
+                keep_hidden_members(&mut asked, &cib.config, &seen.config);
+            }
             let doubled = doubled(&cib, &asked);
             if !doubled.is_empty() {
                 return Err(Status::failed_precondition(Refused::Invalid(doubled).to_string()));
             }
-            let Some(rights) = rights else { return Ok(()) };
+            let Some((rights, before)) = bound else { return Ok(asked) };
             let mut after = Cib::clone(&cib);
             apply_live(&mut after, &asked, now().wall)
                 .map_err(|refused| Status::failed_precondition(refused.to_string()))?;
-            let (before, after) = (tree(&cib)?, tree(&after)?);
-            let checked = rights.check(&before, &after);
-            checked.map_err(|forbidden| Status::permission_denied(forbidden.to_string()))
+            let checked = rights.check(&before, &tree(&after)?);
+            checked.map_err(|forbidden| Status::permission_denied(forbidden.to_string()))?;
+            Ok(asked)
         };
-        aside(check).await?;
+        *change = aside(check).await?;
         match change {
             Change::Configure(asked) if is_bound => asked.base = asked.base.or(Some(version)),
             Change::ReplaceConfig(asked) if is_bound => asked.base = asked.base.or(Some(version)),
@@ -130,6 +127,18 @@ impl Access {
         }
         Ok(())
     }
+}
+
+fn seen(rights: &Rights, document: &Element) -> Result<Cib, Status> {
+    let seen = rights.visible(document).ok_or_else(|| {
+        Status::permission_denied("your roles do not let you see anything of the cluster")
+    })?;
+    xml::read_known(seen.text().as_bytes()).map_err(|error| {
+        Status::permission_denied(format!(
+            "what your roles let you see makes no whole ({error}); let them read the elements \
+             around it, too"
+        ))
+    })
 }
 
 /// Whether a change may bring something into what people configure.
