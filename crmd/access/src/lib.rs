@@ -6,6 +6,7 @@
 //! rule allows. Root and `hacluster` have no [`Rights`], for they need none.
 
 mod change;
+mod lent;
 mod marks;
 pub mod veil;
 mod whole;
