@@ -10,7 +10,7 @@ use rota_cib::{Cib, Config, xml};
 use rota_node::is_witness;
 
 use crate::client::{Client, Histories};
-use crate::commands::{VEIL, Words, objection_for_lost_nodes};
+use crate::commands::{VEIL, Words, objection_for_lost_nodes, pointless};
 use crate::compat::tree::Element;
 use crate::error::Error;
 use crate::merge::merge;
@@ -169,6 +169,7 @@ pub fn push(
         keeps_something(&config, &now.config, words.has("--force"))?;
         keeps_fencing(&now, &config, words.has("--force"))?;
         let left_out = strangers(&config, &now.config);
+        let warnings = pointless::new_in(&config, &now.config);
         let asked = ReplaceConfig {
             base: Some(base.header.version),
             config: Box::new(config),
@@ -180,6 +181,7 @@ pub fn push(
             Err(Error::Stale(_)) if attempt < ATTEMPTS => {}
             done => {
                 done?;
+                warnings.iter().for_each(|warning| eprintln!("{warning}"));
                 if let Some(names) = left_out {
                     eprintln!(
                         "no nodes of this cluster: {names}. What the document says of them (attributes, \

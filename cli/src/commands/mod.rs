@@ -32,6 +32,7 @@ mod living;
 mod lost;
 mod man;
 mod node;
+pub mod pointless;
 mod property;
 mod query;
 mod refs;

@@ -108,6 +108,8 @@ fn quorum(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
 fn verify(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
     let (errors, odd): (Vec<_>, Vec<_>) =
         validate(&work.config).into_iter().partition(|one| one.severity == Severity::Error);
+    let odd = odd.iter().map(ToString::to_string);
+    let odd: Vec<String> = odd.chain(super::pointless::all(&work.config)).collect();
     if work.has("--full") {
         odd.iter().for_each(|finding| work.remark(format!("warning: {finding}")));
     } else if !odd.is_empty() {

@@ -11,6 +11,7 @@ use rota_policy::Options;
 
 use super::agents::AgentMetadata;
 use super::error::UserError;
+use super::pointless;
 use super::scores::MovedRole;
 use super::words::Words;
 
@@ -247,6 +248,7 @@ impl<'a> Work<'a> {
         if let Some(new) = doubled(&self.config).into_iter().find(|one| !before.contains(one)) {
             return Err(UserError::Taken(new.id.to_string()));
         }
+        self.out.messages.extend(pointless::new_in(&self.config, &self.context.cib.config));
         self.out.config = Some(self.config);
         Ok(self.out)
     }

@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 use rota_cib::options::{CLUSTER, Known, META, OPERATION};
 
 use crate::commands::idle::IDLE;
+use crate::commands::run;
+use crate::stories::words;
 
 /// Written by tools for people to read.
 const NOTES: [&str; 2] = ["dc-version", "last-lrm-refresh"];
@@ -55,4 +57,38 @@ fn every_option_has_a_reader_or_says_that_it_has_none() {
     let read: Vec<&str> =
         all().filter(is_read).map(|known| known.name).filter(|name| is_idle(name)).collect();
     assert!(read.is_empty(), "read, though they are said to have no effect: {read:?}");
+}
+
+/// The remarks on a command in a cluster that has a clone `c-clone` and a service `web`.
+fn remarks(line: &str) -> String {
+    let text = r#"<cib><configuration><nodes><node id="1" uname="n1"/></nodes><resources>
+        <clone id="c-clone"><primitive id="c" class="ocf" provider="pacemaker" type="Stateful"/></clone>
+        <primitive id="web" class="ocf" provider="heartbeat" type="Dummy"/></resources></configuration></cib>"#;
+    let cib = rota_cib::xml::read(text.as_bytes()).expect("a readable Cib");
+    let done = run(&words(line), &crate::on_file(&cib));
+    done.unwrap_or_else(|error| panic!("{line}: {error}")).messages.concat()
+}
+
+#[test]
+fn what_does_nothing_where_it_stands_is_said_when_it_comes_in() {
+    for (line, said) in [
+        ("resource op add web start on-fail=demote", "no effect on the start of web"),
+        ("resource op add web stop on-fail=demote", "no effect on the stop of web"),
+        ("resource op add c monitor interval=9s on-fail=demote", "role=Promoted"),
+        ("resource meta c clone-max=2", "rota resource meta c-clone clone-max=2"),
+        ("constraint location web rule date-spec hours=25-30", "hours go from 0 to 23"),
+        ("constraint location web rule date-spec hours=22-6", "the lower one first"),
+        ("constraint location web rule date in_range 2031-01-01 to 2030-01-01", "never holds"),
+    ] {
+        assert!(remarks(line).contains(said), "{line}: {}", remarks(line));
+    }
+    for line in [
+        "resource op add c monitor interval=9s role=Promoted on-fail=demote",
+        "resource op add c promote on-fail=demote",
+        "resource meta c-clone clone-max=2",
+        "constraint location web rule date-spec hours=20-24 weekdays=6-",
+        "constraint location web rule date in_range 2030-01-01 to 2031-01-01",
+    ] {
+        assert_eq!(remarks(line), "", "{line}");
+    }
 }

@@ -1,0 +1,137 @@
+//! What may be written, and does nothing where it stands. It is said when it comes in, and by `cluster verify`.
+
+use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+
+use rota_cib::constraint::{Constraint, Role};
+use rota_cib::nvset::NvSet;
+use rota_cib::resource::{Operation, Resource};
+use rota_cib::rule::{Condition, DateTest, Rule};
+use rota_cib::value::parse_duration;
+use rota_cib::{Config, date, zone};
+
+use super::sets::value;
+
+/// Options that are read of a clone, and not of what is in it.
+const OF_CLONES: [&str; 8] = [
+    "clone-max",
+    "clone-min",
+    "clone-node-max",
+    "interleave",
+    "notify",
+    "promotable",
+    "promoted-max",
+    "promoted-node-max",
+];
+
+/// What the parts of a date can be.
+const CALENDAR: [(&str, RangeInclusive<i64>); 9] = [
+    ("seconds", 0..=59),
+    ("minutes", 0..=59),
+    ("hours", 0..=23),
+    ("weekdays", 1..=7),
+    ("monthdays", 1..=31),
+    ("yeardays", 1..=366),
+    ("yearsdays", 1..=366),
+    ("weeks", 1..=53),
+    ("months", 1..=12),
+];
+
+/// Warnings of what is pointless in a configuration, and was not there before.
+pub fn new_in(config: &Config, before: &Config) -> Vec<String> {
+    let mut found = all(config);
+    if !found.is_empty() {
+        let known: BTreeSet<String> = all(before).into_iter().collect();
+        found.retain(|one| !known.contains(one));
+    }
+    found.into_iter().map(|one| format!("warning: {one}")).collect()
+}
+
+/// All of it, each with what to do.
+pub(super) fn all(config: &Config) -> Vec<String> {
+    let mut found = Vec::new();
+    for primitive in config.all_primitives() {
+        found.extend(primitive.operations.ops.iter().filter_map(|op| on_fail(&primitive.id, op)));
+    }
+    for resource in &config.resources {
+        let inside = resource.primitives().into_iter().map(|one| (&one.id, &one.meta));
+        for (id, meta) in inside.chain(resource.group().map(|group| (&group.id, &group.meta))) {
+            found.extend(clone_options(resource, id, meta));
+        }
+    }
+    for constraint in &config.constraints {
+        if let Constraint::Location(location) = constraint {
+            location.rules.iter().for_each(|rule| dates(rule, &mut found));
+        }
+    }
+    config.all_sets(|_, _, set| set.rule.iter().for_each(|rule| dates(rule, &mut found)));
+    found
+}
+
+/// "Pacemaker Explained", "Operation Properties".
+fn on_fail(resource: &str, op: &Operation) -> Option<String> {
+    let own = |name: &str| op.attributes.iter().find(|(known, _)| known == name);
+    let option = |name: &str| own(name).map(|(_, set)| set).or_else(|| value(&op.meta, name));
+    let is_of_promoted = || {
+        let recurs = parse_duration(&op.interval).is_some_and(|interval| !interval.is_zero());
+        let role = option("role").and_then(|role| Role::parse(role));
+        op.name == "promote" || op.name == "monitor" && recurs && role == Some(Role::Promoted)
+    };
+    let word = option("on-fail")?;
+    let why = match word.as_str() {
+        "demote" if !is_of_promoted() => "it is for promote, and for a monitor with role=Promoted",
+        "stop" | "standby" if op.name == "stop" => "what does not stop is fenced, or blocked",
+        _ => return None,
+    };
+    Some(format!("'on-fail={word}' has no effect on the {} of {resource}: {why}", op.name))
+}
+
+fn clone_options(top: &Resource, id: &str, meta: &[NvSet]) -> Vec<String> {
+    let set = OF_CLONES.iter().filter_map(|name| Some((name, value(meta, name)?)));
+    let told = set.filter_map(|(name, set)| {
+        let command = match top {
+            Resource::Clone(clone) => format!("meta {}", clone.id),
+            Resource::Primitive(_) | Resource::Group(_) => format!("clone {}", top.id()),
+            // A bundle hands these on to the clone that it makes.
+            Resource::Bundle(_) => return None,
+        };
+        Some(format!(
+            "'{name}' has no effect on {id}, it is an option of clones: rota resource {command} {name}={set}"
+        ))
+    });
+    told.collect()
+}
+
+fn dates(rule: &Rule, found: &mut Vec<String>) {
+    for condition in &rule.conditions {
+        match condition {
+            Condition::Rule(inner) => dates(inner, found),
+            Condition::Date(test) => {
+                found.extend(never(test).map(|why| format!("'{}' never holds: {why}", test.id)));
+            }
+            Condition::Attribute(_) | Condition::Resource { .. } | Condition::Operation { .. } => {}
+        }
+    }
+}
+
+/// Why there is no such time, if there is none.
+fn never(test: &DateTest) -> Option<String> {
+    if let (Some(start), Some(end)) = (&test.start, &test.end)
+        && date::parse(start, &zone::UTC)? > date::parse(end, &zone::UTC)?
+    {
+        return Some(format!("{start} is after {end}; write the earlier one first"));
+    }
+    test.spec.iter().flatten().find_map(|(name, range)| {
+        let (_, possible) = CALENDAR.iter().find(|(known, _)| known == name)?;
+        let (first, last) = (*possible.start(), *possible.end());
+        let (low, high) = range.split_once('-').unwrap_or((range, range));
+        let bound = |text: &str, open| if text.is_empty() { Ok(open) } else { text.trim().parse() };
+        let fits = match (bound(low, first), bound(high, last)) {
+            (Ok(low), Ok(high)) => low.max(first) <= high.min(last),
+            _ => false,
+        };
+        let advice =
+            format!("{name} go from {first} to {last}, and a range names the lower one first");
+        (!fits).then(|| format!("{name}={range}; {advice}"))
+    })
+}
