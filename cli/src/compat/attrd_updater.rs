@@ -1,6 +1,6 @@
 //! `attrd_updater`: transient attributes of nodes, as agents set and ask them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rota_cib::change::{AttributeKind, Lifetime, NewValue};
@@ -51,8 +51,7 @@ pub fn run(words: &[String]) -> Outcome {
     }
     let command = args.last_of(COMMANDS);
     if let Some(("refresh", _)) = command {
-        Source::cluster()?;
-        return Ok(());
+        return refresh();
     }
     let name: Text = args
         .value("name")
@@ -84,6 +83,17 @@ pub fn run(words: &[String]) -> Outcome {
     let done = write(&mut source, &cib, (node, name), &args, &value);
     // What is private is told to other agents, and these may be waited for.
     if args.has("private") { done } else { but_agents_go_on(TOOL, done) }
+}
+
+/// All values are in the CIB already, but for those that wait for their delay.
+fn refresh() -> Outcome {
+    let kept = Source::cluster()?.client().map(Client::private).transpose()?.unwrap_or_default();
+    for name in kept.waiting.iter().map(|waits| &waits.name).collect::<BTreeSet<_>>() {
+        eprintln!(
+            "Warning: {name} goes on waiting for its delay; this ends that: {TOOL} -n {name} -Y -d 0"
+        );
+    }
+    Ok(())
 }
 
 fn write(
