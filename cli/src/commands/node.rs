@@ -4,7 +4,7 @@ use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValu
 use rota_cib::node::Node;
 
 use super::error::UserError;
-use super::grammar::Verb;
+use super::grammar::{Needs, Verb};
 use super::resource::check_numbers;
 use super::sets::{remove_value, set_values, value};
 use super::work::Work;
@@ -18,9 +18,8 @@ pub(super) const VERBS: &[Verb] = &[
         "run nothing there; without a name: here",
         |work, nodes| switch(work, nodes, "standby", Some("on")),
     ),
-    Verb::edit("node unstandby", "[NODE… | --all]", "run things there again", |work, nodes| {
-        switch(work, nodes, "standby", None)
-    }),
+    Verb::edit("node unstandby", "[NODE… | --all]", "run things there again", unstandby)
+        .needing(Needs::Histories),
     Verb::edit(
         "node maintenance",
         "[NODE… | --all]",
@@ -99,16 +98,11 @@ fn entry<'w>(work: &'w mut Work<'_>, name: &str) -> Result<&'w mut Node, UserErr
     Ok(&mut work.config.nodes[at])
 }
 
-/// Sets or removes an attribute of the named nodes, of all, or of the local one.
-fn switch(
-    work: &mut Work<'_>,
-    nodes: &[&str],
-    name: &str,
-    on: Option<&str>,
-) -> Result<(), UserError> {
+/// The nodes whose attribute of this name is meant: the named ones, all, or the local one.
+fn named(work: &Work<'_>, nodes: &[&str], name: &str) -> Result<Vec<String>, UserError> {
     // Nobody means a witness by that: it would be refused each time that nothing else is to be done.
     let is_meant = |node: &&Node| name != "standby" || !rota_node::is_witness(node);
-    let named: Vec<String> = match (nodes, work.has("--all"), work.context.local_node) {
+    Ok(match (nodes, work.has("--all"), work.context.local_node) {
         ([], true, _) => {
             let all = work.config.nodes.iter().filter(is_meant);
             all.map(|node| node.uname.to_string()).collect()
@@ -121,8 +115,33 @@ fn switch(
             return Err(UserError::refused("--all excludes names of nodes", "give one of both"));
         }
         (nodes, false, _) => nodes.iter().map(|node| (*node).to_owned()).collect(),
-    };
-    for node in named {
+    })
+}
+
+/// No attribute ends the standby that a failure has caused.
+fn unstandby(work: &mut Work<'_>, nodes: &[&str]) -> Result<(), UserError> {
+    switch(work, nodes, "standby", None)?;
+    let (cib, zone) = (work.context.cib, rota_settings::system_zone());
+    let failed = rota_policy::in_standby_by_failure(cib, work.context.now, &zone);
+    for node in named(work, nodes, "standby")? {
+        if failed.iter().any(|failed| failed.as_str() == node) {
+            work.remark(format!(
+                "warning: {node} stays in standby, since something has failed there (on-fail=standby): \
+                 rota resource cleanup node={node}"
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Sets or removes an attribute of the nodes that are meant.
+fn switch(
+    work: &mut Work<'_>,
+    nodes: &[&str],
+    name: &str,
+    on: Option<&str>,
+) -> Result<(), UserError> {
+    for node in named(work, nodes, name)? {
         let mut ids = work.ids();
         let entry = entry(work, &node)?;
         match on {

@@ -141,3 +141,15 @@ fn failures_of_instances_and_of_one_interval_are_counted() {
     assert!(told(one).contains("n1: 2"), "{}", told(one));
     assert!(told("resource failcount show c operation=start").contains("No failcounts"));
 }
+
+#[test]
+fn a_standby_that_a_failure_has_caused_is_not_ended_in_silence() {
+    let mut cib = shop();
+    assert!(tried(&cib, "node unstandby n1").expect("it is taken").messages.is_empty());
+    let made = tried(&cib, "resource op add db start on-fail=standby").expect("it is taken");
+    cib.config = made.config.expect("a change");
+    let failed = xml::write(&cib).replacen("rc-code=\"0\"", "rc-code=\"1\"", 1);
+    let cib = xml::read(failed.as_bytes()).expect("a readable Cib");
+    let said = tried(&cib, "node unstandby --all").expect("it is taken").messages.concat();
+    assert!(said.contains("rota resource cleanup node=n1") && !said.contains("n2"), "{said}");
+}
