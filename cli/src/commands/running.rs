@@ -1,7 +1,7 @@
 //! `rota resource status` and `rota stonith status`: what runs where, and why not.
 
-use rota_cib::Text;
 use rota_cib::constraint::Role;
+use rota_cib::{Config, Text};
 use rota_ids::WallTime;
 use rota_policy::Running;
 
@@ -80,7 +80,7 @@ fn status(work: &mut Work<'_>, given: &[&str], kind: Kind) -> Result<(), UserErr
             }
         }
         around = &one.parents;
-        work.line(line(one));
+        work.line(line(one, &work.config));
         if let Some(stuck) = stuck.iter().find(|stuck| stuck.resource == one.id) {
             work.line(format!(
                 "{:indent$}{}",
@@ -98,14 +98,16 @@ fn plain(id: &str) -> &str {
     id.split(':').next().unwrap_or_default()
 }
 
-fn line(one: &Running) -> String {
+fn line(one: &Running, config: &Config) -> String {
+    let is_surplus = one.orphan && find::exists(config, plain(&one.id));
     let indent = one.parents.len() * 2;
     let nodes: String = one.nodes.iter().map(|node| format!(" {node}")).collect();
     let marks: String = [
         (one.failed, " (FAILED)"),
         (one.blocked, " (blocked)"),
         (!one.managed, " (unmanaged)"),
-        (one.orphan, " (no longer configured)"),
+        (is_surplus, " (more than clone-max allows)"),
+        (one.orphan && !is_surplus, " (no longer configured)"),
     ]
     .into_iter()
     .filter_map(|(is_so, mark)| is_so.then_some(mark))

@@ -153,3 +153,12 @@ fn a_standby_that_a_failure_has_caused_is_not_ended_in_silence() {
     let said = tried(&cib, "node unstandby --all").expect("it is taken").messages.concat();
     assert!(said.contains("rota resource cleanup node=n1") && !said.contains("n2"), "{said}");
 }
+
+#[test]
+fn a_clone_without_instances_is_still_configured() {
+    let mut cib = shop();
+    let made = tried(&cib, "resource clone db clone-max=0").expect("it is taken");
+    cib.config = made.config.expect("a change");
+    let shown = tried(&cib, "resource status db-clone").expect("it is shown").text;
+    assert!(shown.contains("more than clone-max") && !shown.contains("no longer"), "{shown}");
+}
