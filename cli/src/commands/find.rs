@@ -70,8 +70,20 @@ pub(super) fn exists(config: &Config, id: &str) -> bool {
     config.resource_holding(id).is_some()
 }
 
-/// A refusal: there is no resource of this id.
+/// A refusal: there is no resource of this id, though there may be something else.
 pub(super) fn no_resource(config: &Config, id: &str) -> UserError {
+    if config.templates.iter().any(|template| template.id == id) {
+        return UserError::refused(
+            format!("'{id}' is a template, and this takes a resource"),
+            "name one that is made of it; the template itself is changed in a file: rota cluster cib FILE",
+        );
+    }
+    if let Some(tag) = config.tags.iter().find(|tag| tag.id == id) {
+        return UserError::refused(
+            format!("'{id}' is a tag, and this takes a resource"),
+            format!("name what it stands for: {}", tag.references.join(", ")),
+        );
+    }
     UserError::not_found("resource", id, config.resources.iter().flat_map(Resource::ids))
 }
 

@@ -3,7 +3,7 @@
 
 use rota_cib::change::Change;
 use rota_cib::constraint::Role;
-use rota_cib::resource::{Clone_, CloneChild, Resource};
+use rota_cib::resource::{Clone_, CloneChild, Primitive, Resource};
 use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
 
@@ -161,4 +161,21 @@ fn a_clone_without_instances_is_still_configured() {
     cib.config = made.config.expect("a change");
     let shown = tried(&cib, "resource status db-clone").expect("it is shown").text;
     assert!(shown.contains("more than clone-max") && !shown.contains("no longer"), "{shown}");
+}
+
+#[test]
+fn tags_and_templates_are_not_said_not_to_exist() {
+    let mut cib = shop();
+    cib.config = tried(&cib, "tag create both db web").expect("a tag").config.expect("a change");
+    let like = cib.config.all_primitives().next().expect("a service").clone();
+    cib.config.templates.push(Primitive { id: "pattern".into(), ..like });
+    for (line, said) in [
+        ("resource update both fake=1", "'both' is a tag"),
+        ("resource ban both n1", "db, web"),
+        ("resource disable pattern", "'pattern' is a template"),
+        ("resource delete pattern", "'pattern' is a template"),
+    ] {
+        let refused = tried(&cib, line).expect_err(line).to_string();
+        assert!(refused.contains(said), "{line}: {refused}");
+    }
 }
