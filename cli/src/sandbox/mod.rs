@@ -23,24 +23,8 @@ use std::process::Command;
 use crate::error::Error;
 use place::{Crew, Host, Place};
 
-const HELP: &str = "\
-rota sandbox [up]            three hosts on this machine, their services, what to try next
-rota sandbox --hosts 2+1     the same with n3 as a witness: it votes, and runs no services
-rota sandbox status          hosts, cluster, service
-rota sandbox watch           the same, again and again, with what happens in between
-rota sandbox kill HOST       cut its power
-rota sandbox freeze HOST     stop all its processes, as a hanging kernel does
-rota sandbox thaw HOST       let them go on
-rota sandbox cut HOST [0|1]  pull its network cables, or one of them
-rota sandbox cut HOST-HOST   make two hosts deaf to each other
-rota sandbox mend [HOST]     plug the cables in again
-rota sandbox power HOST on   press its power button (or: off)
-rota sandbox crash HOST      kill -9 its daemon; services go on
-rota sandbox fail SERVICE    kill a service's process (address, web, cache)
-rota sandbox exec HOST ARGS  'rota ARGS' on that host
-rota sandbox log [HOST]      what the daemons wrote
-rota sandbox down            end everything, leave nothing
-It lives in $ROTA_SANDBOX, or in $XDG_RUNTIME_DIR/rota-sandbox, or in /tmp/rota-sandbox-UID.";
+/// The script `sandbox` shows it, too, before anything is built.
+const HELP: &str = include_str!("help.txt");
 
 /// Runs `rota sandbox ARGS`.
 ///
@@ -56,7 +40,7 @@ pub fn run(args: &[String]) -> Result<(), Error> {
             up::up(Crew::named(rest)?)
         }
         ["help" | "--help" | "-h"] => {
-            out!("{HELP}");
+            out_part!("{HELP}");
             Ok(())
         }
         ["status"] => show::status(&Place::existing()?),
