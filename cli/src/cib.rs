@@ -143,7 +143,7 @@ pub fn parse(path: &str, text: &[u8]) -> Result<Cib, Error> {
     let root = Element::parse(&String::from_utf8_lossy(text));
     let has_any = |root: Element| root.children.iter().any(|part| part.name == "configuration");
     if !root.is_ok_and(has_any) {
-        return Err(Error::Refused(format!(
+        return Err(Error::Document(format!(
             "{path} holds no configuration, and would leave the cluster without any. Nothing was \
              changed; 'rota cluster cib FILE' writes a whole one"
         )));
@@ -216,7 +216,7 @@ fn strangers(wanted: &Config, now: &Config) -> Option<String> {
 pub fn keeps_fencing(now: &Cib, wanted: &Config, force: bool) -> Result<(), Error> {
     match objection_for_lost_nodes(now, wanted, crate::edit::now()) {
         Some(why) if !force => {
-            Err(Error::Refused(format!("{why}. To do it all the same, use --force")))
+            Err(Error::Doubted(format!("{why}. To do it all the same, use --force")))
         }
         _ => Ok(()),
     }
@@ -230,7 +230,7 @@ fn keeps_something(wanted: &Config, now: &Config, force: bool) -> Result<(), Err
     let ids: Vec<&str> = now.resources.iter().map(|resource| resource.id().as_str()).collect();
     let ids = ids.join(", ");
     if !force {
-        return Err(Error::Refused(format!(
+        return Err(Error::Doubted(format!(
             "no resource would be left: {ids} would be stopped and deleted. Nothing was changed; if \
              that is meant, use --force"
         )));
@@ -297,7 +297,7 @@ fn is_of_founding(pair: &NvPair) -> bool {
 
 fn stale(path: &str, held: Option<&str>, now: &Cib, advice: &str) -> Error {
     let held = held.map_or_else(|| "of no known version".to_owned(), |held| format!("of {held}"));
-    Error::Refused(format!(
+    Error::Stale(format!(
         "{path} is {held}, the cluster's configuration of {}: what others changed since would be \
          lost. Nothing was changed; {advice}. To replace everything all the same, use --force",
         as_of(now)

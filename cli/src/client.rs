@@ -356,6 +356,7 @@ fn no_daemon(socket: &str, error: &(dyn std::error::Error + 'static)) -> Error {
 fn answer(status: tonic::Status) -> Error {
     match status.code() {
         tonic::Code::Unavailable => Error::NoDaemon(status.message().to_owned()),
+        tonic::Code::PermissionDenied => Error::Forbidden(status.message().to_owned()),
         tonic::Code::Unimplemented if status.message().is_empty() => Error::Refused(
             "the daemon on this host is older than this program, and does not know that; start it anew"
                 .to_owned(),

@@ -1,10 +1,9 @@
-//! What goes wrong for people, and with which exit code.
+//! What goes wrong for people, and with which code.
 
-use std::process::ExitCode;
-
+use crate::codes::{self, Code};
 use crate::commands::UserError;
 
-/// An error with the exit code that belongs to it. The text says what to do.
+/// An error with the code that belongs to it. The text says what to do.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The command's words are wrong. Nothing was asked of the cluster.
@@ -13,6 +12,18 @@ pub enum Error {
     /// The cluster, or a rule of ours, refused. Nothing was changed.
     #[error("{0}")]
     Refused(String),
+    /// A command of the grammar cannot be carried out. Nothing was changed.
+    #[error(transparent)]
+    Command(#[from] UserError),
+    /// Only `--force` has it done. Nothing was changed.
+    #[error("{0}")]
+    Doubted(String),
+    /// Whoever asks may not. Nothing was changed.
+    #[error("{0}")]
+    Forbidden(String),
+    /// A file is no CIB. Nothing was changed.
+    #[error("{0}")]
+    Document(String),
     /// What was asked for was worked out on a configuration that has changed since. Nothing was
     /// changed; working it out again may help.
     #[error("{0}")]
@@ -35,17 +46,37 @@ pub enum Error {
 }
 
 impl Error {
-    /// The exit code, after sysexits(3) and crm_error(8): 64 usage, 102 not connected, 106 no
-    /// quorum, 124 time.
-    pub fn code(&self) -> ExitCode {
-        ExitCode::from(match self {
-            Self::Usage(_) => 64,
-            Self::Refused(_) | Self::Stale(_) | Self::Unsettled(_) => 1,
-            Self::Alone(_) => 106,
-            Self::NoDaemon(_) => 102,
-            Self::TimedOut(_) => 124,
-            Self::File(_) => 74,
-        })
+    /// What kind it is, for programs.
+    pub const fn code(&self) -> Code {
+        match self {
+            Self::Usage(_) => codes::USAGE,
+            Self::Command(error) => code_of(error),
+            Self::Refused(_) => codes::REFUSED,
+            Self::Doubted(_) => codes::DOUBTED,
+            Self::Forbidden(_) => codes::FORBIDDEN,
+            Self::Document(_) => codes::DOCUMENT,
+            Self::Stale(_) => codes::STALE,
+            Self::Unsettled(_) => codes::UNSETTLED,
+            Self::Alone(_) => codes::NO_QUORUM,
+            Self::NoDaemon(_) => codes::NO_ANSWER,
+            Self::TimedOut(_) => codes::TIMED_OUT,
+            Self::File(_) => codes::FILE,
+        }
+    }
+}
+
+const fn code_of(error: &UserError) -> Code {
+    match error {
+        UserError::Form | UserError::Usage(_) | UserError::TooMany { .. } => codes::USAGE,
+        UserError::UnknownCommand { .. } => codes::UNKNOWN_COMMAND,
+        UserError::UnknownFlag { .. } => codes::UNKNOWN_OPTION,
+        UserError::NotHere { .. } => codes::NOT_HERE,
+        UserError::OnlyLive(_) => codes::ONLY_LIVE,
+        UserError::NotFound { .. } => codes::NOT_FOUND,
+        UserError::Taken(_) => codes::TAKEN,
+        UserError::Doubted(_) => codes::DOUBTED,
+        UserError::Refused { .. } => codes::REFUSED,
+        UserError::Invalid(_) => codes::INVALID,
     }
 }
 
@@ -60,22 +91,6 @@ impl From<rota_settings::Error> for Error {
 impl Error {
     /// A document that is no CIB: where, what is wrong, and what to do.
     pub fn document(path: &str, error: &rota_cib::xml::Error) -> Self {
-        Self::Refused(format!("{path}: {error}: {}", error.problem))
-    }
-}
-
-impl From<UserError> for Error {
-    fn from(error: UserError) -> Self {
-        match error {
-            UserError::Form
-            | UserError::Usage(_)
-            | UserError::TooMany { .. }
-            | UserError::UnknownCommand { .. }
-            | UserError::UnknownFlag { .. } => Self::Usage(error.to_string()),
-            UserError::NotFound { .. }
-            | UserError::Taken(_)
-            | UserError::Refused { .. }
-            | UserError::Invalid(_) => Self::Refused(error.to_string()),
-        }
+        Self::Document(format!("{path}: {error}: {}", error.problem))
     }
 }

@@ -12,6 +12,7 @@ mod cib;
 mod client;
 mod clock;
 mod cluster;
+mod codes;
 mod commands;
 mod compat;
 mod complete;
@@ -68,8 +69,9 @@ fn main() -> ExitCode {
         return answered;
     }
     run(rest).unwrap_or_else(|error| {
-        eprintln!("rota: {error}");
-        error.code()
+        let code = error.code();
+        eprintln!("rota: [{}] {error}", code.name);
+        ExitCode::from(code.exit)
     })
 }
 
@@ -89,7 +91,8 @@ fn run(mut args: Vec<String>) -> Result<ExitCode, Error> {
     if let Some(time) = commands::take_general(&mut args)? {
         cluster::remote::answer_within(time);
     }
-    if let Some(text) = commands::help(&args) {
+    let of_errors = (args == ["help", "errors"]).then(codes::help);
+    if let Some(text) = of_errors.or_else(|| commands::help(&args)) {
         say(&text);
         return Ok(ExitCode::SUCCESS);
     }

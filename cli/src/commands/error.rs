@@ -57,6 +57,22 @@ pub enum UserError {
     /// The id is in use.
     #[error("'{0}' is in use already; choose another id, or delete it first")]
     Taken(String),
+    /// A command that people know from elsewhere.
+    #[error("there is no 'rota {name}' here; {advice}")]
+    NotHere {
+        /// Its words.
+        name: String,
+        /// What to do instead.
+        advice: String,
+    },
+    /// These words ask the living cluster, and were given a file.
+    #[error(
+        "'rota {0}' asks a running cluster, not a file; run it on a cluster node, without -f and CIB_file"
+    )]
+    OnlyLive(String),
+    /// What only `--force` allows.
+    #[error("{0}; use --force to do it all the same")]
+    Doubted(String),
     /// Anything else: what is wrong, and what to do.
     #[error("{what}; {advice}")]
     Refused {
@@ -79,7 +95,7 @@ impl UserError {
 
     /// Something that only `--force` allows.
     pub(super) fn unless_forced(what: impl Into<String>) -> Self {
-        Self::refused(what, "use --force to do it all the same")
+        Self::Doubted(what.into())
     }
 
     /// There is no command `given` in `area`.

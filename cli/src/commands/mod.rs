@@ -138,10 +138,7 @@ pub fn run(args: &[String], context: &Context<'_>) -> Result<Outcome, UserError>
 
 /// A refusal: the command asks the living cluster, and was given a file.
 pub fn only_live(args: &[String]) -> UserError {
-    UserError::refused(
-        format!("'rota {}' asks a running cluster, not a file", args.join(" ")),
-        "run it on a cluster node, without -f and CIB_file",
-    )
+    UserError::OnlyLive(args.join(" "))
 }
 
 /// The primitives that a resource or a tag stands for.

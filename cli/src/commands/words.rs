@@ -52,8 +52,7 @@ impl<'a> Asked<'a> {
             Run::Edit(_) | Run::Live(_) | Run::Own | Run::Idle(_) => None,
         };
         if let Some(advice) = advice {
-            let name = name.join(" ");
-            return Err(UserError::refused(format!("there is no 'rota {name}' here"), advice));
+            return Err(UserError::NotHere { name: name.join(" "), advice });
         }
         let mut words = Words::parse(args, verb)?;
         words.words.drain(..named);

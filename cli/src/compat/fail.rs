@@ -107,14 +107,7 @@ pub type Outcome = Result<(), Failure>;
 
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
-        let code = match &error {
-            Error::Usage(_) => USAGE,
-            Error::Refused(_) | Error::Unsettled(_) | Error::Stale(_) => ERROR,
-            Error::NoDaemon(_) => DISCONNECTED,
-            Error::Alone(_) => QUORUM,
-            Error::TimedOut(_) => TIMEOUT,
-            Error::File(_) => 74,
-        };
+        let code = error.code().exit;
         Self { is_stale: matches!(error, Error::Stale(_)), ..Self::new(code, error.to_string()) }
     }
 }

@@ -216,9 +216,7 @@ fn tried(line: &str) -> Result<bool, String> {
     let verb = match Asked::read(&words) {
         Ok(asked) => asked.verb,
         // Others do it: `there is no … here`, with what to do.
-        Err(UserError::Refused { what, .. }) if what.starts_with("there is no 'rota") => {
-            return Ok(false);
-        }
+        Err(UserError::NotHere { .. }) => return Ok(false),
         Err(error) => return Err(error.to_string()),
     };
     if !matches!(verb.run, Run::Edit(_)) {

@@ -45,7 +45,7 @@ fn what_asks_the_living_cluster_touches_no_file() {
     for verb in verbs() {
         let Run::Live(live) = verb.run else { continue };
         let refused = run(&line(&name(verb.name)), &context);
-        assert!(matches!(refused, Err(UserError::Refused { .. })), "{}: {refused:?}", verb.name);
+        assert!(matches!(refused, Err(UserError::OnlyLive(_))), "{}: {refused:?}", verb.name);
         asked.push(live);
     }
     assert!(asked.contains(&Live::Stop) && asked.contains(&Live::CibReplace));
