@@ -147,7 +147,10 @@ fn own(area: &str, behind: &[String], file: Option<String>) -> Result<ExitCode, 
             )));
         }
         ("completion", None) => complete::script(behind)?,
-        ("man", None) => say(&commands::manual()),
+        ("man", None) if behind.is_empty() => say(&commands::manual()),
+        ("man", None) => {
+            return Err(Error::Usage("rota man, or for a part: rota help AREA".into()));
+        }
         (_, None) => return Ok(compat::command(behind)),
     }
     Ok(ExitCode::SUCCESS)

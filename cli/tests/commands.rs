@@ -4,6 +4,8 @@
 mod agents;
 #[path = "commands/apart.rs"]
 mod apart;
+#[path = "commands/book.rs"]
+mod book;
 #[path = "../src/commands/mod.rs"]
 mod commands;
 #[path = "commands/complete.rs"]
