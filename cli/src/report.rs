@@ -21,28 +21,45 @@ const LOG_BYTES_MAX: u64 = 32 << 20;
 /// The same of a journal, which is asked for lines.
 const JOURNAL_LINES_MAX: u32 = 200_000;
 
-/// Writes `DEST.tar.gz`.
+/// `rota cluster report DEST`
 ///
 /// # Errors
-/// When there is such a file already, or it cannot be written. A daemon that does not answer is no
-/// error: that is when reports are wanted.
+/// When there is such a file already, and those of [`write`].
 pub fn run(words: &Words<'_>) -> Result<(), Error> {
     let [target] = words.words() else {
         return Err(Error::Usage("rota cluster report DEST [--overwrite] [--config DIR]".into()));
     };
-    let time = |(ours, its): (&str, &str)| words.value(ours).map(|time| format!("{its}={time}"));
-    let span: Vec<String> =
-        [("--from", "--since"), ("--to", "--until")].into_iter().filter_map(time).collect();
-    let archive = format!("{}.tar.gz", target.trim_end_matches(".gz").trim_end_matches(".tar"));
+    let archive = archive(target);
     if Path::new(&archive).exists() && !words.has("--overwrite") {
         return Err(Error::File(format!("{archive} is there already; use --overwrite")));
     }
     let place = directory(words.value("--config"));
+    write(&archive, &place, words.value("--from"), words.value("--to"))
+}
+
+/// The file that somebody means by a name.
+pub fn archive(target: &str) -> String {
+    format!("{}.tar.gz", target.trim_end_matches(".gz").trim_end_matches(".tar"))
+}
+
+/// Writes the archive; the times narrow what is taken of the journal.
+///
+/// # Errors
+/// When it cannot be written. A daemon that does not answer is no error: that is when reports are wanted.
+pub fn write(
+    archive: &str,
+    place: &Directory,
+    from: Option<&str>,
+    to: Option<&str>,
+) -> Result<(), Error> {
+    let time = |(option, time): (&str, Option<&str>)| Some(format!("{option}={}", time?));
+    let span: Vec<String> =
+        [("--since", from), ("--until", to)].into_iter().filter_map(time).collect();
     let explain = |error: std::io::Error| Error::File(format!("{archive}: {error}"));
     let folder = std::env::temp_dir().join(format!("rota-report-{}", std::process::id()));
     make_private(&folder).map_err(explain)?;
-    let written = write_parts(&folder, &place, &span).map_err(explain);
-    let packed = written.and_then(|()| pack(&folder, &archive));
+    let written = write_parts(&folder, place, &span).map_err(explain);
+    let packed = written.and_then(|()| pack(&folder, archive));
     std::fs::remove_dir_all(&folder).map_err(explain)?;
     packed?;
     out!(

@@ -161,6 +161,9 @@ fn what_agents_call_works_on_a_cluster() {
         "3.16.1\n",
     );
     check("pacemakerd --features | sed -n 's/.*Supporting v\\([0-9.]*\\):.*/\\1/p'", 0, "3.16.1\n");
+    let report = "cd $HA_SBIN_DIR/.. && crm_report -S -f 2020-01-01 told >/dev/null 2>&1";
+    check(&format!("{report} && tar tf told.tar.gz ./cib.xml"), 0, "./cib.xml\n");
+    check(report, 73, "");
     check("crmadmin -D", 0, "Designated Controller is: n1\n");
     let link = "Local node ID 1, transport knet\nLINK ID 0 udp\n\taddr\t= n1\n\tstatus\t= n\n";
     check("corosync-cfgtool -b -s", 0, link);

@@ -14,6 +14,7 @@ mod crm_error;
 mod crm_failcount;
 mod crm_mon;
 mod crm_node;
+mod crm_report;
 mod crm_resource;
 mod crm_rule;
 mod crm_shadow;
@@ -72,6 +73,7 @@ const TOOLS: &[Known] = &[
     ("crm_master", crm_attribute::MASTER, crm_attribute::master),
     ("crm_mon", crm_mon::SPECS, crm_mon::run),
     ("crm_node", crm_node::SPECS, crm_node::run),
+    ("crm_report", crm_report::SPECS, crm_report::run),
     ("crm_resource", crm_resource::SPECS, crm_resource::run),
     ("crm_rule", crm_rule::SPECS, crm_rule::run),
     ("crm_shadow", crm_shadow::SPECS, crm_shadow::run),
