@@ -1,10 +1,11 @@
-//! `rota simulate --explain` and `--output-format`: a plan with its reasons.
+//! `rota simulate --explain`, `--plan` and `--output-format`: a plan with its reasons.
 //!
 //! All other options are those of `crm_simulate`; without one that names a CIB the live cluster's
 //! is taken.
 
 use std::fmt::Write;
 
+use rota_eyes::history::PlanId;
 use rota_policy::explain::{Explained, Reason};
 use rota_policy::{Options, Plan, plan};
 
@@ -23,16 +24,18 @@ enum Format {
 /// Runs `rota simulate ARGS` if they ask for something that `crm_simulate` does not have.
 pub fn run(args: &[String]) -> Option<Result<(), Error>> {
     let (mut rest, mut format, mut explain) = (Vec::new(), None, false);
-    let mut words = args.iter();
+    let (mut words, mut past) = (args.iter(), None);
     while let Some(word) = words.next() {
         match word.split_once('=') {
             _ if word == "--explain" => explain = true,
             _ if word == "--output-format" => format = Some(words.next().cloned()),
             Some(("--output-format", value)) => format = Some(Some(value.to_owned())),
+            _ if word == "--plan" => past = Some(words.next().map_or("", String::as_str)),
+            Some(("--plan", value)) => past = Some(value),
             _ => rest.push(word.clone()),
         }
     }
-    if !explain && format.is_none() {
+    if !explain && format.is_none() && past.is_none() {
         return None;
     }
     let format = match format.as_ref().map(Option::as_deref) {
@@ -48,21 +51,43 @@ pub fn run(args: &[String]) -> Option<Result<(), Error>> {
             return Some(Err(Error::Usage(message)));
         }
     };
-    Some(show(&rest, format))
+    Some(past.map(plan_id).transpose().and_then(|past| show(&rest, format, past)))
 }
 
-fn show(args: &[String], format: Format) -> Result<(), Error> {
+/// A plan as the history names it.
+fn plan_id(text: &str) -> Result<PlanId, Error> {
+    let numbers = text.split_once('/').map(|(term, number)| (term.parse(), number.parse()));
+    let Some((Ok(term), Ok(number))) = numbers else {
+        return Err(Error::Usage(format!(
+            "'{text}' names no plan; write --plan 3/17, as 'rota history plan' has them"
+        )));
+    };
+    Ok(PlanId { term, number })
+}
+
+fn show(args: &[String], format: Format, past: Option<PlanId>) -> Result<(), Error> {
+    let (mut kept, restraint) =
+        past.map(|past| Client::connect()?.plan_input(past)).transpose()?.unzip();
     let live = || {
+        if let Some(cib) = kept.take() {
+            return Ok(cib);
+        }
         let mut client = Client::connect().map_err(|error| {
             format!("{error}; name a CIB with --xml-file FILE to simulate without a cluster")
         })?;
         client.cib().map_err(|error| error.to_string())
     };
     let (cib, now) = prepared_for_simulation(args, live).map_err(Error::Refused)?;
+    if kept.is_some() {
+        return Err(Error::Usage("--plan excludes a file; give one of both".to_owned()));
+    }
     let scores = format == Format::Json;
     let zone = rota_settings::system_zone();
-    let options = Options { scores, explain: true, zone, ..Options::default() };
-    let plan = plan(&cib, now, &options);
+    let options = match restraint {
+        Some(restraint) => restraint.into_options(zone),
+        None => Options { explain: true, zone, ..Options::default() },
+    };
+    let plan = plan(&cib, now, &Options { scores, ..options });
     crate::say(&match format {
         Format::Text => text(&plan),
         Format::Dot => rota_transition::dot::render(&plan.graph),

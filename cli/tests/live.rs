@@ -566,3 +566,26 @@ fn access_rules_bind_whoever_is_not_root() {
     assert_eq!(may("resource meta c priority=1"), Ok(()));
     assert_eq!(cluster.good("resource group list"), "g: a b c\n");
 }
+
+#[test]
+fn a_plan_of_the_past_is_made_again() {
+    let Some(cluster) = Cluster::start() else { return };
+    cluster.good("resource create gone ocf:test:None --force --disabled --wait=60");
+    cluster.good("resource delete gone --force");
+    let deadline = Instant::now() + Duration::from_secs(30);
+    // Nobody waits for the history, nor for what is kept beside it.
+    let (plan, again) = loop {
+        let told = cluster.good("history plan gone_monitor_0");
+        let plan = told.split([' ', ',']).find(|word| word.contains('/')).unwrap_or_default();
+        if let (0, again) = cluster.run(&format!("simulate --plan {plan} -I then.xml")) {
+            break (plan.to_owned(), again);
+        }
+        assert!(Instant::now() < deadline, "no plan is made again: {told}");
+        std::thread::sleep(Duration::from_millis(50));
+    };
+    assert!(again.contains("probe gone on n1"), "{again}");
+    assert!(cluster.good("simulate --explain -x then.xml").contains("probe gone on n1"));
+    cluster.bad(&format!("simulate --plan {plan} -x then.xml"), "one of both");
+    cluster.bad("simulate --plan 99/1", "does not have what plan 99/1");
+    cluster.bad("simulate --plan 7", "[usage] '7' names no plan");
+}

@@ -2,7 +2,9 @@
 
 use rota_cib::change::{Change, Configure};
 use rota_cib::{Cib, xml};
-use rota_wire::admin::CibRequest;
+use rota_eyes::history::PlanId;
+use rota_node::report::Restraint;
+use rota_wire::admin::{CibRequest, PlanInputRequest};
 
 use super::soon::soon;
 use super::{Client, Histories};
@@ -54,6 +56,23 @@ impl Client {
     /// When the daemon cannot answer.
     pub fn cib_about(&mut self, about: Vec<String>) -> Result<(Cib, String), Error> {
         self.cib_as_asked(CibRequest { without_history: true, about })
+    }
+
+    /// What a plan of this node was made from.
+    ///
+    /// # Errors
+    /// When the node does not have it.
+    pub fn plan_input(
+        &mut self,
+        PlanId { term, number }: PlanId,
+    ) -> Result<(Cib, Restraint), Error> {
+        let asked = self.admin.plan_input(PlanInputRequest { term, number });
+        let reply = self.runtime.block_on(soon(asked))?.into_inner();
+        let odd = |error: &dyn std::error::Error| {
+            Error::Refused(format!("the daemon's answer is odd: {error}"))
+        };
+        let cib = xml::read_known(&reply.xml).map_err(|error| odd(&error))?;
+        Ok((cib, serde_json::from_str(&reply.restraint).map_err(|error| odd(&error))?))
     }
 
     fn cib_as_asked(&mut self, request: CibRequest) -> Result<(Cib, String), Error> {

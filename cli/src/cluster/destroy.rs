@@ -35,7 +35,7 @@ const BESIDE_SETTINGS: [&str; 16] = [
 
 /// What the daemon keeps in its state directory and in its run directory. A damaged log stays beside
 /// the new one, as `log.damaged-1`.
-const KEPT: [&str; 15] = [
+const KEPT: [&str; 16] = [
     "log",
     "level",
     "boot",
@@ -51,6 +51,7 @@ const KEPT: [&str; 15] = [
     "left",
     "journal",
     "history",
+    "plans",
 ];
 
 /// What a host with an older Rota refuses with when it has forgotten the cluster already.

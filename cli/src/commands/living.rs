@@ -187,9 +187,9 @@ pub(super) const VERBS: &[Verb] = &[
 pub(super) const OWN: &[Verb] = &[
     Verb::own(
         "simulate",
-        "[--explain] [--output-format FORMAT] [--xml-file FILE] [OPTION…]",
-        "what the cluster would do, now or for the CIB in FILE, and why (FORMAT: text, json, dot); \
-         the other options are those of crm_simulate: 'rota simulate --help'",
+        "[--explain] [--output-format FORMAT] [--xml-file FILE | --plan PLAN] [OPTION…]",
+        "what the cluster would do, now, for the CIB in FILE or when it made a PLAN of the history, and \
+         why (FORMAT: text, json, dot); the other options are those of crm_simulate: 'rota simulate --help'",
     ),
     Verb::own(
         "sandbox",

@@ -179,8 +179,8 @@ pub fn show(words: &Words<'_>) -> Result<(), Error> {
             out_part!("{}", difference::of_edits(&change.edits, &change.back));
             out!("'rota history undo {number}' takes it back");
         }
-        What::Planned { dc, actions, .. } => {
-            out!("  made by {dc}");
+        What::Planned { plan, dc, actions, .. } => {
+            out!("  made by {dc}; there 'rota simulate --plan {plan}' makes it again");
             for (action, why) in actions {
                 match why {
                     Some(why) => out!("  {action}: {why}"),

@@ -14,10 +14,10 @@ use rota_settings::{JoinLine, Settings, secret_digest};
 use rota_wire::admin::admin_server::{Admin, AdminServer};
 use rota_wire::admin::{
     AlterReply, AlterRequest, ChangeReply, ChangeRequest, CibReply, CibRequest, FenceReply,
-    FenceRequest, HistoryRequest, PrivateAttribute, PrivateReply, PrivateRequest, RemoveNodeReply,
-    RemoveNodeRequest, SetDelayedRequest, SetPrivateRequest, StatusReply, StatusRequest, StopReply,
-    StopRequest, TokenReply, TokenRequest, TryDevicesReply, TryDevicesRequest, WaitReply,
-    WaitRequest, WaitingAttribute, WebLinkReply, WebLinkRequest,
+    FenceRequest, HistoryRequest, PlanInputReply, PlanInputRequest, PrivateAttribute, PrivateReply,
+    PrivateRequest, RemoveNodeReply, RemoveNodeRequest, SetDelayedRequest, SetPrivateRequest,
+    StatusReply, StatusRequest, StopReply, StopRequest, TokenReply, TokenRequest, TryDevicesReply,
+    TryDevicesRequest, WaitReply, WaitRequest, WaitingAttribute, WebLinkReply, WebLinkRequest,
 };
 use tokio_stream::wrappers::UnixListenerStream;
 use tonic::transport::Server;
@@ -28,6 +28,7 @@ use crate::fenced::Awaited;
 use crate::keys::Keys;
 use crate::node_loop::{Inputs, now};
 use crate::page::Page;
+use crate::plan_inputs::PlanInputs;
 use crate::reach::Reach;
 use crate::who::{self, ADMINISTRATORS, Who};
 use crate::{alter, history, matrix, reports, socket};
@@ -51,6 +52,7 @@ pub fn serve(
     inputs: Inputs,
     page: Arc<Page>,
     reach: Reach,
+    plans: PlanInputs,
 ) -> Result<()> {
     let group = nix::unistd::Group::from_name(ADMINISTRATORS).ok().flatten();
     let listener = socket::listen(&settings.run_dir.join("rota.sock"), group.as_ref())?;
@@ -62,15 +64,15 @@ pub fn serve(
         past: page.past(),
         page,
         reach,
+        plans,
         places: tokio::sync::Semaphore::new(ASKED_MAX),
     };
     let service = AdminServer::new(desk)
         .max_decoding_message_size(MESSAGE_MAX)
         .max_encoding_message_size(MESSAGE_MAX);
     tokio::spawn(async move {
-        let stream = UnixListenerStream::new(listener);
-        if let Err(error) = Server::builder().add_service(service).serve_with_incoming(stream).await
-        {
+        let server = Server::builder().add_service(service);
+        if let Err(error) = server.serve_with_incoming(UnixListenerStream::new(listener)).await {
             tracing::error!(?error, "the socket for the command line failed");
         }
     });
@@ -85,6 +87,7 @@ struct Desk {
     past: Arc<OnceLock<Past>>,
     page: Arc<Page>,
     reach: Reach,
+    plans: PlanInputs,
     places: tokio::sync::Semaphore,
 }
 
@@ -377,6 +380,14 @@ impl Admin for Desk {
         history::read(&self.past, request.into_inner(), &access, &self.inputs)
             .await
             .map(Response::new)
+    }
+
+    async fn plan_input(
+        &self,
+        request: Request<PlanInputRequest>,
+    ) -> Result<Response<PlanInputReply>, Status> {
+        let (_, access) = self.admit(&request, Need::SeeAll).await?;
+        self.plans.clone().answer(request.into_inner(), access).await.map(Response::new)
     }
 
     async fn web_link(

@@ -12,7 +12,7 @@ use rota_membership::Report;
 use rota_membership_net::{Handle, PeerAddresses};
 use rota_node::entry::Member;
 use rota_node::links::on;
-use rota_node::{Effect, Event, Followed, Node, RequestId, Story, Told};
+use rota_node::{Effect, Event, Followed, Logged, Node, RequestId, Story, Told};
 use rota_settings::{Directory, Roster, Settings};
 use rota_store::Store;
 use tokio::sync::oneshot;
@@ -153,7 +153,12 @@ impl Effects {
                 return Flow::End(ExitCode::from(MUST_NOT_GO_ON));
             }
             Effect::Tale(story) => tell(&story),
-            Effect::Log(logged) => self.lookout.see(logged),
+            Effect::Log(logged) => {
+                if let Logged::Planned { plan, .. } = &logged {
+                    self.planner.told(plan);
+                }
+                self.lookout.see(logged);
+            }
         }
         Flow::GoOn
     }

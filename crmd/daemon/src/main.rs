@@ -32,6 +32,7 @@ mod page;
 mod parameters;
 mod patience;
 mod peers;
+mod plan_inputs;
 mod planner;
 mod reach;
 mod recover;

@@ -2,32 +2,44 @@
 //! meanwhile.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::mpsc::{Sender, channel};
+use std::sync::mpsc::{Receiver, Sender, SyncSender, channel};
 use std::thread;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use rota_node::{Event, PlanJob};
+use rota_ids::Term;
+use rota_node::{Event, PlanJob, PlanTold};
 
 use crate::node_loop::{Input, Inputs};
+use crate::plan_inputs::{Plan, PlanInput, PlanInputs};
+
+/// What inputs of plans may cost in the long run, a second: the next plan waits while one is written out, and the
+/// log is on the same disk. A very large cluster keeps only some of them.
+const KEPT_BYTES_A_SECOND: f64 = 64_000.0;
+
+/// How much of that may be spent ahead: a failover is many plans at once.
+const KEPT_AHEAD: Duration = Duration::from_secs(60);
 
 /// Where plans are made, one after the other.
-pub struct Planner(Sender<Box<PlanJob>>);
+pub struct Planner(Sender<Asked>);
+
+enum Asked {
+    Plan(Box<PlanJob>),
+    /// The last one is carried out, under this number.
+    Told(Term, u64),
+}
 
 impl Planner {
-    /// A planner that hands its plans in here.
+    /// A planner that hands its plans in here, and keeps there what they were made from.
     ///
     /// # Errors
     /// When there can be no further thread.
-    pub fn start(inputs: Inputs) -> Result<Self> {
-        let (jobs, asked) = channel::<Box<PlanJob>>();
+    pub fn start(inputs: Inputs, kept: PlanInputs) -> Result<Self> {
+        let (jobs, asked) = channel();
+        let kept = kept.writer().context("starting the keeper of plans")?;
         thread::Builder::new()
             .name("planner".into())
-            .spawn(move || {
-                for job in asked {
-                    let made = make(*job);
-                    inputs.send(Input::Event(Event::Planned(Box::new(made))));
-                }
-            })
+            .spawn(move || work(&asked, &inputs, &kept))
             .context("starting the planner")?;
         Ok(Self(jobs))
     }
@@ -35,7 +47,40 @@ impl Planner {
     /// Has a plan made; the node asks for one at a time.
     pub fn ask(&self, job: Box<PlanJob>) {
         // The thread ends with the process only.
-        let _ = self.0.send(job);
+        let _ = self.0.send(Asked::Plan(job));
+    }
+
+    /// A plan comes into the history: if it is this node's, what it was made from is kept.
+    pub fn told(&self, plan: &PlanTold) {
+        let _ = self.0.send(Asked::Told(plan.term, plan.number));
+    }
+}
+
+fn work(asked: &Receiver<Asked>, inputs: &Inputs, kept: &SyncSender<(Plan, PlanInput)>) {
+    let (mut last, mut paid_at) = (None, Instant::now());
+    for one in asked {
+        match one {
+            Asked::Plan(job) => {
+                let is_affordable = paid_at < Instant::now() + KEPT_AHEAD;
+                let again = is_affordable.then(|| job.clone());
+                let made = make(*job);
+                let does_something = made.graph.as_ref().is_ok_and(|graph| !graph.is_empty());
+                inputs.send(Input::Event(Event::Planned(Box::new(made))));
+                // Now, and not when it is told: the loop copies the state for its next change while we hold it.
+                let again = again.filter(|_| does_something);
+                last = again.map(|job| (job.ticket.term, PlanInput::of(&job)));
+                if let Some((_, input)) = &last {
+                    let cost = Duration::from_secs_f64(input.bytes() as f64 / KEPT_BYTES_A_SECOND);
+                    paid_at = paid_at.max(Instant::now()) + cost;
+                }
+            }
+            Asked::Told(term, number) => {
+                if let Some((_, input)) = last.take().filter(|(made_in, _)| *made_in == term) {
+                    // A disk that hangs costs the input, and no plan.
+                    let _ = kept.try_send(((term.0, number), input));
+                }
+            }
+        }
     }
 }
 

@@ -30,6 +30,7 @@ use crate::keys::Keys;
 use crate::node_loop::{Input, Inputs, NodeLoop};
 use crate::page::Page;
 use crate::peers::Peers;
+use crate::plan_inputs::PlanInputs;
 use crate::planner::Planner;
 use crate::reach::Reach;
 use crate::room::{self, Room};
@@ -187,7 +188,9 @@ fn live_in_runtime(directory: Directory, settings: Settings, signals: Signals) -
     let lookout =
         lookout::start(&directory, &settings, life, inputs.clone(), Arc::clone(&counters))?;
     let page = Page::open(&directory, &settings, inputs.clone(), counters, lookout.past())?;
-    admin::serve(&settings, Arc::clone(&keys), inputs.clone(), page, reach.clone())?;
+    let plans =
+        PlanInputs::at(settings.state_dir.join("plans"), directory.store_key()?.map(Into::into));
+    admin::serve(&settings, Arc::clone(&keys), inputs.clone(), page, reach.clone(), plans.clone())?;
     tokio::spawn(reach.clone().keep_looking());
     tokio::spawn(crate::warm::keep(inputs.clone(), settings.node_id));
     tokio::spawn(gone_on.clone().stay_out(inputs.clone()));
@@ -201,7 +204,7 @@ fn live_in_runtime(directory: Directory, settings: Settings, signals: Signals) -
         agents,
         lookout,
         devices: Devices::new(inputs.clone(), registry),
-        planner: Planner::start(inputs.clone())?,
+        planner: Planner::start(inputs.clone(), plans)?,
         inputs,
         reach,
         gone_on,

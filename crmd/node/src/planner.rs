@@ -153,6 +153,13 @@ impl PlanJob {
         }
     }
 
+    /// The state that it plans with, dated, and whom it does not fence: for those who want to plan it again.
+    pub fn input(&self) -> (Cib, Restraint) {
+        let (mut cib, _) = self.cib_to_plan_with();
+        cib.header.execution_date = Some(self.now.0);
+        (cib, Restraint { spared: self.spared.clone(), needed: self.needed.clone() })
+    }
+
     /// Makes the plan. It may take long: call it where nobody waits for anything else.
     pub fn run(mut self) -> PlanMade {
         let (mut cib, settling) = self.cib_to_plan_with();

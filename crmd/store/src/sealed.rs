@@ -27,7 +27,11 @@ impl From<[u8; 32]> for Key {
 }
 
 impl Key {
-    pub(crate) fn seal(&self, place: &[u8], plain: &[u8]) -> Result<Vec<u8>, Error> {
+    /// A value that only this key opens, and only as that of this place.
+    ///
+    /// # Errors
+    /// When the system has no random numbers.
+    pub fn seal(&self, place: &[u8], plain: &[u8]) -> Result<Vec<u8>, Error> {
         let mut nonce = [0; NONCE_BYTES];
         getrandom::fill(&mut nonce).map_err(std::io::Error::from)?;
         let sealed = self.0.encrypt(XNonce::from_slice(&nonce), Payload { msg: plain, aad: place });
@@ -36,7 +40,11 @@ impl Key {
         Ok(value::with_head(SEALED, 0, &[&nonce, sealed.as_slice()].concat()).0)
     }
 
-    pub(crate) fn open(&self, place: &[u8], value: &[u8]) -> Result<Vec<u8>, Error> {
+    /// The value again.
+    ///
+    /// # Errors
+    /// When it is damaged, or of another key or place.
+    pub fn open(&self, place: &[u8], value: &[u8]) -> Result<Vec<u8>, Error> {
         let (payload, _) = value::behind_head(SEALED, 0, value)?;
         let (nonce, sealed) =
             payload.split_at_checked(NONCE_BYTES).ok_or_else(|| Error::damaged("short value"))?;

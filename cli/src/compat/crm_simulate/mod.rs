@@ -144,6 +144,9 @@ pub fn prepared(
         Some(text) => read(&text).map_err(words)?,
         None => live()?,
     };
+    if let Some(path) = request.args.value("save-input") {
+        write(path, &rota_cib::xml::write(&cib)).map_err(words)?;
+    }
     let now = request.at.or(cib.header.execution_date).map_or_else(clock, WallTime);
     modified(&mut cib, &request, now).map_err(words)?;
     Ok((cib, now))

@@ -1,0 +1,175 @@
+//! What this node's plans were made from, a file a plan: `rota simulate --plan` makes them again.
+//!
+//! Good to have, and part of no decision: nobody waits for these files, and what cannot be written is missing.
+
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::mpsc::{SyncSender, sync_channel};
+use std::{fs, io, thread};
+
+use rota_cib::xml;
+use rota_node::PlanJob;
+use rota_node::report::Restraint;
+use rota_store::Key;
+use rota_wire::admin::{PlanInputReply, PlanInputRequest};
+use serde::{Deserialize, Serialize};
+use tonic::Status;
+
+use crate::access::{Access, aside};
+
+/// On the disk: some hundred plans of a cluster of usual size, and the last few of a very large one.
+const BYTES_MAX: u64 = 32 << 20;
+
+/// The directory is listed for each that comes.
+const FILES_MAX: usize = 500;
+
+/// Inputs that may wait for the disk.
+const WAITING_MAX: usize = 16;
+
+/// The DC's term, and the number of a plan in it.
+pub type Plan = (u64, u64);
+
+/// What one plan was made from.
+#[derive(Serialize, Deserialize)]
+pub struct PlanInput {
+    xml: String,
+    restraint: Restraint,
+}
+
+impl PlanInput {
+    /// That of a job. It takes about as long as the plan.
+    pub fn of(job: &PlanJob) -> Self {
+        let (cib, restraint) = job.input();
+        Self { xml: xml::write(&cib), restraint }
+    }
+
+    /// About how large its file is.
+    pub const fn bytes(&self) -> usize {
+        self.xml.len()
+    }
+}
+
+/// Where they are kept.
+#[derive(Clone)]
+pub struct PlanInputs {
+    dir: PathBuf,
+    /// They hold the passwords of fence devices, as the log does.
+    key: Option<Key>,
+}
+
+impl PlanInputs {
+    /// Those in this directory, which is made for the first.
+    pub const fn at(dir: PathBuf, key: Option<Key>) -> Self {
+        Self { dir, key }
+    }
+
+    /// Starts the thread that writes them; it may stand still with its disk.
+    ///
+    /// # Errors
+    /// When the system has no thread for it.
+    pub fn writer(self) -> io::Result<SyncSender<(Plan, PlanInput)>> {
+        let (queue, inputs) = sync_channel(WAITING_MAX);
+        thread::Builder::new().name("plan-inputs".into()).spawn(move || {
+            for (plan, input) in inputs {
+                if let Err(error) = self.write(plan, &input) {
+                    tracing::debug!(%error, "the input of a plan is not kept");
+                }
+            }
+        })?;
+        Ok(queue)
+    }
+
+    /// One of them, as far as somebody may see it.
+    ///
+    /// # Errors
+    /// When it is not here.
+    pub async fn answer(
+        self,
+        PlanInputRequest { term, number }: PlanInputRequest,
+        access: Access,
+    ) -> Result<PlanInputReply, Status> {
+        aside(move || {
+            let input = self.read((term, number)).map_err(|error| {
+                Status::not_found(format!(
+                    "this node does not have what plan {term}/{number} was made from ({error}). The node \
+                     that made a plan keeps that for a while: 'rota history show' names it"
+                ))
+            })?;
+            let odd = |error: &dyn std::error::Error| Status::internal(error.to_string());
+            let cib = xml::read_known(input.xml.as_bytes()).map_err(|error| odd(&error))?;
+            Ok(PlanInputReply {
+                xml: xml::write(&*access.visible(Arc::new(cib))?).into(),
+                restraint: serde_json::to_string(&input.restraint).map_err(|error| odd(&error))?,
+            })
+        })
+        .await
+    }
+
+    fn write(&self, plan: Plan, input: &PlanInput) -> anyhow::Result<()> {
+        fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.dir)?;
+        let (name, mut bytes) = (name(plan), rmp_serde::to_vec_named(input)?);
+        if let Some(key) = &self.key {
+            bytes = key.seal(name.as_bytes(), &bytes)?;
+        }
+        self.make_room(bytes.len() as u64)?;
+        Ok(fs::write(self.dir.join(name), bytes)?)
+    }
+
+    fn read(&self, plan: Plan) -> anyhow::Result<PlanInput> {
+        let name = name(plan);
+        let mut bytes = fs::read(self.dir.join(&name))?;
+        if let Some(key) = &self.key {
+            bytes = key.open(name.as_bytes(), &bytes)?;
+        }
+        Ok(rmp_serde::from_slice(&bytes)?)
+    }
+
+    /// Removes the oldest, so that one more of this size fits.
+    fn make_room(&self, mut bytes: u64) -> io::Result<()> {
+        let mut files = fs::read_dir(&self.dir)?.collect::<io::Result<Vec<_>>>()?;
+        files.sort_by_cached_key(fs::DirEntry::file_name);
+        for (newer, file) in files.iter().rev().enumerate() {
+            bytes += file.metadata()?.len();
+            if bytes > BYTES_MAX || newer + 1 >= FILES_MAX {
+                fs::remove_file(file.path())?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Names sort as plans came.
+fn name((term, number): Plan) -> String {
+    format!("{term:020}-{number:020}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn input(xml: String) -> PlanInput {
+        PlanInput { xml, restraint: Restraint::default() }
+    }
+
+    #[test]
+    fn the_oldest_go_first() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let kept = PlanInputs::at(dir.path().join("plans"), None);
+        let plans = [(1, 9), (1, 10), (2, 1)];
+        for plan in plans {
+            kept.write(plan, &input("x".repeat(12 << 20))).expect("it is written");
+        }
+        assert_eq!(plans.map(|plan| kept.read(plan).is_ok()), [false, true, true]);
+    }
+
+    #[test]
+    fn a_copy_of_the_disk_gives_no_password_away() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let kept = PlanInputs::at(dir.path().to_owned(), Some([7; 32].into()));
+        kept.write((1, 1), &input("s3cret".into())).expect("it is written");
+        let file = fs::read(dir.path().join(name((1, 1)))).expect("a file");
+        assert!(!String::from_utf8_lossy(&file).contains("s3cret"));
+        assert_eq!(kept.read((1, 1)).expect("it is read").xml, "s3cret");
+    }
+}
