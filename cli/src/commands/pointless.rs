@@ -7,6 +7,7 @@ use rota_cib::constraint::{Constraint, Role};
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::{Operation, Resource};
 use rota_cib::rule::{Condition, DateTest, Rule};
+use rota_cib::validate::{Problem, validate};
 use rota_cib::value::parse_duration;
 use rota_cib::{Config, date, zone};
 
@@ -44,10 +45,28 @@ pub fn new_in(config: &Config, before: &Config) -> Vec<String> {
         let known: BTreeSet<String> = all(before).into_iter().collect();
         found.retain(|one| !known.contains(one));
     }
+    if !orders(config).eq(orders(before)) {
+        let known = circles(before);
+        found.extend(circles(config).into_iter().filter(|one| !known.contains(one)));
+    }
     found.into_iter().map(|one| format!("warning: {one}")).collect()
 }
 
-/// All of it, each with what to do.
+fn orders(config: &Config) -> impl Iterator<Item = &Constraint> {
+    config.constraints.iter().filter(|one| matches!(one, Constraint::Order(_)))
+}
+
+fn circles(config: &Config) -> Vec<String> {
+    let all = validate(config).into_iter();
+    let circles = all.filter(|found| matches!(found.problem, Problem::OrderCycle { .. }));
+    circles
+        .map(|found| {
+            format!("{}, and cannot be kept: rota constraint delete {}", found.problem, found.id)
+        })
+        .collect()
+}
+
+/// What [`validate`] does not find, each with what to do.
 pub(super) fn all(config: &Config) -> Vec<String> {
     let mut found = Vec::new();
     for primitive in config.all_primitives() {

@@ -75,6 +75,7 @@ fn what_does_nothing_where_it_stands_is_said_when_it_comes_in() {
         ("resource op add web start on-fail=demote", "no effect on the start of web"),
         ("resource op add web stop on-fail=demote", "no effect on the stop of web"),
         ("resource op add c monitor interval=9s on-fail=demote", "role=Promoted"),
+        ("constraint order web then web", "circle: web -> web"),
         ("resource meta c clone-max=2", "rota resource meta c-clone clone-max=2"),
         ("constraint location web rule date-spec hours=25-30", "hours go from 0 to 23"),
         ("constraint location web rule date-spec hours=22-6", "the lower one first"),
@@ -86,6 +87,7 @@ fn what_does_nothing_where_it_stands_is_said_when_it_comes_in() {
         "resource op add c monitor interval=9s role=Promoted on-fail=demote",
         "resource op add c promote on-fail=demote",
         "resource meta c-clone clone-max=2",
+        "constraint order c-clone then web",
         "constraint location web rule date-spec hours=20-24 weekdays=6-",
         "constraint location web rule date in_range 2030-01-01 to 2031-01-01",
     ] {
