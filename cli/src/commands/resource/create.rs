@@ -214,8 +214,12 @@ fn described(work: &mut Work<'_>, agent: &AgentSpec) -> Result<Option<AgentInfo>
             ("ocf", Some("heartbeat")) => " (package resource-agents, on each host)",
             _ => "",
         };
+        let others = work.context.agents.all(&agent.class);
+        let others = others.iter().filter(|one| one.provider == agent.provider && *one != agent);
+        let near = rota_cib::near::nearest(&agent.agent, others.map(|one| one.agent.as_str()));
+        let near = near.map(|near| format!(" (did you mean '{near}'?)")).unwrap_or_default();
         work.unless_forced(format!(
-            "agent '{agent}' is not installed here{package}, or does not describe itself"
+            "agent '{agent}' is not installed here{package}, or does not describe itself{near}"
         ))?;
     }
     Ok(info)
