@@ -57,8 +57,13 @@ impl Balancer {
 
     fn call(&self, action: &str, more: &[(&str, &str)]) -> Ended {
         let (config, pid) = (self.path("haproxy.cfg"), self.path("haproxy.pid"));
-        let socket = self.path("haproxy.sock");
-        let files = [("config", &config), ("pidfile", &pid), ("master_socket", &socket)];
+        let (socket, notes) = (self.path("haproxy.sock"), self.path("notes"));
+        let files = [
+            ("config", &config),
+            ("pidfile", &pid),
+            ("master_socket", &socket),
+            ("HA_RSCTMP", &notes),
+        ];
         let mut all = files.map(|(name, path)| (name, path.to_str().expect("a path"))).to_vec();
         all.extend(more);
         self.host.agent("haproxy", action, &all)
@@ -153,6 +158,8 @@ fn a_bad_file_stops_a_start_and_no_running_server() {
     // A cluster restarts what fails to take up new parameters.
     assert_eq!(balancer.call("reload-agent", &[]).code, SUCCESS);
     assert_eq!(balancer.served().as_deref(), Some("first"));
+    let degraded = balancer.call("monitor", &[]);
+    assert!(degraded.code == 190 && degraded.reason.contains("'bnd'"), "{degraded:?}");
 
     assert_eq!(balancer.call("stop", &[]).code, SUCCESS);
     let start = balancer.call("start", &[]);

@@ -215,20 +215,23 @@ fn what_is_tracked_fails_the_monitor_or_lowers_the_score() {
             format!("told -n track-tested --update={score}\n")
         );
     };
-    check(("track_interface", "eth0 lo"), "", "0");
-    check(("track_interface", "eth0 eth7"), "there is no interface eth7", "-20");
-    check(("track_route", "10.0.0.0/24 10.0.0.77"), "", "0");
-    check(("track_route", "10.0.0.0/28"), "there is no route to 10.0.0.0/28", "-20");
-    check(("track_peer", "10.0.0.2 2001:db8::2"), "", "0");
-    check(("track_peer", "10.0.0.2 10.0.0.9"), "10.0.0.9 has answered none of 3 requests", "-20");
-    check(("track_peer", "2001:db8::9"), "2001:db8::9 has answered none of 3 requests", "-20");
+    check(("track_interface", "eth0 lo"), "", "100");
+    check(("track_interface", "eth0 eth7"), "there is no interface eth7", "80");
+    check(("track_route", "10.0.0.0/24 10.0.0.77"), "", "100");
+    check(("track_route", "10.0.0.0/28"), "there is no route to 10.0.0.0/28", "80");
+    check(("track_peer", "10.0.0.2 2001:db8::2"), "", "100");
+    check(("track_peer", "10.0.0.2 10.0.0.9"), "10.0.0.9 has answered none of 3 requests", "80");
+    check(("track_peer", "2001:db8::9"), "2001:db8::9 has answered none of 3 requests", "80");
     let no_way = "192.0.2.1 cannot be asked: Network is unreachable (os error 101)";
-    check(("track_peer", "192.0.2.1"), no_way, "-20");
-    check(("track_script", "exit 0"), "", "0");
-    check(("track_script", "echo no; exit 3"), "'echo no; exit 3': exit status: 3, no", "-20");
-    check(("track_file", &complaints), "", "0");
+    check(("track_peer", "192.0.2.1"), no_way, "80");
+    check(("track_script", "exit 0"), "", "100");
+    check(("track_script", "echo no; exit 3"), "'echo no; exit 3': exit status: 3, no", "80");
+    check(("track_file", &complaints), "", "100");
     fs::write(&complaints, "3\n").unwrap();
-    check(("track_file", &complaints), &format!("{complaints} says 3"), "-60");
+    check(("track_file", &complaints), &format!("{complaints} says 3"), "40");
+    // Less would keep it from all hosts when all have the same fault.
+    fs::write(&complaints, "9\n").unwrap();
+    check(("track_file", &complaints), &format!("{complaints} says 9"), "0");
 }
 
 #[test]

@@ -13,7 +13,9 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::Signal;
 
 use crate::instance::Instance;
+use crate::note::Note;
 use crate::ocf::{Agent, Call, Code, Failure, Meta, State};
+use crate::peers::not_needed;
 use crate::process::Process;
 use crate::program::run;
 
@@ -49,14 +51,14 @@ impl Agent for Haproxy {
     fn monitor(&self, call: &Call) -> Result<State, Failure> {
         let files = Files::of(call);
         match master::worker(&files.socket, call.time_left()) {
-            Ok(_) => Ok(State::Running),
+            Ok(_) => Ok(refusal(call).read().map_or(State::Running, State::Degraded)),
             Err(_) if files.instance().processes().is_empty() => Ok(State::Stopped),
             Err(error) => Err(Failure::generic(format!("HAProxy does not answer: {error}"))),
         }
     }
 
     fn start(&self, call: &Call) -> Result<(), Failure> {
-        if matches!(self.monitor(call), Ok(State::Running)) {
+        if matches!(self.monitor(call), Ok(State::Running | State::Degraded(_))) {
             return Ok(());
         }
         // A worker whose master was killed, say.
@@ -88,6 +90,7 @@ impl Agent for Haproxy {
             // Nobody reads them any more; the next start replaces them.
             let _ = fs::remove_file(left);
         }
+        not_needed(refusal(call).remove());
         Ok(())
     }
 
@@ -98,16 +101,26 @@ impl Agent for Haproxy {
         let before = master::worker(&socket, call.time_left()).map_err(silent)?;
         let said = master::reload(&socket, call.time_left()).map_err(silent)?;
         await_worker(&socket, Some(before), call.time_left())
-            .map_err(|failure| Failure::generic(format!("{failure}; {}", complaints(&said))))
+            .map_err(|failure| Failure::generic(format!("{failure}; {}", complaints(&said))))?;
+        not_needed(refusal(call).remove());
+        Ok(())
     }
 
     /// The cluster restarts what fails to reload: what serves would end for an error in a file.
     fn reload_agent(&self, call: &Call) -> Result<(), Failure> {
         if let Err(failure) = self.reload(call) {
-            eprintln!("the old configuration stays in force: {failure}");
+            let why =
+                format!("the old configuration stays in force, until the next start: {failure}");
+            eprintln!("{why}");
+            not_needed(refusal(call).write(&why));
         }
         Ok(())
     }
+}
+
+/// Why the file on the disk is not in force. The monitor goes on saying so: the next start will fail.
+fn refusal(call: &Call) -> Note {
+    Note::of(call, "haproxy")
 }
 
 /// The files by which an instance is known.
@@ -180,7 +193,12 @@ fn complaints(said: &str) -> String {
     let alerts = alerts.map(|line| line.split_once(" : ").map_or(line, |(_, rest)| rest).trim());
     let alerts: Vec<&str> = alerts.take(COMPLAINTS_MAX).collect();
     if alerts.is_empty() {
-        said.lines().last().unwrap_or("it says no more").to_owned()
+        said.lines()
+            .last()
+            .unwrap_or(
+                "it says no more; is an address in the file not this host's, or a port taken?",
+            )
+            .to_owned()
     } else {
         alerts.join("; ")
     }

@@ -17,7 +17,7 @@ for its neighbours there is ocf:heartbeat:IPaddr2.
 The track_ parameters are for what Keepalived's users track. Without track_weight, what is not well \
 fails the start and the monitor, and the address goes elsewhere. With track_weight, each fault lowers \
 the node attribute track-NAME (NAME is the resource's) by it, for a location rule with that attribute \
-as its score; priority raises it. The other nodes have to look, too: add a second monitor with role=Stopped. For a service \
+as its score; it begins at the priority. The other nodes have to look, too: add a second monitor with role=Stopped. For a service \
 in the same cluster use a colocation constraint instead.";
 
 /// All of it.
@@ -188,7 +188,8 @@ pub const META: Meta = Meta {
             name: "priority",
             reloadable: true,
             short: "The nodes' scores when all is well",
-            long: "The nodes' scores when all is well, as in: node1:150 node2:100. Others have 0.",
+            long: "The nodes' scores when all is well, as in: node1:150 node2:100. Others have \
+                   100. No score falls below 0.",
             ..Parameter::TEXT
         },
         Parameter {

@@ -16,10 +16,13 @@ use crate::process::done;
 /// How long the cluster's own tool may take.
 const TOOL_PATIENCE: Duration = Duration::from_secs(10);
 
+/// That of a node which `priority` does not name, as in Keepalived.
+const PRIORITY: u64 = 100;
+
 /// The parameters of the score.
 pub struct Scoring {
     /// This host's.
-    priority: u32,
+    priority: u64,
     /// What each fault takes off. Without it a fault is a failure where the address is.
     pub weight: Option<u64>,
     /// How long a host without the address has to be well before its priority counts.
@@ -39,7 +42,7 @@ impl Scoring {
                 "'preempt_delay' holds 'priority' back: set that, too",
             ));
         }
-        let mut priority = 0;
+        let mut priority = PRIORITY;
         for word in words(priorities.unwrap_or_default()) {
             let pair = word.split_once(':').and_then(|(node, n)| Some((node, n.parse().ok()?)));
             let wrong = format!("'priority' is to be NODE:NUMBER for each node, not '{word}'");
@@ -60,12 +63,16 @@ impl Scoring {
         not_needed(done(&mut tool, TOOL_PATIENCE).map(drop));
     }
 
-    fn score(&self, faults: &[Fault], has_waited: bool) -> i128 {
+    /// Never less than 0, which would be a ban: a router that answers nobody would take the address from all.
+    fn score(&self, faults: &[Fault], has_waited: bool) -> u64 {
         let times = faults.iter().fold(0, |sum: u64, fault| sum.saturating_add(fault.times));
-        // Without a weight it could not even start here.
-        let counts = has_waited && (faults.is_empty() || self.weight.is_some());
-        let priority = if counts { self.priority } else { 0 };
-        i128::from(priority) - i128::from(times.saturating_mul(self.weight.unwrap_or(0)))
+        match self.weight {
+            _ if !has_waited => 0,
+            Some(weight) => self.priority.saturating_sub(times.saturating_mul(weight)),
+            None if faults.is_empty() => self.priority,
+            // It could not even start here.
+            None => 0,
+        }
     }
 }
 
