@@ -16,7 +16,7 @@ rota topology example TOPOLOGY                  a spec to begin with
 rota topology generate TOPOLOGY --spec FILE     the commands that make it, and what else there is to know
     --output DIR      write them, and the files of the services, into DIR
     --apply           make it the cluster's configuration; nothing changes where it is so already
-    --dry-run         with --apply: only say what would change
+    --dry-run         only say what would be written, and what would change
     --force           take agents that are not installed on this host
 TOPOLOGY: collapsed (all hosts run all), segregated (a cluster for each kind of host), mixed (one \
 cluster, each kind of host with its own services)";
@@ -34,6 +34,7 @@ pub fn run(args: &[String], file: Option<&str>) -> Result<(), Error> {
         [] | ["help"] => out!("{USAGE}"),
         ["example", name] => out!("{}", rota_topology::example(named(name)?).trim_end()),
         ["generate", name] => generate(named(name)?, &options, file)?,
+        ["example" | "generate"] => return Err(usage("name the topology")),
         _ => return Err(usage(&format!("there is no 'rota topology {}'", words.join(" ")))),
     }
     Ok(())
@@ -54,7 +55,7 @@ fn generate(topology: Topology, options: &Options, file: Option<&str>) -> Result
     let plan = rota_topology::generate(topology, &spec)
         .map_err(|mistake| Error::Refused(format!("{path}:{}: {mistake}", mistake.line)))?;
     if let Some(directory) = options.value("output") {
-        write(Path::new(directory), &plan)?;
+        write(Path::new(directory), &plan, options.has("dry-run"))?;
     }
     match (options.has("apply"), options.value("output")) {
         (true, _) => apply::apply(&plan, options, file)?,
@@ -82,7 +83,7 @@ fn script(cluster: &Cluster) -> String {
 }
 
 /// `DIR/HOST/etc/…` and `DIR/CLUSTER.sh`. What is so already is not touched.
-fn write(directory: &Path, plan: &Plan) -> Result<(), Error> {
+fn write(directory: &Path, plan: &Plan, is_dry: bool) -> Result<(), Error> {
     let scripts = plan.clusters.iter().map(|one| (format!("{}.sh", one.name), script(one)));
     let files =
         plan.files.iter().map(|one| (format!("{}{}", one.host, one.path), one.text.clone()));
@@ -93,16 +94,21 @@ fn write(directory: &Path, plan: &Plan) -> Result<(), Error> {
         if std::fs::read(&path).is_ok_and(|there| there == text.as_bytes()) {
             continue;
         }
+        written += 1;
+        if is_dry {
+            out!("would write {}", path.display());
+            continue;
+        }
         std::fs::create_dir_all(path.parent().unwrap_or(directory)).map_err(wrong)?;
         std::fs::write(&path, text).map_err(wrong)?;
-        written += 1;
     }
     let directory = directory.display();
     match written {
         0 => out!("{directory} is as it should be"),
+        _ if is_dry => {}
         _ => out!(
             "{written} files written. To install those of a host: rsync -rt {directory}/HOST/ \
-             root@HOST:/"
+             root@HOST:/ && ssh root@HOST sysctl --system"
         ),
     }
     Ok(())

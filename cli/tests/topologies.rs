@@ -97,9 +97,32 @@ fn what_people_did_stays() {
     apply("collapsed", &path, &cib);
     rota(&["-f", &cib, "resource", "disable", "topology"]);
     rota(&["-f", &cib, "resource", "create", "mine", "ocf:heartbeat:Dummy", "--force"]);
+    rota(&["-f", &cib, "resource", "meta", "vip-public", "priority=5"]);
+    rota(&["-f", &cib, "resource", "update", "galera", "check_user=monitor", "--force"]);
     let before = fs::read_to_string(&cib).unwrap();
     let said = apply("collapsed", &path, &cib);
     assert!(said.contains("nothing to change"), "{said}");
+    assert_eq!(fs::read_to_string(&cib).unwrap(), before);
+}
+
+#[test]
+fn a_dry_run_says_what_would_change_and_writes_nothing() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = write_spec(directory.path(), "collapsed");
+    let cib = cluster(directory.path(), "ctl1 ctl2 ctl3");
+    apply("collapsed", &path, &cib);
+    let before = fs::read_to_string(&cib).unwrap();
+    fs::write(&path, spec("collapsed").replace("10.3.2.100", "10.3.2.109")).unwrap();
+    let output = directory.path().join("files");
+    let words = format!(
+        "-f {cib} topology generate collapsed --spec {path} --apply --force --dry-run --output {}",
+        output.display()
+    );
+    let said = rota(&words.split(' ').collect::<Vec<_>>());
+    for part in ["would write", "changed: vip-public", "10.3.2.100", "10.3.2.109"] {
+        assert!(said.contains(part), "{part}: {said}");
+    }
+    assert!(!output.exists());
     assert_eq!(fs::read_to_string(&cib).unwrap(), before);
 }
 

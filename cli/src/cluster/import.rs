@@ -32,7 +32,7 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
     }
     let size = format!(
         "{} resources and {} constraints",
-        config.resources.len(),
+        config.all_primitives().count(),
         config.constraints.len()
     );
     if words.has("--dry-run") {

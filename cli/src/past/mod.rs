@@ -1,7 +1,7 @@
 //! `rota history`, `rota events`: what this node keeps of the past.
 
 pub mod availability;
-mod difference;
+pub mod difference;
 mod undo;
 
 use std::ops::ControlFlow;

@@ -7,7 +7,7 @@ use rota_cib::change::{
     Author, Change, Configure, Edit, Item, List, Place, apply as apply_change, diff,
 };
 use rota_cib::nvset::{NvPair, NvSet};
-use rota_cib::resource::{Group, Primitive, Resource};
+use rota_cib::resource::{AgentClass, Group, Primitive, Resource};
 use rota_cib::{Cib, Config, Text, xml};
 use rota_topology::{Cluster, Plan};
 
@@ -17,10 +17,28 @@ use crate::commands::{self, Context};
 use crate::edit::{now, write_whole};
 use crate::error::Error;
 use crate::options::Options;
+use crate::past::difference;
 
-/// What people set while they work on a service. It is theirs: nothing that somebody disabled is
-/// started because a spec is applied.
-const OF_PEOPLE: [&str; 3] = ["target-role", "is-managed", "maintenance"];
+/// The options that plans set. All others are people's: nothing that somebody disabled is started because a
+/// spec is applied.
+const OF_PLANS: [&str; 10] = [
+    "clone-max",
+    "clone-node-max",
+    "failure-timeout",
+    "interleave",
+    "notify",
+    "ordered",
+    "promotable",
+    "promoted-max",
+    "promoted-node-max",
+    "resource-stickiness",
+];
+
+/// The password of the examples.
+const NO_PASSWORD: &str = "CHANGE-ME";
+
+const FILES: &str = "The services read their own files, which may have to change with it: write them with \
+                     --output DIR, install them, and have the services read them again";
 
 /// Makes the plan the configuration of the cluster, or of a file.
 ///
@@ -30,6 +48,7 @@ const OF_PEOPLE: [&str; 3] = ["target-role", "is-managed", "maintenance"];
 pub fn apply(plan: &Plan, options: &Options, file: Option<&str>) -> Result<(), Error> {
     let Some(file) = file else {
         let mut client = Client::connect()?;
+        client.catch_up()?;
         let (cib, _) = client.cib_and_name(Histories::LeftOut)?;
         if let Some(change) = changes(plan, options, &cib)? {
             client.change(&change)?;
@@ -54,6 +73,12 @@ pub fn apply(plan: &Plan, options: &Options, file: Option<&str>) -> Result<(), E
 fn changes(plan: &Plan, options: &Options, cib: &Cib) -> Result<Option<Change>, Error> {
     let cluster = own(plan, cib)?;
     let force = options.has("force");
+    let is_example = |word: &String| word.ends_with(&format!("={NO_PASSWORD}"));
+    if !force && cluster.commands.iter().any(|command| command.words().iter().any(is_example)) {
+        return Err(Error::Doubted(format!(
+            "the spec still has the password {NO_PASSWORD}; write the real one, or use --force"
+        )));
+    }
     let wanted = with_plan(cluster, cib, force)?;
     let edits = diff(&cib.config, &wanted);
     if edits.is_empty() {
@@ -61,9 +86,15 @@ fn changes(plan: &Plan, options: &Options, cib: &Cib) -> Result<Option<Change>, 
         return Ok(None);
     }
     let known = items(&diff(&Config::default(), &cib.config));
-    for item in items(&edits) {
-        out!("{}: {}", if known.contains(&item) { "changed" } else { "new" }, item.1);
+    let back = diff(&wanted, &cib.config);
+    for edit in edits.chunks(1) {
+        let Some(item) = items(edit).pop() else { continue };
+        match known.contains(&item) {
+            true => out!("changed: {}\n{}", item.1, difference::of_edits(edit, &back).trim_end()),
+            false => out!("new: {}", item.1),
+        }
     }
+    out!("{FILES}");
     let author = Author { client: "rota".into(), ..Author::default() };
     let change = Configure { base: Some(cib.header.version), edits, force, author };
     Ok((!options.has("dry-run")).then_some(Change::Configure(change)))
@@ -143,16 +174,17 @@ fn change_to(cib: &mut Cib, change: &Change) -> Result<(), Error> {
 
 fn keep_of_people(new: &mut Resource, config: &Config, planned: &Config) {
     let Some(old) = config.resources.iter().find(|old| old.id() == new.id()) else { return };
-    keep(new.meta_mut(), old.meta());
+    keep(new.meta_mut(), old.meta(), &OF_PLANS);
     if let (Resource::Group(new), Resource::Group(old)) = (&mut *new, old) {
         keep_members(new, old, planned);
     }
-    if matches!(new, Resource::Primitive(_)) {
-        return;
-    }
     for new in new.primitives_mut() {
-        if let Some(old) = old.primitives().into_iter().find(|old| old.id == new.id) {
-            keep(&mut new.meta, &old.meta);
+        let Some(old) = old.primitives().into_iter().find(|old| old.id == new.id) else { continue };
+        keep(&mut new.meta, &old.meta, &OF_PLANS);
+        // Of a fence device the spec names all parameters; another agent takes other ones.
+        let agent = |one: &Primitive| (one.provider.clone(), one.agent.clone());
+        if new.class != Some(AgentClass::Stonith) && agent(new) == agent(old) {
+            keep(&mut new.parameters, &old.parameters, &[]);
         }
     }
 }
@@ -172,9 +204,14 @@ fn keep_members(new: &mut Group, old: &Group, planned: &Config) {
     }
 }
 
-fn keep(new: &mut Vec<NvSet>, old: &[NvSet]) {
+/// Takes over what `new` does not set, save what has one of these names.
+fn keep(new: &mut Vec<NvSet>, old: &[NvSet], not: &[&str]) {
     let Some(old) = old.first() else { return };
-    let is_theirs = |pair: &&NvPair| pair.name.as_deref().is_some_and(|n| OF_PEOPLE.contains(&n));
+    let is_set = |name: &str| {
+        new.iter().flat_map(|set| &set.pairs).any(|pair| pair.name.as_deref() == Some(name))
+    };
+    let is_theirs =
+        |pair: &&NvPair| pair.name.as_deref().is_some_and(|n| !not.contains(&n) && !is_set(n));
     let theirs: Vec<NvPair> = old.pairs.iter().filter(is_theirs).cloned().collect();
     match new.first_mut() {
         Some(set) => set.pairs.extend(theirs),

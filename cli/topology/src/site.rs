@@ -77,7 +77,8 @@ impl Site {
     pub fn read(text: &str) -> Result<Self, Mistake> {
         let spec: Spec = toml::from_str(text).map_err(|error| {
             let wrong = error.message().replace('\n', " ");
-            let instead = "'rota topology example mixed' shows all that there is";
+            let instead =
+                "'rota topology example mixed' and the page docs/topologies show what there is";
             Found::at(error.span().unwrap_or(0..0), wrong, instead).in_text(text)
         })?;
         Self::new(spec, text).map_err(|found| found.in_text(text))
@@ -262,7 +263,7 @@ fn networks(written: &BTreeMap<String, Placed>) -> Result<Vec<Network>, Found> {
     };
     let wrong = |text: &Placed| {
         let wrong = format!("'{}' is no network", text.get_ref());
-        Found::at(text.span(), wrong, "write it as 10.3.1.0/24")
+        Found::at(text.span(), wrong, "write it as 10.3.1.0/24; a spec has only IPv4")
     };
     written.values().map(|text| parse(text).ok_or_else(|| wrong(text))).collect()
 }

@@ -237,9 +237,11 @@ pub(super) fn validate(
     }
 }
 
-/// Whether an agent is a part of Rota: to ask it costs nothing.
+/// Whether an agent is a part of Rota, and its word holds on each host: to ask it costs nothing.
 pub(super) fn is_built_in(agent: &AgentSpec) -> bool {
+    let is_own = agent.provider.as_deref() == Some("rota");
     agent.class == "stonith" && BuiltIn::named(&agent.agent).is_some()
+        || is_own && matches!(agent.agent.as_str(), "vip" | "galera")
 }
 
 /// A new id must be legal and free.
