@@ -139,7 +139,7 @@ pub(crate) fn state<'a>(cib: &'a Cib, now: WallTime, options: &Options) -> World
 /// Gives the actions that were weighed as well, also those that will not happen.
 pub(crate) fn decide_all(world: &mut World<'_>, options: &Options) -> (Plan, Actions) {
     if options.needs_device && world.opts.fencing && !world.has_fencer {
-        for rsc in &mut world.rscs {
+        for rsc in world.rscs.iter_mut() {
             rsc.managed = false;
             rsc.held_on.clone_from(&rsc.running_on);
         }
@@ -152,10 +152,10 @@ pub(crate) fn decide_all(world: &mut World<'_>, options: &Options) -> (Plan, Act
     assign::tickets(world);
     assign::stick(world);
     let assigned = assign::run(world, options.scores);
-    let mut acts = Actions::new(world.rscs.len());
+    let mut acts = Actions::new(world);
     known_names(world);
     changes::check(world, &mut acts);
-    acts.checked = acts.acts.len();
+    acts.checked = acts.acts.next_id();
     probe::create(world, &mut acts);
     create::run(world, &mut acts);
     emit::chores(world, &mut acts);
@@ -201,7 +201,7 @@ fn internal_colocations(world: &mut World<'_>) {
         };
         constraints::add_coloc(world, coloc);
     }
-    for nid in 0..world.nodes.len() {
+    for nid in world.nodes.ids() {
         // A guest's connection goes where the guest is. That of a replica would like to, and so
         // a replica would rather be where its connection can be.
         if let (Some(dependent), Some(primary)) =
@@ -221,7 +221,7 @@ fn internal_colocations(world: &mut World<'_>) {
             constraints::add_coloc(world, coloc);
         }
     }
-    for rid in 0..world.rscs.len() {
+    for rid in world.rscs.ids() {
         let crate::model::Kind::Group { colocated: true, .. } = world.rscs[rid].kind else {
             continue;
         };
@@ -246,7 +246,7 @@ fn internal_colocations(world: &mut World<'_>) {
 
 /// For anonymous clones it is the name that is known on a node, not the instance.
 fn known_names(world: &mut World<'_>) {
-    for rid in 0..world.rscs.len() {
+    for rid in world.rscs.ids() {
         if world.rscs[rid].anonymous
             && world.rscs[rid].is_primitive()
             && let Some(owner) = world.instance_owner(rid)

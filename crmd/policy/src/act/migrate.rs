@@ -78,10 +78,10 @@ pub(crate) fn consider(
 
 /// After all consequences are known: which migrations really are ones.
 pub(crate) fn decide(acts: &mut Actions) {
-    let mut real: Vec<(usize, usize, usize, usize)> = Vec::new();
+    let mut real: Vec<Migration> = Vec::new();
     let waiting = who_waits(acts);
-    let candidates: Vec<usize> =
-        (0..acts.acts.len()).filter(|&a| acts.acts[a].verb == Verb::MigrateFrom).collect();
+    let candidates: Vec<Aid> =
+        acts.acts.ids().filter(|&a| acts.acts[a].verb == Verb::MigrateFrom).collect();
     for from in candidates {
         let Some(rid) = acts.acts[from].rid else { continue };
         let Some(extra) = acts.acts[from].extra.clone() else { continue };
@@ -127,7 +127,7 @@ pub(crate) fn decide(acts: &mut Actions) {
     serialized(acts, &real);
     stays_up(acts, &real);
     // What is restarted need not be reloaded.
-    for aid in 0..acts.acts.len() {
+    for aid in acts.acts.ids() {
         if acts.acts[aid].verb == Verb::Reload
             && let Some(rid) = acts.acts[aid].rid
             && acts.all(rid, Verb::Start).iter().any(|&s| !acts.acts[s].optional)
@@ -147,7 +147,7 @@ fn is_demotion(acts: &Actions, aid: Aid) -> bool {
 /// Who waits for whom, where anything is demoted; else nobody asks.
 fn who_waits(acts: &Actions) -> Waiting {
     let mut waiting = Waiting::new();
-    if (0..acts.acts.len()).any(|aid| is_demotion(acts, aid)) {
+    if acts.acts.ids().any(|aid| is_demotion(acts, aid)) {
         let counts = |kind: edge::Effects| !kind.has(edge::TOGETHER | edge::SERIAL | edge::VOID);
         for e in acts.edges.iter().filter(|e| counts(e.kind) && acts.happens(e.then)) {
             waiting.entry(e.first).or_default().push(e.then);

@@ -153,7 +153,7 @@ pub(crate) fn fenced(world: &World<'_>, acts: &mut Actions, instance: Rid, fence
 pub(crate) fn settle(world: &World<'_>, acts: &mut Actions) {
     let ended: FxHashSet<Aid> = std::mem::take(&mut acts.after_fencing).into_iter().collect();
     let mut early: FxHashMap<Aid, Aid> = FxHashMap::default();
-    for aid in 0..acts.acts.len() {
+    for aid in acts.acts.ids() {
         let act = &acts.acts[aid];
         let (Verb::Notify, Some(leaf), Some(nid), Some(all)) =
             (act.verb, act.rid, act.node, act.mirrors)
@@ -235,11 +235,9 @@ fn message(
 ) {
     let what = if stage == "pre" { verb.name() } else { verb.done().map_or("", Verb::name) };
     let name: Text = format_smolstr!("{stage}_notify_{}", verb.name());
-    let known = acts.of_rsc.get(leaf).is_some_and(|list| {
-        list.iter().any(|&a| {
-            let act = &acts.acts[a];
-            act.verb == Verb::Notify && act.name == name && act.node == Some(nid)
-        })
+    let known = acts.of_rsc[leaf].iter().any(|&a| {
+        let act = &acts.acts[a];
+        act.verb == Verb::Notify && act.name == name && act.node == Some(nid)
     });
     if known {
         return;

@@ -10,7 +10,7 @@ use crate::model::{Nid, Rid, World};
 /// looked for there then, unless a second promoted one might be found.
 pub(super) fn instance_places(world: &World<'_>) -> FxHashMap<(Rid, Nid), Rid> {
     let mut map = FxHashMap::default();
-    for (rid, rsc) in world.rscs.iter().enumerate() {
+    for (rid, rsc) in world.rscs.each() {
         if !rsc.is_clone() || rsc.unique {
             continue;
         }

@@ -13,7 +13,7 @@ pub(crate) fn create(world: &World<'_>, acts: &mut Actions) {
         return;
     }
     let places = instance_places(world);
-    for nid in 0..world.nodes.len() {
+    for nid in world.nodes.ids() {
         let node = &world.nodes[nid];
         if !node.online || changes(world, nid) || node.unclean || node.sort == NodeSort::Ping {
             continue;
@@ -191,7 +191,7 @@ fn exclusive(world: &World<'_>, mut rid: Rid) -> bool {
 /// what can be in several places the whole waits.
 pub(crate) fn order(world: &World<'_>, acts: &mut Actions) {
     let mut probes: FxHashMap<Rid, Vec<Aid>> = FxHashMap::default();
-    for (aid, act) in acts.acts.iter().enumerate() {
+    for (aid, act) in acts.acts.each() {
         if let Some(rid) = act.rid
             && act.extra.as_ref().is_some_and(|e| e.probe)
         {
@@ -331,7 +331,7 @@ fn after_stops(world: &World<'_>, acts: &Actions) -> Vec<(Rid, Aid)> {
             }
         }
     }
-    for group in &world.rscs {
+    for group in world.rscs.iter() {
         if !matches!(group.kind, Kind::Group { ordered: true, .. }) {
             continue;
         }

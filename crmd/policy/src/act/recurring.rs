@@ -4,7 +4,7 @@ use rota_cib::Text;
 use rota_cib::constraint::Role;
 use rota_cib::status::OperationRecord;
 
-use crate::act::actions::{Actions, Extra, Verb, blank, edge};
+use crate::act::actions::{Actions, Aid, Extra, Verb, blank, edge};
 use crate::model::{Nid, Requires, Rid, World};
 use crate::read::options::NoQuorum;
 
@@ -138,7 +138,7 @@ fn active(
     let promoted = next == Role::Promoted;
     act.extra =
         Some(Box::new(Extra { expected_rc: if promoted { 8 } else { 0 }, ..Extra::default() }));
-    let blocked = |s: usize| !acts.acts[s].runnable && !acts.acts[s].optional;
+    let blocked = |s: Aid| !acts.acts[s].runnable && !acts.acts[s].optional;
     if start.is_some_and(blocked) && !left_alone {
         act.runnable = false;
     }
@@ -185,7 +185,7 @@ fn inactive(world: &mut World<'_>, acts: &mut Actions, rid: Rid, name: &Text, in
     if world.rscs[rid].anonymous {
         return;
     }
-    for nid in 0..world.nodes.len() {
+    for nid in world.nodes.ids() {
         let node = &world.nodes[nid];
         let here = world.rscs[rid].assigned == Some(nid)
             && world.rscs[rid].next_role.is_some_and(|r| r > Role::Stopped);
@@ -222,7 +222,7 @@ pub(crate) fn cancel(
     nid: Nid,
     name: &Text,
     interval: u32,
-) -> usize {
+) -> Aid {
     let mut act = blank(Some(rid), Verb::Cancel, Some(nid));
     act.name = name.clone();
     act.interval = interval;

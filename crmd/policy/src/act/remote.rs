@@ -62,7 +62,7 @@ fn reach(world: &World<'_>, nid: Nid, connection: Rid) -> Reach {
 /// Connections follow their containers; what runs on remote and guest nodes follows their
 /// connections.
 pub(crate) fn order(world: &World<'_>, acts: &mut Actions) {
-    for rid in 0..world.rscs.len() {
+    for rid in world.rscs.ids() {
         let rsc = &world.rscs[rid];
         if let Some(container) = rsc.container
             && rsc.serves.is_none()
@@ -73,7 +73,7 @@ pub(crate) fn order(world: &World<'_>, acts: &mut Actions) {
             pairwise(acts, rid, Verb::Stop, container, Verb::Stop, edge::WANTS);
         }
     }
-    for nid in 0..world.nodes.len() {
+    for nid in world.nodes.ids() {
         if let Some(connection) = world.nodes[nid].connection {
             if let Some(container) = world.nodes[nid].container {
                 with_container(world, acts, connection, container);

@@ -49,7 +49,7 @@ pub(crate) fn assign(world: &mut World<'_>, state: &mut Assign, rid: Rid) {
     }
     world.rscs[rid].provisional = false;
     if let Some(clone) = conf.clone {
-        for nid in 0..world.nodes.len() {
+        for nid in world.nodes.ids() {
             if !world.rscs[clone].allowed[nid].present {
                 continue;
             }
@@ -78,7 +78,7 @@ fn beside_host(world: &mut World<'_>, remote: Rid, host: Nid) {
     let node = &world.nodes[host];
     let (NodeSort::Remote, Some(connection)) = (node.sort, node.connection) else { return };
     let Some(at) = world.rscs[connection].assigned else { return };
-    for (nid, cand) in world.rscs[remote].allowed.iter_mut().enumerate() {
+    for (nid, cand) in world.rscs[remote].allowed.each_mut() {
         if nid != at && cand.present {
             cand.score = -INF;
         }

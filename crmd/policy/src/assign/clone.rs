@@ -6,7 +6,7 @@ use super::colocate::{self, Toward, Wish};
 use super::sort::merge_sort;
 use super::{Assign, add_dependents, available, colocs_as_dependent, colocs_as_primary, primitive};
 use crate::explain::Source;
-use crate::model::{Cand, Nid, Rid, World};
+use crate::model::{Cand, Nid, Rid, Scores, World};
 use crate::score::INF;
 
 /// Assigns a clone's instances, and roles if it is promotable.
@@ -63,7 +63,7 @@ pub(crate) fn distribute(
     let mut order: Vec<Rid> = instances.to_vec();
     sort(world, state, owner, &mut order);
     world.ranked.insert(owner, order.clone());
-    let open: Vec<Nid> = (0..world.nodes.len()).filter(|&n| available(world, owner, n)).collect();
+    let open: Vec<Nid> = world.nodes.ids().filter(|&n| available(world, owner, n)).collect();
     let fair = if open.is_empty() {
         1
     } else {
@@ -140,7 +140,7 @@ fn early(
     left: usize,
 ) -> bool {
     let parts = tree(world, instance);
-    let saved: Vec<(Rid, Vec<crate::model::Cand>)> =
+    let saved: Vec<(Rid, Scores)> =
         parts.iter().map(|&r| (r, world.rscs[r].allowed.clone())).collect();
     let mut aside: Vec<Nid> = Vec::new();
     let mut kept = false;
@@ -191,7 +191,7 @@ fn one(
     if !world.rscs[instance].provisional {
         return None;
     }
-    for nid in 0..world.nodes.len() {
+    for nid in world.nodes.ids() {
         if !world.rscs[instance].allowed[nid].present {
             continue;
         }
@@ -252,7 +252,7 @@ struct Turn {
     wished: i32,
 }
 
-fn turn(world: &World<'_>, rid: Rid, wishes: &[Cand]) -> Turn {
+fn turn(world: &World<'_>, rid: Rid, wishes: &Scores) -> Turn {
     let leaves = world.leaves(rid);
     let running = |&l: &Rid| world.rscs[l].running_on.iter().copied();
     let mut all: Vec<Nid> = leaves.iter().flat_map(running).collect();
@@ -304,8 +304,8 @@ fn sort(world: &World<'_>, state: &mut Assign, owner: Rid, list: &mut Vec<Rid>) 
 }
 
 /// What the colocations of a clone make of each node, its own scores apart.
-fn wishes(world: &World<'_>, state: &mut Assign, owner: Rid) -> Vec<Cand> {
-    let mut table = vec![Cand::OPEN; world.nodes.len()];
+fn wishes(world: &World<'_>, state: &mut Assign, owner: Rid) -> Scores {
+    let mut table = world.nodes.map(|_| Cand::OPEN);
     let as_dependent = colocs_as_dependent(world, owner).into_iter().map(|i| (i, true));
     let as_primary = colocs_as_primary(world, owner).into_iter().map(|i| (i, false));
     for (i, depends) in as_dependent.chain(as_primary) {

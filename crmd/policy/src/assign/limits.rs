@@ -32,12 +32,12 @@ pub(crate) fn prepare(world: &mut World<'_>) {
         thresholds(world, rid);
     }
     world.mark_all(Source::Threshold);
-    for rid in 0..world.rscs.len() {
+    for rid in world.rscs.ids() {
         // (What is said of a member alone is about where it is looked for; the group goes where it can.)
         let group = world.rscs[rid].parent.filter(|&p| world.rscs[p].is_group());
         let alone = group.is_some_and(|group| !world.rscs[group].exclusive_discover);
         if world.rscs[rid].exclusive_discover && !alone {
-            for cand in &mut world.rscs[rid].allowed {
+            for cand in world.rscs[rid].allowed.iter_mut() {
                 if cand.present && cand.discover != Discover::Exclusive {
                     cand.score = -INF;
                 }
@@ -62,10 +62,10 @@ fn connections_anywhere(world: &mut World<'_>) {
     if world.opts.symmetric {
         return;
     }
-    for nid in 0..world.nodes.len() {
+    for nid in world.nodes.ids() {
         let node = &world.nodes[nid];
         let (Some(connection), Some(_)) = (node.connection, node.container) else { continue };
-        for cand in &mut world.rscs[connection].allowed {
+        for cand in world.rscs[connection].allowed.iter_mut() {
             if !cand.present {
                 *cand = Cand { discover: cand.discover, ..Cand::OPEN };
             }
@@ -74,10 +74,10 @@ fn connections_anywhere(world: &mut World<'_>) {
 }
 
 fn base_scores(world: &mut World<'_>) {
-    for nid in 0..world.nodes.len() {
+    for nid in world.nodes.ids() {
         let base = world.nodes[nid].base_score;
         if base != 0 {
-            for rsc in &mut world.rscs {
+            for rsc in world.rscs.iter_mut() {
                 if rsc.allowed[nid].present {
                     rsc.allowed[nid].score = base;
                 }
@@ -90,13 +90,8 @@ fn health(world: &mut World<'_>) {
     if world.opts.health == Health::None {
         return;
     }
-    let scores: Vec<(Nid, i32)> = world
-        .nodes
-        .iter()
-        .enumerate()
-        .filter(|(_, n)| n.health != 0)
-        .map(|(i, n)| (i, n.health))
-        .collect();
+    let scores: Vec<(Nid, i32)> =
+        world.nodes.each().filter(|(_, n)| n.health != 0).map(|(i, n)| (i, n.health)).collect();
     if scores.is_empty() {
         return;
     }
@@ -181,7 +176,7 @@ fn thresholds(world: &mut World<'_>, rid: Rid) {
         {
             continue;
         }
-        for nid in 0..world.nodes.len() {
+        for nid in world.nodes.ids() {
             let threshold = world.rscs[leaf].meta.migration_threshold;
             if threshold == 0 || is_ignored(world, leaf) {
                 continue;
@@ -229,7 +224,7 @@ fn ban_tree(world: &mut World<'_>, rid: Rid, nid: Nid) {
 
 /// What runs would rather stay; what a ticket has frozen since stays anyway.
 pub(crate) fn stick(world: &mut World<'_>) {
-    for rid in 0..world.rscs.len() {
+    for rid in world.rscs.ids() {
         if world.rscs[rid].is_primitive() {
             stick_one(world, rid);
             world.mark(rid, Source::Stickiness);
@@ -256,11 +251,11 @@ fn stick_one(world: &mut World<'_>, rid: Rid) {
 
 /// A guest cannot run what it runs in, nor a remote node its own connection.
 fn not_on_itself(world: &mut World<'_>) {
-    for nid in 0..world.nodes.len() {
+    for nid in world.nodes.ids() {
         if !world.nodes[nid].is_remote() {
             continue;
         }
-        for rid in 0..world.rscs.len() {
+        for rid in world.rscs.ids() {
             let rsc = &world.rscs[rid];
             if !rsc.is_primitive() {
                 continue;
@@ -271,7 +266,7 @@ fn not_on_itself(world: &mut World<'_>) {
             }
         }
     }
-    for rid in 0..world.rscs.len() {
+    for rid in world.rscs.ids() {
         // A virtual machine that is a guest node lives on full members only; the container of a
         // replica may be in such a guest, but in no other replica.
         let hosts_guest = world.rscs[rid]
@@ -282,7 +277,7 @@ fn not_on_itself(world: &mut World<'_>) {
             continue;
         }
         let bundled = world.rscs[rid].parent.is_some_and(|p| world.rscs[p].is_bundle());
-        for nid in 0..world.nodes.len() {
+        for nid in world.nodes.ids() {
             let nested = if bundled { world.is_replica(nid) } else { world.nodes[nid].is_remote() };
             if nested && world.rscs[rid].allowed[nid].present {
                 world.rscs[rid].allowed[nid].score = -INF;
@@ -297,7 +292,7 @@ fn locks(world: &mut World<'_>) {
         return;
     }
     let limit = (world.opts.shutdown_lock_limit_ms / 1000) as i64;
-    for rid in 0..world.rscs.len() {
+    for rid in world.rscs.ids() {
         if !world.rscs[rid].is_primitive() || world.instance_owner(rid).is_some() {
             continue;
         }
@@ -329,7 +324,7 @@ fn locks(world: &mut World<'_>) {
             }
         }
         if let Some(nid) = world.rscs[rid].lock_node {
-            for other in 0..world.nodes.len() {
+            for other in world.nodes.ids() {
                 if other != nid && world.rscs[rid].allowed[other].present {
                     world.rscs[rid].allowed[other].score = -INF;
                 }

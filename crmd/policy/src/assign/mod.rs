@@ -14,7 +14,7 @@ mod utilization;
 
 use rota_cib::constraint::Role;
 
-use crate::model::{Kind, Nid, Rid, World};
+use crate::model::{Kind, Nid, Rid, Table, World};
 use crate::read::options::Placement;
 
 pub(crate) use limits::{fail_count, is_ignored, prepare, stick};
@@ -28,15 +28,15 @@ pub(crate) struct Assign {
     /// Instances counted per clone and node.
     pub counts: rustc_hash::FxHashMap<(Rid, Nid), usize>,
     /// Guard against circles among colocations.
-    pub merging: Vec<bool>,
+    pub merging: Table<Rid, bool>,
     /// What is left of the bounds within which wishes are followed.
     pub walk: colocate::Walk,
     /// Resources to which others are tied in more ways than can be followed.
-    pub crowded: Vec<bool>,
+    pub crowded: Table<Rid, bool>,
     /// The colocations along which wishes are followed, as far as they were asked for.
     pub tied: rustc_hash::FxHashMap<(Rid, colocate::Toward), std::sync::Arc<[usize]>>,
     /// What is left of each node's capacity (index as in the node table).
-    pub capacity: Vec<Vec<(rota_cib::Text, i64)>>,
+    pub capacity: Table<Nid, Vec<(rota_cib::Text, i64)>>,
     /// All nodes, in the order in which they are compared: that of their names.
     pub by_name: Vec<Nid>,
 }
@@ -45,13 +45,13 @@ pub(crate) struct Assign {
 pub(crate) fn run(world: &mut World<'_>, trace: bool) -> Assign {
     let mut state = Assign {
         trace: trace.then(Vec::new),
-        merging: vec![false; world.rscs.len()],
-        crowded: vec![false; world.rscs.len()],
+        merging: world.rscs.map(|_| false),
+        crowded: world.rscs.map(|_| false),
         capacity: world.nodes.iter().map(|n| n.capacity.clone()).collect(),
         ..Assign::default()
     };
     if world.opts.placement == Placement::Balanced {
-        let mut nodes: Vec<Nid> = (0..world.nodes.len()).collect();
+        let mut nodes: Vec<Nid> = world.nodes.ids().collect();
         let name = |n: Nid| world.nodes[n].name.as_str();
         nodes.sort_by(|&a, &b| crate::read::nodes::by_name(name(a), name(b)));
         state.by_name = nodes;
@@ -110,7 +110,7 @@ impl Assign {
         if rsc.orphan {
             return;
         }
-        for (nid, cand) in rsc.allowed.iter().enumerate() {
+        for (nid, cand) in rsc.allowed.each() {
             if cand.present {
                 trace.push(format!(
                     "{stage}: {} allocation score on {}: {}",

@@ -111,7 +111,9 @@ fn choose(world: &World<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>) -> O
     if let Some(nid) = prefer
         && fits(nid)
     {
-        let best = (0..world.nodes.len())
+        let best = world
+            .nodes
+            .ids()
             .filter(|&n| fits(n))
             .map(|n| rsc.allowed[n].score)
             .max()
@@ -138,7 +140,7 @@ fn choose(world: &World<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>) -> O
             nodes.first().copied().filter(|&nid| fits(nid))
         }
         Placement::Default | Placement::Utilization | Placement::Minimal => {
-            (0..world.nodes.len()).filter(|&nid| fits(nid)).min_by(compare)
+            world.nodes.ids().filter(|&nid| fits(nid)).min_by(compare)
         }
     };
     match (best, current) {
@@ -188,7 +190,7 @@ fn better(
 fn absent_guest(world: &World<'_>, rid: Rid, current: Option<Nid>) -> Option<Nid> {
     let allowed = &world.rscs[rid].allowed;
     let rank = |n: Nid| (world.nodes[n].load, current != Some(n));
-    let first = (0..world.nodes.len()).filter(|&n| allowed[n].present).min_by(|&a, &b| {
+    let first = world.nodes.ids().filter(|&n| allowed[n].present).min_by(|&a, &b| {
         let names = || world.nodes[a].name.cmp(&world.nodes[b].name);
         rank(a).cmp(&rank(b)).then_with(names)
     })?;

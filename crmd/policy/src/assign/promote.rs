@@ -6,14 +6,14 @@ use smol_str::format_smolstr;
 
 use super::Assign;
 use super::colocate::{self, Toward, Wish};
-use crate::model::{Cand, Nid, Rid, World};
+use crate::model::{Cand, Nid, Rid, Scores, World};
 use crate::read::options::NoQuorum;
 use crate::score::{INF, leading_number, sum, text};
 
 /// An instance goes gladly where it would be promoted.
 pub(crate) fn add_scores(world: &mut World<'_>, clone: Rid) {
     for child in world.rscs[clone].children.clone() {
-        for nid in 0..world.nodes.len() {
+        for nid in world.nodes.ids() {
             if world.rscs[child].allowed[nid].effective() < 0 || !super::usable(world, nid) {
                 continue;
             }
@@ -210,9 +210,9 @@ fn rank(world: &World<'_>, state: &mut Assign, clone: Rid) -> Vec<(i32, Rid)> {
         }
     }
     // What is outside of a bundle knows the hosts, not the replicas.
-    let mut outside: Vec<Cand> = match bundle {
+    let mut outside: Scores = match bundle {
         Some(_) => {
-            let mut hosts: Vec<Cand> = world.nodes.iter().map(|_| Cand::OPEN).collect();
+            let mut hosts: Scores = world.nodes.map(|_| Cand::OPEN);
             for nid in children.iter().filter_map(|&c| world.rscs[c].assigned) {
                 let host = &mut hosts[world.host_of(nid)];
                 host.score = sum(host.score, worth[nid].score);

@@ -16,7 +16,7 @@ impl World<'_> {
 
     /// Minus infinity everywhere; nodes that were no candidates are listed, too.
     pub(crate) fn ban_all(&mut self, rid: Rid) {
-        for cand in &mut self.rscs[rid].allowed {
+        for cand in self.rscs[rid].allowed.iter_mut() {
             *cand = Cand { score: -INF, present: true, discover: cand.discover };
         }
     }

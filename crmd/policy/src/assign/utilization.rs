@@ -41,7 +41,7 @@ fn current(world: &World<'_>, rid: Rid) -> Option<Nid> {
 
 /// Nodes that can be used first, those with more room before others, then by name.
 fn best_first(world: &World<'_>, state: &Assign) -> Vec<Nid> {
-    let mut nodes: Vec<Nid> = (0..world.nodes.len()).collect();
+    let mut nodes: Vec<Nid> = world.nodes.ids().collect();
     nodes.sort_by(|&a, &b| world.nodes[a].name.cmp(&world.nodes[b].name));
     merge_sort(&mut nodes, &|&a, &b| {
         let room = || match world.opts.placement {
@@ -122,8 +122,7 @@ pub(super) fn limit(world: &mut World<'_>, state: &Assign, rid: Rid) -> Option<N
             state.capacity[nid].iter().find(|(c, _)| c == name).map_or(0, |(_, v)| *v) >= *n
         })
     };
-    let open: Vec<Nid> =
-        (0..world.nodes.len()).filter(|&n| super::available(world, rid, n)).collect();
+    let open: Vec<Nid> = world.nodes.ids().filter(|&n| super::available(world, rid, n)).collect();
     let roomy: Vec<Nid> = open.iter().copied().filter(|&n| fits(n, &all)).collect();
     for &nid in &open {
         let enough = if !roomy.is_empty() { roomy.contains(&nid) } else { fits(nid, &own) };

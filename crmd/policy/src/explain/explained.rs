@@ -150,7 +150,7 @@ impl Causes<'_, '_> {
 
     /// Whatever does not run, is blocked, or is not managed: one line each.
     pub fn stuck(&self) -> Vec<Stuck> {
-        (0..self.world.rscs.len()).filter_map(|rid| self.stuck_one(rid)).collect()
+        self.world.rscs.ids().filter_map(|rid| self.stuck_one(rid)).collect()
     }
 
     fn stuck_one(&self, rid: Rid) -> Option<Stuck> {

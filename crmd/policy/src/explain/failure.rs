@@ -96,7 +96,7 @@ pub(super) fn find(world: &World<'_>, rid: Rid, nid: Nid) -> Option<Failure> {
 /// The same on any node, those where it is active first.
 pub(super) fn anywhere(world: &World<'_>, rid: Rid) -> Option<Failure> {
     let here = world.rscs[rid].running_on.iter().copied();
-    here.chain(0..world.nodes.len()).find_map(|nid| find(world, rid, nid))
+    here.chain(world.nodes.ids()).find_map(|nid| find(world, rid, nid))
 }
 
 fn is_failure(op: &OperationRecord) -> bool {

@@ -6,7 +6,7 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::model::{Cand, Nid, Rid, World};
+use crate::model::{Cand, Nid, Rid, Scores, Table, World};
 use crate::read::constraints::Ban;
 
 /// What a step of the planner was about.
@@ -67,9 +67,9 @@ pub(crate) struct Entry {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ledger {
     /// Scores as they were when somebody last looked.
-    seen: Vec<Vec<Cand>>,
+    seen: Table<Rid, Scores>,
     /// What changed those of each resource.
-    entries: Vec<Vec<Entry>>,
+    entries: Table<Rid, Vec<Entry>>,
     /// What failures keep off which nodes.
     bans: Vec<Ban>,
     /// Location constraints that speak of each resource.
@@ -87,7 +87,7 @@ impl Ledger {
         }
         Self {
             seen: world.rscs.iter().map(|r| r.allowed.clone()).collect(),
-            entries: vec![Vec::new(); world.rscs.len()],
+            entries: world.rscs.map(|_| Vec::new()),
             bans: world.constraints.bans.clone(),
             locations,
             promotion: FxHashMap::default(),
@@ -96,7 +96,7 @@ impl Ledger {
 
     /// The changes of a resource on a node, in order.
     pub fn of(&self, rid: Rid, nid: Nid) -> impl Iterator<Item = &Entry> {
-        self.entries.get(rid).into_iter().flatten().filter(move |e| e.nid == nid)
+        self.entries[rid].iter().filter(move |e| e.nid == nid)
     }
 
     /// What failures forbid, as it stood before scores were made.
@@ -114,14 +114,10 @@ impl Ledger {
         self.promotion.get(&instance).copied()
     }
 
-    fn compare(&mut self, rid: Rid, now: &[Cand], source: Source) {
-        if rid >= self.seen.len() {
-            self.seen.resize(rid + 1, Vec::new());
-            self.entries.resize(rid + 1, Vec::new());
-        }
+    fn compare(&mut self, rid: Rid, now: &Scores, source: Source) {
         let (seen, entries) = (&mut self.seen[rid], &mut self.entries[rid]);
-        seen.resize(now.len(), Cand::ABSENT);
-        for (nid, (before, &after)) in seen.iter_mut().zip(now).enumerate() {
+
+        for ((nid, before), &after) in seen.each_mut().zip(now.iter()) {
             if same(*before, after) {
                 continue;
             }
@@ -181,7 +177,7 @@ impl World<'_> {
     /// The same for all resources.
     pub(crate) fn mark_all(&mut self, source: Source) {
         if let Some(ledger) = &mut self.ledger {
-            for (rid, rsc) in self.rscs.iter().enumerate() {
+            for (rid, rsc) in self.rscs.each() {
                 ledger.compare(rid, &rsc.allowed, source);
             }
         }

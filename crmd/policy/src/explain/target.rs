@@ -51,7 +51,7 @@ pub(super) fn find(world: &World<'_>, id: &str) -> Option<Vec<Target>> {
         return Some(parts(world, rid));
     }
     // A primitive or group inside a clone, by its configured name.
-    let inside: Vec<Rid> = (0..world.rscs.len()).filter(|&r| world.rscs[r].conf_id == id).collect();
+    let inside: Vec<Rid> = world.rscs.ids().filter(|&r| world.rscs[r].conf_id == id).collect();
     let &first = inside.first()?;
     if world.rscs[first].is_primitive() {
         return Some(instances(world, &inside));
@@ -100,7 +100,7 @@ fn instances(world: &World<'_>, leaves: &[Rid]) -> Vec<Target> {
 /// All ids that may be asked about.
 pub(super) fn names(world: &World<'_>) -> Vec<Text> {
     let mut names: Vec<Text> = Vec::new();
-    for rsc in &world.rscs {
+    for rsc in world.rscs.iter() {
         if !names.contains(&rsc.conf_id) {
             names.push(rsc.conf_id.clone());
         }

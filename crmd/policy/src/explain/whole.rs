@@ -190,5 +190,5 @@ pub(super) fn no_node(world: &World<'_>, rid: Rid) -> Reason {
             false => Some(format_smolstr!("{}: {}", node.name, fact.text)),
         }
     };
-    Reason::NoNode { nodes: (0..world.nodes.len()).filter_map(told).collect() }
+    Reason::NoNode { nodes: world.nodes.ids().filter_map(told).collect() }
 }

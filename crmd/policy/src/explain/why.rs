@@ -172,7 +172,9 @@ fn subject(
             next.push((world.nodes[nid].name.clone(), role(next_role)));
         }
     }
-    let mut nodes: Vec<OnNode> = (0..world.nodes.len())
+    let mut nodes: Vec<OnNode> = world
+        .nodes
+        .ids()
         .filter(|&nid| world.nodes[nid].sort != NodeSort::Ping)
         .filter(|&nid| only.is_none_or(|o| o == nid))
         .map(|nid| on_node(world, target, nid))

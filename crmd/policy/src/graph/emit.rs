@@ -72,7 +72,7 @@ pub(crate) fn chores(world: &mut World<'_>, acts: &mut Actions) {
 /// A removed resource is forgotten once it is stopped; one that failed is remembered for people to
 /// see.
 fn removed(world: &World<'_>, acts: &mut Actions) {
-    for rid in 0..world.rscs.len() {
+    for rid in world.rscs.ids() {
         let rsc = &world.rscs[rid];
         if !(rsc.orphan || rsc.meta.remove_after_stop)
             || !rsc.is_primitive()
@@ -98,7 +98,7 @@ fn removed(world: &World<'_>, acts: &mut Actions) {
     }
 }
 
-fn simple(acts: &mut Actions, rid: usize, nid: Nid, verb: Verb) -> Aid {
+fn simple(acts: &mut Actions, rid: Rid, nid: Nid, verb: Verb) -> Aid {
     let mut act = blank(Some(rid), verb, Some(nid));
     act.optional = false;
     let aid = acts.add(act);
@@ -166,9 +166,9 @@ fn router(world: &World<'_>, nid: Nid) -> Option<NodeName> {
 /// Inputs of each listed action; circles are cut at orderings without consequences, and then
 /// where they came up first.
 fn inputs(acts: &Actions, order: &[Aid]) -> Vec<Vec<ActionId>> {
-    let came_up: Vec<Aid> = (0..acts.acts.len()).filter(|&a| acts.happens(a)).collect();
+    let came_up: Vec<Aid> = acts.acts.ids().filter(|&a| acts.happens(a)).collect();
     let number = |order: &[Aid]| {
-        let mut ids: Vec<Option<ActionId>> = vec![None; acts.acts.len()];
+        let mut ids = acts.acts.map(|_| None);
         for (i, &aid) in order.iter().enumerate() {
             ids[aid] = Some(ActionId(i as u32));
         }
@@ -274,13 +274,13 @@ pub(crate) fn pseudo_key(world: &World<'_>, acts: &Actions, aid: Aid) -> Text {
     }
 }
 
-fn printed(world: &World<'_>, rid: Option<usize>) -> Text {
+fn printed(world: &World<'_>, rid: Option<Rid>) -> Text {
     rid.map(|r| world.rscs[r].history_id.clone()).unwrap_or_default()
 }
 
 impl World<'_> {
     /// The digests of an operation, with that of a start for what changes a resource.
-    fn digests_of(&mut self, rid: usize, act: &Act, name: &str) -> Digests {
+    fn digests_of(&mut self, rid: Rid, act: &Act, name: &str) -> Digests {
         let mut digests = self.digests(rid, act.node, name, act.interval);
         match act.verb {
             Verb::Start => digests.start = digests.all.clone(),

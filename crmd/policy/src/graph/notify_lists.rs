@@ -89,7 +89,7 @@ fn of(world: &World<'_>, acts: &Actions, clone: Rid) -> Vec<(Text, Text)> {
     let idle = leaves.iter().filter(|&&leaf| world.rscs[leaf].role <= Role::Stopped);
     lists.one("inactive_resource", idle.map(|&leaf| &world.rscs[leaf].id));
     let real = |nid: &Nid| world.nodes[*nid].sort != NodeSort::Ping;
-    let all: Vec<Nid> = (0..world.nodes.len()).filter(real).collect();
+    let all: Vec<Nid> = world.nodes.ids().filter(real).collect();
     let open = all.iter().filter(|&&nid| is_candidate(world, clone, nid));
     lists.one("available_uname", open.map(|&nid| &world.nodes[nid].name));
     lists.one("all_uname", all.iter().map(|&nid| &world.nodes[nid].name));

@@ -16,7 +16,7 @@ use crate::model::{Nid, Rid, World};
 
 /// All that this plan brings up again.
 pub(crate) fn planned(world: &World<'_>, acts: &Actions) -> BTreeSet<(Text, NodeName)> {
-    let rids = 0..world.rscs.len();
+    let rids = world.rscs.ids();
     let found = rids.filter(|&rid| world.rscs[rid].is_primitive()).filter_map(|rid| {
         let nid = promoted_on(acts, rid)?;
         let rsc = &world.rscs[rid];

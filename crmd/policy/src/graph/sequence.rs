@@ -5,15 +5,15 @@
 //! by resource, within each what came up last first, and at the end what belongs to no resource.
 
 use crate::act::actions::{Actions, Aid, Verb};
-use crate::model::{Kind, Nid, Rid, World};
+use crate::model::{Kind, Nid, Rid, Table, World};
 
 /// What happens, as the graph lists it.
 pub(crate) fn sequence(world: &World<'_>, acts: &Actions) -> Vec<Aid> {
-    let mut list = List { world, acts, order: Vec::new(), listed: vec![false; acts.acts.len()] };
+    let mut list = List { world, acts, order: Vec::new(), listed: acts.acts.map(|_| false) };
     for &rid in &world.top {
         list.resource(rid);
     }
-    for aid in (0..acts.acts.len()).rev() {
+    for aid in acts.acts.ids().rev() {
         list.add(aid);
     }
     list.order
@@ -23,7 +23,7 @@ struct List<'w, 'c> {
     world: &'w World<'c>,
     acts: &'w Actions,
     order: Vec<Aid>,
-    listed: Vec<bool>,
+    listed: Table<Aid, bool>,
 }
 
 impl List<'_, '_> {
@@ -72,8 +72,7 @@ impl List<'_, '_> {
 
     /// The actions of a resource itself, the latest first.
     fn own(&mut self, rid: Rid) {
-        let Some(own) = self.acts.of_rsc.get(rid) else { return };
-        let mut own = own.clone();
+        let mut own = self.acts.of_rsc[rid].clone();
         own.sort_by_key(|&aid| std::cmp::Reverse((self.stage(rid, aid), aid)));
         own.into_iter().for_each(|aid| self.add(aid));
     }

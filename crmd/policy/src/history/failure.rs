@@ -147,7 +147,7 @@ pub(super) fn stays(world: &World<'_>, rid: Rid, history: &ResourceHistory) -> b
 
 /// Fail counts on nodes that have no history of the resource, and those of orphans.
 pub(super) fn without_history(world: &mut World<'_>) {
-    for nid in 0..world.nodes.len() {
+    for nid in world.nodes.ids() {
         let counts = FailCounts::of(&world.nodes[nid].transient);
         let mut names: Vec<(Text, FailCount)> = counts.by_name.into_iter().collect();
         names.sort_by(|a, b| a.0.cmp(&b.0));

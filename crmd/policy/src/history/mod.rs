@@ -86,7 +86,7 @@ fn ready(world: &World<'_>, nid: Nid) -> bool {
 
 /// Remote and guest nodes are as their connections are.
 fn settle_remotes(world: &mut World<'_>) {
-    for nid in 0..world.nodes.len() {
+    for nid in world.nodes.ids() {
         settle_remote(world, nid);
     }
 }

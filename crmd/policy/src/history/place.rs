@@ -168,7 +168,7 @@ fn stop_for_good(world: &mut World<'_>, rid: Rid) {
     set_next(world, rid, Role::Stopped, "on-fail=stop");
     let top = world.instance_top(rid);
     if top != rid {
-        for nid in 0..world.nodes.len() {
+        for nid in world.nodes.ids() {
             world.ban(top, nid, "on-fail=stop");
         }
     }
@@ -203,7 +203,7 @@ pub(super) fn set_next(world: &mut World<'_>, rid: Rid, next: Role, why: &'stati
 
 /// Consequences that need all histories: containers, several active instances, maintenance.
 pub(super) fn finish(world: &mut World<'_>) {
-    for rid in 0..world.rscs.len() {
+    for rid in world.rscs.ids() {
         if world.rscs[rid].running_on.len() > 1
             && world.rscs[rid].is_primitive()
             && world.rscs[rid].migration_target.is_none()

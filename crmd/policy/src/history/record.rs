@@ -158,7 +158,7 @@ pub(super) fn record(
             let scope_all = result == status::ERROR_FATAL;
             let target = world.instance_top(rid);
             if scope_all {
-                for n in 0..world.nodes.len() {
+                for n in world.nodes.ids() {
                     world.ban(target, n, "hard-error");
                 }
             } else {

@@ -3,6 +3,7 @@
 mod definition;
 mod node;
 mod resource;
+mod table;
 
 use rota_cib::{Cib, Text};
 use rustc_hash::FxHashMap;
@@ -12,14 +13,9 @@ use crate::read::options::Options;
 use crate::read::values::{Values, boolean, get};
 
 pub(crate) use self::definition::{Meta, Multiple, OpConf, PrimConf, Requires};
-pub(crate) use self::node::{Cand, Discover, Node, NodeSort};
+pub(crate) use self::node::{Cand, Discover, Node, NodeSort, Scores};
 pub(crate) use self::resource::{BundleConf, CloneConf, FailCount, Kind, Outdated, Replica, Rsc};
-
-/// Index of a node.
-pub(crate) type Nid = usize;
-
-/// Index of a resource (of any kind, each instance of its own).
-pub(crate) type Rid = usize;
+pub(crate) use self::table::{Id, Nid, Rid, Table, id};
 
 /// Everything that the stages after unpacking work on.
 pub(crate) struct World<'a> {
@@ -42,7 +38,7 @@ pub(crate) struct World<'a> {
     /// Whether some resource needs unfencing.
     pub have_unfencing: bool,
     /// Every node, remote and guest nodes among them.
-    pub nodes: Vec<Node>,
+    pub nodes: Table<Nid, Node>,
     /// Where a node stands in `nodes`.
     pub node_by_name: FxHashMap<Text, Nid>,
     /// The same, by its id.
@@ -52,7 +48,7 @@ pub(crate) struct World<'a> {
     /// Definitions of primitives; instances share theirs.
     pub prims: Vec<PrimConf<'a>>,
     /// Every resource, group, clone and instance.
-    pub rscs: Vec<Rsc>,
+    pub rscs: Table<Rid, Rsc>,
     /// Resources without parent, in configured order, orphans last.
     pub top: Vec<Rid>,
     /// Where a resource stands in `rscs`.

@@ -3,7 +3,7 @@
 use rota_cib::Text;
 use rustc_hash::FxHashMap;
 
-use super::Rid;
+use super::{Nid, Rid, Table};
 use crate::score::INF;
 
 /// What a node is.
@@ -118,6 +118,9 @@ pub(crate) struct Cand {
     /// Whether the resource is looked for there.
     pub discover: Discover,
 }
+
+/// What each node is worth to a resource.
+pub(crate) type Scores = Table<Nid, Cand>;
 
 impl Cand {
     /// Not a candidate.

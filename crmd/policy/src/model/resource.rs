@@ -5,7 +5,7 @@ use std::sync::Arc;
 use rota_cib::Text;
 use rota_cib::constraint::Role;
 
-use super::{Cand, Meta, Nid, Rid};
+use super::{Meta, Nid, Rid, Scores};
 
 /// Options of a clone.
 #[derive(Clone, Debug)]
@@ -166,7 +166,7 @@ pub(crate) struct Rsc {
     /// Since when, in seconds since 1970.
     pub lock_time: i64,
     /// What each node is worth to it, by index of the node.
-    pub allowed: Vec<Cand>,
+    pub allowed: Scores,
     /// The node that was chosen.
     pub assigned: Option<Nid>,
     /// Whether the choice is still to be made.

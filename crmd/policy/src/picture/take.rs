@@ -17,7 +17,9 @@ pub fn take(cib: &Cib, now: WallTime, options: &Options) -> Picture {
 
 /// The same, of tables that are there.
 pub(crate) fn of(world: &World<'_>) -> Picture {
-    let counted: Vec<Rid> = (0..world.rscs.len())
+    let counted: Vec<Rid> = world
+        .rscs
+        .ids()
         .filter(|&r| {
             let rsc = &world.rscs[r];
             rsc.is_primitive() && !(rsc.orphan && rsc.running_on.is_empty())
@@ -26,7 +28,7 @@ pub(crate) fn of(world: &World<'_>) -> Picture {
     let disabled = |r: &&Rid| world.rscs[**r].meta.target_role == Some(Role::Stopped);
     let tops = world.top.iter().filter(|&&rid| is_shown(world, rid));
     Picture {
-        nodes: (0..world.nodes.len()).map(|nid| node(world, nid)).collect(),
+        nodes: world.nodes.ids().map(|nid| node(world, nid)).collect(),
         resources: tops.map(|&rid| shown(world, rid)).collect(),
         count: counted.len(),
         disabled: counted.iter().filter(disabled).count(),
@@ -181,7 +183,7 @@ fn instance(world: &World<'_>, rid: Rid) -> Instance {
 /// something was heard of it, the ones that run nothing of it. One that is to be nowhere is so on
 /// all nodes there are.
 fn stopped_on(world: &World<'_>, clone: Rid) -> Vec<Nid> {
-    let mut listed: Vec<bool> = world.rscs[clone].allowed.iter().map(|c| c.present).collect();
+    let mut listed = world.rscs[clone].allowed.map(|c| c.present);
     for ban in world.constraints.bans.iter().filter(|b| b.rid == clone) {
         listed[ban.nid] = true;
     }
@@ -192,5 +194,5 @@ fn stopped_on(world: &World<'_>, clone: Rid) -> Vec<Nid> {
     for &nid in leaves.iter().flat_map(|&l| &world.rscs[l].running_on) {
         listed[nid] = false;
     }
-    (0..world.nodes.len()).filter(|&n| listed[n] && world.nodes[n].sort != NodeSort::Ping).collect()
+    world.nodes.ids().filter(|&n| listed[n] && world.nodes[n].sort != NodeSort::Ping).collect()
 }

@@ -10,14 +10,14 @@ use crate::read::values::{Pairs, get};
 
 /// Adds a node that only the status knows of. Nothing is for it that does not name it.
 pub(crate) fn add_node(world: &mut World<'_>, name: Text, sort: NodeSort) -> Nid {
-    let nid = world.nodes.len();
+    let nid = world.nodes.next_id();
     let mut node = crate::read::nodes::new(name.clone(), name.clone(), sort);
     let state = world.cib.status.nodes.iter().find(|s| s.uname == name || s.id == name);
     crate::read::nodes::attributes(&mut node, world.cib, None, state, &world.values);
     world.nodes.push(node);
     world.node_by_name.insert(name.clone(), nid);
     world.node_by_id.insert(name, nid);
-    for rsc in &mut world.rscs {
+    for rsc in world.rscs.iter_mut() {
         rsc.allowed.push(Cand::ABSENT);
     }
     nid
@@ -33,13 +33,13 @@ pub(crate) fn connect(world: &mut World<'_>) {
         .flat_map(|b| b.replicas.iter().filter_map(|r| r.node.map(|n| (n, r.child))))
         .collect();
     for (nid, child) in inside {
-        for (rid, rsc) in world.rscs.iter_mut().enumerate() {
+        for (rid, rsc) in world.rscs.each_mut() {
             if Some(rid) != child {
                 rsc.allowed[nid] = Cand { discover: Discover::Never, ..Cand::ABSENT };
             }
         }
     }
-    for rid in 0..world.rscs.len() {
+    for rid in world.rscs.ids() {
         let is_connection = world.conf(rid).is_some_and(PrimConf::is_connection);
         if is_connection
             && let Some(&nid) = world.node_by_name.get(&world.rscs[rid].id)
@@ -52,7 +52,7 @@ pub(crate) fn connect(world: &mut World<'_>) {
             }
         }
     }
-    for rid in 0..world.rscs.len() {
+    for rid in world.rscs.ids() {
         let Some(name) = get(&world.rscs[rid].meta.pairs, "remote-node").cloned() else {
             continue;
         };
@@ -69,7 +69,7 @@ pub(crate) fn connect(world: &mut World<'_>) {
         world.rscs[connection].serves = Some(nid);
     }
     // A container named by a meta attribute.
-    for rid in 0..world.rscs.len() {
+    for rid in world.rscs.ids() {
         let Some(name) = get(&world.rscs[rid].meta.pairs, "container").cloned() else { continue };
         if world.rscs[rid].container.is_none()
             && let Some(&container) = world.by_id.get(&name)

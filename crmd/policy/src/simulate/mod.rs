@@ -24,7 +24,7 @@ pub fn status(cib: &Cib, now: WallTime, options: &Options) -> (Option<String>, S
 /// more, as in `crm_simulate`.
 pub fn status_after(cib: &Cib, now: WallTime, options: &Options) -> String {
     let mut world = plan::state(cib, now, options);
-    for rsc in &mut world.rscs {
+    for rsc in world.rscs.iter_mut() {
         // Of what runs nowhere the place of it is still known.
         let place = rsc.pending_task.take().filter(|_| rsc.running_on.is_empty());
         rsc.pending_task = place.map(|(_, nid)| (Text::default(), nid));

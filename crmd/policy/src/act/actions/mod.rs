@@ -12,10 +12,12 @@ mod words;
 use rota_cib::Text;
 use rustc_hash::FxHashMap;
 
-use crate::model::{Nid, Rid};
+use crate::model::{Nid, Rid, Table, World, id};
 
-/// Index of an action.
-pub(crate) type Aid = usize;
+id! {
+    /// An action.
+    Aid
+}
 
 /// What an action does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -202,11 +204,11 @@ pub(crate) struct Act {
 #[derive(Default)]
 pub(crate) struct Actions {
     /// Every action that was thought of.
-    pub acts: Vec<Act>,
+    pub acts: Table<Aid, Act>,
     /// Every ordering.
     pub edges: Vec<Edge>,
     /// Actions of each resource.
-    pub of_rsc: Vec<Vec<Aid>>,
+    pub of_rsc: Table<Rid, Vec<Aid>>,
     /// Actions on each node.
     pub of_node: FxHashMap<Nid, Vec<Aid>>,
     /// Points by name.
@@ -215,12 +217,12 @@ pub(crate) struct Actions {
     pub fences: FxHashMap<Nid, Aid>,
     /// Messages that tell the peers of what ended with its node.
     pub after_fencing: Vec<Aid>,
-    /// How many of them the comparison of history and configuration called for; see `sequence`.
-    pub checked: usize,
+    /// The first one that the comparison of history and configuration did not call for; see `sequence`.
+    pub checked: Aid,
     /// Orderings that each action is the first of, save those without consequences.
-    outs: Vec<Vec<u32>>,
+    outs: Table<Aid, Vec<u32>>,
     /// Orderings that each action is the second of, likewise.
-    ins: Vec<Vec<u32>>,
+    ins: Table<Aid, Vec<u32>>,
     /// Of each action that another required (false) or forbade (true), that other.
     pub blame: FxHashMap<(Aid, bool), Aid>,
     /// The two ends of the ordering that is looked at, and the last one to blame.
@@ -230,20 +232,17 @@ pub(crate) struct Actions {
     /// Actions of which something changed.
     queue: Vec<Aid>,
     /// Whether an action is in `queue`.
-    queued: Vec<bool>,
+    queued: Table<Aid, bool>,
 }
 
 impl Actions {
-    pub fn new(rscs: usize) -> Self {
-        Self { of_rsc: vec![Vec::new(); rscs], ..Self::default() }
+    pub fn new(world: &World<'_>) -> Self {
+        Self { of_rsc: world.rscs.map(|_| Vec::new()), ..Self::default() }
     }
 
     pub fn add(&mut self, act: Act) -> Aid {
-        let aid = self.acts.len();
+        let aid = self.acts.next_id();
         if let Some(rid) = act.rid {
-            if rid >= self.of_rsc.len() {
-                self.of_rsc.resize(rid + 1, Vec::new());
-            }
             self.of_rsc[rid].push(aid);
         }
         self.acts.push(act);
@@ -252,7 +251,7 @@ impl Actions {
 
     /// The action of a resource on a node (or the one without node).
     pub fn find(&self, rid: Rid, verb: Verb, node: Option<Nid>) -> Option<Aid> {
-        self.of_rsc.get(rid)?.iter().copied().find(|&a| {
+        self.of_rsc[rid].iter().copied().find(|&a| {
             let act = &self.acts[a];
             act.verb == verb && act.interval == 0 && act.node == node
         })
@@ -260,10 +259,7 @@ impl Actions {
 
     /// All actions of a resource with this verb.
     pub fn all(&self, rid: Rid, verb: Verb) -> Vec<Aid> {
-        self.of_rsc
-            .get(rid)
-            .map(|list| list.iter().copied().filter(|&a| self.acts[a].verb == verb).collect())
-            .unwrap_or_default()
+        self.of_rsc[rid].iter().copied().filter(|&a| self.acts[a].verb == verb).collect()
     }
 
     /// A point with a name of its own.

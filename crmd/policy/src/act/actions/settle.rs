@@ -6,9 +6,9 @@ use crate::model::World;
 impl Actions {
     /// Builds the adjacency; edges added later do not take part.
     pub fn link(&mut self) {
-        self.outs = vec![Vec::new(); self.acts.len()];
-        self.ins = vec![Vec::new(); self.acts.len()];
-        self.queued = vec![false; self.acts.len()];
+        self.outs = self.acts.map(|_| Vec::new());
+        self.ins = self.acts.map(|_| Vec::new());
+        self.queued = self.acts.map(|_| false);
         for (i, edge) in self.edges.iter().enumerate() {
             if edge.kind != edge::ORDER {
                 self.outs[edge.first].push(i as u32);
@@ -18,7 +18,7 @@ impl Actions {
     }
 
     fn enqueue(&mut self, aid: Aid) {
-        if aid < self.queued.len() && !self.queued[aid] {
+        if aid < self.queued.next_id() && !self.queued[aid] {
             self.queued[aid] = true;
             self.queue.push(aid);
         }
@@ -150,17 +150,17 @@ impl Actions {
     /// Follows all consequences until nothing changes.
     pub fn settle(&mut self, world: &World<'_>) {
         self.link();
-        for aid in 0..self.acts.len() {
+        for aid in self.acts.ids() {
             if self.acts[aid].collect != Collect::No {
                 self.collect(aid);
             }
         }
-        for aid in 0..self.acts.len() {
+        for aid in self.acts.ids() {
             if self.acts[aid].mirrors.is_some() {
                 self.mirror(aid);
             }
         }
-        for aid in (0..self.acts.len()).rev() {
+        for aid in self.acts.ids().rev() {
             self.enqueue(aid);
         }
         while let Some(aid) = self.queue.pop() {

@@ -125,7 +125,7 @@ pub(super) fn clone(world: &World<'_>, acts: &mut Actions, rid: Rid, promotable:
 /// An instance that is stopped while it is still starting: the clone is up again when that is done, and
 /// what comes after the clone waits for it, even if no other instance starts.
 fn taken_back(world: &World<'_>, acts: &mut Actions) {
-    for rid in (0..world.rscs.len()).filter(|&r| world.rscs[r].is_clone()) {
+    for rid in world.rscs.ids().filter(|&r| world.rscs[r].is_clone()) {
         let starting = |leaf: &Rid| {
             world.rscs[*leaf].start_pending
                 && acts.all(*leaf, Verb::Stop).iter().any(|&stop| acts.happens(stop))
@@ -142,7 +142,7 @@ fn taken_back(world: &World<'_>, acts: &mut Actions) {
 /// around that are there all the same, so that nothing starts, nor stops beneath them, before all are down, and
 /// those who want to be told are. (`crm_simulate` calls its own plan invalid then.)
 pub(crate) fn down_in_part(acts: &mut Actions) {
-    for aid in 0..acts.acts.len() {
+    for aid in acts.acts.ids() {
         let act = &acts.acts[aid];
         let down = matches!(act.verb, Verb::Stop | Verb::Demote) && act.collect != Collect::No;
         if !down || act.runnable || !crate::act::notify::any_happens(acts, aid) {
@@ -158,7 +158,7 @@ pub(crate) fn down_in_part(acts: &mut Actions) {
 /// Instances of clones with `ordered` start one after the other and stop the other way round;
 /// those that have nothing to do are passed over, so it must be known who has.
 pub(crate) fn one_after_other(world: &World<'_>, acts: &mut Actions) {
-    for rid in 0..world.rscs.len() {
+    for rid in world.rscs.ids() {
         if !world.rscs[rid].clone_conf().is_some_and(|c| c.ordered) {
             continue;
         }

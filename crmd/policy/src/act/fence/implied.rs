@@ -58,7 +58,7 @@ pub(super) fn whole(world: &World<'_>, rid: Rid) -> Option<Rid> {
 
 /// What needs the proof before it starts.
 pub(super) fn starts_wait(world: &World<'_>, acts: &mut Actions, nid: Nid, fence: Aid) {
-    for rid in 0..world.rscs.len() {
+    for rid in world.rscs.ids() {
         let rsc = &world.rscs[rid];
         if !rsc.is_primitive() {
             continue;

@@ -8,7 +8,7 @@ use crate::model::{Nid, NodeSort, World};
 /// Nodes that want to leave may do so when nothing runs on them any more.
 pub(super) fn shutdowns(world: &World<'_>, acts: &mut Actions, fences: &[(Nid, Aid)]) {
     let mut leaves: Vec<(Nid, Aid)> = Vec::new();
-    for (nid, node) in world.nodes.iter().enumerate() {
+    for (nid, node) in world.nodes.each() {
         let leaving = node.online
             && node.shutdown
             && !node.unclean

@@ -29,7 +29,7 @@ pub(crate) fn run(world: &mut World<'_>, acts: &mut Actions) {
     // Nobody is fenced for the sake of resources that are all left alone: the fencing waits until
     // there is something to manage.
     let any_managed = world.rscs.iter().any(|rsc| rsc.managed);
-    for nid in (0..world.nodes.len()).filter(|_| any_managed) {
+    for nid in world.nodes.ids().filter(|_| any_managed) {
         let node = &world.nodes[nid];
         if node.sort == NodeSort::Guest || !node.unclean || node.sort == NodeSort::Ping {
             continue;
@@ -76,7 +76,7 @@ fn fence(world: &mut World<'_>, acts: &mut Actions, nid: Nid) -> Aid {
 
 /// Guests are fenced by stopping what they live in.
 fn guests(world: &mut World<'_>, acts: &mut Actions) {
-    for nid in 0..world.nodes.len() {
+    for nid in world.nodes.ids() {
         if world.nodes[nid].sort != NodeSort::Guest || !world.nodes[nid].remote_reset {
             continue;
         }
@@ -120,7 +120,7 @@ fn guests(world: &mut World<'_>, acts: &mut Actions) {
 /// Remote nodes whose connection failed, or went down with its host, and will be nowhere: what
 /// they run can be ended by fencing only. Where the connection comes back nothing need be done.
 fn unrecoverable(world: &mut World<'_>) {
-    for nid in 0..world.nodes.len() {
+    for nid in world.nodes.ids() {
         let node = &world.nodes[nid];
         let (NodeSort::Remote, Some(connection)) = (node.sort, node.connection) else { continue };
         let rsc = &world.rscs[connection];
@@ -164,7 +164,7 @@ pub(crate) fn quorum_policy(world: &mut World<'_>) {
     if world.opts.no_quorum != NoQuorum::Fence || world.quorum || !had_quorum {
         return;
     }
-    for nid in 0..world.nodes.len() {
+    for nid in world.nodes.ids() {
         if world.nodes[nid].online && world.nodes[nid].sort == NodeSort::Member {
             world.fence(nid, "cluster does not have quorum");
         }

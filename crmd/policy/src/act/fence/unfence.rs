@@ -11,10 +11,10 @@ pub(super) fn unfence(world: &World<'_>, acts: &mut Actions) {
     if !world.opts.fencing {
         return;
     }
-    if !(0..world.rscs.len()).any(|rid| world.rscs[rid].is_primitive() && lets_in(world, rid)) {
+    if !world.rscs.ids().any(|rid| world.rscs[rid].is_primitive() && lets_in(world, rid)) {
         return;
     }
-    for (nid, node) in world.nodes.iter().enumerate() {
+    for (nid, node) in world.nodes.each() {
         let done = node
             .attributes
             .get("#node-unfenced")

@@ -14,7 +14,7 @@ pub(super) fn relieve(world: &World<'_>, acts: &mut Actions) {
     if world.opts.placement == crate::read::options::Placement::Default {
         return;
     }
-    for rid in 0..world.rscs.len() {
+    for rid in world.rscs.ids() {
         let rsc = &world.rscs[rid];
         // The container of a replica needs what is needed inside.
         let inside = rsc.fillers.iter().filter(|_| world.in_bundle(rid)).copied();
@@ -24,7 +24,7 @@ pub(super) fn relieve(world: &World<'_>, acts: &mut Actions) {
         }
         let mut points = Vec::new();
         // It may have to leave a node that it is not to be on, too.
-        for (nid, cand) in rsc.allowed.iter().enumerate() {
+        for (nid, cand) in rsc.allowed.each() {
             if !cand.present && !rsc.running_on.contains(&nid) {
                 continue;
             }

@@ -4,7 +4,7 @@ use rota_cib::constraint::Role;
 
 use super::{Affects, affects, same_place};
 use crate::assign::{Assign, settle, usable};
-use crate::model::{Cand, Kind, Nid, Rid, World};
+use crate::model::{Kind, Nid, Rid, Scores, World};
 use crate::read::constraints::Coloc;
 use crate::score::{INF, sum};
 
@@ -25,8 +25,8 @@ pub(crate) fn follow(world: &mut World<'_>, state: &mut Assign, dependent: Rid, 
     }
 }
 
-fn any_usable(world: &World<'_>, list: &[Cand]) -> bool {
-    list.iter().enumerate().any(|(n, c)| c.present && c.score >= 0 && usable(world, n))
+fn any_usable(world: &World<'_>, list: &Scores) -> bool {
+    list.each().any(|(n, c)| c.present && c.score >= 0 && usable(world, n))
 }
 
 /// The primary has its node: the dependent's scores follow.
@@ -80,7 +80,7 @@ fn location(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) 
         return;
     }
     let mut work = world.rscs[dependent].allowed.clone();
-    for (nid, cand) in work.iter_mut().enumerate() {
+    for (nid, cand) in work.each_mut() {
         if !cand.present {
             continue;
         }
@@ -204,7 +204,7 @@ fn to_promoted(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: &Colo
         if coloc.score >= INF {
             continue;
         }
-        for nid in 0..world.nodes.len() {
+        for nid in world.nodes.ids() {
             let cand = world.rscs[dependent].allowed[nid];
             if cand.present && same_place(world, Some(coloc), place, nid) {
                 world.rscs[dependent].allowed[nid].score = sum(cand.score, coloc.score);
@@ -216,7 +216,7 @@ fn to_promoted(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: &Colo
     if coloc.score < INF || both {
         return;
     }
-    for nid in 0..world.nodes.len() {
+    for nid in world.nodes.ids() {
         let cand = world.rscs[dependent].allowed[nid];
         if !cand.present {
             continue;
@@ -257,7 +257,7 @@ fn keep_only(world: &mut World<'_>, dependent: Rid, coloc: &Coloc, places: &[Nid
     if coloc.dependent_role.is_some_and(|role| d.next_role != Some(role)) {
         return;
     }
-    for nid in 0..world.nodes.len() {
+    for nid in world.nodes.ids() {
         if world.rscs[dependent].allowed[nid].present
             && !places.iter().any(|&p| same_place(world, Some(coloc), p, nid))
         {
@@ -291,7 +291,7 @@ fn to_bundle(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: &Coloc)
     } else if coloc.score >= INF {
         keep_only(world, dependent, coloc, &places);
     } else {
-        for nid in 0..world.nodes.len() {
+        for nid in world.nodes.ids() {
             let cand = world.rscs[dependent].allowed[nid];
             if cand.present && places.iter().any(|&p| same_place(world, Some(coloc), p, nid)) {
                 world.rscs[dependent].allowed[nid].score = sum(cand.score, coloc.score);
@@ -330,7 +330,7 @@ fn compatible(world: &World<'_>, rid: Rid, instances: &[Rid], role: Option<Role>
         return instances.iter().copied().find(|&i| fits(i, nid));
     }
     let mut order: Vec<Nid> =
-        (0..world.nodes.len()).filter(|&n| world.rscs[rid].allowed[n].present).collect();
+        world.nodes.ids().filter(|&n| world.rscs[rid].allowed[n].present).collect();
     order.sort_by(|&a, &b| {
         let score = |n: Nid| if usable(world, n) { world.rscs[rid].allowed[n].score } else { -INF };
         (score(b), world.nodes[a].load)

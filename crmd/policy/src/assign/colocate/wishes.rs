@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{colocs_as_dependent, colocs_as_primary, same_place};
 use crate::assign::{Assign, usable};
-use crate::model::{Cand, Kind, Rid, World};
+use crate::model::{Cand, Kind, Nid, Rid, Scores, Table, World};
 use crate::read::constraints::Coloc;
 use crate::score::{INF, sum};
 
@@ -65,20 +65,20 @@ pub(crate) fn add_dependents(
 
 /// What a resource would like itself, together with those it depends on: one score for each
 /// node.
-pub(crate) fn wanted(world: &World<'_>, state: &mut Assign, rid: Rid) -> Vec<i32> {
+pub(crate) fn wanted(world: &World<'_>, state: &mut Assign, rid: Rid) -> Table<Nid, i32> {
     let wish = Wish { coloc: None, factor: 1.0, keep_positive: false, toward: Toward::Primaries };
     let source = speaker(world, rid, wish);
     let mut work = world.rscs[source].allowed.clone();
     if any_usable(world, &work) {
         bounded(state, source, &mut work, |state, work| further(world, state, source, work, wish));
     } else {
-        work.fill(Cand::ABSENT);
+        work = work.map(|_| Cand::ABSENT);
     }
-    work.into_iter().map(Cand::effective).collect()
+    work.map(|cand| cand.effective())
 }
 
-fn any_usable(world: &World<'_>, list: &[Cand]) -> bool {
-    list.iter().enumerate().any(|(n, c)| c.present && c.score >= 0 && usable(world, n))
+fn any_usable(world: &World<'_>, list: &Scores) -> bool {
+    list.each().any(|(n, c)| c.present && c.score >= 0 && usable(world, n))
 }
 
 /// Marks a good node that somebody dislikes while wishes are still being added: it is no longer
@@ -92,11 +92,11 @@ pub(crate) fn merge(
     world: &World<'_>,
     state: &mut Assign,
     source: Rid,
-    work: &mut Vec<Cand>,
+    work: &mut Scores,
     wish: Wish<'_>,
 ) {
     bounded(state, source, work, |state, work| add(world, state, source, work, wish));
-    for cand in work {
+    for cand in work.iter_mut() {
         if cand.score == SPENT {
             cand.score = 1;
         }
@@ -134,8 +134,8 @@ impl Default for Walk {
 fn bounded(
     state: &mut Assign,
     source: Rid,
-    work: &mut Vec<Cand>,
-    run: impl Fn(&mut Assign, &mut Vec<Cand>),
+    work: &mut Scores,
+    run: impl Fn(&mut Assign, &mut Scores),
 ) {
     if !state.crowded[source] {
         let before = work.clone();
@@ -151,7 +151,7 @@ fn bounded(
     run(state, work);
 }
 
-fn add(world: &World<'_>, state: &mut Assign, source: Rid, work: &mut Vec<Cand>, wish: Wish<'_>) {
+fn add(world: &World<'_>, state: &mut Assign, source: Rid, work: &mut Scores, wish: Wish<'_>) {
     if state.merging[source] {
         return;
     }
@@ -190,13 +190,7 @@ fn speaker(world: &World<'_>, source: Rid, wish: Wish<'_>) -> Rid {
     member.copied().unwrap_or(source)
 }
 
-fn add_own(
-    world: &World<'_>,
-    state: &mut Assign,
-    source: Rid,
-    work: &mut Vec<Cand>,
-    wish: Wish<'_>,
-) {
+fn add_own(world: &World<'_>, state: &mut Assign, source: Rid, work: &mut Scores, wish: Wish<'_>) {
     if state.merging[source] || state.walk.steps_left == 0 || state.walk.hops >= state.walk.hops_max
     {
         return;
@@ -212,13 +206,7 @@ fn add_own(
 }
 
 /// Adds the wishes of those who are tied to `source`.
-fn further(
-    world: &World<'_>,
-    state: &mut Assign,
-    source: Rid,
-    work: &mut Vec<Cand>,
-    wish: Wish<'_>,
-) {
+fn further(world: &World<'_>, state: &mut Assign, source: Rid, work: &mut Scores, wish: Wish<'_>) {
     // Beyond the last hop nobody is heard, and there may be hundreds at each.
     if state.walk.hops + 1 >= state.walk.hops_max {
         return;
@@ -256,10 +244,10 @@ fn tied(world: &World<'_>, state: &mut Assign, source: Rid, toward: Toward) -> A
 }
 
 /// For each candidate: the best score of `source` in the same place, times the factor.
-fn add_matching(world: &World<'_>, source: Rid, work: &mut [Cand], wish: Wish<'_>) {
+fn add_matching(world: &World<'_>, source: Rid, work: &mut Scores, wish: Wish<'_>) {
     // (A clone has more than one place to choose.)
     let choosy = !world.rscs[source].is_clone() && only_one(&world.rscs[source].allowed);
-    for (nid, cand) in work.iter_mut().enumerate() {
+    for (nid, cand) in work.each_mut() {
         if !cand.present || cand.score == SPENT {
             continue;
         }
@@ -296,17 +284,17 @@ fn rounded(factor: f32, score: i32) -> i32 {
 }
 
 /// Whether exactly one candidate is not excluded.
-fn only_one(allowed: &[Cand]) -> bool {
+fn only_one(allowed: &Scores) -> bool {
     allowed.iter().filter(|c| c.present && c.score >= 0).count() == 1
 }
 
-fn best_in_place(world: &World<'_>, source: Rid, coloc: Option<&Coloc>, nid: usize) -> i32 {
+fn best_in_place(world: &World<'_>, source: Rid, coloc: Option<&Coloc>, nid: Nid) -> i32 {
     let allowed = &world.rscs[source].allowed;
-    let here = |n: usize| {
+    let here = |n: Nid| {
         if allowed[n].present && usable(world, n) { allowed[n].score } else { -INF }
     };
     if coloc.is_none_or(|c| c.attribute.is_none()) {
         return here(nid);
     }
-    (0..allowed.len()).filter(|&n| same_place(world, coloc, n, nid)).map(here).max().unwrap_or(-INF)
+    allowed.ids().filter(|&n| same_place(world, coloc, n, nid)).map(here).max().unwrap_or(-INF)
 }

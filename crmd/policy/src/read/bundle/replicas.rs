@@ -216,7 +216,7 @@ fn replica<'a>(
         maker.world.rscs[rid].serves = Some(nid);
         // Wherever the container may be there is a way to it.
         let world = &mut *maker.world;
-        for (cand, node) in world.rscs[rid].allowed.iter_mut().zip(&world.nodes) {
+        for (cand, node) in world.rscs[rid].allowed.iter_mut().zip(world.nodes.iter()) {
             if node.sort == NodeSort::Member && !cand.present {
                 *cand = Cand::OPEN;
             }
@@ -225,7 +225,7 @@ fn replica<'a>(
     }
     if let Some(child) = child {
         let world = &mut *maker.world;
-        for cand in &mut world.rscs[child].allowed {
+        for cand in world.rscs[child].allowed.iter_mut() {
             *cand = Cand::ABSENT;
         }
         if let Some(nid) = node {

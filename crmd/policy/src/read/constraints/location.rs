@@ -34,7 +34,7 @@ pub(super) fn location(world: &mut World<'_>, c: &Location) {
                 return world.warnings.push(format!("{what}: {why}"));
             }
         };
-        for rid in 0..world.rscs.len() {
+        for rid in world.rscs.ids() {
             // Patterns are for what stands by itself: "all but this group" is not about its members.
             if world.rscs[rid].orphan || world.rscs[rid].parent.is_some() {
                 continue;
@@ -109,7 +109,7 @@ fn locate(
     };
     if let Some(node) = &c.node {
         let score = set_score.or(c.score.map(rota_cib::Score::value)).unwrap_or(0);
-        let alike = || world.nodes.iter().position(|known| known.name.eq_ignore_ascii_case(node));
+        let alike = || world.nodes.ids().find(|&n| world.nodes[n].name.eq_ignore_ascii_case(node));
         let found = world.node_by_name.get(node).or_else(|| world.node_by_id.get(node)).copied();
         let found = found.or_else(alike);
         // What is said of a node that is not there says nothing of the others.
@@ -148,7 +148,7 @@ fn rule_nodes(
     let mut found = Vec::new();
     let meta = std::sync::Arc::clone(&world.rscs[rid].meta);
     let first = world.leaves(rid).first().copied();
-    for nid in 0..world.nodes.len() {
+    for nid in world.nodes.ids() {
         let params = match first {
             Some(leaf) if crate::read::values::rule_uses_params(rule) => {
                 world.params(leaf, Some(nid))

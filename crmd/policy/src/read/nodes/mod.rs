@@ -11,7 +11,7 @@ use rota_cib::status::NodeState;
 use rota_cib::{Cib, Text};
 use rustc_hash::FxHashMap;
 
-use crate::model::{Node, NodeSort};
+use crate::model::{Nid, Node, NodeSort, Table};
 use crate::read::options::Options;
 use crate::read::values::{Context, Pairs, Values};
 
@@ -53,7 +53,7 @@ pub(crate) fn by_name(a: &str, b: &str) -> Ordering {
 }
 
 /// All nodes, sorted by name.
-pub(crate) fn unpack<'a>(cib: &'a Cib, opts: &Options, values: &Values<'a>) -> Vec<Node> {
+pub(crate) fn unpack<'a>(cib: &'a Cib, opts: &Options, values: &Values<'a>) -> Table<Nid, Node> {
     let mut nodes: Vec<Node> = Vec::new();
     for conf in &cib.config.nodes {
         let sort = match conf.kind {
@@ -114,7 +114,7 @@ pub(crate) fn unpack<'a>(cib: &'a Cib, opts: &Options, values: &Values<'a>) -> V
         attributes(node, cib, conf, state, values);
         settle(node, state, opts, values);
     }
-    nodes
+    nodes.into_iter().collect()
 }
 
 /// A node of which nothing is known.

@@ -13,7 +13,7 @@ use rota_cib::zone::Zone;
 use rota_cib::{Cib, Text};
 use rustc_hash::FxHashMap;
 
-use crate::model::{Kind, Meta, Rid, TicketInfo, World};
+use crate::model::{Kind, Meta, Rid, Table, TicketInfo, World};
 use crate::read::constraints::Constraints;
 use crate::read::nodes;
 use crate::read::options::Options;
@@ -50,9 +50,8 @@ pub(crate) fn world<'a>(cib: &'a Cib, now: i64, zone: &Zone) -> World<'a> {
     let values = Values::new(cib, now, zone);
     let opts = Options::read(cib, &values);
     let nodes = nodes::unpack(cib, &opts, &values);
-    let node_by_name = nodes.iter().enumerate().map(|(i, n)| (n.name.clone(), i)).collect();
-    let node_by_id: FxHashMap<_, _> =
-        nodes.iter().enumerate().map(|(i, n)| (n.id.clone(), i)).collect();
+    let node_by_name = nodes.each().map(|(i, n)| (n.name.clone(), i)).collect();
+    let node_by_id: FxHashMap<_, _> = nodes.each().map(|(i, n)| (n.id.clone(), i)).collect();
     let dc = cib.header.dc_uuid.as_ref().and_then(|id| node_by_id.get(id).copied());
     let mut world = World {
         cib,
@@ -69,7 +68,7 @@ pub(crate) fn world<'a>(cib: &'a Cib, now: i64, zone: &Zone) -> World<'a> {
         node_by_id,
         dc,
         prims: Vec::new(),
-        rscs: Vec::new(),
+        rscs: Table::default(),
         top: Vec::new(),
         by_id: FxHashMap::default(),
         clone_of: FxHashMap::default(),

@@ -29,7 +29,7 @@ pub(crate) fn add(
     meta: Arc<Meta>,
     instance: Instance,
 ) -> Rid {
-    let rid = world.rscs.len();
+    let rid = world.rscs.next_id();
     let name = match instance.number {
         Some(n) => format_smolstr!("{id}:{n}"),
         None => id.clone(),
