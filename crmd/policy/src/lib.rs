@@ -6,7 +6,10 @@
 //! `plan` walks through them. Plans are checked by `rota-check`, which shares no code with any.
 
 mod act;
+mod asked;
 mod assign;
+mod date;
+mod digest;
 pub mod explain;
 mod graph;
 mod history;
@@ -18,11 +21,14 @@ mod reads;
 mod running;
 mod score;
 pub mod simulate;
+mod state;
+mod values;
 
 pub use act::fence::{PriorityFencing, priority_fencing};
+pub use asked::Options;
+pub use digest::of as parameters_digest;
 pub use graph::agents;
-pub use graph::digest::of as parameters_digest;
-pub use plan::{Options, Placed, Plan, plan, plan_since};
+pub use plan::{Placed, Plan, plan, plan_since};
 pub use read::options::{fences, recheck_interval};
 pub use reads::reads_attribute;
 pub use running::{Running, in_standby_by_failure, running, unclean};

@@ -3,54 +3,19 @@
 use std::collections::BTreeSet;
 
 use rota_cib::constraint::Role;
-use rota_cib::zone::Zone;
+
 use rota_cib::{Cib, Text};
 use rota_ids::{NodeName, WallTime};
 use rota_transition::Graph;
 
 use crate::act::actions::Actions;
 use crate::act::{changes, create, fence, migrate, order, probe};
+use crate::asked::Options;
+use crate::assign;
 use crate::graph::{emit, recovery, summary};
 use crate::model::World;
-use crate::read::{constraints, resources};
-use crate::{assign, history};
-
-/// What to plan, beside the state.
-#[derive(Clone, Debug, Default)]
-pub struct Options {
-    /// Whether the table of scores is wanted.
-    pub scores: bool,
-    /// Whether a ledger of scores is wanted, for [`crate::explain`].
-    pub explain: bool,
-    /// Quorum, if it is to be other than the Cib says.
-    pub quorum: Option<bool>,
-    /// Whether the only member has nobody else and can fence nobody, itself included: whatever
-    /// failed there is stopped (again), whatever `on-fail` says.
-    pub alone: bool,
-    /// Resources that have cost a node its life already, and other nodes: a stop of theirs that failed there blocks
-    /// them, as `on-fail=block` does, and fences nobody. By the id of the primitive or instance.
-    pub spared: BTreeSet<(Text, NodeName)>,
-    /// Nodes that are there and cannot be spared: without one of them there would be no quorum. What fails on them
-    /// fences nobody for now: what did not stop is blocked, all else is recovered.
-    pub needed: BTreeSet<Text>,
-    /// Whether a failure for which a node was to be fenced is over when what had failed was started well since: the node
-    /// was needed then. (In Pacemaker it is fenced for that in any case.)
-    pub forgives: bool,
-    /// Whether a promoted instance that is well keeps its role from one that does not run yet, whatever prefers that
-    /// one: it has copied nothing. (In Pacemaker it is promoted as soon as it is started.)
-    pub serves_on: bool,
-    /// Primaries that the plan before this one was about to bring up again where they had failed, with their nodes:
-    /// agents are told that it is a recovery, though the first half of it is done.
-    pub recovering: BTreeSet<(Text, NodeName)>,
-    /// Resources that are stopped only while something else moves, with their nodes: they stick there as if they ran.
-    pub returning: BTreeSet<(Text, NodeName)>,
-    /// Whether all resources are left alone where fencing is on and nothing could fence, as Pacemaker
-    /// does it. (It makes people switch fencing off. Here they start; nothing is recovered from a
-    /// lost node.)
-    pub needs_device: bool,
-    /// What hours, weekdays and dates without a zone mean in rules: the system's zone.
-    pub zone: Zone,
-}
+use crate::read::constraints;
+use crate::state::state;
 
 /// Where an instance will be and in which role.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -115,26 +80,6 @@ pub fn plan_since(
     plan
 }
 
-/// The tables as far as they say what is: nodes, resources, what runs where.
-pub(crate) fn state<'a>(cib: &'a Cib, now: WallTime, options: &Options) -> World<'a> {
-    let mut world = resources::world(cib, now.0, &options.zone);
-    world.asked.clone_from(options);
-    if let Some(quorum) = options.quorum {
-        world.quorum = quorum;
-    }
-    if options.alone {
-        world.leave_alone();
-    }
-    fence::quorum_policy(&mut world);
-    history::unpack(&mut world);
-    // The more important comes first, here and in all lists.
-    let mut top = std::mem::take(&mut world.top);
-    top.sort_by_key(|&rid| -world.rscs[rid].priority);
-    world.top = top;
-    world.remember_names();
-    world
-}
-
 /// From what is to what shall be.
 /// Gives the actions that were weighed as well, also those that will not happen.
 pub(crate) fn decide_all(world: &mut World<'_>, options: &Options) -> (Plan, Actions) {
@@ -145,9 +90,9 @@ pub(crate) fn decide_all(world: &mut World<'_>, options: &Options) -> (Plan, Act
         }
     }
     constraints::unpack(world);
-    internal_colocations(world);
+    constraints::implied(world);
     constraints::index(world);
-    world.ledger = options.explain.then(|| crate::explain::Ledger::open(world));
+    world.ledger = options.explain.then(|| crate::assign::Ledger::open(world));
     assign::prepare(world);
     assign::tickets(world);
     assign::stick(world);
@@ -158,7 +103,7 @@ pub(crate) fn decide_all(world: &mut World<'_>, options: &Options) -> (Plan, Act
     acts.checked = acts.acts.next_id();
     probe::create(world, &mut acts);
     create::run(world, &mut acts);
-    emit::chores(world, &mut acts);
+    crate::act::chores::run(world, &mut acts);
     fence::run(world, &mut acts);
     order::run(world, &mut acts);
     crate::act::remote::order(world, &mut acts);
@@ -169,7 +114,7 @@ pub(crate) fn decide_all(world: &mut World<'_>, options: &Options) -> (Plan, Act
     create::one_after_other(world, &mut acts);
     crate::act::notify::settle(world, &mut acts);
     migrate::decide(&mut acts);
-    emit::points(&mut acts);
+    order::points(&mut acts);
     let summary = summary::lines(world, &acts);
     let graph = emit::graph(world, &mut acts);
     let placements = placements(world);
@@ -184,64 +129,6 @@ pub(crate) fn decide_all(world: &mut World<'_>, options: &Options) -> (Plan, Act
         warnings: std::mem::take(&mut world.warnings),
     };
     (plan, acts)
-}
-
-/// Members of a group stay together, and so do the parts of a replica.
-fn internal_colocations(world: &mut World<'_>) {
-    for (dependent, primary) in world.implied.clone() {
-        let coloc = constraints::Coloc {
-            id: Text::new_static("#ip-with-container"),
-            dependent,
-            primary,
-            score: crate::score::INF,
-            dependent_role: None,
-            primary_role: None,
-            attribute: None,
-            influence: true,
-        };
-        constraints::add_coloc(world, coloc);
-    }
-    for nid in world.nodes.ids() {
-        // A guest's connection goes where the guest is. That of a replica would like to, and so
-        // a replica would rather be where its connection can be.
-        if let (Some(dependent), Some(primary)) =
-            (world.nodes[nid].connection, world.nodes[nid].container)
-        {
-            let inside = world.in_bundle(dependent);
-            let coloc = constraints::Coloc {
-                id: Text::new_static("#resource-with-container"),
-                dependent,
-                primary,
-                score: if inside { 10_000 } else { crate::score::INF },
-                dependent_role: None,
-                primary_role: None,
-                attribute: None,
-                influence: true,
-            };
-            constraints::add_coloc(world, coloc);
-        }
-    }
-    for rid in world.rscs.ids() {
-        let crate::model::Kind::Group { colocated: true, .. } = world.rscs[rid].kind else {
-            continue;
-        };
-        for two in world.rscs[rid].children.clone().windows(2) {
-            let influence = world.rscs[two[1]].meta.critical;
-            constraints::add_coloc(
-                world,
-                constraints::Coloc {
-                    id: Text::new_static("#group-members"),
-                    dependent: two[1],
-                    primary: two[0],
-                    score: crate::score::INF,
-                    dependent_role: None,
-                    primary_role: None,
-                    attribute: None,
-                    influence,
-                },
-            );
-        }
-    }
 }
 
 /// For anonymous clones it is the name that is known on a node, not the instance.

@@ -7,9 +7,10 @@ use rota_cib::zone::Zone;
 use rota_cib::{Cib, Text};
 use rota_ids::{NodeName, WallTime};
 
+use crate::asked::Options;
 use crate::model::{Rid, World};
 use crate::picture::text::doing;
-use crate::plan::{Options, state};
+use crate::state::state;
 
 /// One primitive or instance as the history has it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -220,7 +220,7 @@ fn hidden_only(world: &mut World<'_>, rid: Rid, nid: Nid, op: &OperationRecord) 
         .filter(|(n, _)| !(device && n.starts_with("pcmk_")))
         .cloned()
         .collect();
-    hidden && crate::graph::digest::of(&open) == *recorded
+    hidden && crate::digest::of(&open) == *recorded
 }
 
 /// Whether only parameters changed that the agent can take up without a restart.
@@ -243,5 +243,5 @@ fn reloadable(world: &mut World<'_>, rid: Rid, nid: Nid, op: &OperationRecord) -
         .filter(|(n, _)| listed.contains(&n.as_str()) && !n.starts_with("CRM_meta_"))
         .cloned()
         .collect();
-    crate::graph::digest::of(&kept) == *recorded
+    crate::digest::of(&kept) == *recorded
 }

@@ -7,6 +7,7 @@
 pub(crate) mod actions;
 pub(crate) mod bundle;
 pub(crate) mod changes;
+pub(crate) mod chores;
 pub(crate) mod create;
 pub(crate) mod fence;
 pub(crate) mod migrate;

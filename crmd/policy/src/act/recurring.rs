@@ -5,8 +5,7 @@ use rota_cib::constraint::Role;
 use rota_cib::status::OperationRecord;
 
 use crate::act::actions::{Actions, Aid, Extra, Verb, blank, edge};
-use crate::model::{Nid, Requires, Rid, World};
-use crate::read::options::NoQuorum;
+use crate::model::{Nid, NoQuorum, Requires, Rid, World};
 
 /// Makes the recurring operations of a primitive in its new place.
 pub(crate) fn create(world: &mut World<'_>, acts: &mut Actions, rid: Rid) {

@@ -5,7 +5,7 @@ use rota_cib::constraint::Role;
 use super::colocate::{self, Toward, Wish};
 use super::sort::merge_sort;
 use super::{Assign, add_dependents, available, colocs_as_dependent, colocs_as_primary, primitive};
-use crate::explain::Source;
+use crate::assign::Source;
 use crate::model::{Cand, Nid, Rid, Scores, World};
 use crate::score::INF;
 

@@ -1,8 +1,7 @@
 //! Before the first choice: location constraints, health, stickiness, failures, locks.
 
-use crate::explain::Source;
-use crate::model::{Cand, Chore, Discover, Kind, Nid, Rid, World};
-use crate::read::options::Health;
+use crate::assign::Source;
+use crate::model::{Cand, Chore, Discover, Health, Kind, Nid, Rid, World};
 use crate::score::{INF, sum};
 
 /// Gives every resource its scores as far as they do not depend on other resources.

@@ -4,6 +4,7 @@ mod bundle;
 mod clone;
 mod colocate;
 mod group;
+mod ledger;
 mod limits;
 mod primitive;
 mod promote;
@@ -14,9 +15,9 @@ mod utilization;
 
 use rota_cib::constraint::Role;
 
-use crate::model::{Kind, Nid, Rid, Table, World};
-use crate::read::options::Placement;
+use crate::model::{Kind, Nid, Placement, Rid, Table, World};
 
+pub(crate) use ledger::{Entry, Ledger, Source};
 pub(crate) use limits::{fail_count, is_ignored, prepare, stick};
 pub(crate) use tickets::apply as tickets;
 

@@ -6,9 +6,8 @@ use rota_cib::constraint::Role;
 
 use super::sort::merge_sort;
 use super::{Assign, colocate, settle, usable, utilization};
-use crate::explain::Source;
-use crate::model::{Nid, NodeSort, Rid, World};
-use crate::read::options::{NoQuorum, Placement};
+use crate::assign::Source;
+use crate::model::{Nid, NoQuorum, NodeSort, Placement, Rid, World};
 use crate::score::INF;
 
 /// Assigns a primitive.

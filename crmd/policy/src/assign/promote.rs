@@ -6,8 +6,7 @@ use smol_str::format_smolstr;
 
 use super::Assign;
 use super::colocate::{self, Toward, Wish};
-use crate::model::{Cand, Nid, Rid, Scores, World};
-use crate::read::options::NoQuorum;
+use crate::model::{Cand, Nid, NoQuorum, Rid, Scores, World};
 use crate::score::{INF, leading_number, sum, text};
 
 /// An instance goes gladly where it would be promoted.

@@ -17,18 +17,13 @@ pub(crate) fn apply(world: &mut World<'_>) {
                 no_promotion(world, leaf);
             }
             missing(world, leaf, need, info.granted);
-            world.mark(leaf, crate::explain::Source::Ticket);
+            world.mark(leaf, crate::assign::Source::Ticket);
         }
     }
 }
 
 /// One resource without its ticket (or with one that is about to be given up).
-fn missing(
-    world: &mut World<'_>,
-    rid: Rid,
-    need: &crate::read::constraints::TicketC,
-    granted: bool,
-) {
+fn missing(world: &mut World<'_>, rid: Rid, need: &crate::model::TicketC, granted: bool) {
     let promoted_only = need.role == Some(Role::Promoted);
     let running = world.rscs[rid].running_on.clone();
     if granted || running.is_empty() {

@@ -7,9 +7,7 @@ use rota_cib::Text;
 use super::Assign;
 use super::colocate::{self, Affects};
 use super::sort::merge_sort;
-use crate::model::{Kind, Nid, Rid, World};
-use crate::read::constraints::Coloc;
-use crate::read::options::Placement;
+use crate::model::{Coloc, Kind, Nid, Placement, Rid, World};
 use crate::score::{INF, leading_number};
 
 /// Top-level resources in the order of their assignment: by priority; where capacity counts,

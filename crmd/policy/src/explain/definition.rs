@@ -8,7 +8,7 @@ use rota_cib::{Config, Text};
 use smol_str::format_smolstr;
 
 use crate::model::{Nid, Rid, World};
-use crate::read::values::Pairs;
+use crate::values::Pairs;
 
 /// The changes, such as `ip 10.0.0.1 -> 10.0.0.2`; secrets without their values.
 pub(super) fn changes(
@@ -46,7 +46,7 @@ pub(super) fn changes(
     if let Some(old) = before.and_then(|config| primitive(config, &rsc.conf_id)) {
         let found = differences(old, &now, &hidden);
         let then: Pairs = pairs_of(old).map(|(n, v)| (n.clone(), v.clone())).collect();
-        if !found.is_empty() && op.digest.as_ref() == Some(&crate::graph::digest::of(&then)) {
+        if !found.is_empty() && op.digest.as_ref() == Some(&crate::digest::of(&then)) {
             return found;
         }
     }
@@ -56,9 +56,9 @@ pub(super) fn changes(
 fn params(world: &World<'_>, rid: Rid, nid: Nid) -> Pairs {
     let Some(conf) = world.conf(rid) else { return Pairs::new() };
     let mut pairs = conf.fixed_params.clone();
-    let context = crate::read::values::Context {
+    let context = crate::values::Context {
         attributes: Some(&world.nodes[nid].attributes),
-        ..crate::read::values::Context::default()
+        ..crate::values::Context::default()
     };
     for level in &conf.params {
         world.values.collect(level, None, &context, &mut pairs);
@@ -99,7 +99,7 @@ fn narrowed(op: &OperationRecord, now: &Pairs, hidden: &[&str]) -> Vec<Text> {
     for (at, (name, value)) in open.iter().enumerate() {
         let mut without = open.clone();
         without.remove(at);
-        if op.digest.as_ref() == Some(&crate::graph::digest::of(&without)) {
+        if op.digest.as_ref() == Some(&crate::digest::of(&without)) {
             return vec![match hidden.contains(&name.as_str()) || is_private(name, value) {
                 true => format_smolstr!("parameter {name} added (a secret)"),
                 false => format_smolstr!("parameter {name} added, {value}"),
@@ -110,7 +110,7 @@ fn narrowed(op: &OperationRecord, now: &Pairs, hidden: &[&str]) -> Vec<Text> {
         let secret: Vec<&str> = names.split_whitespace().collect();
         let rest: Pairs =
             open.iter().filter(|(n, _)| !secret.contains(&n.as_str())).cloned().collect();
-        if crate::graph::digest::of(&rest) == *digest {
+        if crate::digest::of(&rest) == *digest {
             let which = secret.join(" or ");
             return vec![format_smolstr!("parameter {which} (a secret)")];
         }

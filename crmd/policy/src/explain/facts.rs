@@ -5,14 +5,11 @@ use rota_cib::rule::Rule;
 use rota_cib::{Text, rule_words};
 use smol_str::format_smolstr;
 
-use super::ledger::{Entry, Source};
 use super::reason::{Fact, NodeState, Reason};
 use super::words::About;
 use super::{compare, failure, whole};
-use crate::assign::{colocs_as_dependent, fail_count, is_ignored, usable};
-use crate::model::{Kind, Nid, Rid, World};
-use crate::read::constraints::LocationC;
-use crate::read::options::Health;
+use crate::assign::{Entry, Source, colocs_as_dependent, fail_count, is_ignored, usable};
+use crate::model::{Health, Kind, LocationC, Nid, Rid, World};
 use crate::score::INF;
 
 /// How far "because" goes from resource to resource.

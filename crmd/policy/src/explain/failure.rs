@@ -43,9 +43,8 @@ impl Failure {
         } else {
             format!("ended with {} ({})", self.rc, exit_word(self.rc))
         };
-        let at = self
-            .at
-            .map_or_else(String::new, |at| format!(" at {}", crate::simulate::date_text(at)));
+        let at =
+            self.at.map_or_else(String::new, |at| format!(" at {}", crate::date::date_text(at)));
         let said = self.exit_reason.as_deref().filter(|r| !r.is_empty());
         let said = said.map_or_else(String::new, |reason| format!(": {reason}"));
         format!("{} of {}{every} on {} {end}{at}{said}", self.operation, self.resource, self.node)

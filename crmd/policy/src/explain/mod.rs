@@ -1,7 +1,7 @@
 //! Why: for each resource and node what counted, for each action of a plan its first cause.
 //!
 //! The planner keeps two small records while it works: a ledger of what changed each score
-//! ([`ledger`]), and of each action which other one required or forbade it (`Actions::blame`).
+//! (`assign/ledger.rs`), and of each action which other one required or forbade it (`Actions::blame`).
 //! Everything else is read off the finished tables, so that an explanation cannot say anything
 //! that the plan did not take into account.
 //!
@@ -16,7 +16,7 @@ mod definition;
 mod explained;
 mod facts;
 mod failure;
-mod ledger;
+
 mod movement;
 mod promotion;
 mod reason;
@@ -32,4 +32,3 @@ pub use reason::{Fact, NodeState, Reason};
 pub use why::{Error, OnNode, PromotedRole, Subject, Verdict, Why, why, why_all};
 
 pub(crate) use cause::Causes;
-pub(crate) use ledger::{Ledger, Source};

@@ -8,8 +8,7 @@ use smol_str::format_smolstr;
 use super::reason::{Fact, Reason};
 use super::words::About;
 use super::{facts, failure};
-use crate::model::{Multiple, Nid, NodeSort, Rid, World};
-use crate::read::options::NoQuorum;
+use crate::model::{Multiple, Nid, NoQuorum, NodeSort, Rid, World};
 use crate::score::leading_number;
 
 /// The outermost resource around one.

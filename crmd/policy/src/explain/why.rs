@@ -9,11 +9,13 @@ use super::cause::Causes;
 use super::reason::{Fact, Reason};
 use super::words::About;
 use super::{facts, promotion, target, whole};
+use crate::asked::Options;
 use crate::assign::usable;
 use crate::model::{Nid, NodeSort, Rid, World};
-use crate::plan::{Options, decide_all, state};
+use crate::plan::decide_all;
 use crate::read::nodes::by_name;
 use crate::score::INF;
+use crate::state::state;
 
 /// What a node means for a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -336,7 +338,7 @@ fn mark_what_decided(world: &World<'_>, target: &target::Target, nodes: &mut [On
     }
     let about = About { resource: &target.name, node: "" };
     let stays = nodes.iter().any(|n| n.verdict == Verdict::Stays);
-    let by = if world.opts.placement == crate::read::options::Placement::Balanced {
+    let by = if world.opts.placement == crate::model::Placement::Balanced {
         "placement-strategy=balanced prefers the node with more capacity left"
     } else if stays {
         "the emptier node is taken, then the one where it is"

@@ -100,7 +100,7 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
             };
             let failure = failure.as_ref().map_or_else(String::new, |f| format!("; {}", f.words()));
             let expires = expires.map_or_else(String::new, |at| {
-                format!("; forgotten at {}", crate::simulate::date_text(at))
+                format!("; forgotten at {}", crate::date::date_text(at))
             });
             format!("{count}{here}{limit}{failure}{expires}")
         }

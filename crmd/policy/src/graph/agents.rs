@@ -29,7 +29,7 @@ impl AgentParams {
         let fixed = self.fixed.as_deref().filter(|_| interval_ms == 0);
         let restart = fixed.map(|names| {
             let kept: Vec<_> = own().filter(|(n, _)| names.contains(n)).cloned().collect();
-            crate::graph::digest::of(&kept)
+            crate::digest::of(&kept)
         });
         let secure = (!self.secret.is_empty()).then(|| {
             let open: Vec<_> = own()
@@ -37,7 +37,7 @@ impl AgentParams {
                 .filter(|(n, _)| !(is_device && n.starts_with("pcmk_")))
                 .cloned()
                 .collect();
-            crate::graph::digest::of(&open)
+            crate::digest::of(&open)
         });
         Digests {
             all: Text::default(),

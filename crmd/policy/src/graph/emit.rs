@@ -1,121 +1,14 @@
 //! Stage 7: what will happen, as a graph for the executor.
 
-use std::collections::BTreeMap;
-
 use rota_cib::Text;
 use rota_ids::NodeName;
 use rota_transition::{Action, ActionId, Digests, FenceAction, Graph, OpKey, ResourceOp, Task};
 use smol_str::format_smolstr;
 
-use crate::act::actions::{Act, Actions, Aid, Verb, blank, edge};
+use crate::act::actions::{Act, Actions, Aid, Verb, edge};
 use crate::graph::circles::Weight;
 use crate::graph::sequence::sequence;
-use crate::model::{Chore, Nid, Outdated, Rid, World};
-
-/// Actions that the history asks for beside starting and stopping.
-pub(crate) fn chores(world: &mut World<'_>, acts: &mut Actions) {
-    for chore in std::mem::take(&mut world.chores) {
-        match chore {
-            Chore::ClearFailures { rid, nid, why } => {
-                if !world.nodes[nid].online || world.nodes[nid].unclean {
-                    continue;
-                }
-                // Of what is not managed the failures stand until people have seen them.
-                if !world.rscs[rid].managed {
-                    continue;
-                }
-                let aid = simple(acts, rid, nid, Verb::ClearFailures);
-                acts.acts[aid].reason = Some(why.into());
-                for start in acts.all(rid, Verb::Start) {
-                    acts.order(aid, start, edge::ORDER);
-                }
-                for stop in acts.all(rid, Verb::Stop) {
-                    if world.rscs[rid].orphan {
-                        acts.order(aid, stop, edge::ORDER);
-                    } else if acts.acts[stop].node == Some(nid) {
-                        acts.order(stop, aid, edge::ORDER);
-                    }
-                }
-            }
-            // What failed is remembered for people to see, even where it is not configured any more.
-            Chore::DeleteHistory { rid, nid } => {
-                if !(world.rscs[rid].orphan && world.rscs[rid].failed)
-                    && world.nodes[nid].online
-                    && !world.nodes[nid].unclean
-                    && acts.find(rid, Verb::Delete, Some(nid)).is_none()
-                {
-                    // It is forgotten nowhere before it is down everywhere.
-                    let delete = simple(acts, rid, nid, Verb::Delete);
-                    for stop in acts.all(rid, Verb::Stop) {
-                        let here = acts.acts[stop].node == Some(nid);
-                        let kind = if here { edge::NEEDS | edge::QUIET } else { edge::ORDER };
-                        acts.order(stop, delete, kind);
-                    }
-                    for start in acts.all(rid, Verb::Start) {
-                        acts.order(delete, start, edge::ORDER);
-                    }
-                }
-            }
-            Chore::LiftLock { rid, nid } => {
-                // The lock is in the Cib; the node need not be there.
-                let lift = simple(acts, rid, nid, Verb::LiftLock);
-                // It takes the history there with it, which must not be that of a new start.
-                if let Some(start) = acts.find(rid, Verb::Start, Some(nid)) {
-                    acts.order(lift, start, edge::ORDER);
-                }
-            }
-        }
-    }
-    removed(world, acts);
-}
-
-/// A removed resource is forgotten once it is stopped; one that failed is remembered for people to
-/// see.
-fn removed(world: &World<'_>, acts: &mut Actions) {
-    for rid in world.rscs.ids() {
-        let rsc = &world.rscs[rid];
-        if !(rsc.orphan || rsc.meta.remove_after_stop)
-            || !rsc.is_primitive()
-            || rsc.parent.is_some()
-            || rsc.failed
-        {
-            continue;
-        }
-        for stop in acts.all(rid, Verb::Stop) {
-            let Some(nid) = acts.acts[stop].node else { continue };
-            if acts.acts[stop].optional || !world.nodes[nid].can_run() || !rsc.managed {
-                continue;
-            }
-            let delete = simple(acts, rid, nid, Verb::Delete);
-            for other in acts.all(rid, Verb::Stop) {
-                let kind = if other == stop { edge::NEEDS | edge::QUIET } else { edge::ORDER };
-                acts.order(other, delete, kind);
-            }
-            for start in acts.all(rid, Verb::Start) {
-                acts.order(delete, start, edge::ORDER);
-            }
-        }
-    }
-}
-
-fn simple(acts: &mut Actions, rid: Rid, nid: Nid, verb: Verb) -> Aid {
-    let mut act = blank(Some(rid), verb, Some(nid));
-    act.optional = false;
-    let aid = acts.add(act);
-    acts.of_node.entry(nid).or_default().push(aid);
-    aid
-}
-
-/// A point at which enough of several is done is there when any of it is still to be done.
-pub(crate) fn points(acts: &mut Actions) {
-    let mut awaited: BTreeMap<Aid, bool> = BTreeMap::new();
-    for e in acts.edges.iter().filter(|e| e.kind.has(edge::ANY)) {
-        *awaited.entry(e.then).or_default() |= acts.happens(e.first);
-    }
-    for (point, awaited) in awaited {
-        acts.acts[point].optional = !awaited;
-    }
-}
+use crate::model::{Nid, Outdated, Rid, World};
 
 /// The graph of all that happens.
 pub(crate) fn graph(world: &mut World<'_>, acts: &mut Actions) -> Graph {
@@ -355,7 +248,7 @@ fn operation(world: &mut World<'_>, acts: &Actions, aid: Aid) -> ResourceOp {
     if let Some(op) = op {
         for (n, v) in &op.options {
             if n == "start-delay" {
-                start_delay_ms = crate::read::values::millis(v).unwrap_or(0);
+                start_delay_ms = crate::values::millis(v).unwrap_or(0);
             }
             if n == "on-fail" || n == "role" {
                 meta.push((format_smolstr!("CRM_meta_{}", n.replace('-', "_")), v.clone()));

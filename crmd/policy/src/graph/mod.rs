@@ -2,7 +2,7 @@
 
 pub mod agents;
 pub(crate) mod circles;
-pub(crate) mod digest;
+
 pub(crate) mod emit;
 pub(crate) mod notify_lists;
 pub(crate) mod recovery;

@@ -13,7 +13,7 @@ use smol_str::format_smolstr;
 
 use crate::act::actions::{Actions, Aid, Verb};
 use crate::model::{Discover, Nid, NodeSort, Rid, World};
-use crate::read::values::get;
+use crate::values::get;
 
 use super::recovery;
 

@@ -6,8 +6,8 @@ use rustc_hash::FxHashMap;
 
 use super::record::{status, target_rc};
 use crate::model::{Chore, FailCount, Nid, OpConf, Rid, Rsc, World};
-use crate::read::values::get;
 use crate::score::leading_number;
+use crate::values::get;
 
 /// Fail counts of one node.
 pub(super) struct FailCounts {

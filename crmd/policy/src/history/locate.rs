@@ -161,7 +161,7 @@ pub(super) fn orphan(world: &mut World<'_>, history: &ResourceHistory, id: &Text
     let prim = world.prims.len() - 1;
     let mut pairs = Vec::new();
     let defaults: Vec<_> = world.cib.config.rsc_defaults.iter().collect();
-    world.values.collect(&defaults, None, &crate::read::values::Context::default(), &mut pairs);
+    world.values.collect(&defaults, None, &crate::values::Context::default(), &mut pairs);
     let meta = resources::meta(pairs, &world.opts, fencing, connection, false);
     let rid = resources::add(
         world,

@@ -5,6 +5,7 @@ mod locate;
 mod migrated;
 mod on_fail;
 mod place;
+mod quorum;
 mod record;
 
 use rota_cib::constraint::Role;
@@ -14,6 +15,7 @@ use self::failure::FailCounts;
 use self::locate::{bind_containers, locate};
 use self::on_fail::OnFail;
 use self::place::{finish, place};
+pub(crate) use self::quorum::quorum_policy;
 pub(crate) use self::record::in_time;
 use self::record::{Reading, record};
 use crate::model::{Chore, Nid, NodeSort, Rid, World};

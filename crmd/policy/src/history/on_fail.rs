@@ -7,7 +7,7 @@ use rota_ids::{NodeName, Text};
 use super::migrated::{failed_migrate_from, failed_migrate_to};
 use super::record::{Reading, active_role, status};
 use crate::model::{Nid, Rid, World};
-use crate::read::values::get;
+use crate::values::get;
 
 /// What a failure calls for; later ones outrank earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -224,5 +224,5 @@ pub(super) fn reconnect_s(world: &World<'_>, rid: Rid) -> i64 {
     let text = world
         .conf(rid)
         .and_then(|c| c.params.iter().flatten().find_map(|s| s.get("reconnect_interval")));
-    text.and_then(|t| crate::read::values::millis(t)).map_or(0, |ms| (ms / 1000) as i64)
+    text.and_then(|t| crate::values::millis(t)).map_or(0, |ms| (ms / 1000) as i64)
 }

@@ -260,7 +260,7 @@ impl World<'_> {
 
     /// Keeps a resource off a node, whatever else is said.
     pub(crate) fn ban(&mut self, rid: Rid, nid: Nid, why: &'static str) {
-        self.constraints.bans.push(crate::read::constraints::Ban { rid, nid, why });
+        self.constraints.bans.push(crate::model::Ban { rid, nid, why });
     }
 
     /// For anonymous instances the whole clone, else the resource itself.

@@ -8,7 +8,7 @@ use super::failure::failure_expired;
 use super::migrated::{migrated_away, state_of};
 use super::on_fail::{OnFail, failure, on_fail};
 use crate::model::{Nid, Rid, World};
-use crate::read::values::get;
+use crate::values::get;
 
 /// Execution status of a record.
 pub(super) mod status {
@@ -273,7 +273,7 @@ pub(super) fn pending(
     let record_pending = world
         .op_conf(rid, &op.operation, op.interval_ms)
         .and_then(|o| get(&o.options, "record-pending"))
-        .is_none_or(|v| crate::read::values::boolean(v) != Some(false));
+        .is_none_or(|v| crate::values::boolean(v) != Some(false));
     // Who is merely looked for is not busy: what is under way elsewhere is told and counts.
     if world.rscs[rid].pending_task.is_none() && record_pending && !op.is_probe() {
         world.rscs[rid].pending_task = Some((op.operation.clone(), nid));

@@ -7,7 +7,7 @@ use rota_cib::constraint::Role;
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::Operation;
 
-use crate::read::values::Pairs;
+use crate::values::Pairs;
 
 /// What several active instances of a unique resource call for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -7,12 +7,13 @@ use rota_ids::WallTime;
 use super::{
     Bundle, CloneSet, Group, Health, Instance, Node, Picture, Replica, Shown, Sort, Whole,
 };
+use crate::asked::Options;
 use crate::model::{Kind, Nid, NodeSort, Rid, World};
-use crate::plan::{self, Options};
+use crate::state::state;
 
 /// What there is, as a Cib has it.
 pub fn take(cib: &Cib, now: WallTime, options: &Options) -> Picture {
-    of(&plan::state(cib, now, options))
+    of(&state(cib, now, options))
 }
 
 /// The same, of tables that are there.
@@ -70,7 +71,7 @@ fn node(world: &World<'_>, nid: Nid) -> Node {
         shutdown: node.shutdown,
         expected_up: node.expected_up,
         health: health.max().unwrap_or_default(),
-        health_counts: world.opts.health != crate::read::options::Health::None,
+        health_counts: world.opts.health != crate::model::Health::None,
         running: node.running.len(),
         container: node.container.map(|rid| {
             let host = world.rscs[rid].running_on.first();

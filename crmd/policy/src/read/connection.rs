@@ -6,7 +6,7 @@ use rota_cib::Text;
 
 use crate::model::{Cand, Discover, Kind, Nid, NodeSort, OpConf, PrimConf, Rid, World};
 use crate::read::resources::{self, Instance};
-use crate::read::values::{Pairs, get};
+use crate::values::{Pairs, get};
 
 /// Adds a node that only the status knows of. Nothing is for it that does not name it.
 pub(crate) fn add_node(world: &mut World<'_>, name: Text, sort: NodeSort) -> Nid {
@@ -102,7 +102,7 @@ fn guest_connection(world: &mut World<'_>, container: Rid, name: &Text) -> Rid {
         pairs.push(("is-managed".into(), managed));
     }
     let defaults: Vec<_> = world.cib.config.rsc_defaults.iter().collect();
-    world.values.collect(&defaults, None, &crate::read::values::Context::default(), &mut pairs);
+    world.values.collect(&defaults, None, &crate::values::Context::default(), &mut pairs);
     let made =
         Connection { params, meta: pairs, start_timeout: &start_timeout, container, bundle: None };
     connection(world, name, made)

@@ -6,5 +6,3 @@ pub(crate) mod constraints;
 pub(crate) mod nodes;
 pub(crate) mod options;
 pub(crate) mod resources;
-pub(crate) mod rules;
-pub(crate) mod values;

@@ -7,7 +7,7 @@ use rota_transition::{Action, Graph, ResourceOp, Task};
 use rustc_hash::{FxHashMap, FxHashSet};
 use smol_str::format_smolstr;
 
-use crate::plan::{self, Options};
+use crate::asked::Options;
 
 /// Operations that are to fail: key such as `web_start_0`, node, exit code.
 pub type Failures = Vec<(String, String, i32)>;
@@ -47,7 +47,7 @@ pub fn execute(cib: &mut Cib, graph: &Graph, failures: &Failures, now: WallTime)
 /// The names that histories use, of those nodes whose histories count: a node that left in good
 /// order has none.
 fn names_in_use(cib: &Cib, now: WallTime) -> FxHashSet<Text> {
-    let world = plan::state(cib, now, &Options::default());
+    let world = crate::state::state(cib, now, &Options::default());
     world.records.iter().map(|(_, _, history)| history.id.clone()).collect()
 }
 

@@ -4,8 +4,7 @@ mod collective;
 mod primitive;
 
 use crate::act::actions::{Act, Actions, Aid, Verb, blank};
-use crate::model::{Kind, Nid, NodeSort, Requires, Rid, World};
-use crate::read::options::NoQuorum;
+use crate::model::{Kind, Nid, NoQuorum, NodeSort, Requires, Rid, World};
 
 pub(crate) use collective::{down_in_part, least_points, one_after_other};
 

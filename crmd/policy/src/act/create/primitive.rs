@@ -4,8 +4,7 @@ use rota_cib::constraint::Role;
 
 use super::act;
 use crate::act::actions::{Actions, Verb, edge};
-use crate::model::{Multiple, Nid, Outdated, Requires, Rid, World};
-use crate::read::options::NoQuorum;
+use crate::model::{Multiple, Nid, NoQuorum, Outdated, Requires, Rid, World};
 
 pub(super) fn primitive(world: &mut World<'_>, acts: &mut Actions, rid: Rid) {
     if frozen(world, rid) {

@@ -8,8 +8,9 @@ use rota_cib::constraint::Role;
 use rota_cib::zone::Zone;
 use rota_ids::{NodeName, WallTime};
 
+use crate::asked::Options;
 use crate::model::{Nid, Node, NodeSort, Rid, World};
-use crate::plan::{Options, state};
+use crate::state::state;
 
 /// Seconds to wait before a node is fenced, so that in a match of two halves the more important
 /// one wins (`priority-fencing-delay` in "Cluster-Wide Configuration" of Pacemaker Explained).

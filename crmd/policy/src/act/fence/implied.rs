@@ -2,7 +2,7 @@
 
 use crate::act::actions::{Actions, Aid, Verb, edge};
 use crate::model::{Nid, Requires, Rid, World};
-use crate::read::values::{boolean, get};
+use crate::values::{boolean, get};
 
 /// Ends on a fenced node are done by the fencing.
 pub(super) fn implied(world: &mut World<'_>, acts: &mut Actions, nid: Nid, fence: Aid) {

@@ -12,7 +12,6 @@ use smol_str::format_smolstr;
 use crate::act::actions::{Actions, Aid, Extra, Verb, blank, edge};
 use crate::act::create::can_fence;
 use crate::model::{Nid, NodeSort, World};
-use crate::read::options::NoQuorum;
 
 pub(crate) use self::delay::delay_s;
 pub use self::delay::{PriorityFencing, priority_fencing};
@@ -147,26 +146,6 @@ fn unrecoverable(world: &mut World<'_>) {
             world.fence(nid, "resources are active but connection is unrecoverable");
         } else if !known {
             world.fence(nid, "resources are in unknown state and connection is unrecoverable");
-        }
-    }
-}
-
-/// The whole partition, when it must not live without quorum.
-///
-/// A partition that never had quorum has taken nothing over, so it is left alone: Pacemaker's
-/// controller writes `no-quorum-panic` into the Cib when quorum was there and is lost.
-pub(crate) fn quorum_policy(world: &mut World<'_>) {
-    let had_quorum = world.cib.header.other.iter().any(|(name, value)| {
-        name == "no-quorum-panic"
-            && crate::read::values::boolean(value)
-                .unwrap_or_else(|| crate::score::leading_number(value).unwrap_or(0) > 0)
-    });
-    if world.opts.no_quorum != NoQuorum::Fence || world.quorum || !had_quorum {
-        return;
-    }
-    for nid in world.nodes.ids() {
-        if world.nodes[nid].online && world.nodes[nid].sort == NodeSort::Member {
-            world.fence(nid, "cluster does not have quorum");
         }
     }
 }

@@ -4,7 +4,7 @@ use rota_transition::FenceAction;
 
 use crate::act::actions::{Actions, Extra, Verb, blank, edge};
 use crate::model::{NodeSort, Requires, Rid, World};
-use crate::read::values::get;
+use crate::values::get;
 
 /// Nodes that a device must let in before anything is looked at or started there.
 pub(super) fn unfence(world: &World<'_>, acts: &mut Actions) {

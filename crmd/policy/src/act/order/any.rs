@@ -1,13 +1,14 @@
 //! Orders of which some firsts are enough: `require-all=false`, `clone-min`.
 
+use std::collections::BTreeMap;
+
 use rota_cib::constraint::OrderKind;
 use smol_str::format_smolstr;
 
 use super::firsts;
 use super::paired::instances;
-use crate::act::actions::{Actions, Verb, edge};
-use crate::model::World;
-use crate::read::constraints::{AnyOf, OrderC};
+use crate::act::actions::{Actions, Aid, Verb, edge};
+use crate::model::{AnyOf, OrderC, World};
 
 /// How many instances of a clone are enough for what comes up after it, if not all count
 /// (`require-all=false`, `clone-min`). In Pacemaker that many are then needed, whatever kind of
@@ -91,5 +92,16 @@ pub(super) fn any_of(world: &World<'_>, acts: &mut Actions, set: &AnyOf) {
                 },
             );
         }
+    }
+}
+
+/// A point at which enough of several is done is there when any of it is still to be done.
+pub(crate) fn points(acts: &mut Actions) {
+    let mut awaited: BTreeMap<Aid, bool> = BTreeMap::new();
+    for e in acts.edges.iter().filter(|e| e.kind.has(edge::ANY)) {
+        *awaited.entry(e.then).or_default() |= acts.happens(e.first);
+    }
+    for (point, awaited) in awaited {
+        acts.acts[point].optional = !awaited;
     }
 }

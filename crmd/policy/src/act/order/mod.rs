@@ -9,9 +9,9 @@ use rustc_hash::FxHashSet;
 use smol_str::format_smolstr;
 
 use crate::act::actions::{Actions, Aid, Verb, blank, edge};
-use crate::model::{Rid, World};
-use crate::read::constraints::OrderC;
+use crate::model::{OrderC, Rid, World};
 
+pub(crate) use self::any::points;
 use self::any::{any_of, clone_any, ends_in_part, enough};
 use self::paired::{interleaved, interleaves, unpaired};
 use self::space::{apart, relieve, together};

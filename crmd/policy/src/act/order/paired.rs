@@ -4,8 +4,7 @@ use rustc_hash::FxHashSet;
 
 use super::{firsts_done, strength};
 use crate::act::actions::{Actions, Aid, Verb, edge};
-use crate::model::{Nid, Rid, World};
-use crate::read::constraints::OrderC;
+use crate::model::{Nid, OrderC, Rid, World};
 
 /// Instances of interleaved clones that have nothing on their node to start after, directly or
 /// because their counterpart is in the same position.

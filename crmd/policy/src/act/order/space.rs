@@ -6,12 +6,11 @@ use rota_cib::constraint::Role;
 use smol_str::format_smolstr;
 
 use crate::act::actions::{Actions, Aid, Verb, blank, edge};
-use crate::model::{Nid, Rid, World};
-use crate::read::constraints::Coloc;
+use crate::model::{Coloc, Nid, Rid, World};
 
 /// Where capacity counts, a node is relieved of what leaves it before anything new starts.
 pub(super) fn relieve(world: &World<'_>, acts: &mut Actions) {
-    if world.opts.placement == crate::read::options::Placement::Default {
+    if world.opts.placement == crate::model::Placement::Default {
         return;
     }
     for rid in world.rscs.ids() {

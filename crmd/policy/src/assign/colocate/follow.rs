@@ -4,8 +4,7 @@ use rota_cib::constraint::Role;
 
 use super::{Affects, affects, same_place};
 use crate::assign::{Assign, settle, usable};
-use crate::model::{Kind, Nid, Rid, Scores, World};
-use crate::read::constraints::Coloc;
+use crate::model::{Coloc, Kind, Nid, Rid, Scores, World};
 use crate::score::{INF, sum};
 
 /// Assigns the primary and lets the dependent follow.

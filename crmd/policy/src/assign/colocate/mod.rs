@@ -10,8 +10,7 @@ mod wishes;
 use rota_cib::Text;
 use rota_cib::constraint::Role;
 
-use crate::model::{Nid, Rid, World};
-use crate::read::constraints::Coloc;
+use crate::model::{Coloc, Nid, Rid, World};
 
 pub(crate) use follow::{apply, follow};
 pub(crate) use lists::{colocs_as_dependent, colocs_as_primary};

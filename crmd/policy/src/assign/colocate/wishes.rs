@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use super::{colocs_as_dependent, colocs_as_primary, same_place};
 use crate::assign::{Assign, usable};
-use crate::model::{Cand, Kind, Nid, Rid, Scores, Table, World};
-use crate::read::constraints::Coloc;
+use crate::model::{Cand, Coloc, Kind, Nid, Rid, Scores, Table, World};
 use crate::score::{INF, sum};
 
 /// Whose wishes are followed further.

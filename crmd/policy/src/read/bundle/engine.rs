@@ -3,7 +3,7 @@
 use rota_cib::Text;
 use rota_cib::resource::Bundle;
 
-use crate::read::values::{Pairs, boolean, get};
+use crate::values::{Pairs, boolean, get};
 
 /// The port at which the inside of a container listens.
 pub(super) fn control_port(bundle: &Bundle) -> String {

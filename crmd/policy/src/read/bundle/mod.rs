@@ -1,10 +1,9 @@
 //! Bundles: a service in containers, each a replica with a node of its own inside.
 //!
-//! `replicas` makes the resources of a bundle, `engine` says how a container is run, `place`
-//! answers what is inside of what.
+//! `replicas` makes the resources of a bundle, `engine` says how a container is run.
 
 mod engine;
-mod place;
+
 mod replicas;
 
 pub(crate) use replicas::{replicas, unpack};

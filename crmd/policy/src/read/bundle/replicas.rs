@@ -12,8 +12,8 @@ use crate::model::{
 };
 use crate::read::connection::{Connection, add_node, connection};
 use crate::read::resources::{self, INSTANCES_MAX, Inherited, Instance, Maker};
-use crate::read::values::{Pairs, boolean, get};
 use crate::score::leading_number;
+use crate::values::{Pairs, boolean, get};
 
 /// How many replicas a bundle has.
 pub(crate) fn replicas(bundle: &Bundle) -> usize {
@@ -272,10 +272,10 @@ fn implicit(
     pairs: Pairs,
 ) -> Rid {
     let mut options = Pairs::new();
-    let context = crate::read::values::Context {
+    let context = crate::values::Context {
         agent: Some(("ocf", Some(provider), agent)),
         operation: Some(("monitor", interval_ms)),
-        ..crate::read::values::Context::default()
+        ..crate::values::Context::default()
     };
     let defaults: Vec<_> = world.cib.config.op_defaults.iter().collect();
     world.values.collect(&defaults, None, &context, &mut options);

@@ -2,8 +2,8 @@
 
 use rota_cib::constraint::{Colocation, Role};
 
-use super::{Coloc, add_coloc, expand, find, spelled};
-use crate::model::{Kind, Rid, World};
+use super::{add_coloc, expand, find, spelled};
+use crate::model::{Coloc, Kind, Rid, World};
 
 pub(super) fn colocation(world: &mut World<'_>, c: &Colocation) {
     let score = c.score.map_or(0, rota_cib::Score::value);

@@ -5,11 +5,11 @@ use rota_cib::constraint::{Constraint, Location, Role};
 use rota_cib::pattern::Pattern;
 use rota_cib::rule::Rule;
 
-use super::{LocationC, expand, resolve};
-use crate::model::{Discover, Nid, Rid, World};
-use crate::read::values::Context;
-use crate::read::{resources, rules};
+use super::{expand, resolve};
+use crate::model::{Discover, LocationC, Nid, Rid, World};
+use crate::read::resources;
 use crate::score;
+use crate::values::{Context, holds};
 
 pub(super) fn location(world: &mut World<'_>, c: &Location) {
     if let Some(id) = &c.rsc {
@@ -150,9 +150,7 @@ fn rule_nodes(
     let first = world.leaves(rid).first().copied();
     for nid in world.nodes.ids() {
         let params = match first {
-            Some(leaf) if crate::read::values::rule_uses_params(rule) => {
-                world.params(leaf, Some(nid))
-            }
+            Some(leaf) if crate::values::rule_uses_params(rule) => world.params(leaf, Some(nid)),
             _ => std::sync::Arc::default(),
         };
         let node = &world.nodes[nid];
@@ -163,7 +161,7 @@ fn rule_nodes(
             matches,
             ..Context::default()
         };
-        if !rules::holds(rule, &world.values, &context) {
+        if !holds(rule, &world.values, &context) {
             continue;
         }
         let mut attribute = rule.score_attribute.clone();

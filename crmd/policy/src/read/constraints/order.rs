@@ -2,8 +2,8 @@
 
 use rota_cib::constraint::{Order, OrderKind, opposite_action};
 
-use super::{AnyOf, OrderC, Set, action, expand, spelled};
-use crate::model::{Rid, World};
+use super::{Set, action, expand, spelled};
+use crate::model::{AnyOf, OrderC, Rid, World};
 
 pub(super) fn order(world: &mut World<'_>, c: &Order) {
     let kind = match c.kind {

@@ -4,8 +4,8 @@ use rota_cib::status::NodeState;
 use rota_cib::{Cib, Text};
 
 use crate::model::{Node, NodeSort};
-use crate::read::values::{Context, Pairs, Values};
 use crate::score::leading_number;
+use crate::values::{Context, Pairs, Values};
 
 /// Attributes, permanent and transient, and capacity.
 pub(crate) fn attributes<'a>(

@@ -11,9 +11,8 @@ use rota_cib::status::NodeState;
 use rota_cib::{Cib, Text};
 use rustc_hash::FxHashMap;
 
-use crate::model::{Nid, Node, NodeSort, Table};
-use crate::read::options::Options;
-use crate::read::values::{Context, Pairs, Values};
+use crate::model::{Nid, Node, NodeSort, Properties, Table};
+use crate::values::{Context, Pairs, Values};
 
 pub(crate) use self::attributes::attributes;
 use self::state::settle;
@@ -53,7 +52,7 @@ pub(crate) fn by_name(a: &str, b: &str) -> Ordering {
 }
 
 /// All nodes, sorted by name.
-pub(crate) fn unpack<'a>(cib: &'a Cib, opts: &Options, values: &Values<'a>) -> Table<Nid, Node> {
+pub(crate) fn unpack<'a>(cib: &'a Cib, opts: &Properties, values: &Values<'a>) -> Table<Nid, Node> {
     let mut nodes: Vec<Node> = Vec::new();
     for conf in &cib.config.nodes {
         let sort = match conf.kind {
@@ -164,7 +163,7 @@ fn remote_names<'a>(cib: &'a Cib, values: &Values<'a>) -> Vec<(Text, bool)> {
             let mut pairs = Pairs::new();
             let sets: Vec<_> = p.meta.iter().collect();
             values.collect(&sets, None, &Context::default(), &mut pairs);
-            if let Some(name) = crate::read::values::get(&pairs, "remote-node") {
+            if let Some(name) = crate::values::get(&pairs, "remote-node") {
                 found.push((name.clone(), true));
             }
         }

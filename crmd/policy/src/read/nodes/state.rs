@@ -3,11 +3,10 @@
 use rota_cib::Text;
 use rota_cib::status::NodeState;
 
-use crate::model::{Node, NodeSort};
-use crate::read::options::{Health, Options};
-use crate::read::values::{Values, boolean};
+use crate::model::{Health, Node, NodeSort, Properties};
 use crate::score;
 use crate::score::{INF, leading_number};
+use crate::values::{Values, boolean};
 
 pub(super) fn truth(node: &Node, name: &str) -> bool {
     node.attributes.get(name).is_some_and(|value| boolean(value) == Some(true))
@@ -30,7 +29,7 @@ pub(super) fn since(text: Option<&Text>, yes: &str) -> Option<i64> {
 pub(super) fn settle(
     node: &mut Node,
     state: Option<&NodeState>,
-    opts: &Options,
+    opts: &Properties,
     values: &Values<'_>,
 ) {
     if state.is_some() {
@@ -66,7 +65,7 @@ pub(super) fn settle(
 pub(super) fn member_state(
     node: &mut Node,
     state: &NodeState,
-    opts: &Options,
+    opts: &Properties,
     values: &Values<'_>,
 ) {
     let member = since(state.in_ccm.as_ref(), "true");
@@ -140,7 +139,7 @@ pub(super) fn member_state(
 }
 
 /// Adds up the colours of the health attributes.
-pub(super) fn health(node: &mut Node, opts: &Options) {
+pub(super) fn health(node: &mut Node, opts: &Properties) {
     if opts.health == Health::None {
         return;
     }

@@ -9,8 +9,8 @@ use rota_cib::resource::{AgentClass, CloneChild, Primitive};
 use super::{Inherited, Instance, Maker};
 use super::{mark_orphan, meta};
 use crate::model::{CloneConf, Kind, Node, NodeSort, Rid};
-use crate::read::values::{Pairs, boolean, get};
 use crate::score;
+use crate::values::{Pairs, boolean, get};
 
 /// How many instances a clone can have, and replicas a bundle. Any number may be written, and for
 /// each a resource is made.

@@ -9,7 +9,7 @@ use rota_cib::{Cib, Text};
 
 use super::{Inherited, Maker};
 use crate::model::{OpConf, PrimConf};
-use crate::read::values::{Context, Pairs, boolean, depends_on_node, get, millis};
+use crate::values::{Context, Pairs, boolean, depends_on_node, get, millis};
 
 impl<'a> Maker<'_, 'a> {
     /// The configuration of a primitive, template and parents' parameters included.

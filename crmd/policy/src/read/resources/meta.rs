@@ -6,10 +6,9 @@ use rota_cib::nvset::NvSet;
 use rota_cib::resource::Primitive;
 
 use super::Maker;
-use crate::model::{Discover, Meta, Multiple, Requires};
-use crate::read::options::Options;
-use crate::read::values::{Context, Pairs, boolean, get, millis};
+use crate::model::{Discover, Meta, Multiple, Properties, Requires};
 use crate::score;
+use crate::values::{Context, Pairs, boolean, get, millis};
 
 impl<'a> Maker<'_, 'a> {
     /// Meta attributes that somebody gave it: itself or its template, else what it is part of.
@@ -49,7 +48,7 @@ impl<'a> Maker<'_, 'a> {
 /// Reads the meta attributes that count.
 pub(crate) fn meta(
     pairs: Pairs,
-    opts: &Options,
+    opts: &Properties,
     fencing: bool,
     connection: bool,
     in_clone: bool,

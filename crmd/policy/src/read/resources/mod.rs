@@ -13,11 +13,9 @@ use rota_cib::zone::Zone;
 use rota_cib::{Cib, Text};
 use rustc_hash::FxHashMap;
 
-use crate::model::{Kind, Meta, Rid, Table, TicketInfo, World};
-use crate::read::constraints::Constraints;
+use crate::model::{Constraints, Kind, Meta, Properties, Rid, Table, TicketInfo, World};
 use crate::read::nodes;
-use crate::read::options::Options;
-use crate::read::values::{Pairs, Values, boolean, get};
+use crate::values::{Pairs, Values, boolean, get};
 
 pub(crate) use self::clones::INSTANCES_MAX;
 pub(crate) use self::meta::{discover, meta};
@@ -48,7 +46,7 @@ pub(crate) struct Instance {
 /// Reads nodes and resources.
 pub(crate) fn world<'a>(cib: &'a Cib, now: i64, zone: &Zone) -> World<'a> {
     let values = Values::new(cib, now, zone);
-    let opts = Options::read(cib, &values);
+    let opts = Properties::read(cib, &values);
     let nodes = nodes::unpack(cib, &opts, &values);
     let node_by_name = nodes.each().map(|(i, n)| (n.name.clone(), i)).collect();
     let node_by_id: FxHashMap<_, _> = nodes.each().map(|(i, n)| (n.id.clone(), i)).collect();
@@ -59,7 +57,7 @@ pub(crate) fn world<'a>(cib: &'a Cib, now: i64, zone: &Zone) -> World<'a> {
         values,
         quorum: cib.header.have_quorum.unwrap_or(false),
         alone: false,
-        asked: crate::Options::default(),
+        asked: crate::asked::Options::default(),
         has_fencer: opts.watchdog,
         opts,
         have_unfencing: false,

@@ -1,11 +1,16 @@
 //! Names and values: sets under rules resolved. What a value means, `rota_cib::value` says.
 
+use std::time::Duration;
+
+use rota_cib::evaluate::{AgentName, RuleContext};
 use rota_cib::index::Index;
 use rota_cib::nvset::NvSet;
+use rota_cib::rule::Rule;
 pub(crate) use rota_cib::value::parse_bool as boolean;
 use rota_cib::value::{parse_duration, parse_limit};
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Text};
+use rota_ids::WallTime;
 use rustc_hash::FxHashMap;
 
 /// Names and values in the order of the names; small, so that search is a scan.
@@ -98,8 +103,7 @@ impl<'a> Values<'a> {
             order.sort_by_key(|set| rank(set));
         }
         for set in order {
-            if set.rule.as_ref().is_some_and(|rule| !crate::read::rules::holds(rule, self, context))
-            {
+            if set.rule.as_ref().is_some_and(|rule| !holds(rule, self, context)) {
                 continue;
             }
             for pair in &set.pairs {
@@ -139,4 +143,32 @@ pub(crate) fn rule_uses_params(rule: &rota_cib::rule::Rule) -> bool {
         Condition::Attribute(test) => test.value_source.as_deref() == Some("param"),
         Condition::Date(_) | Condition::Resource { .. } | Condition::Operation { .. } => false,
     })
+}
+
+/// Whether a rule holds.
+pub(crate) fn holds(rule: &Rule, values: &Values<'_>, context: &Context<'_>) -> bool {
+    let attribute =
+        |name: &str| context.attributes.and_then(|list| list.get(name)).map(|value| value.as_str());
+    let parameter =
+        |name: &str| context.params.and_then(|pairs| get(pairs, name)).map(|value| value.as_str());
+    let meta =
+        |name: &str| context.meta.and_then(|pairs| get(pairs, name)).map(|value| value.as_str());
+    let captures: Vec<&str> = context.matches.iter().map(|text| text.as_str()).collect();
+    let asked = RuleContext {
+        now: WallTime(values.now),
+        zone: &values.zone,
+        index: &values.index,
+        attribute: if context.attributes.is_some() { Some(&attribute) } else { None },
+        parameter: Some(&parameter),
+        meta: Some(&meta),
+        agent: context.agent.map(|(class, provider, agent)| AgentName { class, provider, agent }),
+        operation: context
+            .operation
+            .map(|(name, every)| (name, Duration::from_millis(u64::from(every)))),
+        captures: &captures,
+    };
+    if let Some(at) = rule.next_change(&asked) {
+        values.wake_at(at.0);
+    }
+    rule.holds(&asked)
 }

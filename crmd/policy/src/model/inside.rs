@@ -3,7 +3,7 @@
 use rota_cib::Text;
 
 use crate::model::{Nid, Rid, World};
-use crate::read::values::get;
+use crate::values::get;
 
 impl World<'_> {
     /// Whether a resource is part of a bundle.

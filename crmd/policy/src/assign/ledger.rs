@@ -6,8 +6,7 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::model::{Cand, Nid, Rid, Scores, Table, World};
-use crate::read::constraints::Ban;
+use crate::model::{Ban, Cand, Nid, Rid, Scores, Table, World};
 
 /// What a step of the planner was about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,0 +1,98 @@
+//! What the history asks for beside starting and stopping.
+
+use crate::act::actions::{Actions, Aid, Verb, blank, edge};
+use crate::model::{Chore, Nid, Rid, World};
+
+/// Actions that the history asks for beside starting and stopping.
+pub(crate) fn run(world: &mut World<'_>, acts: &mut Actions) {
+    for chore in std::mem::take(&mut world.chores) {
+        match chore {
+            Chore::ClearFailures { rid, nid, why } => {
+                if !world.nodes[nid].online || world.nodes[nid].unclean {
+                    continue;
+                }
+                // Of what is not managed the failures stand until people have seen them.
+                if !world.rscs[rid].managed {
+                    continue;
+                }
+                let aid = simple(acts, rid, nid, Verb::ClearFailures);
+                acts.acts[aid].reason = Some(why.into());
+                for start in acts.all(rid, Verb::Start) {
+                    acts.order(aid, start, edge::ORDER);
+                }
+                for stop in acts.all(rid, Verb::Stop) {
+                    if world.rscs[rid].orphan {
+                        acts.order(aid, stop, edge::ORDER);
+                    } else if acts.acts[stop].node == Some(nid) {
+                        acts.order(stop, aid, edge::ORDER);
+                    }
+                }
+            }
+            // What failed is remembered for people to see, even where it is not configured any more.
+            Chore::DeleteHistory { rid, nid } => {
+                if !(world.rscs[rid].orphan && world.rscs[rid].failed)
+                    && world.nodes[nid].online
+                    && !world.nodes[nid].unclean
+                    && acts.find(rid, Verb::Delete, Some(nid)).is_none()
+                {
+                    // It is forgotten nowhere before it is down everywhere.
+                    let delete = simple(acts, rid, nid, Verb::Delete);
+                    for stop in acts.all(rid, Verb::Stop) {
+                        let here = acts.acts[stop].node == Some(nid);
+                        let kind = if here { edge::NEEDS | edge::QUIET } else { edge::ORDER };
+                        acts.order(stop, delete, kind);
+                    }
+                    for start in acts.all(rid, Verb::Start) {
+                        acts.order(delete, start, edge::ORDER);
+                    }
+                }
+            }
+            Chore::LiftLock { rid, nid } => {
+                // The lock is in the Cib; the node need not be there.
+                let lift = simple(acts, rid, nid, Verb::LiftLock);
+                // It takes the history there with it, which must not be that of a new start.
+                if let Some(start) = acts.find(rid, Verb::Start, Some(nid)) {
+                    acts.order(lift, start, edge::ORDER);
+                }
+            }
+        }
+    }
+    removed(world, acts);
+}
+
+/// A removed resource is forgotten once it is stopped; one that failed is remembered for people to
+/// see.
+fn removed(world: &World<'_>, acts: &mut Actions) {
+    for rid in world.rscs.ids() {
+        let rsc = &world.rscs[rid];
+        if !(rsc.orphan || rsc.meta.remove_after_stop)
+            || !rsc.is_primitive()
+            || rsc.parent.is_some()
+            || rsc.failed
+        {
+            continue;
+        }
+        for stop in acts.all(rid, Verb::Stop) {
+            let Some(nid) = acts.acts[stop].node else { continue };
+            if acts.acts[stop].optional || !world.nodes[nid].can_run() || !rsc.managed {
+                continue;
+            }
+            let delete = simple(acts, rid, nid, Verb::Delete);
+            for other in acts.all(rid, Verb::Stop) {
+                let kind = if other == stop { edge::NEEDS | edge::QUIET } else { edge::ORDER };
+                acts.order(other, delete, kind);
+            }
+            for start in acts.all(rid, Verb::Start) {
+                acts.order(delete, start, edge::ORDER);
+            }
+        }
+    }
+}
+
+fn simple(acts: &mut Actions, rid: Rid, nid: Nid, verb: Verb) -> Aid {
+    let mut act = blank(Some(rid), verb, Some(nid));
+    act.optional = false;
+    let aid = acts.add(act);
+    acts.of_node.entry(nid).or_default().push(aid);
+    aid
+}

@@ -1,0 +1,44 @@
+//! What the caller wants and knows beside the state.
+
+use std::collections::BTreeSet;
+
+use rota_cib::Text;
+use rota_cib::zone::Zone;
+use rota_ids::NodeName;
+
+/// What to plan, beside the state.
+#[derive(Clone, Debug, Default)]
+pub struct Options {
+    /// Whether the table of scores is wanted.
+    pub scores: bool,
+    /// Whether a ledger of scores is wanted, for [`crate::explain`].
+    pub explain: bool,
+    /// Quorum, if it is to be other than the Cib says.
+    pub quorum: Option<bool>,
+    /// Whether the only member has nobody else and can fence nobody, itself included: whatever
+    /// failed there is stopped (again), whatever `on-fail` says.
+    pub alone: bool,
+    /// Resources that have cost a node its life already, and other nodes: a stop of theirs that failed there blocks
+    /// them, as `on-fail=block` does, and fences nobody. By the id of the primitive or instance.
+    pub spared: BTreeSet<(Text, NodeName)>,
+    /// Nodes that are there and cannot be spared: without one of them there would be no quorum. What fails on them
+    /// fences nobody for now: what did not stop is blocked, all else is recovered.
+    pub needed: BTreeSet<Text>,
+    /// Whether a failure for which a node was to be fenced is over when what had failed was started well since: the node
+    /// was needed then. (In Pacemaker it is fenced for that in any case.)
+    pub forgives: bool,
+    /// Whether a promoted instance that is well keeps its role from one that does not run yet, whatever prefers that
+    /// one: it has copied nothing. (In Pacemaker it is promoted as soon as it is started.)
+    pub serves_on: bool,
+    /// Primaries that the plan before this one was about to bring up again where they had failed, with their nodes:
+    /// agents are told that it is a recovery, though the first half of it is done.
+    pub recovering: BTreeSet<(Text, NodeName)>,
+    /// Resources that are stopped only while something else moves, with their nodes: they stick there as if they ran.
+    pub returning: BTreeSet<(Text, NodeName)>,
+    /// Whether all resources are left alone where fencing is on and nothing could fence, as Pacemaker
+    /// does it. (It makes people switch fencing off. Here they start; nothing is recovered from a
+    /// lost node.)
+    pub needs_device: bool,
+    /// What hours, weekdays and dates without a zone mean in rules: the system's zone.
+    pub zone: Zone,
+}
