@@ -11,6 +11,7 @@ mod assign;
 mod date;
 mod digest;
 pub mod explain;
+mod facts;
 mod graph;
 mod history;
 mod model;
@@ -21,7 +22,7 @@ mod reads;
 mod running;
 mod score;
 pub mod simulate;
-mod state;
+
 mod values;
 
 pub use act::fence::{PriorityFencing, priority_fencing};

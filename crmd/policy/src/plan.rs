@@ -8,14 +8,12 @@ use rota_cib::{Cib, Text};
 use rota_ids::{NodeName, WallTime};
 use rota_transition::Graph;
 
-use crate::act::actions::Actions;
-use crate::act::{changes, create, fence, migrate, order, probe};
 use crate::asked::Options;
-use crate::assign;
+use crate::assign::Assignment;
 use crate::graph::{emit, recovery, summary};
-use crate::model::World;
-use crate::read::constraints;
-use crate::state::state;
+use crate::{act, assign};
+
+use crate::facts::Facts;
 
 /// Where an instance will be and in which role.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,8 +63,19 @@ pub fn plan_since(
     now: WallTime,
     options: &Options,
 ) -> Plan {
-    let mut world = state(cib, now, options);
-    let (mut plan, acts) = decide_all(&mut world, options);
+    let facts = Facts::gather(cib, now, options);
+    let (world, scores) = assign::run(&facts);
+    let (world, acts) = act::run(world);
+    let mut plan = Plan {
+        summary: summary::lines(&world, &acts),
+        graph: emit::graph(&world, &acts),
+        placements: placements(&world),
+        scores,
+        explained: Vec::new(),
+        stuck: Vec::new(),
+        recovers: recovery::planned(&world, &acts),
+        warnings: facts.warnings.clone(),
+    };
     if options.explain {
         let causes = crate::explain::Causes { world: &world, acts: &acts, before };
         plan.explained = causes.graph(&plan.graph);
@@ -80,82 +89,17 @@ pub fn plan_since(
     plan
 }
 
-/// From what is to what shall be.
-/// Gives the actions that were weighed as well, also those that will not happen.
-pub(crate) fn decide_all(world: &mut World<'_>, options: &Options) -> (Plan, Actions) {
-    if options.needs_device && world.opts.fencing && !world.has_fencer {
-        for rsc in world.rscs.iter_mut() {
-            rsc.managed = false;
-            rsc.held_on.clone_from(&rsc.running_on);
-        }
-    }
-    constraints::unpack(world);
-    constraints::implied(world);
-    constraints::index(world);
-    world.ledger = options.explain.then(|| crate::assign::Ledger::open(world));
-    assign::prepare(world);
-    assign::tickets(world);
-    assign::stick(world);
-    let assigned = assign::run(world, options.scores);
-    let mut acts = Actions::new(world);
-    known_names(world);
-    changes::check(world, &mut acts);
-    acts.checked = acts.acts.next_id();
-    probe::create(world, &mut acts);
-    create::run(world, &mut acts);
-    crate::act::chores::run(world, &mut acts);
-    fence::run(world, &mut acts);
-    order::run(world, &mut acts);
-    crate::act::remote::order(world, &mut acts);
-    probe::order(world, &mut acts);
-    acts.settle(world);
-    create::down_in_part(&mut acts);
-    create::least_points(world, &mut acts);
-    create::one_after_other(world, &mut acts);
-    crate::act::notify::settle(world, &mut acts);
-    migrate::decide(&mut acts);
-    order::points(&mut acts);
-    let summary = summary::lines(world, &acts);
-    let graph = emit::graph(world, &mut acts);
-    let placements = placements(world);
-    let plan = Plan {
-        graph,
-        placements,
-        scores: assigned.trace.unwrap_or_default(),
-        summary,
-        explained: Vec::new(),
-        stuck: Vec::new(),
-        recovers: recovery::planned(world, &acts),
-        warnings: std::mem::take(&mut world.warnings),
-    };
-    (plan, acts)
-}
-
-/// For anonymous clones it is the name that is known on a node, not the instance.
-fn known_names(world: &mut World<'_>) {
-    for rid in world.rscs.ids() {
-        if world.rscs[rid].anonymous
-            && world.rscs[rid].is_primitive()
-            && let Some(owner) = world.instance_owner(rid)
-        {
-            let key = (owner, world.rscs[rid].conf_id.clone());
-            let known = world.rscs[rid].known_on.clone();
-            world.known_by_name.entry(key).or_default().extend(known);
-        }
-    }
-}
-
-fn placements(world: &World<'_>) -> Vec<Placed> {
+fn placements(world: &Assignment<'_>) -> Vec<Placed> {
     world
         .rscs
-        .iter()
-        .filter(|r| r.is_primitive())
-        .map(|r| Placed {
+        .each()
+        .filter(|(_, r)| r.is_primitive())
+        .map(|(rid, r)| Placed {
             resource: r.id.clone(),
             from: r.running_on.iter().map(|&n| NodeName(world.nodes[n].name.clone())).collect(),
             role: r.role,
-            node: r.assigned.map(|n| NodeName(world.nodes[n].name.clone())),
-            next_role: r.next_role.unwrap_or(Role::Stopped),
+            node: world.choice[rid].assigned.map(|n| NodeName(world.nodes[n].name.clone())),
+            next_role: world.choice[rid].next_role.unwrap_or(Role::Stopped),
         })
         .collect()
 }

@@ -8,9 +8,9 @@ use rota_cib::{Cib, Text};
 use rota_ids::{NodeName, WallTime};
 
 use crate::asked::Options;
+use crate::facts::state;
 use crate::model::{Rid, World};
 use crate::picture::text::doing;
-use crate::state::state;
 
 /// One primitive or instance as the history has it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,7 +46,12 @@ pub struct Running {
 pub fn unclean(cib: &Cib, now: WallTime, zone: &Zone) -> BTreeSet<NodeName> {
     let options = Options { zone: zone.clone(), ..Options::default() };
     let world = state(cib, now, &options);
-    world.nodes.iter().filter(|node| node.unclean).map(|node| NodeName(node.name.clone())).collect()
+    world
+        .nodes
+        .iter()
+        .filter(|node| node.found.unclean)
+        .map(|node| NodeName(node.name.clone()))
+        .collect()
 }
 
 /// The nodes that are in standby because something failed there (`on-fail=standby`); by name.

@@ -5,10 +5,11 @@ use smol_str::format_smolstr;
 use crate::act::actions::{Actions, Collect, Verb, blank, edge};
 use crate::act::create;
 use crate::act::remote::pairwise;
-use crate::model::{Rid, World};
+use crate::assign::Assignment;
+use crate::model::Rid;
 
 /// Makes a bundle's actions and ties its parts together.
-pub(crate) fn actions(world: &mut World<'_>, acts: &mut Actions, rid: Rid) {
+pub(crate) fn actions(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     let Some(conf) = world.rscs[rid].bundle_conf().cloned() else { return };
     for r in &conf.replicas {
         for part in [r.ip, Some(r.container), r.remote].into_iter().flatten() {

@@ -3,52 +3,52 @@
 use rota_cib::Text;
 use rota_cib::status::{OperationRecord, ResourceHistory};
 
-use crate::act::actions::{Actions, Verb};
-use crate::model::{Chore, Nid, Outdated, Rid, World};
+use crate::act::actions::{Actions, Outdated, Verb};
+use crate::assign::Assignment;
+use crate::model::{Chore, Nid, Rid};
 
 /// Finds recurring operations that run, and definitions that changed.
-pub(crate) fn check(world: &mut World<'_>, acts: &mut Actions) {
-    let records = std::mem::take(&mut world.records);
-    for &(rid, nid, history) in &records {
+pub(crate) fn check(world: &Assignment<'_>, acts: &mut Actions) {
+    for &(rid, nid, history) in &world.records {
         one(world, acts, rid, nid, history);
     }
-    world.records = records;
+    acts.checked = acts.acts.next_id();
 }
 
-fn one(world: &mut World<'_>, acts: &mut Actions, rid: Rid, nid: Nid, history: &ResourceHistory) {
+fn one(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, history: &ResourceHistory) {
     let rsc = &world.rscs[rid];
     // On a node that is left nothing is compared.
     let node = &world.nodes[nid];
     let maintained = rsc.maintenance || node.maintenance;
-    let kept = node.maintenance && node.online && !node.unclean && !node.pending;
-    let in_use = node.can_run() || kept;
+    let kept = node.maintenance && world.presence[nid].is_sound() && !node.pending;
+    let in_use = world.can_run(nid) || kept;
     if !in_use {
         for op in active(history).iter().filter(|o| o.interval_ms > 0) {
             let key = (op.operation.clone(), op.interval_ms);
-            world.active_ops.entry((rid, nid)).or_default().push(key);
+            acts.compared.active_ops.entry((rid, nid)).or_default().push(key);
         }
         return;
     }
     if rsc.orphan {
         let gone = !rsc.running_on.contains(&nid) && rsc.parent.is_none();
         if gone && rsc.managed {
-            world.chores.push(Chore::DeleteHistory { rid, nid });
+            acts.compared.chores.push(Chore::DeleteHistory { rid, nid });
         }
         return;
     }
     if !maintained && rsc.managed && class_changed(world, rid, history) {
-        world.chores.push(Chore::DeleteHistory { rid, nid });
-        let_in_again(world, rid, nid, "Device definition changed");
+        acts.compared.chores.push(Chore::DeleteHistory { rid, nid });
+        let_in_again(world, acts, rid, nid, "Device definition changed");
         let rsc = &world.rscs[rid];
         if rsc.running_on.contains(&nid) {
             crate::act::create::act(world, acts, rid, Verb::Stop, Some(nid), false);
-            world.rscs[rid].stop_required = true;
-            forget_failures(world, rid, nid);
+            acts.compared.replaced.insert(rid);
+            forget_failures(world, acts, rid, nid);
         }
         return;
     }
     // A remote node that comes back will be asked anew.
-    if !rsc.running_on.contains(&nid) || world.nodes[nid].coming {
+    if !rsc.running_on.contains(&nid) || world.coming.contains(&nid) {
         return;
     }
     let ops = active(history);
@@ -105,7 +105,7 @@ fn is_memory(op: &OperationRecord) -> bool {
     op.id.ends_with("_last_failure_0")
 }
 
-fn class_changed(world: &World<'_>, rid: Rid, history: &ResourceHistory) -> bool {
+fn class_changed(world: &Assignment<'_>, rid: Rid, history: &ResourceHistory) -> bool {
     let Some(conf) = world.conf(rid) else { return false };
     let differs = |recorded: &Option<Text>, now: &str| recorded.as_ref().is_some_and(|r| r != now);
     differs(&history.class, &conf.class)
@@ -113,14 +113,13 @@ fn class_changed(world: &World<'_>, rid: Rid, history: &ResourceHistory) -> bool
         || (history.provider.is_some() && history.provider != conf.provider)
 }
 
-fn recurring(world: &mut World<'_>, acts: &mut Actions, rid: Rid, nid: Nid, op: &OperationRecord) {
+fn recurring(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, op: &OperationRecord) {
     let configured = world.op_conf(rid, &op.operation, op.interval_ms).map(|o| o.enabled);
     if configured != Some(true) {
         if is_memory(op) {
             return;
         }
-        let stays = world.rscs[rid].assigned == Some(nid)
-            && world.rscs[rid].next_role.is_some_and(|r| r > rota_cib::constraint::Role::Stopped);
+        let stays = world.choice[rid].assigned == Some(nid) && world.choice[rid].is_to_run();
         if !stays {
             // It ends with the resource.
             return;
@@ -133,25 +132,31 @@ fn recurring(world: &mut World<'_>, acts: &mut Actions, rid: Rid, nid: Nid, op: 
         }
         return;
     }
-    let digest = world.digest(rid, Some(nid), &op.operation, op.interval_ms);
+    let digest = world.digest(world.planned(rid, Some(nid), &op.operation, op.interval_ms));
     let key = (op.operation.clone(), op.interval_ms);
-    world.watched_ops.entry((rid, nid)).or_default().push(key.clone());
+    acts.compared.watched_ops.entry((rid, nid)).or_default().push(key.clone());
     if op.digest.as_ref() != Some(&digest) && !hidden_only(world, rid, nid, op) {
-        forget_failures(world, rid, nid);
+        forget_failures(world, acts, rid, nid);
         return;
     }
     // What has lapsed or has not been heard of since it was ordered is begun anew.
     let lapsed = op.op_status == -1 || world.lapsed.contains(&(rid, nid, op.id.clone()));
-    let active = world.active_ops.entry((rid, nid)).or_default();
+    let active = acts.compared.active_ops.entry((rid, nid)).or_default();
     if lapsed {
         active.retain(|k| *k != key);
-        world.lapsed_ops.entry((rid, nid)).or_default().push(key);
+        acts.compared.lapsed_ops.entry((rid, nid)).or_default().push(key);
     } else {
         active.push(key);
     }
 }
 
-fn definition(world: &mut World<'_>, acts: &mut Actions, rid: Rid, nid: Nid, op: &OperationRecord) {
+fn definition(
+    world: &Assignment<'_>,
+    acts: &mut Actions,
+    rid: Rid,
+    nid: Nid,
+    op: &OperationRecord,
+) {
     if !world.rscs[rid].managed {
         return;
     }
@@ -160,7 +165,7 @@ fn definition(world: &mut World<'_>, acts: &mut Actions, rid: Rid, nid: Nid, op:
         "migrate_from" | "promote" => "start",
         other => other,
     };
-    let digest = world.digest(rid, Some(nid), task, op.interval_ms);
+    let digest = world.digest(world.planned(rid, Some(nid), task, op.interval_ms));
     if op.digest.as_ref() == Some(&digest) {
         return;
     }
@@ -169,49 +174,54 @@ fn definition(world: &mut World<'_>, acts: &mut Actions, rid: Rid, nid: Nid, op:
     }
     // With what parameters a failed attempt was made nobody knows where it is not on record.
     if op.digest.is_some() || op.op_status == 0 {
-        forget_failures(world, rid, nid);
+        forget_failures(world, acts, rid, nid);
     }
-    let_in_again(world, rid, nid, "Device parameters changed");
+    let_in_again(world, acts, rid, nid, "Device parameters changed");
     // What is just being started is started anew: it may have read the older ones.
     if !world.rscs[rid].start_pending && reloadable(world, rid, nid, op) {
         let runs_with = op.digest.clone().unwrap_or_default();
-        world.rscs[rid].outdated = Some(Outdated::Reload(runs_with));
+        acts.compared.outdated.insert(rid, Outdated::Reload(runs_with));
         return;
     }
-    let Some(place) = world.rscs[rid].assigned else { return };
+    let Some(place) = world.choice[rid].assigned else { return };
     let aid = crate::act::create::act(world, acts, rid, Verb::Start, Some(place), false);
     acts.acts[aid].optional = false;
-    world.rscs[rid].outdated = Some(Outdated::Restart);
+    acts.compared.outdated.insert(rid, Outdated::Restart);
     if !acts.acts[aid].why_blocked {
         acts.acts[aid].reason = Some("resource definition change".into());
     }
 }
 
 /// A node was let in by a device as it was defined then.
-fn let_in_again(world: &mut World<'_>, rid: Rid, nid: Nid, why: &'static str) {
-    if crate::act::fence::lets_in(world, rid) && !world.unfence.iter().any(|(n, _)| *n == nid) {
-        world.unfence.push((nid, why));
+fn let_in_again(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, why: &'static str) {
+    if crate::act::fence::lets_in(world, rid)
+        && !acts.compared.unfence.iter().any(|(n, _)| *n == nid)
+    {
+        acts.compared.unfence.push((nid, why));
     }
 }
 
 /// What failed with other parameters says nothing of the present ones.
-fn forget_failures(world: &mut World<'_>, rid: Rid, nid: Nid) {
-    let goes_on = world.rscs[rid].assigned.is_some()
-        && world.rscs[rid].next_role.is_some_and(|r| r > rota_cib::constraint::Role::Stopped);
-    if goes_on && world.rscs[rid].fail_counts.iter().any(|(n, c)| *n == nid && c.count > 0) {
-        crate::history::failure::clear(world, rid, nid, "resource parameters have changed");
+fn forget_failures(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid) {
+    let goes_on = world.choice[rid].assigned.is_some() && world.choice[rid].is_to_run();
+    let counted = world.rscs[rid].fail_counts.iter().any(|(n, c)| *n == nid && c.count > 0);
+    let known =
+        world.chores.iter().chain(&acts.compared.chores).any(|chore| chore.clears(rid, nid));
+    if goes_on && counted && !known {
+        let why = "resource parameters have changed";
+        acts.compared.chores.push(Chore::ClearFailures { rid, nid, why });
     }
 }
 
 /// Whether the configuration hides its secrets (`****`) and all else is as recorded.
 ///
 /// Parameters of fence devices that are for the fencer (`pcmk_*`) are no part of that digest.
-fn hidden_only(world: &mut World<'_>, rid: Rid, nid: Nid, op: &OperationRecord) -> bool {
+fn hidden_only(world: &Assignment<'_>, rid: Rid, nid: Nid, op: &OperationRecord) -> bool {
     let (Some(recorded), Some(names)) = (&op.secure_digest, &op.secure_params) else {
         return false;
     };
     let secret: Vec<&str> = names.split_whitespace().collect();
-    let params = world.op_params(rid, Some(nid), &op.operation, op.interval_ms);
+    let params = world.op_params(world.planned(rid, Some(nid), &op.operation, op.interval_ms));
     let hidden = params.iter().any(|(n, v)| secret.contains(&n.as_str()) && v == "****");
     let device = world.is_fencing(rid);
     let open: Vec<(Text, Text)> = params
@@ -224,7 +234,7 @@ fn hidden_only(world: &mut World<'_>, rid: Rid, nid: Nid, op: &OperationRecord) 
 }
 
 /// Whether only parameters changed that the agent can take up without a restart.
-fn reloadable(world: &mut World<'_>, rid: Rid, nid: Nid, op: &OperationRecord) -> bool {
+fn reloadable(world: &Assignment<'_>, rid: Rid, nid: Nid, op: &OperationRecord) -> bool {
     let (Some(recorded), Some(names)) = (&op.restart_digest, &op.force_restart) else {
         return false;
     };
@@ -236,7 +246,7 @@ fn reloadable(world: &mut World<'_>, rid: Rid, nid: Nid, op: &OperationRecord) -
     if own.is_some_and(|source| !source.parameters.is_empty()) {
         return false;
     }
-    let params = world.op_params(rid, Some(nid), &op.operation, op.interval_ms);
+    let params = world.op_params(world.planned(rid, Some(nid), &op.operation, op.interval_ms));
     let listed: Vec<&str> = names.split_whitespace().collect();
     let kept: Vec<(Text, Text)> = params
         .iter()

@@ -1,14 +1,15 @@
 //! What the history asks for beside starting and stopping.
 
 use crate::act::actions::{Actions, Aid, Verb, blank, edge};
-use crate::model::{Chore, Nid, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Chore, Nid, Rid};
 
 /// Actions that the history asks for beside starting and stopping.
-pub(crate) fn run(world: &mut World<'_>, acts: &mut Actions) {
-    for chore in std::mem::take(&mut world.chores) {
+pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
+    for chore in world.chores.iter().cloned().chain(std::mem::take(&mut acts.compared.chores)) {
         match chore {
             Chore::ClearFailures { rid, nid, why } => {
-                if !world.nodes[nid].online || world.nodes[nid].unclean {
+                if !world.presence[nid].online || world.presence[nid].unclean {
                     continue;
                 }
                 // Of what is not managed the failures stand until people have seen them.
@@ -31,8 +32,7 @@ pub(crate) fn run(world: &mut World<'_>, acts: &mut Actions) {
             // What failed is remembered for people to see, even where it is not configured any more.
             Chore::DeleteHistory { rid, nid } => {
                 if !(world.rscs[rid].orphan && world.rscs[rid].failed)
-                    && world.nodes[nid].online
-                    && !world.nodes[nid].unclean
+                    && world.presence[nid].is_sound()
                     && acts.find(rid, Verb::Delete, Some(nid)).is_none()
                 {
                     // It is forgotten nowhere before it is down everywhere.
@@ -62,7 +62,7 @@ pub(crate) fn run(world: &mut World<'_>, acts: &mut Actions) {
 
 /// A removed resource is forgotten once it is stopped; one that failed is remembered for people to
 /// see.
-fn removed(world: &World<'_>, acts: &mut Actions) {
+fn removed(world: &Assignment<'_>, acts: &mut Actions) {
     for rid in world.rscs.ids() {
         let rsc = &world.rscs[rid];
         if !(rsc.orphan || rsc.meta.remove_after_stop)
@@ -74,7 +74,7 @@ fn removed(world: &World<'_>, acts: &mut Actions) {
         }
         for stop in acts.all(rid, Verb::Stop) {
             let Some(nid) = acts.acts[stop].node else { continue };
-            if acts.acts[stop].optional || !world.nodes[nid].can_run() || !rsc.managed {
+            if acts.acts[stop].optional || !world.can_run(nid) || !rsc.managed {
                 continue;
             }
             let delete = simple(acts, rid, nid, Verb::Delete);

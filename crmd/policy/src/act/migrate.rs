@@ -2,14 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_cib::constraint::Role;
-
-use crate::act::actions::{Actions, Aid, Extra, Verb, blank, edge};
-use crate::model::{Nid, Outdated, Rid, World};
+use crate::act::actions::{Actions, Aid, Extra, Outdated, Verb, blank, edge};
+use crate::assign::Assignment;
+use crate::model::{Nid, Rid};
 
 /// Makes the actions of a migration if the resource may migrate.
 pub(crate) fn consider(
-    world: &mut World<'_>,
+    world: &Assignment<'_>,
     acts: &mut Actions,
     rid: Rid,
     current: Option<Nid>,
@@ -28,12 +27,10 @@ pub(crate) fn consider(
         && (partial || (rsc.running_on.len() == 1 && rsc.migration_source.is_none()))
         // What is pushed runs on as it was begun, and the new parameters would never count. (Pacemaker pushes
         // it all the same.)
-        && (partial || !matches!(rsc.outdated, Some(Outdated::Restart)))
-        && rsc.next_role.is_some_and(|next| next > Role::Stopped)
-        && world.nodes[source].online
-        && !world.nodes[source].unclean
-        && world.nodes[target].online
-        && !world.nodes[target].unclean;
+        && (partial || !matches!(acts.compared.outdated.get(&rid), Some(Outdated::Restart)))
+        && world.choice[rid].is_to_run()
+        && world.presence[source].is_sound()
+        && world.presence[target].is_sound();
     if !may {
         return;
     }
@@ -48,7 +45,7 @@ pub(crate) fn consider(
     let make = |acts: &mut Actions, verb: Verb, node: Nid| {
         let mut act = blank(Some(rid), verb, Some(node));
         act.optional = false;
-        act.priority = world.rscs[rid].priority;
+        act.priority = world.choice[rid].priority;
         act.extra = Some(Box::new(Extra {
             source: Some(source),
             target: Some(target),

@@ -17,3 +17,36 @@ mod places;
 pub(crate) mod probe;
 pub(crate) mod recurring;
 pub(crate) mod remote;
+
+use self::actions::Actions;
+use crate::assign::Assignment;
+
+/// All actions that were weighed, also those that will not happen; and the assignment as it is after two
+/// verdicts that only the actions call for.
+pub(crate) fn run(world: Assignment<'_>) -> (Assignment<'_>, Actions) {
+    let mut acts = Actions::new(&world);
+    changes::check(&world, &mut acts);
+    probe::create(&world, &mut acts);
+    create::run(&world, &mut acts);
+    chores::run(&world, &mut acts);
+
+    let lost = fence::unrecoverable(&world);
+    let world = world.condemning(&lost);
+    fence::run(&world, &mut acts);
+
+    // Without its counterpart an instance is not to be anywhere; its start is there to say why.
+    let alone = order::unpaired(&world);
+    order::run(&world, &mut acts, &alone);
+    let world = world.without(&alone);
+    remote::order(&world, &mut acts);
+    probe::order(&world, &mut acts);
+
+    acts.settle(&world);
+    create::down_in_part(&mut acts);
+    create::least_points(&world, &mut acts);
+    create::one_after_other(&world, &mut acts);
+    notify::settle(&world, &mut acts);
+    migrate::decide(&mut acts);
+    order::points(&mut acts);
+    (world, acts)
+}

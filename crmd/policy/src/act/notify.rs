@@ -6,10 +6,11 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use smol_str::format_smolstr;
 
 use crate::act::actions::{Actions, Aid, Collect, Extra, Verb, blank, edge};
-use crate::model::{Nid, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Nid, Rid};
 
 /// Adds the notifications of one clone around its collective actions.
-pub(crate) fn create(world: &World<'_>, acts: &mut Actions, clone: Rid) {
+pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, clone: Rid) {
     let mut ends: Vec<(Verb, Aid, Aid)> = Vec::new();
     let mut verbs = vec![Verb::Stop, Verb::Start];
     if world.rscs[clone].promotable {
@@ -52,7 +53,7 @@ pub(crate) fn create(world: &World<'_>, acts: &mut Actions, clone: Rid) {
 
 /// A point of the notification protocol that shares the fate of the collective action.
 fn notice(
-    world: &World<'_>,
+    world: &Assignment<'_>,
     acts: &mut Actions,
     clone: Rid,
     stage: &str,
@@ -73,7 +74,7 @@ fn notice(
 /// Tells one instance before and after, wherever it is or will be; which of these are sent
 /// shows once it is settled what happens, see [`settle`].
 fn tell(
-    world: &World<'_>,
+    world: &Assignment<'_>,
     acts: &mut Actions,
     leaf: Rid,
     verb: Verb,
@@ -90,8 +91,8 @@ fn tell(
     if rsc.role > Role::Stopped {
         places.extend(&rsc.running_on);
     }
-    if rsc.next_role.is_some_and(|r| r > Role::Stopped) {
-        places.extend(rsc.assigned.filter(|n| !rsc.running_on.contains(n)));
+    if world.choice[leaf].is_to_run() {
+        places.extend(world.choice[leaf].assigned.filter(|n| !rsc.running_on.contains(n)));
     }
     for nid in places {
         if hears_on(world, nid) {
@@ -102,14 +103,14 @@ fn tell(
 }
 
 /// Whether a message can be sent to a node: not to one that is lost or still joining.
-fn hears_on(world: &World<'_>, nid: Nid) -> bool {
+fn hears_on(world: &Assignment<'_>, nid: Nid) -> bool {
     let node = &world.nodes[nid];
-    node.online && !node.unclean && !node.pending
+    world.presence[nid].is_sound() && !node.pending
 }
 
 /// The peers of an instance that ends with its node hear of it only after the fencing; that much
 /// also where not the clone, but only what is in it asks for notifications.
-pub(crate) fn fenced(world: &World<'_>, acts: &mut Actions, instance: Rid, fence: Aid) {
+pub(crate) fn fenced(world: &Assignment<'_>, acts: &mut Actions, instance: Rid, fence: Aid) {
     let owner = world.instance_owner(instance);
     let Some(clone) = owner.filter(|&o| world.rscs[o].is_clone()) else { return };
     let name = &world.rscs[instance].history_id;
@@ -150,7 +151,7 @@ pub(crate) fn fenced(world: &World<'_>, acts: &mut Actions, instance: Rid, fence
 
 /// Drops messages about what does not happen, and those to instances that are not there to
 /// hear them.
-pub(crate) fn settle(world: &World<'_>, acts: &mut Actions) {
+pub(crate) fn settle(world: &Assignment<'_>, acts: &mut Actions) {
     let ended: FxHashSet<Aid> = std::mem::take(&mut acts.after_fencing).into_iter().collect();
     let mut early: FxHashMap<Aid, Aid> = FxHashMap::default();
     for aid in acts.acts.ids() {
@@ -163,7 +164,7 @@ pub(crate) fn settle(world: &World<'_>, acts: &mut Actions) {
         let there = hears(world, acts, leaf, nid, act.name.starts_with("pre"), acts.acts[all].verb);
         let stop = acts.find(leaf, Verb::Stop, Some(nid)).filter(|&stop| acts.happens(stop));
         let leaves = stop.filter(|_| !there && ended.contains(&aid));
-        if (!there && leaves.is_none()) || world.nodes[nid].unclean || !any_happens(acts, all) {
+        if (!there && leaves.is_none()) || world.presence[nid].unclean || !any_happens(acts, all) {
             acts.acts[aid].runnable = false;
         } else if let Some(stop) = leaves {
             early.insert(aid, stop);
@@ -194,7 +195,14 @@ fn before_leaving(acts: &mut Actions, early: &FxHashMap<Aid, Aid>) {
 
 /// Whether an instance is active on a node when a message comes. What stops there hears no
 /// more of stops; what starts there hears of starts once they are done.
-fn hears(world: &World<'_>, acts: &Actions, leaf: Rid, nid: Nid, pre: bool, verb: Verb) -> bool {
+fn hears(
+    world: &Assignment<'_>,
+    acts: &Actions,
+    leaf: Rid,
+    nid: Nid,
+    pre: bool,
+    verb: Verb,
+) -> bool {
     let rsc = &world.rscs[leaf];
     let now = rsc.role > Role::Stopped && rsc.running_on.contains(&nid);
     // One whose stop is blocked goes on.
@@ -224,7 +232,7 @@ pub(crate) fn any_happens(acts: &Actions, all: Aid) -> bool {
 
 #[expect(clippy::too_many_arguments, reason = "the parts of a message")]
 fn message(
-    world: &World<'_>,
+    world: &Assignment<'_>,
     acts: &mut Actions,
     leaf: Rid,
     nid: Nid,
@@ -244,7 +252,7 @@ fn message(
     }
     let mut act = blank(Some(leaf), Verb::Notify, Some(nid));
     act.name = name;
-    act.priority = world.rscs[leaf].priority;
+    act.priority = world.choice[leaf].priority;
     act.mirrors = Some(all);
     act.extra = Some(Box::new(Extra {
         meta: vec![

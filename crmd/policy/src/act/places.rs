@@ -2,13 +2,14 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::model::{Nid, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Nid, Rid};
 
 /// For each anonymous clone: which instance a node has, or knows, or will have.
 ///
 /// A node may know an instance that is one too many, because all others run elsewhere. Nothing more is
 /// looked for there then, unless a second promoted one might be found.
-pub(super) fn instance_places(world: &World<'_>) -> FxHashMap<(Rid, Nid), Rid> {
+pub(super) fn instance_places(world: &Assignment<'_>) -> FxHashMap<(Rid, Nid), Rid> {
     let mut map = FxHashMap::default();
     for (rid, rsc) in world.rscs.each() {
         if !rsc.is_clone() || rsc.unique {
@@ -23,7 +24,7 @@ pub(super) fn instance_places(world: &World<'_>) -> FxHashMap<(Rid, Nid), Rid> {
             }
         }
         for &child in &rsc.children {
-            if let Some(nid) = world.rscs[child].assigned {
+            if let Some(nid) = world.choice[child].assigned {
                 map.entry((rid, nid)).or_insert(child);
             }
         }

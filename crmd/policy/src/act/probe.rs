@@ -5,38 +5,44 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::act::actions::{Actions, Aid, Collect, Extra, Verb, blank, edge};
 use crate::act::places::instance_places;
-use crate::model::{Discover, Kind, Nid, NodeSort, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Discover, Kind, Nid, NodeSort, Rid};
 
 /// Makes the probes, node by node.
-pub(crate) fn create(world: &World<'_>, acts: &mut Actions) {
+pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions) {
     if !world.opts.startup_probes {
         return;
     }
     let places = instance_places(world);
     for nid in world.nodes.ids() {
         let node = &world.nodes[nid];
-        if !node.online || changes(world, nid) || node.unclean || node.sort == NodeSort::Ping {
+        if !world.presence[nid].online
+            || changes(world, nid)
+            || world.presence[nid].unclean
+            || node.sort == NodeSort::Ping
+        {
             continue;
         }
         if !node.discovery {
             continue;
         }
-        for &rid in &world.top {
+        for &rid in &world.turns {
             resource(world, acts, rid, nid, &places);
         }
     }
 }
 
 /// Whether what a guest lives in starts afresh, ends or moves: nothing is looked for in it then.
-fn changes(world: &World<'_>, nid: Nid) -> bool {
+fn changes(world: &Assignment<'_>, nid: Nid) -> bool {
     let node = &world.nodes[nid];
     let (NodeSort::Guest, Some(container)) = (node.sort, node.container) else { return false };
     let rsc = &world.rscs[container];
-    rsc.next_role == Some(Role::Stopped) || rsc.assigned != rsc.running_on.first().copied()
+    world.choice[container].next_role == Some(Role::Stopped)
+        || world.choice[container].assigned != rsc.running_on.first().copied()
 }
 
 fn resource(
-    world: &World<'_>,
+    world: &Assignment<'_>,
     acts: &mut Actions,
     rid: Rid,
     nid: Nid,
@@ -51,7 +57,9 @@ fn resource(
             }
         }
         Kind::Clone(conf) => {
-            if rsc.exclusive_discover && rsc.allowed[nid].discover != Discover::Exclusive {
+            if world.choice[rid].exclusive_discover
+                && world.choice[rid].allowed[nid].discover != Discover::Exclusive
+            {
                 return;
             }
             if conf.unique {
@@ -88,7 +96,7 @@ fn resource(
     }
 }
 
-fn known(world: &World<'_>, rid: Rid, nid: Nid) -> bool {
+fn known(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     let rsc = &world.rscs[rid];
     if rsc.known_on.contains(&nid) {
         return true;
@@ -104,7 +112,7 @@ fn known(world: &World<'_>, rid: Rid, nid: Nid) -> bool {
     false
 }
 
-fn primitive(world: &World<'_>, acts: &mut Actions, rid: Rid, nid: Nid) {
+fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid) {
     let rsc = &world.rscs[rid];
     if rsc.orphan || known(world, rid, nid) {
         return;
@@ -112,7 +120,7 @@ fn primitive(world: &World<'_>, acts: &mut Actions, rid: Rid, nid: Nid) {
     // No connection leads to a replica that is nowhere and goes nowhere.
     if let Some(container) = rsc.container.filter(|_| rsc.serves.is_some() && world.in_bundle(rid))
         && world.rscs[container].running_on.is_empty()
-        && world.rscs[container].assigned.is_none()
+        && world.choice[container].assigned.is_none()
     {
         return;
     }
@@ -130,7 +138,7 @@ fn primitive(world: &World<'_>, acts: &mut Actions, rid: Rid, nid: Nid) {
             return;
         }
     }
-    let cand = rsc.allowed[nid];
+    let cand = world.choice[rid].allowed[nid];
     let exclusive = exclusive(world, rid);
     if cand.discover == Discover::Never || (exclusive && cand.discover != Discover::Exclusive) {
         return;
@@ -154,7 +162,7 @@ fn primitive(world: &World<'_>, acts: &mut Actions, rid: Rid, nid: Nid) {
     let mut act = blank(Some(rid), Verb::Monitor, Some(nid));
     act.name = "monitor".into();
     act.optional = false;
-    act.priority = rsc.priority;
+    act.priority = world.choice[rid].priority;
     act.runnable = !node.pending;
     let here = rsc.running_on.contains(&nid);
     act.extra = Some(Box::new(Extra {
@@ -172,9 +180,9 @@ fn primitive(world: &World<'_>, acts: &mut Actions, rid: Rid, nid: Nid) {
 
 /// Whether only nodes named for it are looked at; what a bundle was told is about its
 /// containers, not about their addresses and connections.
-fn exclusive(world: &World<'_>, mut rid: Rid) -> bool {
+fn exclusive(world: &Assignment<'_>, mut rid: Rid) -> bool {
     loop {
-        if world.rscs[rid].exclusive_discover {
+        if world.choice[rid].exclusive_discover {
             return true;
         }
         match world.rscs[rid].parent {
@@ -189,7 +197,7 @@ fn exclusive(world: &World<'_>, mut rid: Rid) -> bool {
 /// The rules are those that Pacemaker's recorded graphs show without exception: a resource is
 /// looked for everywhere before it starts, migrates or is reloaded, but not before it stops. Of
 /// what can be in several places the whole waits.
-pub(crate) fn order(world: &World<'_>, acts: &mut Actions) {
+pub(crate) fn order(world: &Assignment<'_>, acts: &mut Actions) {
     let mut probes: FxHashMap<Rid, Vec<Aid>> = FxHashMap::default();
     for (aid, act) in acts.acts.each() {
         if let Some(rid) = act.rid
@@ -232,7 +240,7 @@ pub(crate) fn order(world: &World<'_>, acts: &mut Actions) {
 }
 
 /// What of a resource itself, or of what it is part of, waits for its probes.
-fn own(world: &World<'_>, acts: &Actions, rid: Rid) -> Vec<(Aid, edge::Effects)> {
+fn own(world: &Assignment<'_>, acts: &Actions, rid: Rid) -> Vec<(Aid, edge::Effects)> {
     let mut thens = Vec::new();
     let mut add = |rid: Rid, verb: Verb, kind: edge::Effects| {
         thens.extend(acts.all(rid, verb).into_iter().map(|then| (then, kind)));
@@ -263,7 +271,7 @@ fn own(world: &World<'_>, acts: &Actions, rid: Rid) -> Vec<(Aid, edge::Effects)>
 /// Stops of what must start anew when a resource starts: whether it does is only known once it
 /// has been looked for.
 fn restarted(
-    world: &World<'_>,
+    world: &Assignment<'_>,
     acts: &Actions,
     followers: &FxHashMap<Aid, Vec<Aid>>,
     rid: Rid,
@@ -310,7 +318,7 @@ fn followers(acts: &Actions) -> FxHashMap<Aid, Vec<Aid>> {
 
 /// What comes after the stop of a resource, and so after the probes that may find it running;
 /// also where no stop is foreseen.
-fn after_stops(world: &World<'_>, acts: &Actions) -> Vec<(Rid, Aid)> {
+fn after_stops(world: &Assignment<'_>, acts: &Actions) -> Vec<(Rid, Aid)> {
     let mut found = Vec::new();
     for e in &acts.edges {
         let (first, then) = (&acts.acts[e.first], &acts.acts[e.then]);
@@ -360,7 +368,7 @@ fn after_stops(world: &World<'_>, acts: &Actions) -> Vec<(Rid, Aid)> {
 
 /// Starts on a node that wait until it is known whether a resource is there with which the one
 /// that starts must never be, or another replica of its bundle.
-fn apart(world: &World<'_>, acts: &Actions) -> Vec<(Rid, Aid)> {
+fn apart(world: &Assignment<'_>, acts: &Actions) -> Vec<(Rid, Aid)> {
     let mut found = Vec::new();
     let mut pair = |goes: Rid, comes: Rid| {
         found.extend(acts.all(comes, Verb::Start).into_iter().map(|then| (goes, then)));

@@ -5,10 +5,11 @@ use rota_cib::constraint::Role;
 use rota_cib::status::OperationRecord;
 
 use crate::act::actions::{Actions, Aid, Extra, Verb, blank, edge};
-use crate::model::{Nid, NoQuorum, Requires, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Nid, NoQuorum, Requires, Rid};
 
 /// Makes the recurring operations of a primitive in its new place.
-pub(crate) fn create(world: &mut World<'_>, acts: &mut Actions, rid: Rid) {
+pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     let Some(prim) = world.rscs[rid].prim else { return };
     let rsc = &world.rscs[rid];
     // What is blocked is left alone in every respect, also where it is not.
@@ -29,8 +30,8 @@ pub(crate) fn create(world: &mut World<'_>, acts: &mut Actions, rid: Rid) {
     if ops.is_empty() || rsc.orphan {
         return;
     }
-    let next = rsc.next_role.unwrap_or(Role::Stopped);
-    let chosen = rsc.assigned;
+    let next = world.choice[rid].next_role.unwrap_or(Role::Stopped);
+    let chosen = world.choice[rid].assigned;
     if let Some(nid) = chosen
         && next > Role::Stopped
     {
@@ -55,33 +56,33 @@ pub(crate) fn create(world: &mut World<'_>, acts: &mut Actions, rid: Rid) {
     }
 }
 
-fn exists(world: &World<'_>, rid: Rid, nid: Nid, name: &str, interval: u32) -> bool {
-    world
+fn exists(acts: &Actions, rid: Rid, nid: Nid, name: &str, interval: u32) -> bool {
+    acts.compared
         .active_ops
         .get(&(rid, nid))
         .is_some_and(|ops| ops.iter().any(|(n, i)| n == name && *i == interval))
 }
 
 /// Whether an operation watches a resource where it is, though what it found counts no more.
-fn lapsed(world: &World<'_>, rid: Rid, nid: Nid, name: &str, interval: u32) -> bool {
-    let ops = world.lapsed_ops.get(&(rid, nid));
+fn lapsed(acts: &Actions, rid: Rid, nid: Nid, name: &str, interval: u32) -> bool {
+    let ops = acts.compared.lapsed_ops.get(&(rid, nid));
     ops.is_some_and(|ops| ops.iter().any(|(n, i)| n == name && *i == interval))
 }
 
 /// Whether a node's history has the operation, whatever it found.
-fn recorded(world: &World<'_>, rid: Rid, nid: Nid, name: &str, interval: u32) -> bool {
+fn recorded(world: &Assignment<'_>, rid: Rid, nid: Nid, name: &str, interval: u32) -> bool {
     records_of(world, rid, nid, name, interval).next().is_some()
 }
 
 /// Whether an operation is repeated on a node. That it once failed there is no sign of it: such a record outlasts
 /// its end. (The DC ended it again and again.)
-fn goes_on(world: &World<'_>, rid: Rid, nid: Nid, name: &str, interval: u32) -> bool {
+fn goes_on(world: &Assignment<'_>, rid: Rid, nid: Nid, name: &str, interval: u32) -> bool {
     let mut records = records_of(world, rid, nid, name, interval);
     records.any(|record| !record.id.ends_with("_last_failure_0"))
 }
 
 fn records_of<'w>(
-    world: &'w World<'_>,
+    world: &'w Assignment<'_>,
     rid: Rid,
     nid: Nid,
     name: &'w str,
@@ -94,7 +95,7 @@ fn records_of<'w>(
 
 #[expect(clippy::too_many_arguments, reason = "an operation has that many parts")]
 fn active(
-    world: &mut World<'_>,
+    world: &Assignment<'_>,
     acts: &mut Actions,
     rid: Rid,
     nid: Nid,
@@ -107,7 +108,7 @@ fn active(
         None => next != Role::Promoted,
         Some(given) => given == next,
     };
-    let known = exists(world, rid, nid, name, interval);
+    let known = exists(acts, rid, nid, name, interval);
     let start = acts.find(rid, Verb::Start, Some(nid));
     // What is not managed is watched where it is, whatever ought to be done about it.
     let rsc = &world.rscs[rid];
@@ -115,7 +116,7 @@ fn active(
     let start_optional = left_alone || start.is_none_or(|s| acts.acts[s].optional);
     if !fits {
         // With a new start nothing is left of it.
-        if (known || lapsed(world, rid, nid, name, interval)) && start_optional {
+        if (known || lapsed(acts, rid, nid, name, interval)) && start_optional {
             let aid = cancel(world, acts, rid, nid, name, interval);
             for verb in [Verb::Promote, Verb::Demote] {
                 for then in acts.all(rid, verb) {
@@ -129,10 +130,11 @@ fn active(
     act.name = name.clone();
     act.interval = interval;
     act.optional = known && start_optional;
-    act.priority = world.rscs[rid].priority;
+    act.priority = world.choice[rid].priority;
     let node = &world.nodes[nid];
     let coming = node.is_remote() && start.is_some_and(|s| acts.acts[s].runnable);
-    act.runnable = (node.online || coming) && !node.unclean && !node.pending;
+    act.runnable =
+        (world.presence[nid].online || coming) && !world.presence[nid].unclean && !node.pending;
     act.runnable &= !(left_alone && is_barred(world, rid));
     let promoted = next == Role::Promoted;
     act.extra =
@@ -172,23 +174,22 @@ fn active(
 
 /// Whether nothing of a resource may begin for want of a quorum, new watches included. (What is managed
 /// stops then.)
-fn is_barred(world: &World<'_>, rid: Rid) -> bool {
+fn is_barred(world: &Assignment<'_>, rid: Rid) -> bool {
     !world.quorum
         && matches!(world.opts.no_quorum, NoQuorum::Stop | NoQuorum::Fence)
         && world.rscs[rid].meta.requires != Requires::Nothing
 }
 
 /// Watches for a resource where it should not be.
-fn inactive(world: &mut World<'_>, acts: &mut Actions, rid: Rid, name: &Text, interval: u32) {
+fn inactive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, name: &Text, interval: u32) {
     // Instances that are all alike may be anywhere: none is where it should not be.
     if world.rscs[rid].anonymous {
         return;
     }
     for nid in world.nodes.ids() {
         let node = &world.nodes[nid];
-        let here = world.rscs[rid].assigned == Some(nid)
-            && world.rscs[rid].next_role.is_some_and(|r| r > Role::Stopped);
-        if here || !node.online || node.unclean || node.pending {
+        let here = world.choice[rid].assigned == Some(nid) && world.choice[rid].is_to_run();
+        if here || !world.presence[nid].online || world.presence[nid].unclean || node.pending {
             continue;
         }
         let known = recorded(world, rid, nid, name, interval);
@@ -215,7 +216,7 @@ fn inactive(world: &mut World<'_>, acts: &mut Actions, rid: Rid, name: &Text, in
 
 /// Makes an action that ends a recurring operation.
 pub(crate) fn cancel(
-    world: &World<'_>,
+    world: &Assignment<'_>,
     acts: &mut Actions,
     rid: Rid,
     nid: Nid,
@@ -226,7 +227,7 @@ pub(crate) fn cancel(
     act.name = name.clone();
     act.interval = interval;
     act.optional = false;
-    act.runnable = world.nodes[nid].online;
+    act.runnable = world.presence[nid].online;
     let aid = acts.add(act);
     acts.of_node.entry(nid).or_default().push(aid);
     aid

@@ -1,7 +1,8 @@
 //! What happens behind a connection, in relation to its coming and going.
 
 use crate::act::actions::{Actions, Aid, Verb, blank, edge};
-use crate::model::{Nid, NodeSort, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Nid, NodeSort, Rid};
 
 /// Orders all actions of one kind before all of another.
 pub(crate) fn pairwise(
@@ -41,12 +42,13 @@ enum Reach {
     Gone,
 }
 
-fn reach(world: &World<'_>, nid: Nid, connection: Rid) -> Reach {
+fn reach(world: &Assignment<'_>, nid: Nid, connection: Rid) -> Reach {
     let rsc = &world.rscs[connection];
     // A guest is told as long as its host is there; another host may reach a remote node later.
     let guest = world.nodes[nid].sort == NodeSort::Guest;
-    let stands = |&host: &Nid| world.nodes[host].online && (guest || !world.nodes[host].unclean);
-    if world.nodes[nid].remote_reset || rsc.failed {
+    let stands =
+        |&host: &Nid| world.presence[host].online && (guest || !world.presence[host].unclean);
+    if world.presence[nid].remote_reset || rsc.failed {
         Reach::Gone
     } else if rsc.is_active()
         && rsc.running_on.iter().any(stands)
@@ -61,7 +63,7 @@ fn reach(world: &World<'_>, nid: Nid, connection: Rid) -> Reach {
 
 /// Connections follow their containers; what runs on remote and guest nodes follows their
 /// connections.
-pub(crate) fn order(world: &World<'_>, acts: &mut Actions) {
+pub(crate) fn order(world: &Assignment<'_>, acts: &mut Actions) {
     for rid in world.rscs.ids() {
         let rsc = &world.rscs[rid];
         if let Some(container) = rsc.container
@@ -85,7 +87,7 @@ pub(crate) fn order(world: &World<'_>, acts: &mut Actions) {
 }
 
 /// A guest's connection comes after what the guest lives in, and goes before it.
-fn with_container(world: &World<'_>, acts: &mut Actions, connection: Rid, container: Rid) {
+fn with_container(world: &Assignment<'_>, acts: &mut Actions, connection: Rid, container: Rid) {
     for start in starts_or_never(acts, container) {
         for then in acts.all(connection, Verb::Start) {
             acts.order(start, then, edge::NEEDS | edge::FORCES);
@@ -113,7 +115,7 @@ fn with_container(world: &World<'_>, acts: &mut Actions, connection: Rid, contai
 
 /// What leaves for a remote or guest node stays until the connection there stands; and the
 /// connection to a node that is fenced is given up after that.
-fn beyond(world: &World<'_>, acts: &mut Actions, nid: Nid, connection: Rid) {
+fn beyond(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, connection: Rid) {
     let starts = acts.all(connection, Verb::Start);
     for aid in acts.of_node.get(&nid).cloned().unwrap_or_default() {
         let Some(rid) = acts.acts[aid].rid.filter(|_| acts.acts[aid].verb == Verb::Start) else {
@@ -136,7 +138,7 @@ fn beyond(world: &World<'_>, acts: &mut Actions, nid: Nid, connection: Rid) {
 }
 
 /// What happens on a remote or guest node, in relation to its connection.
-fn behind(world: &World<'_>, acts: &mut Actions, nid: Nid, connection: Rid) {
+fn behind(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, connection: Rid) {
     let guest = world.nodes[nid].sort == NodeSort::Guest;
     let real = acts.all(connection, Verb::Start);
     let starts = starts_or_never(acts, connection);

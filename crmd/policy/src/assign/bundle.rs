@@ -2,17 +2,18 @@
 
 use rota_cib::constraint::Role;
 
-use crate::assign::{self, Assign};
-use crate::model::{Cand, Discover, Nid, NodeSort, Rid, World};
+use super::assignment::Progress;
+use crate::assign::{self, Assign, Assignment};
+use crate::model::{Cand, Discover, Nid, NodeSort, Rid};
 use crate::score::INF;
 
 /// Assigns a bundle's replicas: containers like the instances of a clone, the rest with them.
-pub(crate) fn assign(world: &mut World<'_>, state: &mut Assign, rid: Rid) {
-    if !world.rscs[rid].provisional || world.rscs[rid].allocating {
+pub(crate) fn assign(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid) {
+    if world.choice[rid].progress != Progress::Open {
         return;
     }
     let Some(conf) = world.rscs[rid].bundle_conf().cloned() else { return };
-    world.rscs[rid].allocating = true;
+    world.choice[rid].progress = Progress::Choosing;
     for i in assign::colocs_as_dependent(world, rid) {
         let primary = world.constraints.colocations[i].primary;
         assign::resource(world, state, primary, None);
@@ -21,7 +22,7 @@ pub(crate) fn assign(world: &mut World<'_>, state: &mut Assign, rid: Rid) {
         // Nothing of it is for full members; what is for the replicas is theirs.
         for r in &conf.replicas {
             if let Some(nid) = r.node {
-                world.rscs[clone].allowed[nid] =
+                world.choice[clone].allowed[nid] =
                     Cand { score: -INF, present: true, discover: Discover::Always };
             }
         }
@@ -33,7 +34,7 @@ pub(crate) fn assign(world: &mut World<'_>, state: &mut Assign, rid: Rid) {
         if let Some(ip) = r.ip {
             assign::resource(world, state, ip, None);
         }
-        let host = world.rscs[r.container].assigned;
+        let host = world.choice[r.container].assigned;
         if let Some(remote) = r.remote {
             if let Some(host) = host {
                 beside_host(world, remote, host);
@@ -41,30 +42,29 @@ pub(crate) fn assign(world: &mut World<'_>, state: &mut Assign, rid: Rid) {
             assign::resource(world, state, remote, None);
         }
         if let (Some(child), Some(nid)) = (r.child, r.node) {
-            let cand = &mut world.rscs[child].allowed[nid];
+            let cand = &mut world.choice[child].allowed[nid];
             if cand.present && cand.score > -INF {
                 cand.score = INF;
             }
         }
     }
-    world.rscs[rid].provisional = false;
+    world.choice[rid].progress = Progress::Done;
     if let Some(clone) = conf.clone {
         for nid in world.nodes.ids() {
-            if !world.rscs[clone].allowed[nid].present {
+            if !world.choice[clone].allowed[nid].present {
                 continue;
             }
             let inside = conf.replicas.iter().any(|r| r.node == Some(nid));
-            world.rscs[clone].allowed[nid].score = if inside { 0 } else { -INF };
+            world.choice[clone].allowed[nid].score = if inside { 0 } else { -INF };
         }
         assign::resource(world, state, clone, None);
     }
-    let active = containers.iter().any(|&c| world.rscs[c].assigned.is_some());
-    world.rscs[rid].next_role = Some(if active { Role::Started } else { Role::Stopped });
-    world.rscs[rid].allocating = false;
+    let active = containers.iter().any(|&c| world.choice[c].assigned.is_some());
+    world.choice[rid].next_role = Some(if active { Role::Started } else { Role::Stopped });
 }
 
 /// Writes down the scores of a bundle and of all that is in it.
-pub(crate) fn show(world: &World<'_>, state: &mut Assign, rid: Rid) {
+pub(crate) fn show(world: &Assignment<'_>, state: &mut Assign, rid: Rid) {
     let Some(conf) = world.rscs[rid].bundle_conf() else { return };
     let parts = conf.replicas.iter().flat_map(|r| [r.ip, Some(r.container), r.remote, r.child]);
     for part in [Some(rid)].into_iter().chain(parts).chain([conf.clone]).flatten() {
@@ -74,11 +74,11 @@ pub(crate) fn show(world: &World<'_>, state: &mut Assign, rid: Rid) {
 
 /// The connection to a replica on a remote node goes where that node's own connection is: no
 /// other member can reach it.
-fn beside_host(world: &mut World<'_>, remote: Rid, host: Nid) {
+fn beside_host(world: &mut Assignment<'_>, remote: Rid, host: Nid) {
     let node = &world.nodes[host];
     let (NodeSort::Remote, Some(connection)) = (node.sort, node.connection) else { return };
-    let Some(at) = world.rscs[connection].assigned else { return };
-    for (nid, cand) in world.rscs[remote].allowed.each_mut() {
+    let Some(at) = world.choice[connection].assigned else { return };
+    for (nid, cand) in world.choice[remote].allowed.each_mut() {
         if nid != at && cand.present {
             cand.score = -INF;
         }

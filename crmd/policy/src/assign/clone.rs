@@ -2,19 +2,20 @@
 
 use rota_cib::constraint::Role;
 
+use super::assignment::Progress;
 use super::colocate::{self, Toward, Wish};
 use super::sort::merge_sort;
 use super::{Assign, add_dependents, available, colocs_as_dependent, colocs_as_primary, primitive};
-use crate::assign::Source;
-use crate::model::{Cand, Nid, Rid, Scores, World};
+use crate::assign::{Assignment, Source};
+use crate::model::{Cand, Nid, Rid, Scores};
 use crate::score::INF;
 
 /// Assigns a clone's instances, and roles if it is promotable.
-pub(super) fn assign(world: &mut World<'_>, state: &mut Assign, rid: Rid) {
-    if !world.rscs[rid].provisional || world.rscs[rid].allocating {
+pub(super) fn assign(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid) {
+    if world.choice[rid].progress != Progress::Open {
         return;
     }
-    world.rscs[rid].allocating = true;
+    world.choice[rid].progress = Progress::Choosing;
     if world.rscs[rid].promotable {
         super::add_promotion_scores(world, rid);
         world.mark_tree(rid, Source::Promotion);
@@ -40,20 +41,18 @@ pub(super) fn assign(world: &mut World<'_>, state: &mut Assign, rid: Rid) {
     };
     let children = world.rscs[rid].children.clone();
     distribute(world, state, rid, &children, max, node_max);
-    world.rscs[rid].provisional = false;
+    world.choice[rid].progress = Progress::Done;
     if world.rscs[rid].promotable {
         super::set_roles(world, state, rid);
     }
-    let active =
-        children.iter().any(|&c| world.rscs[c].next_role.is_some_and(|r| r > Role::Stopped));
-    world.rscs[rid].next_role = Some(if active { Role::Started } else { Role::Stopped });
-    world.rscs[rid].allocating = false;
+    let active = children.iter().any(|&c| world.choice[c].is_to_run());
+    world.choice[rid].next_role = Some(if active { Role::Started } else { Role::Stopped });
 }
 
 /// Gives instances their nodes: at most `max` in all and `node_max` on a node; those that run
 /// stay where they are as far as that is possible and fair.
 pub(crate) fn distribute(
-    world: &mut World<'_>,
+    world: &mut Assignment<'_>,
     state: &mut Assign,
     owner: Rid,
     instances: &[Rid],
@@ -75,7 +74,7 @@ pub(crate) fn distribute(
         if assigned >= max {
             break;
         }
-        if !world.rscs[instance].provisional || world.rscs[instance].orphan {
+        if !world.choice[instance].is_provisional() || world.rscs[instance].orphan {
             continue;
         }
         let Some(here) = stay_place(world, state, owner, instance, fair) else { continue };
@@ -84,7 +83,7 @@ pub(crate) fn distribute(
         }
     }
     for &instance in &order {
-        if !world.rscs[instance].provisional {
+        if !world.choice[instance].is_provisional() {
             continue;
         }
         if assigned >= max && !world.rscs[instance].orphan {
@@ -100,7 +99,7 @@ pub(crate) fn distribute(
     }
 }
 
-fn ban_tree(world: &mut World<'_>, rid: Rid) {
+fn ban_tree(world: &mut Assignment<'_>, rid: Rid) {
     world.ban_all(rid);
     for child in world.rscs[rid].children.clone() {
         ban_tree(world, child);
@@ -109,7 +108,7 @@ fn ban_tree(world: &mut World<'_>, rid: Rid) {
 
 /// Where an instance runs, if it may stay there.
 fn stay_place(
-    world: &World<'_>,
+    world: &Assignment<'_>,
     state: &Assign,
     owner: Rid,
     instance: Rid,
@@ -131,7 +130,7 @@ fn stay_place(
 /// Where another node is better for it, that place may be for an instance that has none yet:
 /// it is put aside and the instance tried again, as long as there are instances to come.
 fn early(
-    world: &mut World<'_>,
+    world: &mut Assignment<'_>,
     state: &mut Assign,
     owner: Rid,
     instance: Rid,
@@ -139,9 +138,9 @@ fn early(
     node_max: usize,
     left: usize,
 ) -> bool {
-    let parts = tree(world, instance);
+    let parts = world.tree(instance);
     let saved: Vec<(Rid, Scores)> =
-        parts.iter().map(|&r| (r, world.rscs[r].allowed.clone())).collect();
+        parts.iter().map(|&r| (r, world.choice[r].allowed.clone())).collect();
     let mut aside: Vec<Nid> = Vec::new();
     let mut kept = false;
     while aside.len() < left {
@@ -152,7 +151,7 @@ fn early(
         }
         primitive::undo(world, state, instance);
         for (r, allowed) in &saved {
-            world.rscs[*r].allowed.clone_from(allowed);
+            world.choice[*r].allowed.clone_from(allowed);
             world.mark(*r, Source::Undone);
         }
         // The count of the chosen node stays raised for the next try.
@@ -169,37 +168,27 @@ fn early(
     kept
 }
 
-fn tree(world: &World<'_>, rid: Rid) -> Vec<Rid> {
-    let mut all = vec![rid];
-    let mut at = 0;
-    while at < all.len() {
-        all.extend(world.rscs[all[at]].children.iter().copied());
-        at += 1;
-    }
-    all
-}
-
 /// Assigns one instance; full nodes are closed to it.
 fn one(
-    world: &mut World<'_>,
+    world: &mut Assignment<'_>,
     state: &mut Assign,
     owner: Rid,
     instance: Rid,
     prefer: Option<Nid>,
     node_max: usize,
 ) -> Option<Nid> {
-    if !world.rscs[instance].provisional {
+    if !world.choice[instance].is_provisional() {
         return None;
     }
     for nid in world.nodes.ids() {
-        if !world.rscs[instance].allowed[nid].present {
+        if !world.choice[instance].allowed[nid].present {
             continue;
         }
         let count = state.counts.get(&(owner, nid)).copied().unwrap_or(0);
         // What is inside of a replica is in there, whether it will run or not.
         let inside = world.in_bundle(owner) && world.nodes[nid].container.is_some();
         let open = match inside {
-            true => world.rscs[owner].allowed[nid].effective() >= 0,
+            true => world.choice[owner].allowed[nid].effective() >= 0,
             false => available(world, owner, nid),
         };
         if !open || count >= node_max || is_taken(world, owner, instance, nid, node_max) {
@@ -216,7 +205,7 @@ fn one(
 
 /// Whether instances that are blocked where they failed take up the whole of a node: whoever started
 /// another one there would touch what waits for an administrator. (`crm_simulate` starts it.)
-fn is_taken(world: &World<'_>, owner: Rid, instance: Rid, nid: Nid, node_max: usize) -> bool {
+fn is_taken(world: &Assignment<'_>, owner: Rid, instance: Rid, nid: Nid, node_max: usize) -> bool {
     let is_stuck = |&&other: &&Rid| {
         other != instance
             && world.rscs[other].anonymous
@@ -228,9 +217,9 @@ fn is_taken(world: &World<'_>, owner: Rid, instance: Rid, nid: Nid, node_max: us
     world.rscs[owner].children.iter().filter(is_stuck).count() >= node_max.max(1)
 }
 
-fn close(world: &mut World<'_>, rid: Rid, nid: Nid) {
-    if world.rscs[rid].allowed[nid].present {
-        world.rscs[rid].allowed[nid].score = -INF;
+fn close(world: &mut Assignment<'_>, rid: Rid, nid: Nid) {
+    if world.choice[rid].allowed[nid].present {
+        world.choice[rid].allowed[nid].score = -INF;
     }
     for child in world.rscs[rid].children.clone() {
         close(world, child, nid);
@@ -252,21 +241,19 @@ struct Turn {
     wished: i32,
 }
 
-fn turn(world: &World<'_>, rid: Rid, wishes: &Scores) -> Turn {
+fn turn(world: &Assignment<'_>, rid: Rid, wishes: &Scores) -> Turn {
     let leaves = world.leaves(rid);
     let running = |&l: &Rid| world.rscs[l].running_on.iter().copied();
     let mut all: Vec<Nid> = leaves.iter().flat_map(running).collect();
     let place = world.rscs[rid].running_on.first().or(all.first()).copied();
     all.sort_unstable();
     all.dedup();
-    let state = |n: Nid| {
-        let node = &world.nodes[n];
-        (super::usable(world, n), node.online && !node.shutdown)
-    };
+    let state =
+        |n: Nid| (super::usable(world, n), world.presence[n].online && !world.presence[n].shutdown);
     Turn {
         place,
         places: all.len(),
-        stays: place.is_none_or(|n| world.rscs[rid].allowed[n].effective() >= 0),
+        stays: place.is_none_or(|n| world.choice[rid].allowed[n].effective() >= 0),
         node: place.map_or((false, false), state),
         failed: leaves.iter().any(|&l| world.rscs[l].failed),
         wished: place.map_or(-INF, |n| wishes[n].effective()),
@@ -277,7 +264,7 @@ fn turn(world: &World<'_>, rid: Rid, wishes: &Scores) -> Turn {
 /// what may not, then by priority, what runs before what does not, what is on a better node, what is
 /// well before what failed, and where colocations of the clone wish most. Otherwise by number: what an
 /// instance thinks of its node itself, stickiness included, is no matter here.
-fn sort(world: &World<'_>, state: &mut Assign, owner: Rid, list: &mut Vec<Rid>) {
+fn sort(world: &Assignment<'_>, state: &mut Assign, owner: Rid, list: &mut Vec<Rid>) {
     use std::cmp::Ordering;
     let wishes = wishes(world, state, owner);
     let turns: rustc_hash::FxHashMap<Rid, Turn> =
@@ -289,7 +276,7 @@ fn sort(world: &World<'_>, state: &mut Assign, owner: Rid, list: &mut Vec<Rid>) 
         let several = if both { x.places.cmp(&y.places) } else { Ordering::Equal };
         let first = several
             .then(y.stays.cmp(&x.stays))
-            .then_with(|| world.rscs[*b].priority.cmp(&world.rscs[*a].priority))
+            .then_with(|| world.choice[*b].priority.cmp(&world.choice[*a].priority))
             .then(y.place.is_some().cmp(&x.place.is_some()));
         if !both {
             return first;
@@ -304,7 +291,7 @@ fn sort(world: &World<'_>, state: &mut Assign, owner: Rid, list: &mut Vec<Rid>) 
 }
 
 /// What the colocations of a clone make of each node, its own scores apart.
-fn wishes(world: &World<'_>, state: &mut Assign, owner: Rid) -> Scores {
+fn wishes(world: &Assignment<'_>, state: &mut Assign, owner: Rid) -> Scores {
     let mut table = world.nodes.map(|_| Cand::OPEN);
     let as_dependent = colocs_as_dependent(world, owner).into_iter().map(|i| (i, true));
     let as_primary = colocs_as_primary(world, owner).into_iter().map(|i| (i, false));

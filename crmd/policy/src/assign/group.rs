@@ -3,29 +3,30 @@
 use rota_cib::constraint::Role;
 
 use super::Assign;
-use crate::model::{Nid, Rid, World};
+use super::assignment::Progress;
+use crate::assign::Assignment;
+use crate::model::{Nid, Rid};
 
 /// Assigns all members.
 pub(super) fn assign(
-    world: &mut World<'_>,
+    world: &mut Assignment<'_>,
     state: &mut Assign,
     rid: Rid,
     prefer: Option<Nid>,
 ) -> Option<Nid> {
-    if !world.rscs[rid].provisional {
-        return world.rscs[rid].assigned;
+    if !world.choice[rid].is_provisional() {
+        return world.choice[rid].assigned;
     }
-    if world.rscs[rid].allocating {
+    if world.choice[rid].progress == Progress::Choosing {
         return None;
     }
     if let Some(parent) = world.rscs[rid].parent
-        && !world.rscs[parent].allocating
-        && world.rscs[parent].provisional
+        && world.choice[parent].progress == Progress::Open
     {
         super::resource(world, state, parent, prefer);
-        return world.rscs[rid].assigned;
+        return world.choice[rid].assigned;
     }
-    world.rscs[rid].allocating = true;
+    world.choice[rid].progress = Progress::Choosing;
     state.show(world, "pcmk__group_assign", rid);
     let members = world.rscs[rid].children.clone();
     for &member in &members {
@@ -38,12 +39,12 @@ pub(super) fn assign(
             first = chosen;
         }
     }
-    let rsc = &mut world.rscs[rid];
-    rsc.allocating = false;
-    rsc.provisional = false;
-    rsc.assigned = first;
-    if rsc.next_role.is_none() {
-        rsc.next_role = Some(if first.is_some() { Role::Started } else { Role::Stopped });
+    let choice = &mut world.choice[rid];
+
+    choice.progress = Progress::Done;
+    choice.assigned = first;
+    if choice.next_role.is_none() {
+        choice.next_role = Some(if first.is_some() { Role::Started } else { Role::Stopped });
     }
     first
 }

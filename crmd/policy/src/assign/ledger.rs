@@ -6,7 +6,7 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::model::{Ban, Cand, Nid, Rid, Scores, Table, World};
+use crate::model::{Cand, Nid, Rid, Scores, Table, World};
 
 /// What a step of the planner was about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,8 +69,7 @@ pub(crate) struct Ledger {
     seen: Table<Rid, Scores>,
     /// What changed those of each resource.
     entries: Table<Rid, Vec<Entry>>,
-    /// What failures keep off which nodes.
-    bans: Vec<Ban>,
+
     /// Location constraints that speak of each resource.
     locations: FxHashMap<Rid, Vec<usize>>,
     /// How gladly each instance would be promoted.
@@ -85,9 +84,9 @@ impl Ledger {
             locations.entry(location.rid).or_default().push(i);
         }
         Self {
-            seen: world.rscs.iter().map(|r| r.allowed.clone()).collect(),
+            seen: world.rscs.iter().map(|r| r.candidates.clone()).collect(),
             entries: world.rscs.map(|_| Vec::new()),
-            bans: world.constraints.bans.clone(),
+
             locations,
             promotion: FxHashMap::default(),
         }
@@ -98,14 +97,14 @@ impl Ledger {
         self.entries[rid].iter().filter(move |e| e.nid == nid)
     }
 
-    /// What failures forbid, as it stood before scores were made.
-    pub fn bans(&self) -> &[Ban] {
-        &self.bans
-    }
-
     /// The location constraints about a resource itself, by index.
     pub fn locations_of(&self, rid: Rid) -> Vec<usize> {
         self.locations.get(&rid).cloned().unwrap_or_default()
+    }
+
+    /// Writes down how gladly each instance would be promoted.
+    pub(super) fn rank(&mut self, ranks: &[(i32, Rid)]) {
+        self.promotion.extend(ranks.iter().map(|&(score, rid)| (rid, score)));
     }
 
     /// How gladly an instance would be promoted, all in all.
@@ -113,7 +112,8 @@ impl Ledger {
         self.promotion.get(&instance).copied()
     }
 
-    fn compare(&mut self, rid: Rid, now: &Scores, source: Source) {
+    /// Writes down what has changed since the last look.
+    pub(super) fn compare(&mut self, rid: Rid, now: &Scores, source: Source) {
         let (seen, entries) = (&mut self.seen[rid], &mut self.entries[rid]);
 
         for ((nid, before), &after) in seen.each_mut().zip(now.iter()) {
@@ -138,47 +138,4 @@ impl Ledger {
 
 fn same(a: Cand, b: Cand) -> bool {
     a.present == b.present && (!a.present || a.score == b.score)
-}
-
-impl World<'_> {
-    /// Writes down what a step did to a resource, if a ledger is kept.
-    pub(crate) fn mark(&mut self, rid: Rid, source: Source) {
-        if let Some(ledger) = &mut self.ledger {
-            ledger.compare(rid, &self.rscs[rid].allowed, source);
-        }
-    }
-
-    /// Writes down how gladly each instance would be promoted.
-    pub(crate) fn mark_ranks(&mut self, ranks: &[(i32, Rid)]) {
-        if let Some(ledger) = &mut self.ledger {
-            ledger.promotion.extend(ranks.iter().map(|&(score, rid)| (rid, score)));
-        }
-    }
-
-    /// The same for a resource and all that is in it.
-    pub(crate) fn mark_tree(&mut self, rid: Rid, source: Source) {
-        if self.ledger.is_none() {
-            return;
-        }
-        let mut all = vec![rid];
-        let mut at = 0;
-        while at < all.len() {
-            let children = match &self.rscs[all[at]].kind {
-                crate::model::Kind::Bundle(b) => b.replicas.iter().map(|r| r.container).collect(),
-                _ => self.rscs[all[at]].children.clone(),
-            };
-            all.extend(children);
-            self.mark(all[at], source);
-            at += 1;
-        }
-    }
-
-    /// The same for all resources.
-    pub(crate) fn mark_all(&mut self, source: Source) {
-        if let Some(ledger) = &mut self.ledger {
-            for (rid, rsc) in self.rscs.each() {
-                ledger.compare(rid, &rsc.allowed, source);
-            }
-        }
-    }
 }

@@ -1,18 +1,18 @@
 //! Before the first choice: location constraints, health, stickiness, failures, locks.
 
-use crate::assign::Source;
-use crate::model::{Cand, Chore, Discover, Health, Kind, Nid, Rid, World};
+use crate::assign::{Assignment, Source};
+use crate::model::{Cand, Discover, Health, Kind, Nid, Rid};
 use crate::score::{INF, sum};
 
 /// Gives every resource its scores as far as they do not depend on other resources.
-pub(crate) fn prepare(world: &mut World<'_>) {
+pub(crate) fn prepare(world: &mut Assignment<'_>) {
     locks(world);
     world.mark_all(Source::Lock);
     base_scores(world);
     world.mark_all(Source::NodeScore);
     health(world);
     world.mark_all(Source::Health);
-    let locations = std::mem::take(&mut world.constraints.locations);
+    let locations = &world.facts.constraints.locations;
     for (i, location) in locations.iter().enumerate() {
         if location.role.is_none() || location.discover == Discover::Exclusive {
             let counts = location.role.is_none();
@@ -20,9 +20,9 @@ pub(crate) fn prepare(world: &mut World<'_>) {
             world.mark_tree(location.rid, Source::Location(i));
         }
     }
-    world.constraints.locations = locations;
+
     connections_anywhere(world);
-    for ban in std::mem::take(&mut world.constraints.bans) {
+    for ban in &world.facts.constraints.bans {
         apply(world, ban.rid, &[(ban.nid, -INF)], Discover::Always, true);
         ban_tree(world, ban.rid, ban.nid);
         world.mark_tree(ban.rid, Source::Ban(ban.why));
@@ -34,9 +34,9 @@ pub(crate) fn prepare(world: &mut World<'_>) {
     for rid in world.rscs.ids() {
         // (What is said of a member alone is about where it is looked for; the group goes where it can.)
         let group = world.rscs[rid].parent.filter(|&p| world.rscs[p].is_group());
-        let alone = group.is_some_and(|group| !world.rscs[group].exclusive_discover);
-        if world.rscs[rid].exclusive_discover && !alone {
-            for cand in world.rscs[rid].allowed.iter_mut() {
+        let alone = group.is_some_and(|group| !world.choice[group].exclusive_discover);
+        if world.choice[rid].exclusive_discover && !alone {
+            for cand in world.choice[rid].allowed.iter_mut() {
                 if cand.present && cand.discover != Discover::Exclusive {
                     cand.score = -INF;
                 }
@@ -57,14 +57,14 @@ pub(crate) fn prepare(world: &mut World<'_>) {
 
 /// Where nodes must be named, the connections that nobody configured may go to any member: it is
 /// what they lead to that the names are about.
-fn connections_anywhere(world: &mut World<'_>) {
+fn connections_anywhere(world: &mut Assignment<'_>) {
     if world.opts.symmetric {
         return;
     }
     for nid in world.nodes.ids() {
         let node = &world.nodes[nid];
         let (Some(connection), Some(_)) = (node.connection, node.container) else { continue };
-        for cand in world.rscs[connection].allowed.iter_mut() {
+        for cand in world.choice[connection].allowed.iter_mut() {
             if !cand.present {
                 *cand = Cand { discover: cand.discover, ..Cand::OPEN };
             }
@@ -72,20 +72,20 @@ fn connections_anywhere(world: &mut World<'_>) {
     }
 }
 
-fn base_scores(world: &mut World<'_>) {
+fn base_scores(world: &mut Assignment<'_>) {
     for nid in world.nodes.ids() {
         let base = world.nodes[nid].base_score;
         if base != 0 {
-            for rsc in world.rscs.iter_mut() {
-                if rsc.allowed[nid].present {
-                    rsc.allowed[nid].score = base;
+            for choice in world.choice.iter_mut() {
+                if choice.allowed[nid].present {
+                    choice.allowed[nid].score = base;
                 }
             }
         }
     }
 }
 
-fn health(world: &mut World<'_>) {
+fn health(world: &mut Assignment<'_>) {
     if world.opts.health == Health::None {
         return;
     }
@@ -104,26 +104,26 @@ fn health(world: &mut World<'_>) {
 
 /// Applies scores to a resource and to what is in it.
 pub(crate) fn apply(
-    world: &mut World<'_>,
+    world: &mut Assignment<'_>,
     rid: Rid,
     nodes: &[(Nid, i32)],
     discover: Discover,
     counts: bool,
 ) {
     for &(nid, score) in nodes {
-        let cand = &mut world.rscs[rid].allowed[nid];
+        let cand = &mut world.choice[rid].allowed[nid];
         if !cand.present {
             *cand = Cand { score: if counts { score } else { 0 }, present: true, discover };
         } else if counts {
             cand.score = sum(cand.score, score);
         }
-        let cand = &mut world.rscs[rid].allowed[nid];
+        let cand = &mut world.choice[rid].allowed[nid];
         if discover != Discover::Always && cand.discover != Discover::Exclusive {
             cand.discover = discover;
         }
     }
     if discover == Discover::Exclusive {
-        world.rscs[rid].exclusive_discover = true;
+        world.choice[rid].exclusive_discover = true;
     }
     let children = match &world.rscs[rid].kind {
         Kind::Primitive => return,
@@ -146,7 +146,7 @@ pub(crate) fn apply(
 }
 
 /// Failures of what lives inside count for the container, too.
-pub(crate) fn fail_count(world: &World<'_>, rid: Rid, nid: Nid) -> i32 {
+pub(crate) fn fail_count(world: &Assignment<'_>, rid: Rid, nid: Nid) -> i32 {
     let now = world.now;
     let of = |rid: Rid| {
         let rsc = &world.rscs[rid];
@@ -168,7 +168,7 @@ pub(crate) fn fail_count(world: &World<'_>, rid: Rid, nid: Nid) -> i32 {
     sum(of(rid), fillers)
 }
 
-fn thresholds(world: &mut World<'_>, rid: Rid) {
+fn thresholds(world: &mut Assignment<'_>, rid: Rid) {
     for leaf in world.leaves(rid) {
         if world.rscs[leaf].fail_counts.is_empty()
             && world.rscs[leaf].fillers.iter().all(|&f| world.rscs[f].fail_counts.is_empty())
@@ -197,7 +197,7 @@ fn thresholds(world: &mut World<'_>, rid: Rid) {
 
 /// Whether failures are ignored, by `on-fail`. Of instances that cannot be told apart each one failed, and
 /// the flag is about the one that has the record: another one is as good a reason to keep off a node.
-pub(crate) fn is_ignored(world: &World<'_>, leaf: Rid) -> bool {
+pub(crate) fn is_ignored(world: &Assignment<'_>, leaf: Rid) -> bool {
     let rsc = &world.rscs[leaf];
     let clone = world.instance_owner(leaf).filter(|_| rsc.anonymous);
     let is_same = |other: &Rid| world.rscs[*other].conf_id == rsc.conf_id;
@@ -212,9 +212,9 @@ pub(crate) fn is_ignored(world: &World<'_>, leaf: Rid) -> bool {
 }
 
 /// Keeps a resource and all that is in it off a node.
-fn ban_tree(world: &mut World<'_>, rid: Rid, nid: Nid) {
-    if world.rscs[rid].allowed[nid].present {
-        world.rscs[rid].allowed[nid].score = -INF;
+fn ban_tree(world: &mut Assignment<'_>, rid: Rid, nid: Nid) {
+    if world.choice[rid].allowed[nid].present {
+        world.choice[rid].allowed[nid].score = -INF;
     }
     for child in world.rscs[rid].children.clone() {
         ban_tree(world, child, nid);
@@ -222,7 +222,7 @@ fn ban_tree(world: &mut World<'_>, rid: Rid, nid: Nid) {
 }
 
 /// What runs would rather stay; what a ticket has frozen since stays anyway.
-pub(crate) fn stick(world: &mut World<'_>) {
+pub(crate) fn stick(world: &mut Assignment<'_>) {
     for rid in world.rscs.ids() {
         if world.rscs[rid].is_primitive() {
             stick_one(world, rid);
@@ -231,7 +231,7 @@ pub(crate) fn stick(world: &mut World<'_>) {
     }
 }
 
-fn stick_one(world: &mut World<'_>, rid: Rid) {
+fn stick_one(world: &mut Assignment<'_>, rid: Rid) {
     let rsc = &world.rscs[rid];
     let home = match rsc.running_on[..] {
         [] => {
@@ -241,15 +241,15 @@ fn stick_one(world: &mut World<'_>, rid: Rid) {
         [nid] => Some(nid),
         _ => None,
     };
-    let stickiness = rsc.stickiness;
+    let stickiness = rsc.meta.stickiness;
     let Some(nid) = home.filter(|_| rsc.managed && stickiness != 0) else { return };
-    if rsc.allowed[nid].present || world.opts.symmetric {
+    if world.choice[rid].allowed[nid].present || world.opts.symmetric {
         world.add_score(rid, nid, stickiness);
     }
 }
 
 /// A guest cannot run what it runs in, nor a remote node its own connection.
-fn not_on_itself(world: &mut World<'_>) {
+fn not_on_itself(world: &mut Assignment<'_>) {
     for nid in world.nodes.ids() {
         if !world.nodes[nid].is_remote() {
             continue;
@@ -260,8 +260,10 @@ fn not_on_itself(world: &mut World<'_>) {
                 continue;
             }
             // Connections run on full members only; fence devices too.
-            if (rsc.serves.is_some() || world.is_fencing(rid)) && rsc.allowed[nid].present {
-                world.rscs[rid].allowed[nid].score = -INF;
+            if (rsc.serves.is_some() || world.is_fencing(rid))
+                && world.choice[rid].allowed[nid].present
+            {
+                world.choice[rid].allowed[nid].score = -INF;
             }
         }
     }
@@ -278,55 +280,22 @@ fn not_on_itself(world: &mut World<'_>) {
         let bundled = world.rscs[rid].parent.is_some_and(|p| world.rscs[p].is_bundle());
         for nid in world.nodes.ids() {
             let nested = if bundled { world.is_replica(nid) } else { world.nodes[nid].is_remote() };
-            if nested && world.rscs[rid].allowed[nid].present {
-                world.rscs[rid].allowed[nid].score = -INF;
+            if nested && world.choice[rid].allowed[nid].present {
+                world.choice[rid].allowed[nid].score = -INF;
             }
         }
     }
 }
 
-/// Resources that wait for their node (shutdown-lock), until they are started there again.
-fn locks(world: &mut World<'_>) {
-    if !world.opts.shutdown_lock {
-        return;
-    }
-    let limit = (world.opts.shutdown_lock_limit_ms / 1000) as i64;
+/// What waits for its node goes nowhere else.
+fn locks(world: &mut Assignment<'_>) {
     for rid in world.rscs.ids() {
-        if !world.rscs[rid].is_primitive() || world.instance_owner(rid).is_some() {
+        let Some(nid) = world.rscs[rid].lock_node.filter(|_| world.is_lockable(rid)) else {
             continue;
-        }
-        if world.is_fencing(rid) || world.rscs[rid].serves.is_some() {
-            continue;
-        }
-        if let Some(nid) = world.rscs[rid].lock_node {
-            // The record of a start there clears the lock.
-            let running_on = &world.rscs[rid].running_on;
-            let elsewhere = !running_on.is_empty() && !running_on.contains(&nid);
-            if !running_on.is_empty() || world.nodes[nid].unclean {
-                world.rscs[rid].lock_node = None;
-            }
-            if elsewhere {
-                world.chores.push(Chore::LiftLock { rid, nid });
-            }
-        } else if world.rscs[rid].running_on.len() == 1 && world.rscs[rid].managed {
-            let nid = world.rscs[rid].running_on[0];
-            let node = &world.nodes[nid];
-            if node.shutdown && node.online && !node.unclean && !node.is_remote() {
-                let at = node.shutdown_at.unwrap_or(world.now);
-                if limit == 0 || world.now <= at.saturating_add(limit) {
-                    if limit > 0 {
-                        world.values.wake_at(at.saturating_add(limit).saturating_add(1));
-                    }
-                    world.rscs[rid].lock_node = Some(nid);
-                    world.rscs[rid].lock_time = at;
-                }
-            }
-        }
-        if let Some(nid) = world.rscs[rid].lock_node {
-            for other in world.nodes.ids() {
-                if other != nid && world.rscs[rid].allowed[other].present {
-                    world.rscs[rid].allowed[other].score = -INF;
-                }
+        };
+        for (other, cand) in world.choice[rid].allowed.each_mut() {
+            if other != nid && cand.present {
+                cand.score = -INF;
             }
         }
     }

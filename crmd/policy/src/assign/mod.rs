@@ -1,5 +1,6 @@
 //! Stage 4: scores become nodes and roles.
 
+mod assignment;
 mod bundle;
 mod clone;
 mod colocate;
@@ -8,18 +9,19 @@ mod ledger;
 mod limits;
 mod primitive;
 mod promote;
-mod score_table;
+
 mod sort;
 mod tickets;
 mod utilization;
 
 use rota_cib::constraint::Role;
 
-use crate::model::{Kind, Nid, Placement, Rid, Table, World};
+use crate::facts::Facts;
+use crate::model::{Kind, Nid, NoQuorum, Placement, Rid, Table};
 
-pub(crate) use ledger::{Entry, Ledger, Source};
-pub(crate) use limits::{fail_count, is_ignored, prepare, stick};
-pub(crate) use tickets::apply as tickets;
+pub(crate) use assignment::{Assignment, available, settle, usable};
+pub(crate) use ledger::{Entry, Source};
+pub(crate) use limits::{fail_count, is_ignored};
 
 /// State of the assignment beside the world.
 #[derive(Default)]
@@ -42,10 +44,35 @@ pub(crate) struct Assign {
     pub by_name: Vec<Nid>,
 }
 
-/// Assigns everything.
-pub(crate) fn run(world: &mut World<'_>, trace: bool) -> Assign {
+/// Assigns everything. Gives the table of scores as well, if it was asked for.
+pub(crate) fn run<'a>(facts: &'a Facts<'a>) -> (Assignment<'a>, Vec<String>) {
+    let mut assignment = Assignment::open(facts);
+    limits::prepare(&mut assignment);
+    tickets::apply(&mut assignment);
+    limits::stick(&mut assignment);
+    let scores = choose(&mut assignment);
+    freeze(&mut assignment);
+    (assignment, scores)
+}
+
+/// Nothing is begun without quorum where that freezes (`no-quorum-policy=freeze`): who is unpromoted
+/// stays so.
+fn freeze(world: &mut Assignment<'_>) {
+    if world.quorum || world.opts.no_quorum != NoQuorum::Freeze {
+        return;
+    }
+    for (rid, rsc) in world.facts.rscs.each() {
+        let next = &mut world.choice[rid].next_role;
+        if rsc.is_primitive() && rsc.role == Role::Unpromoted && *next == Some(Role::Promoted) {
+            *next = Some(Role::Unpromoted);
+        }
+    }
+}
+
+/// Lets each resource choose in its turn.
+fn choose(world: &mut Assignment<'_>) -> Vec<String> {
     let mut state = Assign {
-        trace: trace.then(Vec::new),
+        trace: world.asked.scores.then(Vec::new),
         merging: world.rscs.map(|_| false),
         crowded: world.rscs.map(|_| false),
         capacity: world.nodes.iter().map(|n| n.capacity.clone()).collect(),
@@ -59,7 +86,7 @@ pub(crate) fn run(world: &mut World<'_>, trace: bool) -> Assign {
     }
     let order = utilization::order(world, &mut state);
     // Whoever chooses first comes first in all lists, too.
-    world.top.clone_from(&order);
+    world.turns.clone_from(&order);
     // Connections to remote nodes go first: what runs behind them depends on them.
     for &rid in &order {
         if world.rscs[rid].serves.is_some() && world.rscs[rid].is_primitive() {
@@ -69,18 +96,18 @@ pub(crate) fn run(world: &mut World<'_>, trace: bool) -> Assign {
     for &rid in &order {
         if !(world.rscs[rid].serves.is_some() && world.rscs[rid].is_primitive()) {
             // Those who wanted to know first where a bundle is had it placed before its turn.
-            if world.rscs[rid].is_bundle() && !world.rscs[rid].provisional {
+            if world.rscs[rid].is_bundle() && !world.choice[rid].is_provisional() {
                 bundle::show(world, &mut state, rid);
             }
             resource(world, &mut state, rid, None);
         }
     }
-    state
+    state.trace.unwrap_or_default()
 }
 
 /// Assigns one resource of any kind.
 pub(crate) fn resource(
-    world: &mut World<'_>,
+    world: &mut Assignment<'_>,
     state: &mut Assign,
     rid: Rid,
     prefer: Option<Nid>,
@@ -105,13 +132,13 @@ pub(crate) use promote::{add_scores as add_promotion_scores, set_roles};
 
 impl Assign {
     /// Writes down the scores of a resource as they are now.
-    pub fn show(&mut self, world: &World<'_>, stage: &str, rid: Rid) {
+    pub fn show(&mut self, world: &Assignment<'_>, stage: &str, rid: Rid) {
         let Some(trace) = &mut self.trace else { return };
         let rsc = &world.rscs[rid];
         if rsc.orphan {
             return;
         }
-        for (nid, cand) in rsc.allowed.each() {
+        for (nid, cand) in world.choice[rid].allowed.each() {
             if cand.present {
                 trace.push(format!(
                     "{stage}: {} allocation score on {}: {}",
@@ -128,39 +155,5 @@ impl Assign {
         if let Some(trace) = &mut self.trace {
             trace.push(text());
         }
-    }
-}
-
-/// Whether a node can take a resource: it is there, and the resource is welcome.
-pub(crate) fn available(world: &World<'_>, rid: Rid, nid: Nid) -> bool {
-    let cand = world.rscs[rid].allowed[nid];
-    cand.present && cand.score >= 0 && usable(world, nid)
-}
-
-/// Whether a node can take anything.
-pub(crate) fn usable(world: &World<'_>, nid: Nid) -> bool {
-    let node = &world.nodes[nid];
-    if !node.can_run() {
-        return false;
-    }
-    // A guest is as good as what it lives in, a remote node as its connection.
-    match node.connection {
-        Some(connection) if node.is_remote() && !world.in_bundle(connection) => {
-            let rsc = &world.rscs[connection];
-            rsc.next_role != Some(Role::Stopped) || rsc.provisional
-        }
-        _ => true,
-    }
-}
-
-/// The role a resource takes once it has a node.
-pub(crate) fn settle(world: &mut World<'_>, rid: Rid, chosen: Option<Nid>) {
-    let rsc = &mut world.rscs[rid];
-    rsc.provisional = false;
-    rsc.assigned = chosen;
-    if chosen.is_none() {
-        rsc.next_role = Some(Role::Stopped);
-    } else if rsc.next_role.is_none() {
-        rsc.next_role = Some(if rsc.promotable { Role::Unpromoted } else { Role::Started });
     }
 }

@@ -4,37 +4,37 @@ use std::cmp::Ordering;
 
 use rota_cib::constraint::Role;
 
+use super::assignment::Progress;
 use super::sort::merge_sort;
 use super::{Assign, colocate, settle, usable, utilization};
-use crate::assign::Source;
-use crate::model::{Nid, NoQuorum, NodeSort, Placement, Rid, World};
+use crate::assign::{Assignment, Source};
+use crate::model::{Nid, NoQuorum, NodeSort, Placement, Rid};
 use crate::score::INF;
 
 /// Assigns a primitive.
 pub(super) fn assign(
-    world: &mut World<'_>,
+    world: &mut Assignment<'_>,
     state: &mut Assign,
     rid: Rid,
     prefer: Option<Nid>,
 ) -> Option<Nid> {
     if let Some(parent) = world.rscs[rid].parent
-        && !world.rscs[parent].allocating
-        && world.rscs[parent].provisional
+        && world.choice[parent].progress == Progress::Open
     {
         super::resource(world, state, parent, prefer);
     }
-    if !world.rscs[rid].provisional {
-        return world.rscs[rid].assigned;
+    if !world.choice[rid].is_provisional() {
+        return world.choice[rid].assigned;
     }
-    if world.rscs[rid].allocating {
+    if world.choice[rid].progress == Progress::Choosing {
         return None;
     }
-    world.rscs[rid].allocating = true;
+    world.choice[rid].progress = Progress::Choosing;
     // What must be comes before what would be nice, so that as much as possible is kept.
     let dependent = colocate::colocs_as_dependent(world, rid);
     let primary = colocate::colocs_as_primary(world, rid);
     for mandatory in [true, false] {
-        let now = |world: &World<'_>, i: usize| {
+        let now = |world: &Assignment<'_>, i: usize| {
             (world.constraints.colocations[i].score.abs() >= INF) == mandatory
         };
         for &i in &dependent {
@@ -50,29 +50,29 @@ pub(super) fn assign(
             }
         }
     }
-    if world.rscs[rid].next_role == Some(Role::Stopped) {
+    if world.choice[rid].next_role == Some(Role::Stopped) {
         world.ban_all(rid);
     } else if !world.rscs[rid].orphan && target_stopped(world, rid) {
-        world.rscs[rid].next_role = Some(Role::Stopped);
-        world.rscs[rid].next_role_why = "target-role";
+        world.choice[rid].next_role = Some(Role::Stopped);
+
         world.ban_all(rid);
     }
     world.mark(rid, Source::Stopped);
     state.show(world, "pcmk__primitive_assign", rid);
-    if !world.rscs[rid].provisional {
+    if !world.choice[rid].is_provisional() {
         // What it must be with is nowhere.
-        world.rscs[rid].allocating = false;
-        return world.rscs[rid].assigned;
+
+        return world.choice[rid].assigned;
     }
     let prefer = utilization::limit(world, state, rid).or(prefer);
     world.mark(rid, Source::Utilization);
     let chosen = if world.rscs[rid].orphan && world.opts.stop_orphans && world.rscs[rid].managed {
-        world.rscs[rid].next_role = Some(Role::Stopped);
+        world.choice[rid].next_role = Some(Role::Stopped);
         None
     } else if !world.rscs[rid].managed {
         stay(world, rid)
     } else if world.opts.stop_all {
-        world.rscs[rid].next_role = Some(Role::Stopped);
+        world.choice[rid].next_role = Some(Role::Stopped);
         None
     } else if world.rscs[rid].orphan && world.opts.stop_orphans {
         None
@@ -80,33 +80,28 @@ pub(super) fn assign(
         choose(world, state, rid, prefer)
     };
     finish(world, state, rid, chosen);
-    world.rscs[rid].allocating = false;
+
     chosen
 }
 
 /// The target role, own or of what it is part of.
-fn target_stopped(world: &World<'_>, rid: Rid) -> bool {
+fn target_stopped(world: &Assignment<'_>, rid: Rid) -> bool {
     world.rscs[rid].meta.target_role == Some(Role::Stopped)
 }
 
 /// What is not managed stays as it is.
-fn stay(world: &mut World<'_>, rid: Rid) -> Option<Nid> {
-    let rsc = &mut world.rscs[rid];
+fn stay(world: &mut Assignment<'_>, rid: Rid) -> Option<Nid> {
+    let rsc = &world.facts.rscs[rid];
     let place = rsc.running_on.first().copied();
-    rsc.next_role = Some(rsc.role);
-    if place.is_none() {
-        rsc.next_role = Some(Role::Stopped);
-    } else if rsc.failed && rsc.role == Role::Promoted {
-        rsc.next_role = Some(Role::Promoted);
-    }
+    world.choice[rid].next_role = Some(if place.is_some() { rsc.role } else { Role::Stopped });
     place
 }
 
 /// Best first: score, then free capacity, then the emptier node, then where it is, then name, letter
 /// by letter (`node10` before `node2`, as `crm_simulate` has it).
-fn choose(world: &World<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>) -> Option<Nid> {
+fn choose(world: &Assignment<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>) -> Option<Nid> {
     let rsc = &world.rscs[rid];
-    let fits = |nid: Nid| rsc.allowed[nid].effective() >= 0 && usable(world, nid);
+    let fits = |nid: Nid| world.choice[rid].allowed[nid].effective() >= 0 && usable(world, nid);
     if let Some(nid) = prefer
         && fits(nid)
     {
@@ -114,10 +109,10 @@ fn choose(world: &World<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>) -> O
             .nodes
             .ids()
             .filter(|&n| fits(n))
-            .map(|n| rsc.allowed[n].score)
+            .map(|n| world.choice[rid].allowed[n].score)
             .max()
             .unwrap_or(-INF);
-        if rsc.allowed[nid].score >= best {
+        if world.choice[rid].allowed[nid].score >= best {
             return Some(nid);
         }
     }
@@ -131,7 +126,7 @@ fn choose(world: &World<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>) -> O
     // What is being migrated is still where it came from.
     let current = rsc.migration_source.or(rsc.running_on.first().copied());
     let compare = |a: &Nid, b: &Nid| better(world, state, rid, current, *a, *b);
-    let present = |nid: &Nid| rsc.allowed[*nid].present;
+    let present = |nid: &Nid| world.choice[rid].allowed[*nid].present;
     let best: Option<Nid> = match world.opts.placement {
         Placement::Balanced => {
             let mut nodes: Vec<Nid> = state.by_name.iter().copied().filter(present).collect();
@@ -147,9 +142,10 @@ fn choose(world: &World<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>) -> O
         // have been asked for that already.
         (Some(nid), Some(here))
             if !rsc.unique
-                && rsc.allowed[nid].score > 0
+                && world.choice[rid].allowed[nid].score > 0
                 && fits(here)
-                && rsc.allowed[here].score == rsc.allowed[nid].score =>
+                && world.choice[rid].allowed[here].score
+                    == world.choice[rid].allowed[nid].score =>
         {
             Some(here)
         }
@@ -159,7 +155,7 @@ fn choose(world: &World<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>) -> O
 
 /// Which of two nodes is better for a resource; that one is the lesser.
 fn better(
-    world: &World<'_>,
+    world: &Assignment<'_>,
     state: &Assign,
     rid: Rid,
     current: Option<Nid>,
@@ -167,7 +163,7 @@ fn better(
     b: Nid,
 ) -> Ordering {
     let placement = world.opts.placement;
-    let score = |n: Nid| if usable(world, n) { world.rscs[rid].allowed[n].score } else { -INF };
+    let score = |n: Nid| if usable(world, n) { world.choice[rid].allowed[n].score } else { -INF };
     let room = || match placement {
         Placement::Balanced => utilization::compare(&state.capacity[b], &state.capacity[a]),
         Placement::Default | Placement::Utilization | Placement::Minimal => Ordering::Equal,
@@ -175,7 +171,7 @@ fn better(
     let emptier = || match placement {
         Placement::Minimal => Ordering::Equal,
         _ => {
-            let rank = |n: Nid| (world.nodes[n].load, current != Some(n));
+            let rank = |n: Nid| (world.load[n], current != Some(n));
             rank(a).cmp(&rank(b))
         }
     };
@@ -186,9 +182,9 @@ fn better(
 /// Where no node can take it, a guest that will not be there may be the first in line: then what waits
 /// is shown to wait for that guest, as `crm_simulate` does it. It is in line like a node that cannot be
 /// used: by what is assigned to it already, by where the resource is, by name.
-fn absent_guest(world: &World<'_>, rid: Rid, current: Option<Nid>) -> Option<Nid> {
-    let allowed = &world.rscs[rid].allowed;
-    let rank = |n: Nid| (world.nodes[n].load, current != Some(n));
+fn absent_guest(world: &Assignment<'_>, rid: Rid, current: Option<Nid>) -> Option<Nid> {
+    let allowed = &world.choice[rid].allowed;
+    let rank = |n: Nid| (world.load[n], current != Some(n));
     let first = world.nodes.ids().filter(|&n| allowed[n].present).min_by(|&a, &b| {
         let names = || world.nodes[a].name.cmp(&world.nodes[b].name);
         rank(a).cmp(&rank(b)).then_with(names)
@@ -198,63 +194,57 @@ fn absent_guest(world: &World<'_>, rid: Rid, current: Option<Nid>) -> Option<Nid
     let fits = world.opts.placement == Placement::Default || !utilization::is_limited(world, rid);
     let absent = fits
         && node.sort == NodeSort::Guest
-        && !node.unclean
+        && !world.presence[first].unclean
         && !node.standby
         && !node.maintenance
-        && node.connection.is_some_and(|c| world.rscs[c].assigned.is_none());
+        && node.connection.is_some_and(|c| world.choice[c].assigned.is_none());
     (absent && allowed[first].score >= 0).then_some(first)
 }
 
 /// The choice is made: counts, capacity, what follows for guests.
-fn finish(world: &mut World<'_>, state: &mut Assign, rid: Rid, chosen: Option<Nid>) {
+fn finish(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid, chosen: Option<Nid>) {
     settle(world, rid, chosen);
     if let Some(served) = world.rscs[rid].serves {
         // A node whose connection will be there may be used; otherwise it must not.
-        let up = chosen.is_some() && world.rscs[rid].next_role.is_some_and(|r| r > Role::Stopped);
+        let up = chosen.is_some() && world.choice[rid].is_to_run();
         // What is inside a replica has nowhere else to be: that its connection cannot start
         // will keep it down.
         let inside = world.in_bundle(rid);
-        let node = &mut world.nodes[served];
+        let unseen = world.nodes[served].unseen;
+        let presence = &mut world.presence[served];
         if up {
-            node.coming |= !node.online;
-            node.online = true;
-            if node.unseen {
-                node.unclean = false;
+            if !presence.online {
+                world.coming.insert(served);
             }
+            presence.online = true;
+            presence.unclean &= !unseen;
         } else if !inside {
-            node.shutdown = true;
+            presence.shutdown = true;
         }
     }
     if let Some(nid) = chosen {
-        world.nodes[nid].load += 1;
+        world.load[nid] += 1;
         utilization::consume(world, state, rid, nid);
         if world.opts.no_quorum == NoQuorum::Demote
             && !world.quorum
-            && world.rscs[rid].next_role == Some(Role::Promoted)
+            && world.choice[rid].next_role == Some(Role::Promoted)
         {
-            world.rscs[rid].next_role = Some(Role::Unpromoted);
+            world.choice[rid].next_role = Some(Role::Unpromoted);
         }
     }
 }
 
 /// Takes an assignment back (a trial that did not turn out well).
-pub(super) fn undo(world: &mut World<'_>, state: &mut Assign, rid: Rid) {
+pub(super) fn undo(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid) {
     for leaf in world.leaves(rid) {
-        if let Some(nid) = world.rscs[leaf].assigned {
-            world.nodes[nid].load = world.nodes[nid].load.saturating_sub(1);
+        if let Some(nid) = world.choice[leaf].assigned {
+            world.load[nid] = world.load[nid].saturating_sub(1);
             utilization::release(world, state, leaf, nid);
         }
     }
-    let mut all = vec![rid];
-    let mut at = 0;
-    while at < all.len() {
-        all.extend(world.rscs[all[at]].children.clone());
-        at += 1;
-    }
-    for r in all {
-        world.rscs[r].assigned = None;
-        world.rscs[r].provisional = true;
-        world.rscs[r].allocating = false;
-        world.rscs[r].next_role = None;
+    for r in world.tree(rid) {
+        world.choice[r].assigned = None;
+        world.choice[r].progress = Progress::Open;
+        world.choice[r].next_role = None;
     }
 }

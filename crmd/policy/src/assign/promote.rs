@@ -6,24 +6,25 @@ use smol_str::format_smolstr;
 
 use super::Assign;
 use super::colocate::{self, Toward, Wish};
-use crate::model::{Cand, Nid, NoQuorum, Rid, Scores, World};
+use crate::assign::Assignment;
+use crate::model::{Cand, Nid, NoQuorum, Rid, Scores};
 use crate::score::{INF, leading_number, sum, text};
 
 /// An instance goes gladly where it would be promoted.
-pub(crate) fn add_scores(world: &mut World<'_>, clone: Rid) {
+pub(crate) fn add_scores(world: &mut Assignment<'_>, clone: Rid) {
     for child in world.rscs[clone].children.clone() {
         for nid in world.nodes.ids() {
-            if world.rscs[child].allowed[nid].effective() < 0 || !super::usable(world, nid) {
+            if world.choice[child].allowed[nid].effective() < 0 || !super::usable(world, nid) {
                 continue;
             }
             if let Some(score) = promotion_score(world, child, nid)
                 && score > 0
             {
-                let cand = &mut world.rscs[child].allowed[nid];
+                let cand = &mut world.choice[child].allowed[nid];
                 cand.score = sum(cand.score, score);
                 // The instance that is to be promoted chooses first.
-                if world.rscs[child].priority < score {
-                    world.rscs[child].priority = score;
+                if world.choice[child].priority < score {
+                    world.choice[child].priority = score;
                 }
             }
         }
@@ -31,7 +32,7 @@ pub(crate) fn add_scores(world: &mut World<'_>, clone: Rid) {
 }
 
 /// What the agent on a node says of an instance, by a node attribute.
-fn promotion_score(world: &World<'_>, rid: Rid, nid: Nid) -> Option<i32> {
+fn promotion_score(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Option<i32> {
     let rsc = &world.rscs[rid];
     if rsc.is_group() {
         // A plain sum: what one member refuses may weigh less than what another offers.
@@ -55,7 +56,7 @@ fn promotion_score(world: &World<'_>, rid: Rid, nid: Nid) -> Option<i32> {
 ///
 /// It is for the instance that runs there; if none does, for all, once the node was looked at.
 /// An instance of which nothing is known anywhere may go by the scores of all nodes.
-fn applies(world: &World<'_>, rid: Rid, nid: Nid) -> bool {
+fn applies(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     let rsc = &world.rscs[rid];
     if rsc.running_on.contains(&nid) || (rsc.running_on.is_empty() && rsc.known_on.is_empty()) {
         return true;
@@ -77,7 +78,7 @@ fn applies(world: &World<'_>, rid: Rid, nid: Nid) -> bool {
 }
 
 /// Decides the roles of a clone's instances once they have nodes.
-pub(crate) fn set_roles(world: &mut World<'_>, state: &mut Assign, clone: Rid) {
+pub(crate) fn set_roles(world: &mut Assignment<'_>, state: &mut Assign, clone: Rid) {
     let children = world.rscs[clone].children.clone();
     for &child in &children {
         first_score(world, child);
@@ -91,7 +92,7 @@ pub(crate) fn set_roles(world: &mut World<'_>, state: &mut Assign, clone: Rid) {
     for &(score, child) in &order {
         let line = {
             let rsc = &world.rscs[child];
-            match rsc.assigned {
+            match world.choice[child].assigned {
                 Some(n) => format!(
                     "{} promotion score on {}: {}",
                     rsc.id,
@@ -110,18 +111,18 @@ pub(crate) fn set_roles(world: &mut World<'_>, state: &mut Assign, clone: Rid) {
     let mut per_node: rustc_hash::FxHashMap<Nid, usize> = rustc_hash::FxHashMap::default();
     for &(_, child) in &order {
         let rsc = &world.rscs[child];
-        let Some(nid) = rsc.assigned else { continue };
+        let Some(nid) = world.choice[child].assigned else { continue };
         if promoted >= max {
             demoted(world, child);
             continue;
         }
         let count = per_node.entry(nid).or_default();
-        let may = rsc.promotion.is_some_and(|p| p >= 0)
+        let may = world.choice[child].promotion.is_some_and(|p| p >= 0)
             && (*count < node_max || !rsc.managed)
-            && world.rscs[clone].allowed[nid].present
+            && world.choice[clone].allowed[nid].present
             && (rsc.managed || promoted_for_good(world, child))
-            && role_open(rsc.next_role)
-            && rsc.children.iter().all(|&c| world.rscs[c].assigned.is_some())
+            && role_open(world.choice[child].next_role)
+            && rsc.children.iter().all(|&c| world.choice[c].assigned.is_some())
             && !no_promotion(world)
             && world.inside_runs(nid);
         if may {
@@ -139,14 +140,14 @@ pub(crate) fn set_roles(world: &mut World<'_>, state: &mut Assign, clone: Rid) {
 /// A promoted instance that is well keeps its role, whatever one offers that has failed in it, or does not run yet:
 /// nobody knows how old the data of that one are. (A primary came back after a power-cut and took the role from its
 /// successor, since its place was preferred. What had been written since was lost.) One that runs has told its agent.
-fn the_well_first(world: &World<'_>, order: &mut [(i32, Rid)]) {
+fn the_well_first(world: &Assignment<'_>, order: &mut [(i32, Rid)]) {
     let is_promoted = |child: Rid| world.rscs[child].role == Role::Promoted;
     let has_failed = |child: Rid| world.leaves(child).iter().any(|&l| world.rscs[l].failed);
     let is_well = |&(score, child): &(i32, Rid)| {
         score >= 0
             && is_promoted(child)
             && !has_failed(child)
-            && world.rscs[child].assigned.is_some()
+            && world.choice[child].assigned.is_some()
     };
     let Some(last) = order.iter().rposition(is_well) else { return };
     // Stable: nothing else changes places.
@@ -155,7 +156,7 @@ fn the_well_first(world: &World<'_>, order: &mut [(i32, Rid)]) {
         .sort_by_key(|&(_, child)| is_stopped(child) || is_promoted(child) && has_failed(child));
 }
 
-fn no_promotion(world: &World<'_>) -> bool {
+fn no_promotion(world: &Assignment<'_>) -> bool {
     world.opts.no_quorum == NoQuorum::Demote && !world.quorum
 }
 
@@ -164,30 +165,29 @@ fn role_open(role: Option<Role>) -> bool {
     matches!(role, None | Some(Role::Started | Role::Unpromoted | Role::Promoted))
 }
 
-fn set_role(world: &mut World<'_>, rid: Rid, role: Role) {
+fn set_role(world: &mut Assignment<'_>, rid: Rid, role: Role) {
     let rsc = &world.rscs[rid];
-    if rsc.is_primitive() && !rsc.managed && rsc.next_role.is_some() {
+    if rsc.is_primitive() && !rsc.managed && world.choice[rid].next_role.is_some() {
         // It keeps the role it has.
         return;
     }
-    world.rscs[rid].next_role = Some(role);
+    world.choice[rid].next_role = Some(role);
     for child in world.rscs[rid].children.clone() {
-        if world.rscs[child].next_role != Some(Role::Stopped) {
+        if world.choice[child].next_role != Some(Role::Stopped) {
             set_role(world, child, role);
         }
     }
 }
 
 /// Whether something in an instance is promoted and must not be touched.
-fn promoted_for_good(world: &World<'_>, rid: Rid) -> bool {
+fn promoted_for_good(world: &Assignment<'_>, rid: Rid) -> bool {
     let fixed = |r: Rid| !world.rscs[r].managed && world.rscs[r].role == Role::Promoted;
     fixed(rid) || world.rscs[rid].children.iter().any(|&c| fixed(c))
 }
 
-fn demoted(world: &mut World<'_>, rid: Rid) {
-    let rsc = &world.rscs[rid];
+fn demoted(world: &mut Assignment<'_>, rid: Rid) {
     if !promoted_for_good(world, rid)
-        && rsc.next_role.is_none_or(|r| r == Role::Started || r == Role::Promoted)
+        && world.choice[rid].next_role.is_none_or(|r| r == Role::Started || r == Role::Promoted)
     {
         set_role(world, rid, Role::Unpromoted);
     }
@@ -195,13 +195,13 @@ fn demoted(world: &mut World<'_>, rid: Rid) {
 
 /// How gladly each instance is promoted, all in all: its own score, what its node is worth to
 /// the clone, and the wishes of those who want to be with the promoted instance.
-fn rank(world: &World<'_>, state: &mut Assign, clone: Rid) -> Vec<(i32, Rid)> {
+fn rank(world: &Assignment<'_>, state: &mut Assign, clone: Rid) -> Vec<(i32, Rid)> {
     let bundle = world.rscs[clone].parent.filter(|&p| world.rscs[p].is_bundle());
-    let mut worth = world.rscs[clone].allowed.clone();
+    let mut worth = world.choice[clone].allowed.clone();
     let children = world.ranked.get(&clone).unwrap_or(&world.rscs[clone].children).clone();
-    let own = |child: Rid| world.rscs[child].promotion.unwrap_or(-INF);
+    let own = |child: Rid| world.choice[child].promotion.unwrap_or(-INF);
     for &child in &children {
-        if let Some(nid) = world.rscs[child].assigned
+        if let Some(nid) = world.choice[child].assigned
             && own(child) >= 0
             && worth[nid].present
         {
@@ -212,7 +212,7 @@ fn rank(world: &World<'_>, state: &mut Assign, clone: Rid) -> Vec<(i32, Rid)> {
     let mut outside: Scores = match bundle {
         Some(_) => {
             let mut hosts: Scores = world.nodes.map(|_| Cand::OPEN);
-            for nid in children.iter().filter_map(|&c| world.rscs[c].assigned) {
+            for nid in children.iter().filter_map(|&c| world.choice[c].assigned) {
                 let host = &mut hosts[world.host_of(nid)];
                 host.score = sum(host.score, worth[nid].score);
             }
@@ -237,7 +237,7 @@ fn rank(world: &World<'_>, state: &mut Assign, clone: Rid) -> Vec<(i32, Rid)> {
     state.merging[owner] = false;
     let total = |child: Rid| {
         let score = own(child);
-        let Some(nid) = world.rscs[child].assigned else { return score };
+        let Some(nid) = world.choice[child].assigned else { return score };
         if promoted_for_good(world, child) {
             return INF;
         }
@@ -249,18 +249,19 @@ fn rank(world: &World<'_>, state: &mut Assign, clone: Rid) -> Vec<(i32, Rid)> {
     children.iter().map(|&c| (total(c), c)).collect()
 }
 
-fn first_score(world: &mut World<'_>, child: Rid) {
+fn first_score(world: &mut Assignment<'_>, child: Rid) {
     let rsc = &world.rscs[child];
-    let Some(nid) = rsc.assigned else {
-        world.rscs[child].promotion = None;
+    let Some(nid) = world.choice[child].assigned else {
+        world.choice[child].promotion = None;
         return;
     };
     let target = rsc.meta.target_role;
     let stopped = |r: &Rid| {
         let member = &world.rscs[*r];
-        member.next_role == Some(Role::Stopped) && member.meta.target_role == Some(Role::Stopped)
+        world.choice[*r].next_role == Some(Role::Stopped)
+            && member.meta.target_role == Some(Role::Stopped)
     };
-    let score = match rsc.next_role {
+    let score = match world.choice[child].next_role {
         Some(Role::Stopped) => -INF,
         // A group of which a member shall be stopped is not promoted.
         _ if rsc.children.iter().any(stopped) => -INF,
@@ -269,16 +270,16 @@ fn first_score(world: &mut World<'_>, child: Rid) {
         _ => promotion_score(world, child, nid).unwrap_or(-1),
     };
     let score = if promoted_for_good(world, child) { INF } else { score };
-    world.rscs[child].promotion = Some(score);
+    world.choice[child].promotion = Some(score);
 }
 
 /// Location and colocation constraints about the promoted role.
-fn by_constraints(world: &mut World<'_>, state: &mut Assign, clone: Rid, child: Rid) {
-    let Some(inside) = world.rscs[child].assigned else { return };
+fn by_constraints(world: &mut Assignment<'_>, state: &mut Assign, clone: Rid, child: Rid) {
+    let Some(inside) = world.choice[child].assigned else { return };
     // An instance in a container is where the container is.
     let nid = world.host_of(inside);
     let bundle = world.rscs[clone].parent.filter(|&p| world.rscs[p].is_bundle());
-    if world.rscs[child].promotion.is_none_or(|p| p <= -INF) {
+    if world.choice[child].promotion.is_none_or(|p| p <= -INF) {
         return;
     }
     let mut gain = 0;
@@ -293,11 +294,11 @@ fn by_constraints(world: &mut World<'_>, state: &mut Assign, clone: Rid, child: 
             }
         }
     }
-    let base = world.rscs[child].promotion.unwrap_or(0);
+    let base = world.choice[child].promotion.unwrap_or(0);
     let wanted = sum(base, gain);
     // A ticket that is missing matters where the instance would be promoted at all.
     let barred = wanted >= 0 && world.no_promotion.contains(&child);
-    world.rscs[child].promotion = Some(if barred { -INF } else { wanted });
+    world.choice[child].promotion = Some(if barred { -INF } else { wanted });
     // Where those are with whom it is to be.
     let as_dependent: Vec<usize> = colocate::colocs_as_dependent(world, clone)
         .into_iter()

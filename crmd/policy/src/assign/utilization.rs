@@ -7,16 +7,17 @@ use rota_cib::Text;
 use super::Assign;
 use super::colocate::{self, Affects};
 use super::sort::merge_sort;
-use crate::model::{Coloc, Kind, Nid, Placement, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Coloc, Kind, Nid, Placement, Rid};
 use crate::score::{INF, leading_number};
 
 /// Top-level resources in the order of their assignment: by priority; where capacity counts,
 /// then by how much they want to stay where they are, then by how much they want each node, the
 /// best node first ("Pacemaker Explained", "Utilization and placement strategy").
-pub(super) fn order(world: &World<'_>, state: &mut Assign) -> Vec<Rid> {
+pub(super) fn order(world: &Assignment<'_>, state: &mut Assign) -> Vec<Rid> {
     let mut order = world.top.clone();
     if world.opts.placement == Placement::Default {
-        order.sort_by_key(|&rid| -world.rscs[rid].priority);
+        order.sort_by_key(|&rid| -world.choice[rid].priority);
         return order;
     }
     let nodes = best_first(world, state);
@@ -24,13 +25,13 @@ pub(super) fn order(world: &World<'_>, state: &mut Assign) -> Vec<Rid> {
         let wanted = colocate::wanted(world, state, rid);
         let here = current(world, rid).map_or(INF, |n| -wanted[n]);
         let each: Vec<i32> = nodes.iter().map(|&n| -wanted[n]).collect();
-        (-world.rscs[rid].priority, here, each)
+        (-world.choice[rid].priority, here, each)
     });
     order
 }
 
 /// Where a resource, or the first of its members that runs, is now.
-fn current(world: &World<'_>, rid: Rid) -> Option<Nid> {
+fn current(world: &Assignment<'_>, rid: Rid) -> Option<Nid> {
     let own = world.rscs[rid].running_on.first().copied();
     own.or_else(|| {
         world.leaves(rid).iter().find_map(|&l| world.rscs[l].running_on.first().copied())
@@ -38,7 +39,7 @@ fn current(world: &World<'_>, rid: Rid) -> Option<Nid> {
 }
 
 /// Nodes that can be used first, those with more room before others, then by name.
-fn best_first(world: &World<'_>, state: &Assign) -> Vec<Nid> {
+fn best_first(world: &Assignment<'_>, state: &Assign) -> Vec<Nid> {
     let mut nodes: Vec<Nid> = world.nodes.ids().collect();
     nodes.sort_by(|&a, &b| world.nodes[a].name.cmp(&world.nodes[b].name));
     merge_sort(&mut nodes, &|&a, &b| {
@@ -54,7 +55,7 @@ fn best_first(world: &World<'_>, state: &Assign) -> Vec<Nid> {
 
 /// What a primitive needs of its node. What runs in a container of a bundle needs it of the node
 /// that the container is on.
-fn needs(world: &World<'_>, rid: Rid) -> Vec<(Text, i64)> {
+fn needs(world: &Assignment<'_>, rid: Rid) -> Vec<(Text, i64)> {
     let rsc = &world.rscs[rid];
     if rsc.container.is_some_and(|c| world.in_bundle(c)) {
         return Vec::new();
@@ -64,11 +65,11 @@ fn needs(world: &World<'_>, rid: Rid) -> Vec<(Text, i64)> {
 }
 
 /// Whether a resource needs capacity.
-pub(super) fn is_limited(world: &World<'_>, rid: Rid) -> bool {
+pub(super) fn is_limited(world: &Assignment<'_>, rid: Rid) -> bool {
     needs(world, rid).iter().any(|(_, n)| *n > 0)
 }
 
-fn configured_needs(world: &World<'_>, rid: Rid) -> Vec<(Text, i64)> {
+fn configured_needs(world: &Assignment<'_>, rid: Rid) -> Vec<(Text, i64)> {
     world.conf(rid).map_or_else(Vec::new, |conf| {
         conf.utilization
             .iter()
@@ -105,7 +106,7 @@ pub(super) fn compare(a: &[(Text, i64)], b: &[(Text, i64)]) -> Ordering {
 /// Takes nodes out that have not enough left: for all that must be together if that fits
 /// anywhere, else for the resource alone. In that case the node that has most left is given: as many
 /// as possible shall find a place beside it.
-pub(super) fn limit(world: &mut World<'_>, state: &Assign, rid: Rid) -> Option<Nid> {
+pub(super) fn limit(world: &mut Assignment<'_>, state: &Assign, rid: Rid) -> Option<Nid> {
     if world.opts.placement == Placement::Default {
         return None;
     }
@@ -125,7 +126,7 @@ pub(super) fn limit(world: &mut World<'_>, state: &Assign, rid: Rid) -> Option<N
     for &nid in &open {
         let enough = if !roomy.is_empty() { roomy.contains(&nid) } else { fits(nid, &own) };
         if !enough {
-            world.rscs[rid].allowed[nid].score = -INF;
+            world.choice[rid].allowed[nid].score = -INF;
         }
     }
     let more = |a: Nid, b: Nid| compare(&state.capacity[a], &state.capacity[b]).is_gt();
@@ -149,7 +150,7 @@ fn total(parts: impl Iterator<Item = Vec<(Text, i64)>>) -> Vec<(Text, i64)> {
 ///
 /// Of a clone that others must be with, one instance counts; who must be with a clone need not
 /// be with any given instance of it.
-fn needs_with_others(world: &World<'_>, rid: Rid) -> Vec<(Rid, Vec<(Text, i64)>)> {
+fn needs_with_others(world: &Assignment<'_>, rid: Rid) -> Vec<(Rid, Vec<(Text, i64)>)> {
     let mut found = Vec::new();
     let mut seen = rustc_hash::FxHashSet::default();
     let mut todo = vec![rid];
@@ -185,27 +186,27 @@ fn needs_with_others(world: &World<'_>, rid: Rid) -> Vec<(Rid, Vec<(Text, i64)>)
             }
         }
     }
-    found.retain(|&r| world.rscs[r].provisional);
+    found.retain(|&r| world.choice[r].is_provisional());
     found.into_iter().map(|r| (r, needs(world, r))).collect()
 }
 
 /// Whether two resources will have to be in one place.
-fn must(world: &World<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) -> bool {
+fn must(world: &Assignment<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) -> bool {
     coloc.score >= INF
         && colocate::affects(world, dependent, primary, coloc, true) == Affects::Location
 }
 
 /// The node has less now.
-pub(super) fn consume(world: &World<'_>, state: &mut Assign, rid: Rid, nid: Nid) {
+pub(super) fn consume(world: &Assignment<'_>, state: &mut Assign, rid: Rid, nid: Nid) {
     change(world, state, rid, nid, -1);
 }
 
 /// The node has more again.
-pub(super) fn release(world: &World<'_>, state: &mut Assign, rid: Rid, nid: Nid) {
+pub(super) fn release(world: &Assignment<'_>, state: &mut Assign, rid: Rid, nid: Nid) {
     change(world, state, rid, nid, 1);
 }
 
-fn change(world: &World<'_>, state: &mut Assign, rid: Rid, nid: Nid, sign: i64) {
+fn change(world: &Assignment<'_>, state: &mut Assign, rid: Rid, nid: Nid, sign: i64) {
     if world.opts.placement == Placement::Default {
         return;
     }

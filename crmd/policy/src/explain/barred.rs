@@ -50,7 +50,8 @@ impl Causes<'_, '_> {
         let with = &self.world.rscs[other].id;
         let leaf = self.world.leaves(other).first().copied().unwrap_or(other);
         let moves = !self.world.rscs[leaf].running_on.is_empty()
-            && self.world.rscs[leaf].assigned != self.world.rscs[leaf].running_on.first().copied();
+            && self.world.choice[leaf].assigned
+                != self.world.rscs[leaf].running_on.first().copied();
         if leaf != rid && moves && company > 0 {
             let further = self.own(leaf, Verb::Stop, None, None, company - 1)?;
             let moves = self.movement(other);

@@ -14,7 +14,7 @@ impl Causes<'_, '_> {
     /// What keeps a resource that has a node from being started there.
     pub fn start_blocked(&self, rid: Rid) -> Option<Fact> {
         let rsc = &self.world.rscs[rid];
-        let there = rsc.assigned.filter(|_| !rsc.blocked)?;
+        let there = self.world.choice[rid].assigned.filter(|_| !rsc.blocked)?;
         let blocked = |verb| {
             let aid = self.acts.find(rid, verb, Some(there))?;
             let act = &self.acts.acts[aid];
@@ -87,7 +87,7 @@ impl Causes<'_, '_> {
         // What stops a resource does not keep it from being stopped.
         match whole.into_iter().find(|fact| starts || !stops(&fact.reason)) {
             Some(fact) => format_smolstr!("{id}: {}", fact.text),
-            None if self.world.rscs[leaf].assigned.is_none() => {
+            None if self.world.choice[leaf].assigned.is_none() => {
                 let about = About { resource: id, node: "" };
                 let words = words::words(&whole::no_node(self.world, leaf), None, about);
                 format_smolstr!("{id}: {words}")

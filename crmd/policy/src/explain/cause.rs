@@ -7,7 +7,8 @@ use smol_str::format_smolstr;
 use super::reason::{Fact, Reason};
 use super::{compare, definition, facts, failure, promotion, whole};
 use crate::act::actions::{Actions, Aid, Verb};
-use crate::model::{Nid, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Nid, Rid};
 
 /// How many steps back are followed.
 const STEPS: usize = 24;
@@ -33,7 +34,7 @@ impl Origin {
 /// Finds causes in a finished plan.
 pub(crate) struct Causes<'w, 'a> {
     /// The tables as they were left.
-    pub world: &'w World<'a>,
+    pub world: &'w Assignment<'a>,
     /// All actions that were weighed.
     pub acts: &'w Actions,
     /// The configuration as it was, to say what changed.
@@ -155,14 +156,14 @@ impl Causes<'_, '_> {
         company: usize,
     ) -> Option<Origin> {
         let (world, rsc) = (self.world, &self.world.rscs[rid]);
-        let next = rsc.next_role.unwrap_or(Role::Stopped);
-        let there = rsc.assigned.filter(|_| next > Role::Stopped);
+        let next = world.choice[rid].next_role.unwrap_or(Role::Stopped);
+        let there = world.choice[rid].assigned.filter(|_| next > Role::Stopped);
         let ending = matches!(verb, Verb::Stop | Verb::Demote);
         let here = match node.filter(|n| ending && rsc.running_on.contains(n)) {
             Some(nid) => Some(nid),
             None => rsc.running_on.first().copied(),
         };
-        if let Some(here) = here.filter(|&n| world.nodes[n].unclean) {
+        if let Some(here) = here.filter(|&n| world.presence[n].unclean) {
             return Some(Origin::at_once(facts::states(world, here).into_iter().next()?));
         }
         let Some(here) = here else {
@@ -190,7 +191,7 @@ impl Causes<'_, '_> {
         if verb == Verb::Reload || self.acts.all(rid, Verb::Start).into_iter().any(redefined) {
             return Some(Origin::at_once(self.definition(rid, node)));
         }
-        if rsc.failed || rsc.stop_required {
+        if rsc.failed || self.acts.must_stop(world, rid) {
             return Some(Origin::at_once(self.failed(rid, here)));
         }
         self.role_change(rid, verb, next, company)
@@ -249,7 +250,7 @@ impl Causes<'_, '_> {
         if !matches!(verb, Verb::Start | Verb::Promote) {
             return None;
         }
-        let there = self.world.rscs[rid].assigned?;
+        let there = self.world.choice[rid].assigned?;
         // Found dead by its monitor where it was.
         let failure = failure::find(self.world, rid, there)
             .filter(|f| f.operation == "monitor" && f.rc == 7 && f.interval_ms > 0);
@@ -271,7 +272,7 @@ impl Causes<'_, '_> {
                     l != rid
                         && other.conf_id == rsc.conf_id
                         && other.role == Role::Promoted
-                        && other.next_role != Some(Role::Promoted)
+                        && world.choice[l].next_role != Some(Role::Promoted)
                 });
                 let Some(loser) = loser.filter(|_| company > 0) else {
                     return Some(Origin::at_once(Reason::NotPromoted));

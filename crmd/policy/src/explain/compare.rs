@@ -5,7 +5,8 @@ use smol_str::format_smolstr;
 
 use super::facts::{about, with_depth};
 use super::reason::{Fact, Reason};
-use crate::model::{Nid, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Nid, Rid};
 
 /// How many differences are told.
 const TOLD: usize = 4;
@@ -21,11 +22,11 @@ fn alike(a: &Fact, b: &Fact) -> bool {
 }
 
 /// That another node has the higher score, and what makes the difference.
-pub(super) fn better(world: &World<'_>, rid: Rid, from: Nid, to: Nid) -> Option<Fact> {
+pub(super) fn better(world: &Assignment<'_>, rid: Rid, from: Nid, to: Nid) -> Option<Fact> {
     if from == to {
         return None;
     }
-    let score = |nid: Nid| world.rscs[rid].allowed[nid].effective();
+    let score = |nid: Nid| world.choice[rid].allowed[nid].effective();
     let name = |nid: Nid| world.nodes[nid].name.clone();
     let (here, there) = (with_depth(world, rid, from, 0), with_depth(world, rid, to, 0));
     // What counts the same on both makes no difference.

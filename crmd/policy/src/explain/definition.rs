@@ -7,12 +7,13 @@ use rota_cib::status::OperationRecord;
 use rota_cib::{Config, Text};
 use smol_str::format_smolstr;
 
-use crate::model::{Nid, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Nid, Rid};
 use crate::values::Pairs;
 
 /// The changes, such as `ip 10.0.0.1 -> 10.0.0.2`; secrets without their values.
 pub(super) fn changes(
-    world: &World<'_>,
+    world: &Assignment<'_>,
     before: Option<&Config>,
     rid: Rid,
     node: Option<Nid>,
@@ -53,7 +54,7 @@ pub(super) fn changes(
     narrowed(op, &now, &hidden)
 }
 
-fn params(world: &World<'_>, rid: Rid, nid: Nid) -> Pairs {
+fn params(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Pairs {
     let Some(conf) = world.conf(rid) else { return Pairs::new() };
     let mut pairs = conf.fixed_params.clone();
     let context = crate::values::Context {

@@ -158,13 +158,13 @@ impl Causes<'_, '_> {
         if !rsc.is_primitive() {
             return None;
         }
-        let next = rsc.next_role.unwrap_or(Role::Stopped);
+        let next = self.world.choice[rid].next_role.unwrap_or(Role::Stopped);
         let stays_down = next <= Role::Stopped && rsc.running_on.is_empty();
         let spare = rsc.anonymous
             && self.world.instance_owner(rid).is_some_and(|clone| {
                 let leaves = self.world.leaves(clone);
                 let alike = |l: &Rid| self.world.rscs[*l].conf_id == rsc.conf_id;
-                let active = |l: Rid| self.world.rscs[l].assigned.is_some();
+                let active = |l: Rid| self.world.choice[l].assigned.is_some();
                 let mut alike = leaves.into_iter().filter(alike);
                 alike.clone().any(active) || alike.next() != Some(rid)
             });

@@ -8,26 +8,28 @@ use smol_str::format_smolstr;
 use super::reason::{Fact, NodeState, Reason};
 use super::words::About;
 use super::{compare, failure, whole};
-use crate::assign::{Entry, Source, colocs_as_dependent, fail_count, is_ignored, usable};
-use crate::model::{Health, Kind, LocationC, Nid, Rid, World};
+use crate::assign::{
+    Assignment, Entry, Source, colocs_as_dependent, fail_count, is_ignored, usable,
+};
+use crate::model::{Health, Kind, LocationC, Nid, Rid};
 use crate::score::INF;
 
 /// How far "because" goes from resource to resource.
 const DEPTH: usize = 4;
 
 /// The names for words about a resource on a node.
-pub(super) fn about<'w>(world: &'w World<'_>, rid: Rid, nid: Nid) -> About<'w> {
+pub(super) fn about<'w>(world: &'w Assignment<'_>, rid: Rid, nid: Nid) -> About<'w> {
     let rsc = &world.rscs[rid];
     let resource = if rsc.anonymous { &rsc.conf_id } else { &rsc.id };
     About { resource, node: &world.nodes[nid].name }
 }
 
 /// Everything that counts, the strongest first.
-pub(super) fn of(world: &World<'_>, rid: Rid, nid: Nid) -> Vec<Fact> {
+pub(super) fn of(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Vec<Fact> {
     with_depth(world, rid, nid, DEPTH)
 }
 
-pub(super) fn with_depth(world: &World<'_>, rid: Rid, nid: Nid, depth: usize) -> Vec<Fact> {
+pub(super) fn with_depth(world: &Assignment<'_>, rid: Rid, nid: Nid, depth: usize) -> Vec<Fact> {
     let mut found = Found { world, rid, nid, facts: Vec::new() };
     for reason in states(world, nid) {
         found.push(reason, None);
@@ -62,14 +64,14 @@ pub(super) fn bars(fact: &Fact) -> bool {
 }
 
 /// Why a node can run nothing, all that applies.
-pub(super) fn states(world: &World<'_>, nid: Nid) -> Vec<Reason> {
+pub(super) fn states(world: &Assignment<'_>, nid: Nid) -> Vec<Reason> {
     let node = &world.nodes[nid];
     let mut states = Vec::new();
-    if node.unclean {
+    if world.presence[nid].unclean {
         states.push(NodeState::Unclean);
-    } else if node.shutdown && node.online && !node.is_remote() {
+    } else if world.presence[nid].shutdown && world.presence[nid].online && !node.is_remote() {
         states.push(NodeState::Leaving);
-    } else if !node.online && !node.pending {
+    } else if !world.presence[nid].online && !node.pending {
         states.push(if node.is_remote() { NodeState::Unconnected } else { NodeState::Offline });
     } else if node.pending {
         states.push(NodeState::Joining);
@@ -86,7 +88,7 @@ pub(super) fn states(world: &World<'_>, nid: Nid) -> Vec<Reason> {
         states.push(NodeState::Unconnected);
     }
     let why = |state| match state {
-        NodeState::Unclean => node.fence_reason.as_deref().map(Text::from),
+        NodeState::Unclean => world.presence[nid].fence_reason.as_deref().map(Text::from),
         _ => None,
     };
     let reason = |state| Reason::Node { node: node.name.clone(), state, why: why(state) };
@@ -94,13 +96,15 @@ pub(super) fn states(world: &World<'_>, nid: Nid) -> Vec<Reason> {
 }
 
 /// Where a resource will be as seen from a node: of a clone, here if any of it is here.
-pub(super) fn place_of(world: &World<'_>, rid: Rid, seen_from: Nid) -> Option<Nid> {
+pub(super) fn place_of(world: &Assignment<'_>, rid: Rid, seen_from: Nid) -> Option<Nid> {
     match &world.rscs[rid].kind {
-        Kind::Primitive => world.rscs[rid].assigned,
-        Kind::Group { .. } => world.rscs[rid].children.iter().find_map(|&c| world.rscs[c].assigned),
+        Kind::Primitive => world.choice[rid].assigned,
+        Kind::Group { .. } => {
+            world.rscs[rid].children.iter().find_map(|&c| world.choice[c].assigned)
+        }
         Kind::Clone(_) | Kind::Bundle(_) => {
             let places: Vec<Nid> =
-                world.leaves(rid).iter().filter_map(|&l| world.rscs[l].assigned).collect();
+                world.leaves(rid).iter().filter_map(|&l| world.choice[l].assigned).collect();
             places.iter().copied().find(|&p| p == seen_from).or(places.first().copied())
         }
     }
@@ -108,12 +112,12 @@ pub(super) fn place_of(world: &World<'_>, rid: Rid, seen_from: Nid) -> Option<Ni
 
 /// Whether what is said of `of` counts for `rid`: itself or what contains it. A group speaks
 /// through its first member.
-pub(super) fn speaks_for(world: &World<'_>, of: Rid, rid: Rid) -> bool {
+pub(super) fn speaks_for(world: &Assignment<'_>, of: Rid, rid: Rid) -> bool {
     speakers(world, rid).contains(&of)
 }
 
 /// A resource and what contains it, as far as it speaks for it.
-fn speakers(world: &World<'_>, rid: Rid) -> Vec<Rid> {
+fn speakers(world: &Assignment<'_>, rid: Rid) -> Vec<Rid> {
     let mut found = vec![rid];
     let mut at = rid;
     while let Some(parent) = world.rscs[at].parent {
@@ -129,7 +133,7 @@ fn speakers(world: &World<'_>, rid: Rid) -> Vec<Rid> {
 }
 
 /// A location constraint with the names that people gave it.
-pub(super) fn location_reason(world: &World<'_>, location: &LocationC, score: i32) -> Reason {
+pub(super) fn location_reason(world: &Assignment<'_>, location: &LocationC, score: i32) -> Reason {
     let configured = world.cib.config.constraints.iter().find_map(|c| match c {
         Constraint::Location(l) if l.id == location.id => Some(l),
         _ => None,
@@ -155,7 +159,7 @@ fn effect(entry: &Entry) -> i32 {
 }
 
 struct Found<'w, 'a> {
-    world: &'w World<'a>,
+    world: &'w Assignment<'a>,
     rid: Rid,
     nid: Nid,
     facts: Vec<Fact>,
@@ -194,18 +198,16 @@ impl Found<'_, '_> {
 
     fn failures(&mut self) {
         let world = self.world;
-        if let Some(ledger) = &world.ledger {
-            let nid = self.nid;
-            for ban in ledger.bans().iter().filter(|ban| ban.nid == nid) {
-                if speaks_for(world, ban.rid, self.rid) {
-                    let failure = self.failure(ban.rid);
-                    let consequence = Text::new_static(match ban.why {
-                        "stop-failed" => "it could not be stopped",
-                        "hard-error" => "it cannot run there as it is",
-                        other => other,
-                    });
-                    self.push(Reason::Failed { failure, consequence }, Some(-INF));
-                }
+        let nid = self.nid;
+        for ban in world.constraints.bans.iter().filter(|ban| ban.nid == nid) {
+            if speaks_for(world, ban.rid, self.rid) {
+                let failure = self.failure(ban.rid);
+                let consequence = Text::new_static(match ban.why {
+                    "stop-failed" => "it could not be stopped",
+                    "hard-error" => "it cannot run there as it is",
+                    other => other,
+                });
+                self.push(Reason::Failed { failure, consequence }, Some(-INF));
             }
         }
         let alike = match world.rscs[self.rid].anonymous {
@@ -311,7 +313,7 @@ impl Found<'_, '_> {
     fn others(&mut self) {
         let world = self.world;
         let rsc = &world.rscs[self.rid];
-        if !rsc.allowed[self.nid].present {
+        if !world.choice[self.rid].allowed[self.nid].present {
             let reason = if world.opts.symmetric { Reason::Unsuitable } else { Reason::OptIn };
             self.push(reason, None);
         }
@@ -364,18 +366,18 @@ impl Found<'_, '_> {
 }
 
 /// Why nothing can be with a resource although it is here.
-fn blocked_here(world: &World<'_>, rid: Rid, nid: Nid) -> Vec<Fact> {
+fn blocked_here(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Vec<Fact> {
     let mut leaves = world.leaves(rid).into_iter();
-    let here = leaves.find(|&l| world.rscs[l].assigned == Some(nid) && world.rscs[l].blocked);
+    let here = leaves.find(|&l| world.choice[l].assigned == Some(nid) && world.rscs[l].blocked);
     here.map_or_else(Vec::new, |leaf| whole::of(world, leaf))
 }
 
 /// Why a resource is not on a node, nothing but what decides.
-fn not_here(world: &World<'_>, rid: Rid, nid: Nid, depth: usize) -> Vec<Fact> {
+fn not_here(world: &Assignment<'_>, rid: Rid, nid: Nid, depth: usize) -> Vec<Fact> {
     let leaf = world.leaves(rid).first().copied().unwrap_or(rid);
     let rsc = &world.rscs[leaf];
     let fixed = rsc.blocked || !rsc.managed;
-    if fixed || rsc.next_role.unwrap_or(Role::Stopped) == Role::Stopped {
+    if fixed || world.choice[leaf].next_role.unwrap_or(Role::Stopped) == Role::Stopped {
         let facts = whole::of(world, leaf);
         if !facts.is_empty() {
             return facts;
@@ -384,7 +386,7 @@ fn not_here(world: &World<'_>, rid: Rid, nid: Nid, depth: usize) -> Vec<Fact> {
     let mut facts = with_depth(world, leaf, nid, depth);
     facts.retain(bars);
     if facts.is_empty()
-        && let Some(there) = world.rscs[leaf].assigned
+        && let Some(there) = world.choice[leaf].assigned
     {
         facts.extend(compare::better(world, leaf, nid, there));
     }

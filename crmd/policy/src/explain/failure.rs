@@ -4,7 +4,8 @@ use rota_cib::Text;
 use rota_cib::status::OperationRecord;
 use serde::Serialize;
 
-use crate::model::{Nid, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Nid, Rid};
 
 /// An operation that did not end as it should.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -72,7 +73,7 @@ fn exit_word(rc: i32) -> &'static str {
 }
 
 /// The latest failure of a resource on a node that its history holds.
-pub(super) fn find(world: &World<'_>, rid: Rid, nid: Nid) -> Option<Failure> {
+pub(super) fn find(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Option<Failure> {
     let histories = world.records.iter().filter(|(r, n, _)| *r == rid && *n == nid);
     let failed = histories
         .flat_map(|(_, _, h)| h.operations.iter().map(move |op| (h, op)))
@@ -93,7 +94,7 @@ pub(super) fn find(world: &World<'_>, rid: Rid, nid: Nid) -> Option<Failure> {
 }
 
 /// The same on any node, those where it is active first.
-pub(super) fn anywhere(world: &World<'_>, rid: Rid) -> Option<Failure> {
+pub(super) fn anywhere(world: &Assignment<'_>, rid: Rid) -> Option<Failure> {
     let here = world.rscs[rid].running_on.iter().copied();
     here.chain(world.nodes.ids()).find_map(|nid| find(world, rid, nid))
 }

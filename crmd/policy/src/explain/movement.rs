@@ -26,8 +26,8 @@ impl Causes<'_, '_> {
             };
         }
         let name = |nid: Nid| &world.nodes[nid].name;
-        let next = rsc.next_role.unwrap_or(Role::Stopped);
-        let there = rsc.assigned.filter(|_| next > Role::Stopped);
+        let next = world.choice[rid].next_role.unwrap_or(Role::Stopped);
+        let there = world.choice[rid].assigned.filter(|_| next > Role::Stopped);
         let here = there.filter(|t| rsc.running_on.contains(t)).or(rsc.running_on.first().copied());
         let happens = |verb| self.acts.all(rid, verb).iter().any(|&a| self.acts.happens(a));
         match (here, there) {

@@ -5,11 +5,11 @@ use smol_str::format_smolstr;
 
 use super::facts::{about, location_reason, place_of};
 use super::reason::{Fact, Reason};
-use crate::assign::{colocs_as_dependent, colocs_as_primary};
-use crate::model::{Nid, Rid, World};
+use crate::assign::{Assignment, colocs_as_dependent, colocs_as_primary};
+use crate::model::{Nid, Rid};
 
 /// The instance of a clone that a primitive is, or is in.
-pub(super) fn instance_of(world: &World<'_>, clone: Rid, leaf: Rid) -> Rid {
+pub(super) fn instance_of(world: &Assignment<'_>, clone: Rid, leaf: Rid) -> Rid {
     let mut at = leaf;
     while let Some(parent) = world.rscs[at].parent {
         if parent == clone {
@@ -21,14 +21,14 @@ pub(super) fn instance_of(world: &World<'_>, clone: Rid, leaf: Rid) -> Rid {
 }
 
 /// How gladly an instance would be promoted where it is, all in all; none if not at all.
-pub(super) fn total(world: &World<'_>, clone: Rid, leaf: Rid) -> Option<i32> {
+pub(super) fn total(world: &Assignment<'_>, clone: Rid, leaf: Rid) -> Option<i32> {
     let instance = instance_of(world, clone, leaf);
     let ranked = world.ledger.as_ref().and_then(|ledger| ledger.promotion_of(instance));
-    ranked.or(world.rscs[instance].promotion)
+    ranked.or(world.choice[instance].promotion)
 }
 
 /// What that total is made of, as far as it is about the promoted role alone.
-pub(super) fn facts(world: &World<'_>, clone: Rid, leaf: Rid, nid: Nid) -> Vec<Fact> {
+pub(super) fn facts(world: &Assignment<'_>, clone: Rid, leaf: Rid, nid: Nid) -> Vec<Fact> {
     let mut facts = Vec::new();
     let mut push = |reason, score| facts.push(Fact::new(reason, score, about(world, leaf, nid)));
     let rsc = &world.rscs[leaf];
@@ -82,13 +82,15 @@ pub(super) fn facts(world: &World<'_>, clone: Rid, leaf: Rid, nid: Nid) -> Vec<F
 }
 
 /// That another instance has the better claim to the promoted role; none if none is promoted.
-pub(super) fn better(world: &World<'_>, clone: Rid, leaf: Rid) -> Option<Reason> {
+pub(super) fn better(world: &Assignment<'_>, clone: Rid, leaf: Rid) -> Option<Reason> {
     let rsc = &world.rscs[leaf];
     let winner = world.leaves(clone).into_iter().find(|&other| {
         let o = &world.rscs[other];
-        other != leaf && o.conf_id == rsc.conf_id && o.next_role == Some(Role::Promoted)
+        other != leaf
+            && o.conf_id == rsc.conf_id
+            && world.choice[other].next_role == Some(Role::Promoted)
     })?;
-    let name = |rid: Rid| world.rscs[rid].assigned.map(|n| world.nodes[n].name.clone());
+    let name = |rid: Rid| world.choice[rid].assigned.map(|n| world.nodes[n].name.clone());
     let score = |rid: Rid| total(world, clone, rid).unwrap_or(-crate::score::INF);
     Some(Reason::BetterPromoted {
         clone: world.rscs[clone].conf_id.clone(),

@@ -4,7 +4,8 @@ use rota_cib::Text;
 use rota_cib::constraint::Role;
 
 use super::Explained;
-use crate::model::{Kind, Nid, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Kind, Nid, Rid};
 
 /// Something to be explained: a primitive, or all instances of one in an anonymous clone.
 #[derive(Clone, Debug)]
@@ -18,35 +19,35 @@ pub(super) struct Target {
 }
 
 impl Target {
-    fn one(world: &World<'_>, rid: Rid) -> Self {
+    fn one(world: &Assignment<'_>, rid: Rid) -> Self {
         Self { name: world.rscs[rid].id.clone(), leaves: vec![rid], owner: owner(world, rid) }
     }
 
     /// The instance that a node is about: the one that will be here, is here, or might come.
-    pub fn on(&self, world: &World<'_>, nid: Nid) -> Rid {
+    pub fn on(&self, world: &Assignment<'_>, nid: Nid) -> Rid {
         let find = |wanted: &dyn Fn(Rid) -> bool| self.leaves.iter().copied().find(|&l| wanted(l));
-        let next = |l: Rid| world.rscs[l].next_role.unwrap_or(Role::Stopped);
-        find(&|l| world.rscs[l].assigned == Some(nid) && next(l) > Role::Stopped)
+        let next = |l: Rid| world.choice[l].next_role.unwrap_or(Role::Stopped);
+        find(&|l| world.choice[l].assigned == Some(nid) && next(l) > Role::Stopped)
             .or_else(|| find(&|l| world.rscs[l].running_on.contains(&nid)))
-            .or_else(|| find(&|l| world.rscs[l].assigned.is_none()))
+            .or_else(|| find(&|l| world.choice[l].assigned.is_none()))
             .or_else(|| self.leaves.last().copied())
             .unwrap_or_default()
     }
 
     /// Whether an action is one of this resource.
-    pub fn is_about(&self, world: &World<'_>, explained: &Explained) -> bool {
+    pub fn is_about(&self, world: &Assignment<'_>, explained: &Explained) -> bool {
         explained.resource.as_ref().is_some_and(|id| {
             self.leaves.iter().any(|&l| world.rscs[l].id == *id || world.rscs[l].history_id == *id)
         })
     }
 }
 
-fn owner(world: &World<'_>, rid: Rid) -> Option<Rid> {
+fn owner(world: &Assignment<'_>, rid: Rid) -> Option<Rid> {
     world.instance_owner(rid)
 }
 
 /// The parts behind an id; none if nothing has it.
-pub(super) fn find(world: &World<'_>, id: &str) -> Option<Vec<Target>> {
+pub(super) fn find(world: &Assignment<'_>, id: &str) -> Option<Vec<Target>> {
     if let Some(&rid) = world.by_id.get(id) {
         return Some(parts(world, rid));
     }
@@ -60,7 +61,7 @@ pub(super) fn find(world: &World<'_>, id: &str) -> Option<Vec<Target>> {
     Some(parts(world, owner))
 }
 
-fn parts(world: &World<'_>, rid: Rid) -> Vec<Target> {
+fn parts(world: &Assignment<'_>, rid: Rid) -> Vec<Target> {
     let leaves = world.leaves(rid);
     match world.rscs[rid].kind {
         Kind::Primitive => vec![Target::one(world, rid)],
@@ -87,7 +88,7 @@ fn parts(world: &World<'_>, rid: Rid) -> Vec<Target> {
 }
 
 /// Instances that can be told apart one by one, others together.
-fn instances(world: &World<'_>, leaves: &[Rid]) -> Vec<Target> {
+fn instances(world: &Assignment<'_>, leaves: &[Rid]) -> Vec<Target> {
     match leaves.first() {
         Some(&first) if world.rscs[first].anonymous => {
             let name = world.rscs[first].conf_id.clone();
@@ -98,7 +99,7 @@ fn instances(world: &World<'_>, leaves: &[Rid]) -> Vec<Target> {
 }
 
 /// All ids that may be asked about.
-pub(super) fn names(world: &World<'_>) -> Vec<Text> {
+pub(super) fn names(world: &Assignment<'_>) -> Vec<Text> {
     let mut names: Vec<Text> = Vec::new();
     for rsc in world.rscs.iter() {
         if !names.contains(&rsc.conf_id) {

@@ -8,11 +8,12 @@ use smol_str::format_smolstr;
 use super::reason::{Fact, Reason};
 use super::words::About;
 use super::{facts, failure};
-use crate::model::{Multiple, Nid, NoQuorum, NodeSort, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Limit, Multiple, Nid, NoQuorum, NodeSort, Rid};
 use crate::score::leading_number;
 
 /// The outermost resource around one.
-pub(super) fn top_of(world: &World<'_>, mut rid: Rid) -> Rid {
+pub(super) fn top_of(world: &Assignment<'_>, mut rid: Rid) -> Rid {
     while let Some(parent) = world.rscs[rid].parent {
         rid = parent;
     }
@@ -20,13 +21,13 @@ pub(super) fn top_of(world: &World<'_>, mut rid: Rid) -> Rid {
 }
 
 /// The configured name of what contains a resource.
-pub(super) fn parent_name(world: &World<'_>, rid: Rid) -> Text {
+pub(super) fn parent_name(world: &Assignment<'_>, rid: Rid) -> Text {
     let named = world.rscs[rid].parent.unwrap_or(rid);
     world.rscs[named].conf_id.clone()
 }
 
 /// What keeps a resource from running, or from being touched, on all nodes alike.
-pub(super) fn of(world: &World<'_>, rid: Rid) -> Vec<Fact> {
+pub(super) fn of(world: &Assignment<'_>, rid: Rid) -> Vec<Fact> {
     let rsc = &world.rscs[rid];
     let name = if rsc.anonymous { &rsc.conf_id } else { &rsc.id };
     let about = About { resource: name, node: "" };
@@ -56,17 +57,18 @@ pub(super) fn of(world: &World<'_>, rid: Rid) -> Vec<Fact> {
         reasons.push(unmanaged(world, rid));
     }
     // Before any choice it was settled that it must not run.
-    let settled = rsc.next_role == Some(Role::Stopped) && rsc.meta.target_role.is_none();
-    match rsc.next_role_why {
-        "failure" | "on-fail=stop" if settled => {
+    let settled =
+        world.choice[rid].next_role == Some(Role::Stopped) && rsc.meta.target_role.is_none();
+    match rsc.limit.map(|(_, why)| why) {
+        Some(Limit::Failure) if settled => {
             let failure = failure::anywhere(world, rid);
             reasons.push(Reason::Failed { failure, consequence: "on-fail=stop".into() });
         }
-        "multiple-active" if settled => {
+        Some(Limit::MultiplyActive) if settled => {
             let nodes = rsc.running_on.iter().map(|&n| world.nodes[n].name.clone()).collect();
             reasons.push(Reason::MultiplyActive { nodes });
         }
-        "remote reset" if settled => {
+        Some(Limit::RemoteReset) if settled => {
             let words = "its connection waits until the remote node is fenced".into();
             reasons.push(Reason::Other { words });
         }
@@ -88,7 +90,7 @@ pub(super) fn of(world: &World<'_>, rid: Rid) -> Vec<Fact> {
     reasons.into_iter().map(fact).collect()
 }
 
-fn is_within(world: &World<'_>, outer: Rid, rid: Rid) -> bool {
+fn is_within(world: &Assignment<'_>, outer: Rid, rid: Rid) -> bool {
     let mut at = Some(rid);
     while let Some(here) = at {
         if here == outer {
@@ -110,7 +112,7 @@ fn quorum_policy(policy: NoQuorum) -> Option<&'static str> {
 }
 
 /// Who says that a resource is not managed.
-pub(super) fn unmanaged(world: &World<'_>, rid: Rid) -> Reason {
+pub(super) fn unmanaged(world: &Assignment<'_>, rid: Rid) -> Reason {
     let rsc = &world.rscs[rid];
     let by = if world.opts.maintenance {
         "maintenance-mode".into()
@@ -126,7 +128,7 @@ pub(super) fn unmanaged(world: &World<'_>, rid: Rid) -> Reason {
 }
 
 /// Whoever has a meta attribute: the resource, or the nearest around it that has.
-pub(super) fn holder(world: &World<'_>, rid: Rid, name: &str) -> Text {
+pub(super) fn holder(world: &Assignment<'_>, rid: Rid, name: &str) -> Text {
     let mut at = rid;
     loop {
         let rsc = &world.rscs[at];
@@ -140,7 +142,7 @@ pub(super) fn holder(world: &World<'_>, rid: Rid, name: &str) -> Text {
     }
 }
 
-fn has_meta(world: &World<'_>, id: &str, name: &str) -> bool {
+fn has_meta(world: &Assignment<'_>, id: &str, name: &str) -> bool {
     world.cib.config.resources.iter().any(|resource| {
         let (own, meta, inner) = match resource {
             Resource::Primitive(p) => (&p.id, &p.meta, Vec::new()),
@@ -163,7 +165,7 @@ fn has_meta(world: &World<'_>, id: &str, name: &str) -> bool {
 }
 
 /// What a resource needs and a node has.
-pub(super) fn utilization(world: &World<'_>, rid: Rid, nid: Nid) -> Reason {
+pub(super) fn utilization(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Reason {
     let pair = |name: &Text, value: i64| format_smolstr!("{name}={value}");
     let needs = world.conf(rid).map_or_else(Vec::new, |conf| {
         let number = |value: &Text| leading_number(value).unwrap_or(0);
@@ -174,9 +176,9 @@ pub(super) fn utilization(world: &World<'_>, rid: Rid, nid: Nid) -> Reason {
 }
 
 /// Per node what is decisive, for a resource that has none.
-pub(super) fn no_node(world: &World<'_>, rid: Rid) -> Reason {
+pub(super) fn no_node(world: &Assignment<'_>, rid: Rid) -> Reason {
     let told = |nid: Nid| {
-        let (node, cand) = (&world.nodes[nid], world.rscs[rid].allowed[nid]);
+        let (node, cand) = (&world.nodes[nid], world.choice[rid].allowed[nid]);
         let open = cand.effective() >= 0 && crate::assign::usable(world, nid);
         if node.sort == NodeSort::Ping || open {
             return None;

@@ -10,12 +10,13 @@ use super::reason::{Fact, Reason};
 use super::words::About;
 use super::{facts, promotion, target, whole};
 use crate::asked::Options;
-use crate::assign::usable;
-use crate::model::{Nid, NodeSort, Rid, World};
-use crate::plan::decide_all;
+use crate::assign::{Assignment, usable};
+use crate::facts::Facts;
+use crate::graph::emit;
+use crate::model::{Nid, NodeSort, Rid};
 use crate::read::nodes::by_name;
 use crate::score::INF;
-use crate::state::state;
+use crate::{act, assign};
 
 /// What a node means for a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -111,7 +112,8 @@ pub fn why(
     node: Option<&str>,
 ) -> Result<Why, Error> {
     let options = Options { explain: true, ..options };
-    let mut world = state(cib, now, &options);
+    let facts = Facts::gather(cib, now, &options);
+    let (world, acts) = act::run(assign::run(&facts).0);
     let targets = target::find(&world, id)
         .ok_or_else(|| Error::NoResource(id.into(), target::names(&world)))?;
     let only = match node {
@@ -120,9 +122,9 @@ pub fn why(
             Error::NoNode(name.into(), world.nodes.iter().map(|n| n.name.clone()).collect())
         })?),
     };
-    let (plan, acts) = decide_all(&mut world, &options);
+
     let causes = Causes { world: &world, acts: &acts, before: None };
-    let explained = causes.graph(&plan.graph);
+    let explained = causes.graph(&emit::graph(&world, &acts));
     let subjects = targets.iter().map(|t| subject(&causes, t, only, &explained)).collect();
     Ok(Why { resource: id.into(), subjects })
 }
@@ -130,10 +132,11 @@ pub fn why(
 /// The same for everything that is configured, from one plan.
 pub fn why_all(cib: &Cib, now: WallTime) -> Vec<Why> {
     let options = Options { explain: true, ..Options::default() };
-    let mut world = state(cib, now, &options);
-    let (plan, acts) = decide_all(&mut world, &options);
+    let facts = Facts::gather(cib, now, &options);
+    let (world, acts) = act::run(assign::run(&facts).0);
+
     let causes = Causes { world: &world, acts: &acts, before: None };
-    let explained = causes.graph(&plan.graph);
+    let explained = causes.graph(&emit::graph(&world, &acts));
     let of = |id: &Text| {
         let targets = target::find(&world, id).unwrap_or_default();
         let subjects = targets.iter().map(|t| subject(&causes, t, None, &explained)).collect();
@@ -169,8 +172,8 @@ fn subject(
         for &nid in &rsc.running_on {
             active.push((world.nodes[nid].name.clone(), role(rsc.role)));
         }
-        let next_role = rsc.next_role.unwrap_or(Role::Stopped);
-        if let Some(nid) = rsc.assigned.filter(|_| next_role > Role::Stopped) {
+        let next_role = world.choice[leaf].next_role.unwrap_or(Role::Stopped);
+        if let Some(nid) = world.choice[leaf].assigned.filter(|_| next_role > Role::Stopped) {
             next.push((world.nodes[nid].name.clone(), role(next_role)));
         }
     }
@@ -211,13 +214,13 @@ fn rank(node: &OnNode) -> (u8, i64) {
     (kind, -node.score.map_or(i64::MIN / 2, i64::from))
 }
 
-fn on_node(world: &World<'_>, target: &target::Target, nid: Nid) -> OnNode {
+fn on_node(world: &Assignment<'_>, target: &target::Target, nid: Nid) -> OnNode {
     let leaf = target.on(world, nid);
     let rsc = &world.rscs[leaf];
-    let next_role = rsc.next_role.unwrap_or(Role::Stopped);
-    let chosen = rsc.assigned == Some(nid) && next_role > Role::Stopped;
+    let next_role = world.choice[leaf].next_role.unwrap_or(Role::Stopped);
+    let chosen = world.choice[leaf].assigned == Some(nid) && next_role > Role::Stopped;
     let active = rsc.running_on.contains(&nid);
-    let cand = rsc.allowed[nid];
+    let cand = world.choice[leaf].allowed[nid];
     let mut facts = facts::of(world, leaf, nid);
     if let Some(clone) = target.owner {
         clone_facts(world, target, clone, leaf, nid, &mut facts);
@@ -246,7 +249,7 @@ fn on_node(world: &World<'_>, target: &target::Target, nid: Nid) -> OnNode {
 
 /// What the clone around an instance adds.
 fn clone_facts(
-    world: &World<'_>,
+    world: &Assignment<'_>,
     target: &target::Target,
     clone: Rid,
     leaf: Rid,
@@ -277,11 +280,11 @@ fn clone_facts(
     if !alike.contains(&leaf) {
         return;
     }
-    let here = alike.iter().filter(|&&l| world.rscs[l].assigned == Some(nid)).count();
-    let is_here = world.rscs[leaf].assigned == Some(nid);
+    let here = alike.iter().filter(|&&l| world.choice[l].assigned == Some(nid)).count();
+    let is_here = world.choice[leaf].assigned == Some(nid);
     let barred = facts.iter().any(facts::bars);
     if !is_here && !barred {
-        let placed = alike.iter().filter(|&&l| world.rscs[l].assigned.is_some()).count();
+        let placed = alike.iter().filter(|&&l| world.choice[l].assigned.is_some()).count();
         let reason = if here >= node_max {
             Reason::CloneNode { clone: name(), limit: node_max }
         } else if placed >= max {
@@ -295,18 +298,18 @@ fn clone_facts(
 
 /// What speaks for and against the promoted role of the instance on a node.
 fn promoted_role(
-    world: &World<'_>,
+    world: &Assignment<'_>,
     target: &target::Target,
     leaf: Rid,
     nid: Nid,
 ) -> Option<PromotedRole> {
     let clone = target.owner?;
     let rsc = &world.rscs[leaf];
-    if !rsc.promotable || rsc.assigned != Some(nid) {
+    if !rsc.promotable || world.choice[leaf].assigned != Some(nid) {
         return None;
     }
     let mut facts = promotion::facts(world, clone, leaf, nid);
-    if rsc.next_role != Some(Role::Promoted)
+    if world.choice[leaf].next_role != Some(Role::Promoted)
         && let Some(reason) = promotion::better(world, clone, leaf)
     {
         let fact = Fact::new(reason, None, facts::about(world, leaf, nid));
@@ -316,7 +319,7 @@ fn promoted_role(
 }
 
 /// On the chosen node the strongest facts for it decide; a tie is decided by something else.
-fn mark_what_decided(world: &World<'_>, target: &target::Target, nodes: &mut [OnNode]) {
+fn mark_what_decided(world: &Assignment<'_>, target: &target::Target, nodes: &mut [OnNode]) {
     let is_chosen = |n: &OnNode| matches!(n.verdict, Verdict::Stays | Verdict::Chosen);
     let best = nodes.iter().filter(|n| is_chosen(n)).filter_map(|n| n.score).max();
     let rival = nodes

@@ -8,7 +8,7 @@ use rota_cib::Text;
 use rota_transition::Digests;
 use serde::{Deserialize, Serialize};
 
-use crate::model::{Nid, Rid, World};
+use crate::model::{Call, Rid, World};
 
 /// What an agent's meta-data says of its parameters.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,38 +74,14 @@ impl World<'_> {
     }
 
     /// All digests of an operation as it would be run now.
-    pub(crate) fn digests(
-        &mut self,
-        rid: Rid,
-        nid: Option<Nid>,
-        name: &str,
-        interval_ms: u32,
-    ) -> Digests {
-        let all = self.digest(rid, nid, name, interval_ms);
-        let agent = self.agent(rid);
+    pub(crate) fn digests(&self, call: Call<'_>) -> Digests {
+        let all = self.digest(call);
+        let agent = self.agent(call.rid);
         if agent == AgentParams::default() {
             return Digests { all, ..Digests::default() };
         }
-        let params = self.op_params(rid, nid, name, interval_ms);
-        Digests { all, ..agent.digests(&params, interval_ms, self.is_fencing(rid)) }
-    }
-
-    /// Remembers the names that histories record, so that the digests can be made again.
-    pub(crate) fn remember_names(&mut self) {
-        for (rid, _, history) in &self.records {
-            for op in &history.operations {
-                if op.force_restart.is_none() && op.secure_params.is_none() {
-                    continue;
-                }
-                let entry = self.recorded_names.entry(*rid).or_default();
-                if op.force_restart.is_some() {
-                    entry.0 = op.force_restart.clone();
-                }
-                if op.secure_params.is_some() {
-                    entry.1 = op.secure_params.clone();
-                }
-            }
-        }
+        let params = self.op_params(call);
+        Digests { all, ..agent.digests(&params, call.interval_ms, self.is_fencing(call.rid)) }
     }
 }
 

@@ -5,13 +5,14 @@ use rota_ids::NodeName;
 use rota_transition::{Action, ActionId, Digests, FenceAction, Graph, OpKey, ResourceOp, Task};
 use smol_str::format_smolstr;
 
-use crate::act::actions::{Act, Actions, Aid, Verb, edge};
+use crate::act::actions::{Act, Actions, Aid, Outdated, Verb, edge};
+use crate::assign::Assignment;
 use crate::graph::circles::Weight;
 use crate::graph::sequence::sequence;
-use crate::model::{Nid, Outdated, Rid, World};
+use crate::model::{Nid, Rid};
 
 /// The graph of all that happens.
-pub(crate) fn graph(world: &mut World<'_>, acts: &mut Actions) -> Graph {
+pub(crate) fn graph(world: &Assignment<'_>, acts: &Actions) -> Graph {
     let order = sequence(world, acts);
     let inputs = inputs(acts, &order);
     let mut graph = Graph {
@@ -49,10 +50,10 @@ pub(crate) fn graph(world: &mut World<'_>, acts: &mut Actions) -> Graph {
 }
 
 /// The member that holds the connection to a remote or guest node.
-fn router(world: &World<'_>, nid: Nid) -> Option<NodeName> {
+fn router(world: &Assignment<'_>, nid: Nid) -> Option<NodeName> {
     let connection = world.nodes[nid].connection?;
     let rsc = &world.rscs[connection];
-    let host = rsc.assigned.or(rsc.running_on.first().copied())?;
+    let host = world.choice[connection].assigned.or(rsc.running_on.first().copied())?;
     Some(NodeName(world.nodes[host].name.clone()))
 }
 
@@ -105,7 +106,7 @@ fn inputs(acts: &Actions, order: &[Aid]) -> Vec<Vec<ActionId>> {
         .collect()
 }
 
-fn task(world: &mut World<'_>, acts: &Actions, aid: Aid) -> Task {
+fn task(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> Task {
     let act = &acts.acts[aid];
     if act.pseudo {
         return Task::Pseudo { key: pseudo_key(world, acts, aid) };
@@ -152,7 +153,7 @@ fn task(world: &mut World<'_>, acts: &Actions, aid: Aid) -> Task {
 }
 
 /// Key of a point or of an action that is carried out by other means.
-pub(crate) fn pseudo_key(world: &World<'_>, acts: &Actions, aid: Aid) -> Text {
+pub(crate) fn pseudo_key(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> Text {
     let act = &acts.acts[aid];
     match (act.rid, act.verb) {
         (Some(rid), Verb::Notice) => format_smolstr!("{}_{}_0", world.rscs[rid].id, act.name),
@@ -167,35 +168,33 @@ pub(crate) fn pseudo_key(world: &World<'_>, acts: &Actions, aid: Aid) -> Text {
     }
 }
 
-fn printed(world: &World<'_>, rid: Option<Rid>) -> Text {
+fn printed(world: &Assignment<'_>, rid: Option<Rid>) -> Text {
     rid.map(|r| world.rscs[r].history_id.clone()).unwrap_or_default()
 }
 
-impl World<'_> {
-    /// The digests of an operation, with that of a start for what changes a resource.
-    fn digests_of(&mut self, rid: Rid, act: &Act, name: &str) -> Digests {
-        let mut digests = self.digests(rid, act.node, name, act.interval);
-        match act.verb {
-            Verb::Start => digests.start = digests.all.clone(),
-            Verb::Promote | Verb::Demote | Verb::Reload | Verb::MigrateFrom | Verb::Monitor
-                if act.interval == 0 =>
-            {
-                digests.start = self.digest(rid, act.node, Verb::Start.name(), 0);
-            }
-            _ => {}
-        }
-        // What is pushed runs on as it was: the next plan is to have it take up the rest.
-        if let (Verb::MigrateFrom, Some(Outdated::Reload(old))) =
-            (act.verb, &self.rscs[rid].outdated)
+/// The digests of an operation, with that of a start for what changes a resource.
+fn digests_of(world: &Assignment<'_>, acts: &Actions, rid: Rid, act: &Act, name: &str) -> Digests {
+    let mut digests = world.digests(world.planned(rid, act.node, name, act.interval));
+    match act.verb {
+        Verb::Start => digests.start = digests.all.clone(),
+        Verb::Promote | Verb::Demote | Verb::Reload | Verb::MigrateFrom | Verb::Monitor
+            if act.interval == 0 =>
         {
-            digests.all.clone_from(old);
+            digests.start = world.digest(world.planned(rid, act.node, Verb::Start.name(), 0));
         }
-        digests
+        _ => {}
     }
+    // What is pushed runs on as it was: the next plan is to have it take up the rest.
+    if let (Verb::MigrateFrom, Some(Outdated::Reload(old))) =
+        (act.verb, acts.compared.outdated.get(&rid))
+    {
+        digests.all.clone_from(old);
+    }
+    digests
 }
 
 /// What an instance of a clone is told of the clone.
-fn instance_meta(world: &World<'_>, rid: Rid, meta: &mut Vec<(Text, Text)>) {
+fn instance_meta(world: &Assignment<'_>, rid: Rid, meta: &mut Vec<(Text, Text)>) {
     let rsc = &world.rscs[rid];
     let clone = world.instance_owner(rid).and_then(|owner| world.rscs[owner].clone_conf());
     let Some(c) = clone else { return };
@@ -218,16 +217,16 @@ fn instance_meta(world: &World<'_>, rid: Rid, meta: &mut Vec<(Text, Text)>) {
 }
 
 /// Everything that is needed to run an agent.
-fn operation(world: &mut World<'_>, acts: &Actions, aid: Aid) -> ResourceOp {
+fn operation(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> ResourceOp {
     let act = &acts.acts[aid];
     let Some(rid) = act.rid else { return ResourceOp::default() };
     let name: Text = match act.verb {
         Verb::Monitor => act.name.clone(),
         verb => Text::new_static(verb.name()),
     };
-    let params = world.op_params(rid, act.node, &name, act.interval);
+    let params = world.op_params(world.planned(rid, act.node, &name, act.interval));
     let timeout_ms = world.timeout_ms(rid, &name, act.interval);
-    let digests = world.digests_of(rid, act, &name);
+    let digests = digests_of(world, acts, rid, act, &name);
     let rsc = &world.rscs[rid];
     let conf = world.conf(rid);
     let mut meta: Vec<(Text, Text)> = vec![

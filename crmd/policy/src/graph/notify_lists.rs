@@ -12,13 +12,14 @@ use rustc_hash::FxHashMap;
 use smol_str::format_smolstr;
 
 use crate::act::actions::{Actions, Aid, Verb};
-use crate::model::{Discover, Nid, NodeSort, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Discover, Nid, NodeSort, Rid};
 use crate::values::get;
 
 use super::recovery;
 
 /// Hands the lists to the operations of clones that asked for notifications.
-pub(crate) fn add(world: &World<'_>, acts: &Actions, order: &[Aid], graph: &mut Graph) {
+pub(crate) fn add(world: &Assignment<'_>, acts: &Actions, order: &[Aid], graph: &mut Graph) {
     let mut known: FxHashMap<Rid, Vec<(Text, Text)>> = FxHashMap::default();
     for (action, &aid) in graph.actions.iter_mut().zip(order) {
         let act = &acts.acts[aid];
@@ -38,7 +39,7 @@ pub(crate) fn add(world: &World<'_>, acts: &Actions, order: &[Aid], graph: &mut 
 }
 
 /// The lists for the operations of one clone.
-fn of(world: &World<'_>, acts: &Actions, clone: Rid) -> Vec<(Text, Text)> {
+fn of(world: &Assignment<'_>, acts: &Actions, clone: Rid) -> Vec<(Text, Text)> {
     let leaves: Vec<Rid> = world.leaves(clone);
     let mut lists = Lists { world, pairs: Vec::new() };
     let active = |wanted: Option<Role>| -> Vec<(Rid, Nid)> {
@@ -104,20 +105,21 @@ fn of(world: &World<'_>, acts: &Actions, clone: Rid) -> Vec<(Text, Text)> {
 }
 
 /// Whether a clone's instances may be on a node as far as the configuration names nodes at all.
-fn is_candidate(world: &World<'_>, clone: Rid, nid: Nid) -> bool {
-    let (rsc, cand) = (&world.rscs[clone], world.rscs[clone].allowed[nid]);
-    cand.present && (!rsc.exclusive_discover || cand.discover == Discover::Exclusive)
+fn is_candidate(world: &Assignment<'_>, clone: Rid, nid: Nid) -> bool {
+    let cand = world.choice[clone].allowed[nid];
+    cand.present
+        && (!world.choice[clone].exclusive_discover || cand.discover == Discover::Exclusive)
 }
 
 /// Where a guest is at present; any other node is its own host.
-fn host<'w>(world: &'w World<'_>, nid: Nid) -> &'w Text {
+fn host<'w>(world: &'w Assignment<'_>, nid: Nid) -> &'w Text {
     let container = world.nodes[nid].container;
     let host = container.and_then(|c| world.rscs[c].running_on.first().copied());
     &world.nodes[host.unwrap_or(nid)].name
 }
 
 struct Lists<'w, 'a> {
-    world: &'w World<'a>,
+    world: &'w Assignment<'a>,
     pairs: Vec<(Text, Text)>,
 }
 

@@ -12,10 +12,11 @@ use rota_cib::constraint::Role;
 use rota_ids::NodeName;
 
 use crate::act::actions::{Actions, Verb};
-use crate::model::{Nid, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Nid, Rid};
 
 /// All that this plan brings up again.
-pub(crate) fn planned(world: &World<'_>, acts: &Actions) -> BTreeSet<(Text, NodeName)> {
+pub(crate) fn planned(world: &Assignment<'_>, acts: &Actions) -> BTreeSet<(Text, NodeName)> {
     let rids = world.rscs.ids();
     let found = rids.filter(|&rid| world.rscs[rid].is_primitive()).filter_map(|rid| {
         let nid = promoted_on(acts, rid)?;
@@ -27,16 +28,16 @@ pub(crate) fn planned(world: &World<'_>, acts: &Actions) -> BTreeSet<(Text, Node
 }
 
 /// Where an instance is promoted that an earlier plan has taken down for it.
-pub(super) fn half_done(world: &World<'_>, acts: &Actions, rid: Rid) -> Option<Nid> {
+pub(super) fn half_done(world: &Assignment<'_>, acts: &Actions, rid: Rid) -> Option<Nid> {
     let is_down = world.rscs[rid].role != Role::Promoted;
     promoted_on(acts, rid).filter(|&nid| is_down && began_before(world, rid, nid))
 }
 
-fn began_before(world: &World<'_>, rid: Rid, nid: Nid) -> bool {
+fn began_before(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     !world.asked.recovering.is_empty() && world.asked.recovering.contains(&key(world, rid, nid))
 }
 
-fn key(world: &World<'_>, rid: Rid, nid: Nid) -> (Text, NodeName) {
+fn key(world: &Assignment<'_>, rid: Rid, nid: Nid) -> (Text, NodeName) {
     (world.rscs[rid].conf_id.clone(), NodeName(world.nodes[nid].name.clone()))
 }
 

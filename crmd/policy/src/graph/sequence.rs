@@ -5,12 +5,13 @@
 //! by resource, within each what came up last first, and at the end what belongs to no resource.
 
 use crate::act::actions::{Actions, Aid, Verb};
-use crate::model::{Kind, Nid, Rid, Table, World};
+use crate::assign::Assignment;
+use crate::model::{Kind, Nid, Rid, Table};
 
 /// What happens, as the graph lists it.
-pub(crate) fn sequence(world: &World<'_>, acts: &Actions) -> Vec<Aid> {
+pub(crate) fn sequence(world: &Assignment<'_>, acts: &Actions) -> Vec<Aid> {
     let mut list = List { world, acts, order: Vec::new(), listed: acts.acts.map(|_| false) };
-    for &rid in &world.top {
+    for &rid in &world.turns {
         list.resource(rid);
     }
     for aid in acts.acts.ids().rev() {
@@ -20,7 +21,7 @@ pub(crate) fn sequence(world: &World<'_>, acts: &Actions) -> Vec<Aid> {
 }
 
 struct List<'w, 'c> {
-    world: &'w World<'c>,
+    world: &'w Assignment<'c>,
     acts: &'w Actions,
     order: Vec<Aid>,
     listed: Table<Aid, bool>,
@@ -128,8 +129,8 @@ impl List<'_, '_> {
     fn watched(&self, rid: Rid, aid: Aid) -> bool {
         let act = &self.acts.acts[aid];
         let Some(nid) = act.node else { return false };
-        let world = self.world;
-        let known = [&world.active_ops, &world.watched_ops];
+        let acts = self.acts;
+        let known = [&acts.compared.active_ops, &acts.compared.watched_ops];
         known
             .iter()
             .filter_map(|ops| ops.get(&(rid, nid)))

@@ -3,10 +3,11 @@
 use rota_cib::constraint::Role;
 
 use crate::act::actions::{Actions, Aid, Verb};
-use crate::model::{Kind, Nid, NodeSort, Requires, Rid, Rsc, World};
+use crate::assign::Assignment;
+use crate::model::{Kind, Nid, NodeSort, Requires, Rid, Rsc};
 
 /// The lines of "Transition Summary".
-pub(crate) fn lines(world: &World<'_>, acts: &Actions) -> Vec<String> {
+pub(crate) fn lines(world: &Assignment<'_>, acts: &Actions) -> Vec<String> {
     let mut out = Vec::new();
     // What came up last first.
     let mut fences: Vec<(Aid, Nid)> = acts.fences.iter().map(|(&nid, &aid)| (aid, nid)).collect();
@@ -26,7 +27,7 @@ pub(crate) fn lines(world: &World<'_>, acts: &Actions) -> Vec<String> {
     }
     let mut lines = Vec::new();
     let mut widths = Widths { name: 5, detail: 5 };
-    for &rid in &world.top {
+    for &rid in &world.turns {
         resource(world, acts, rid, &mut lines);
     }
     // Columns fit the widest entry; names grow in steps.
@@ -46,7 +47,7 @@ struct Widths {
     detail: usize,
 }
 
-fn resource(world: &World<'_>, acts: &Actions, rid: Rid, out: &mut Vec<Line>) {
+fn resource(world: &Assignment<'_>, acts: &Actions, rid: Rid, out: &mut Vec<Line>) {
     match &world.rscs[rid].kind {
         Kind::Primitive => {
             out.extend(leaf(world, acts, rid));
@@ -99,21 +100,22 @@ impl Line {
 
 /// One primitive: the lines that say what becomes of it.
 struct Leaf<'w, 'c> {
-    world: &'w World<'c>,
+    world: &'w Assignment<'c>,
     acts: &'w Actions,
     rid: Rid,
     rsc: &'w Rsc,
+    assigned: Option<Nid>,
     next_role: Role,
 }
 
-fn leaf(world: &World<'_>, acts: &Actions, rid: Rid) -> Vec<Line> {
+fn leaf(world: &Assignment<'_>, acts: &Actions, rid: Rid) -> Vec<Line> {
     let rsc = &world.rscs[rid];
-    let next_role = rsc.next_role.unwrap_or(Role::Stopped);
-    let leaf = Leaf { world, acts, rid, rsc, next_role };
+    let next_role = world.choice[rid].next_role.unwrap_or(Role::Stopped);
+    let leaf = Leaf { world, acts, rid, rsc, assigned: world.choice[rid].assigned, next_role };
     if !rsc.managed {
         return Vec::new();
     }
-    let there = rsc.assigned.filter(|_| next_role > Role::Stopped);
+    let there = world.choice[rid].assigned.filter(|_| next_role > Role::Stopped);
     match (leaf.here(there), there) {
         (None, None) => Vec::new(),
         (None, Some(t)) => leaf.comes(t).into_iter().collect(),
@@ -163,7 +165,7 @@ impl Leaf<'_, '_> {
         });
         // What may run elsewhere before a node is off is not there any more, once that is unclean.
         let proof = matches!(rsc.meta.requires, Requires::Fencing | Requires::Unfencing);
-        let is_clean = |&n: &Nid| self.world.nodes[n].online && !self.world.nodes[n].unclean;
+        let is_clean = |&n: &Nid| self.world.presence[n].online && !self.world.presence[n].unclean;
         let clean = rsc.running_on.iter().copied().find(is_clean).filter(|_| !proof);
         source.or(stays).or(clean).or(rsc.running_on.first().copied())
     }
@@ -227,7 +229,7 @@ impl Leaf<'_, '_> {
     fn goes(&self) -> Vec<Line> {
         let one = |&nid: &Nid| {
             let mut line = self.line("Stop", self.at(nid), self.find(Verb::Stop, nid));
-            if line.reason.is_none() && self.rsc.assigned.is_none() {
+            if line.reason.is_none() && self.assigned.is_none() {
                 line.reason = Some("node availability".into());
             }
             line

@@ -6,7 +6,8 @@ use std::collections::BTreeMap;
 use rota_transition::{InUnit, Part, UnitId};
 
 use crate::act::actions::{Actions, Aid, Verb};
-use crate::model::{Rid, World};
+use crate::assign::Assignment;
+use crate::model::Rid;
 
 /// Numbers the units in the order in which their first action is asked about.
 pub(crate) struct Units {
@@ -20,7 +21,7 @@ impl Units {
     }
 
     /// The unit of an action, and its place there; none for what stands for itself.
-    pub fn place(&mut self, world: &World<'_>, acts: &Actions, aid: Aid) -> Option<InUnit> {
+    pub fn place(&mut self, world: &Assignment<'_>, acts: &Actions, aid: Aid) -> Option<InUnit> {
         let (key, part) = migration(acts, aid).or_else(|| told(world, acts, aid))?;
         let next = u32::try_from(self.numbers.len()).ok()?;
         let unit = *self.numbers.entry(key).or_insert(UnitId(next));
@@ -43,7 +44,7 @@ fn migration(acts: &Actions, aid: Aid) -> Option<((Rid, Verb), Part)> {
 }
 
 /// What happens to instances of a clone that wants notifications, and these.
-fn told(world: &World<'_>, acts: &Actions, aid: Aid) -> Option<((Rid, Verb), Part)> {
+fn told(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> Option<((Rid, Verb), Part)> {
     let act = &acts.acts[aid];
     let rid = act.rid?;
     let clone = if world.rscs[rid].is_clone() { rid } else { world.instance_owner(rid)? };

@@ -118,10 +118,8 @@ pub(super) fn failure_expired(
 }
 
 /// The fail count is to be cleared, and counts no more.
-pub(crate) fn clear(world: &mut World<'_>, rid: Rid, nid: Nid, why: &'static str) {
-    let known = world.chores.iter().any(
-        |c| matches!(c, Chore::ClearFailures { rid: r, nid: n, .. } if *r == rid && *n == nid),
-    );
+fn clear(world: &mut World<'_>, rid: Rid, nid: Nid, why: &'static str) {
+    let known = world.chores.iter().any(|chore| chore.clears(rid, nid));
     for (_, count) in world.rscs[rid].fail_counts.iter_mut().filter(|(n, _)| *n == nid) {
         count.count = 0;
     }
@@ -184,18 +182,18 @@ fn counted(world: &World<'_>, nid: Nid, name: &Text) -> Option<Rid> {
 }
 
 /// Whether a recorded operation was run with other parameters than it would be now.
-fn definition_changed(world: &mut World<'_>, nid: Nid, rid: Rid, op: &OperationRecord) -> bool {
+fn definition_changed(world: &World<'_>, nid: Nid, rid: Rid, op: &OperationRecord) -> bool {
     if world.rscs[rid].orphan {
         return false;
     }
     if op.interval_ms > 0 && world.op_conf(rid, &op.operation, op.interval_ms).is_none() {
         return false;
     }
-    if world.in_bundle(rid) && world.rscs[rid].serves.is_some() && world.bundle_host(rid).is_none()
-    {
+    let call = world.call(rid, Some(nid), &op.operation, op.interval_ms);
+    if world.in_bundle(rid) && world.rscs[rid].serves.is_some() && call.host.is_none() {
         // What it is told depends on where its container is, which is not known yet.
         return false;
     }
-    let now = world.digest(rid, Some(nid), &op.operation, op.interval_ms);
+    let now = world.digest(call);
     op.digest.as_ref() != Some(&now)
 }

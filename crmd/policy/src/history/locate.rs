@@ -70,7 +70,8 @@ pub(super) fn anonymous(world: &mut World<'_>, clone: Rid, base: &Text, nid: Nid
     let members = world.nodes.iter().filter(|n| n.sort != NodeSort::Ping).count();
     // One for every node there is: no number is wanted elsewhere.
     let everywhere = world.rscs[clone].clone_conf().is_some_and(|c| c.max >= members);
-    let lost = (node.unclean || !node.online) && node.sort != NodeSort::Guest && !everywhere;
+    let lost =
+        (node.found.unclean || !node.found.online) && node.sort != NodeSort::Guest && !everywhere;
     if let Some(free) = free.filter(|&f| !again && (!lost || proof(f))) {
         return free;
     }
@@ -154,7 +155,7 @@ pub(super) fn orphan(world: &mut World<'_>, history: &ResourceHistory, id: &Text
         ops: Vec::new(),
         fixed_params: Vec::new(),
         params_by_node: false,
-        params_cache: None,
+        params_cache: std::cell::OnceCell::new(),
     };
     let (fencing, connection) = (conf.is_fencing(), conf.is_connection());
     world.prims.push(conf);
@@ -200,13 +201,27 @@ pub(super) fn bind_containers(world: &mut World<'_>, state: &NodeState) {
         if !world.rscs[rid].orphan || world.rscs[rid].container.is_some() || c == rid {
             continue;
         }
-        world.rscs[rid].orphan_filler = true;
+
         world.rscs[rid].container = Some(c);
         world.rscs[c].fillers.push(rid);
         if let Some(nid) = world.rscs[rid].serves {
             // It led to a guest.
             world.nodes[nid].sort = NodeSort::Guest;
             world.nodes[nid].container = Some(c);
+        }
+    }
+}
+
+/// For anonymous clones it is the name that is known on a node, not the instance.
+pub(crate) fn known_names(world: &mut World<'_>) {
+    for rid in world.rscs.ids() {
+        if world.rscs[rid].anonymous
+            && world.rscs[rid].is_primitive()
+            && let Some(owner) = world.instance_owner(rid)
+        {
+            let key = (owner, world.rscs[rid].conf_id.clone());
+            let known = world.rscs[rid].known_on.clone();
+            world.known_by_name.entry(key).or_default().extend(known);
         }
     }
 }

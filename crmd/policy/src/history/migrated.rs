@@ -126,16 +126,16 @@ pub(super) fn migrated_away(
                 world.rscs[rid].dangling.push(nid);
             }
         }
-        Some(_) if world.nodes[t].online && !newer_there => {
+        Some(_) if world.nodes[t].found.online && !newer_there => {
             world.add_running(rid, t);
             reading.role = Role::Started;
         }
         // Nothing is known of the target yet: it will be asked.
-        None if !known && world.nodes[t].online => reading.role = active_role(world, rid),
-        None if world.nodes[t].online && !newer_there => {
+        None if !known && world.nodes[t].found.online => reading.role = active_role(world, rid),
+        None if world.nodes[t].found.online && !newer_there => {
             // Still under way.
             world.add_running(rid, t);
-            if world.nodes[nid].online {
+            if world.nodes[nid].found.online {
                 world.rscs[rid].migration_target = Some(t);
                 world.rscs[rid].migration_source = Some(nid);
             } else {
@@ -160,7 +160,7 @@ pub(super) fn failed_migrate_to(world: &mut World<'_>, rid: Rid, op: &OperationR
     let there = history_on(world, t, rid);
     let known = known(there);
     let from = there.and_then(|h| arrival(h, op));
-    if known && world.nodes[t].online && !newer_there(there, op, from) {
+    if known && world.nodes[t].found.online && !newer_there(there, op, from) {
         world.add_running(rid, t);
     }
 }
@@ -174,7 +174,7 @@ pub(super) fn failed_migrate_from(world: &mut World<'_>, rid: Rid, op: &Operatio
             h.operations.iter().filter(|o| o.operation == task).map(|o| o.call_id).max()
         })
     };
-    if last("migrate_to") > last("stop") && world.nodes[s].online {
+    if last("migrate_to") > last("stop") && world.nodes[s].found.online {
         world.add_running(rid, s);
     }
 }

@@ -1,23 +1,28 @@
 //! Stage 2: operation history becomes what runs where, what failed, what is unknown.
 
-pub(crate) mod failure;
+mod failure;
 mod locate;
+mod locks;
 mod migrated;
 mod on_fail;
 mod place;
 mod quorum;
 mod record;
+mod tickets;
 
 use rota_cib::constraint::Role;
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 
 use self::failure::FailCounts;
+pub(crate) use self::locate::known_names;
 use self::locate::{bind_containers, locate};
+pub(crate) use self::locks::renew as renew_locks;
 use self::on_fail::OnFail;
 use self::place::{finish, place};
 pub(crate) use self::quorum::quorum_policy;
 pub(crate) use self::record::in_time;
 use self::record::{Reading, record};
+pub(crate) use self::tickets::apply as lose_tickets;
 use crate::model::{Chore, Nid, NodeSort, Rid, World};
 
 /// Works through the status section.
@@ -63,6 +68,7 @@ pub(crate) fn unpack(world: &mut World<'_>) {
     settle_remotes(world);
     failure::without_history(world);
     finish(world);
+    remember_names(world);
 }
 
 fn node_of(world: &World<'_>, state: &NodeState) -> Option<Nid> {
@@ -76,7 +82,7 @@ fn ready(world: &World<'_>, nid: Nid) -> bool {
     match node.sort {
         // What is fenced was where its history says: it is read with the others.
         NodeSort::Member | NodeSort::Ping => {
-            node.online || world.opts.fencing || world.opts.shutdown_lock
+            node.found.online || world.opts.fencing || world.opts.shutdown_lock
         }
         NodeSort::Remote | NodeSort::Guest => {
             let up = node.connection.is_some_and(|c| world.rscs[c].role == Role::Started);
@@ -99,7 +105,7 @@ fn settle_remote(world: &mut World<'_>, nid: Nid) {
         let container = world.nodes[nid].container;
         let rsc = &world.rscs[connection];
         let role = rsc.role;
-        let next = rsc.next_role;
+        let next = rsc.role_at_most();
         let failed = rsc.failed;
         let managed = rsc.managed;
         let hosts = rsc.running_on.clone();
@@ -107,30 +113,30 @@ fn settle_remote(world: &mut World<'_>, nid: Nid) {
             || (role == Role::Started && !managed);
         let container_failed = container.is_some_and(|c| world.rscs[c].failed);
         let node = &mut world.nodes[nid];
-        node.online = role == Role::Started;
+        node.found.online = role == Role::Started;
         // Whoever took a connection out of the cluster's hands has the node, whether by the
         // connection itself, up or not, or by the node that it is on.
         node.maintenance |= maintained;
         if role == Role::Started && next == Some(Role::Stopped) {
-            node.shutdown = true;
+            node.found.shutdown = true;
         }
         if container.is_some() && container_failed {
-            node.online = false;
-            node.remote_reset = true;
+            node.found.online = false;
+            node.found.remote_reset = true;
         } else if failed {
-            node.online = false;
+            node.found.online = false;
         } else if role == Role::Stopped
             || container.is_some_and(|c| world.rscs[c].role == Role::Stopped)
         {
-            node.online = false;
-            node.remote_reset = false;
+            node.found.online = false;
+            node.found.remote_reset = false;
         } else if container.is_some()
             && hosts.len() == 1
-            && !world.nodes[hosts[0]].online
-            && world.nodes[hosts[0]].unclean
+            && !world.nodes[hosts[0]].found.online
+            && world.nodes[hosts[0]].found.unclean
         {
-            world.nodes[nid].online = false;
-            world.nodes[nid].remote_reset = true;
+            world.nodes[nid].found.online = false;
+            world.nodes[nid].found.remote_reset = true;
         }
     }
 }
@@ -207,7 +213,6 @@ fn shutdown_lock(world: &mut World<'_>, nid: Nid, rid: Rid, lock: i64) {
             world.values.wake_at(lock.saturating_add(limit).saturating_add(1));
         }
         world.rscs[rid].lock_node = Some(nid);
-        world.rscs[rid].lock_time = lock;
     }
 }
 
@@ -226,4 +231,22 @@ pub(crate) fn find_primitive<'c>(
         },
         Resource::Bundle(b) => b.primitive.as_ref().filter(|p| p.id == id),
     })
+}
+
+/// Remembers the names that histories record, so that the digests can be made again.
+fn remember_names(world: &mut World<'_>) {
+    for (rid, _, history) in &world.records {
+        for op in &history.operations {
+            if op.force_restart.is_none() && op.secure_params.is_none() {
+                continue;
+            }
+            let entry = world.recorded_names.entry(*rid).or_default();
+            if op.force_restart.is_some() {
+                entry.0 = op.force_restart.clone();
+            }
+            if op.secure_params.is_some() {
+                entry.1 = op.secure_params.clone();
+            }
+        }
+    }
 }

@@ -4,7 +4,7 @@ use rota_cib::constraint::Role;
 
 use super::on_fail::OnFail;
 use super::record::Reading;
-use crate::model::{Nid, NodeSort, Rid, World};
+use crate::model::{Limit, Nid, NodeSort, Rid, World};
 
 /// Everything of the history read: role, place and consequences.
 pub(super) fn place(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading, old_role: Role) {
@@ -15,11 +15,11 @@ pub(super) fn place(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading
     let role = if left(world, nid) { Role::Stopped } else { reading.role };
     let on_fail = in_force(world, nid, rid, reading, role);
     if let Some(next) = reading.fail_next {
-        set_next(world, rid, next, "failure");
+        limit(world, rid, next, Limit::Failure);
     }
     consequences(world, nid, rid, on_fail, role, reading);
     if on_fail == OnFail::ResetRemote {
-        reset_remote(world, rid, managed, role, reading);
+        reset_remote(world, rid, role, reading);
     }
     if role > Role::Stopped {
         if reading.promotion_failed {
@@ -43,7 +43,7 @@ pub(super) fn place(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading
 /// started anew.
 fn lost(world: &mut World<'_>, nid: Nid, rid: Rid) {
     let node = &world.nodes[nid];
-    if node.online || node.maintenance {
+    if node.found.online || node.maintenance {
         return;
     }
     if node.sort == NodeSort::Guest {
@@ -76,18 +76,18 @@ fn node_is_reachable_elsewhere(world: &World<'_>, nid: Nid) -> bool {
 /// Whether a node left, and is taken at its word, since there is no fencing.
 fn left(world: &World<'_>, nid: Nid) -> bool {
     let node = &world.nodes[nid];
-    !node.online && !node.unclean && !world.opts.fencing && !node.is_remote()
+    !node.found.online && !node.found.unclean && !world.opts.fencing && !node.is_remote()
 }
 
 /// What failures call for here and now.
 fn in_force(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading, role: Role) -> OnFail {
     let mut on_fail = reading.on_fail;
-    if world.alone {
+    if world.asked.alone {
         on_fail = on_fail.min(OnFail::Recover);
     }
-    if world.nodes[nid].unclean && role > Role::Stopped {
+    if world.nodes[nid].found.unclean && role > Role::Stopped {
         // Whatever failed there, it ends with the node, if that can be ended.
-        let stays = reading.hopeless && !crate::act::create::can_fence(world, nid);
+        let stays = reading.hopeless && !world.can_fence(nid, &world.nodes[nid].found);
         on_fail = if stays { OnFail::Block } else { OnFail::Ignore };
     }
     if world.nodes[nid].maintenance && role > Role::Stopped {
@@ -134,7 +134,7 @@ fn consequences(
         OnFail::Ignore | OnFail::Recover | OnFail::ResetRemote => {}
         OnFail::Demote => {
             world.rscs[rid].failed = true;
-            set_next(world, rid, Role::Unpromoted, "demote");
+            limit(world, rid, Role::Unpromoted, Limit::Failure);
         }
         OnFail::Fence => {
             let reason = format!("{} failed there", world.rscs[rid].id);
@@ -165,7 +165,7 @@ fn consequences(
 /// apart are one resource: were only one of them kept from running, another would take its place on the
 /// same node, and be stopped for the same failure. (So does `crm_simulate`.)
 fn stop_for_good(world: &mut World<'_>, rid: Rid) {
-    set_next(world, rid, Role::Stopped, "on-fail=stop");
+    limit(world, rid, Role::Stopped, Limit::Failure);
     let top = world.instance_top(rid);
     if top != rid {
         for nid in world.nodes.ids() {
@@ -175,29 +175,24 @@ fn stop_for_good(world: &mut World<'_>, rid: Rid) {
 }
 
 /// The connection to a remote node is lost: whatever comes of it, that is settled by fencing.
-fn reset_remote(world: &mut World<'_>, rid: Rid, managed: bool, role: Role, reading: &Reading) {
+fn reset_remote(world: &mut World<'_>, rid: Rid, role: Role, reading: &Reading) {
     if world.opts.fencing
         && let Some(served) = world.rscs[rid].serves
         && world.nodes[served].sort == NodeSort::Remote
     {
         world.nodes[served].unseen = false;
         world.fence(served, "remote connection is unrecoverable");
-        world.rscs[rid].managed = managed;
     }
     if role > Role::Stopped && reading.fail_next == Some(Role::Stopped) {
-        set_next(world, rid, Role::Stopped, "remote reset");
+        limit(world, rid, Role::Stopped, Limit::RemoteReset);
     }
 }
 
 /// Where it should go because of failures; the stricter wins.
-pub(super) fn set_next(world: &mut World<'_>, rid: Rid, next: Role, why: &'static str) {
+pub(super) fn limit(world: &mut World<'_>, rid: Rid, next: Role, why: Limit) {
     let rsc = &mut world.rscs[rid];
-    match rsc.next_role {
-        Some(current) if current <= next => {}
-        _ => {
-            rsc.next_role = Some(next);
-            rsc.next_role_why = why;
-        }
+    if rsc.role_at_most().is_none_or(|known| next < known) {
+        rsc.limit = Some((next, why));
     }
 }
 
@@ -217,7 +212,7 @@ pub(super) fn multiple_active(world: &mut World<'_>, rid: Rid) {
     use crate::model::Multiple;
     match world.rscs[rid].meta.multiple {
         Multiple::StopOnly => {
-            set_next(world, rid, Role::Stopped, "multiple-active");
+            limit(world, rid, Role::Stopped, Limit::MultiplyActive);
         }
         Multiple::Block => {
             world.rscs[rid].managed = false;

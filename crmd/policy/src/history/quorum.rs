@@ -16,7 +16,7 @@ pub(crate) fn quorum_policy(world: &mut World<'_>) {
         return;
     }
     for nid in world.nodes.ids() {
-        if world.nodes[nid].online && world.nodes[nid].sort == NodeSort::Member {
+        if world.nodes[nid].found.online && world.nodes[nid].sort == NodeSort::Member {
             world.fence(nid, "cluster does not have quorum");
         }
     }

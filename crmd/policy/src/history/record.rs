@@ -101,7 +101,7 @@ pub(super) fn record(
         // What has been under way for longer than failures count is no news any more; the node
         // is asked again, if it can be.
         let node = &world.nodes[nid];
-        let asked = node.online && node.discovery && world.opts.startup_probes;
+        let asked = node.found.online && node.discovery && world.opts.startup_probes;
         if asked && failure_expired(world, nid, rid, op, op.op_status, op.rc) {
             return;
         }
@@ -114,8 +114,8 @@ pub(super) fn record(
     }
     let wanted = target_rc(op);
     let rc = rota_cib::status::state_of_exit(op.rc);
-    if !world.nodes[nid].online
-        && !world.nodes[nid].unclean
+    if !world.nodes[nid].found.online
+        && !world.nodes[nid].found.unclean
         && !world.nodes[nid].is_remote()
         && !world.opts.fencing
     {
@@ -244,7 +244,7 @@ pub(super) fn pending(
             }
         }
         "promote" => reading.role = Role::Promoted,
-        "migrate_to" if world.nodes[nid].unclean => {
+        "migrate_to" if world.nodes[nid].found.unclean => {
             // The source died on the way; the target may or may not have it.
             if let Some(target) = &op.migrate_target
                 && let Some(&t) = world.node_by_name.get(target)
@@ -257,7 +257,7 @@ pub(super) fn pending(
                                 && o.op_status == status::DONE
                         })
                     });
-                if !done && world.nodes[t].online {
+                if !done && world.nodes[t].found.online {
                     // It counts as active there, and is stopped before it starts anywhere.
                     world.add_running(rid, t);
                     let active = active_role(world, rid);

@@ -1,5 +1,6 @@
 //! What is configured of a resource, shared by its instances.
 
+use std::cell::OnceCell;
 use std::sync::Arc;
 
 use rota_cib::Text;
@@ -80,7 +81,7 @@ pub(crate) struct PrimConf<'a> {
     /// Whether rules give it other parameters on other nodes, so that none may be kept.
     pub params_by_node: bool,
     /// Its parameters, where they are the same everywhere.
-    pub params_cache: Option<Arc<Pairs>>,
+    pub params_cache: OnceCell<Arc<Pairs>>,
 }
 
 impl PrimConf<'_> {

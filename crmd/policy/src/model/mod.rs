@@ -12,8 +12,9 @@ mod world;
 
 pub(crate) use self::constraints::{AnyOf, Ban, Coloc, Constraints, LocationC, OrderC, TicketC};
 pub(crate) use self::definition::{Meta, Multiple, OpConf, PrimConf, Requires};
-pub(crate) use self::node::{Cand, Discover, Node, NodeSort, Scores};
+pub(crate) use self::node::{Cand, Discover, Node, NodeSort, Presence, Scores};
+pub(crate) use self::parameters::Call;
 pub(crate) use self::properties::{Health, NoQuorum, Placement, Properties};
-pub(crate) use self::resource::{BundleConf, CloneConf, FailCount, Kind, Outdated, Replica, Rsc};
+pub(crate) use self::resource::{BundleConf, CloneConf, FailCount, Kind, Limit, Replica, Rsc};
 pub(crate) use self::table::{Id, Nid, Rid, Table, id};
 pub(crate) use self::world::{Chore, TicketInfo, World};

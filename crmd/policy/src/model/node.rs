@@ -19,6 +19,35 @@ pub(crate) enum NodeSort {
     Ping,
 }
 
+/// Whether a node can be counted on. For remote and guest nodes that changes with the place that
+/// their connections get, so each stage has its own.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Presence {
+    /// Whether it is there and can be told something.
+    pub online: bool,
+    /// Whether it must be proven off before anything of it is taken over.
+    pub unclean: bool,
+    /// Why it is to be fenced; the first reason counts.
+    pub fence_reason: Option<String>,
+    /// Whether it wants to leave.
+    pub shutdown: bool,
+    /// It ends with what it lives in, or with its connection, rather than by a fence device.
+    pub remote_reset: bool,
+}
+
+impl Presence {
+    /// Whether it is there, and is not to be fenced.
+    pub fn is_sound(&self) -> bool {
+        self.online && !self.unclean
+    }
+
+    /// It is to be fenced; the first reason is kept.
+    pub fn condemn(&mut self, reason: &str) {
+        self.fence_reason.get_or_insert_with(|| reason.into());
+        self.unclean = true;
+    }
+}
+
 /// A node.
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
@@ -28,14 +57,10 @@ pub(crate) struct Node {
     pub name: Text,
     /// What kind of node it is.
     pub sort: NodeSort,
-    /// Whether it is there and can be told something.
-    pub online: bool,
+    /// Whether it can be counted on, as things are. (What the plan makes of that is in `Assignment`.)
+    pub found: Presence,
     /// It has joined the members but not yet the cluster: nothing can be asked there.
     pub pending: bool,
-    /// Whether it must be proven off before anything of it is taken over.
-    pub unclean: bool,
-    /// Why it is to be fenced; the first reason counts.
-    pub fence_reason: Option<String>,
     /// Fenced although nothing is known of it (start-up fencing).
     pub unseen: bool,
     /// Whether it shall run nothing.
@@ -44,14 +69,10 @@ pub(crate) struct Node {
     pub standby_by_failure: bool,
     /// Whether people are at work on it: nothing there is touched.
     pub maintenance: bool,
-    /// Whether it wants to leave.
-    pub shutdown: bool,
     /// Since when it has wanted to, in seconds since 1970.
     pub shutdown_at: Option<i64>,
     /// Whether it was a member that had not said goodbye.
     pub expected_up: bool,
-    /// Whether anything is known of it at all.
-    pub has_state: bool,
     /// Node attributes, permanent and transient.
     pub attributes: FxHashMap<Text, Text>,
     /// Same, of the status only (transient).
@@ -68,16 +89,10 @@ pub(crate) struct Node {
     pub connection: Option<Rid>,
     /// The resource that a guest lives in.
     pub container: Option<Rid>,
-    /// Down, but its connection will be started.
-    pub coming: bool,
     /// Made by a bundle and named in no list of nodes.
     pub from_bundle: bool,
-    /// It ends with what it lives in, or with its connection, rather than by a fence device.
-    pub remote_reset: bool,
     /// Whether it was fenced since its connection was lost.
     pub remote_was_fenced: bool,
-    /// How many instances are assigned to it or run on it (ties go to the emptier node).
-    pub load: u32,
     /// Resources active here according to history.
     pub running: Vec<Rid>,
 }
@@ -88,10 +103,9 @@ impl Node {
     }
 
     /// Whether resources may be placed here at all.
-    pub fn can_run(&self) -> bool {
-        self.online
-            && !self.shutdown
-            && !self.unclean
+    pub fn can_run(&self, presence: &Presence) -> bool {
+        presence.is_sound()
+            && !presence.shutdown
             && !self.standby
             && !self.maintenance
             && !self.pending

@@ -7,12 +7,39 @@ use rota_cib::Text;
 use crate::model::{Nid, OpConf, Rid, World};
 use crate::values::{Context, Pairs, get, limit_millis};
 
+/// An operation of a resource, with all that its parameters depend on.
+#[derive(Clone, Copy)]
+pub(crate) struct Call<'n> {
+    /// The resource.
+    pub rid: Rid,
+    /// The node, for rules.
+    pub nid: Option<Nid>,
+    /// `start`, `monitor` …
+    pub name: &'n str,
+    /// How often it is repeated; 0: it is not.
+    pub interval_ms: u32,
+    /// Of the connection to a bundle's replica: the host of that, where it is asked to go by name.
+    pub host: Option<Nid>,
+}
+
 impl<'a> World<'a> {
+    /// An operation as it would be called with everything where it is now.
+    pub(crate) fn call<'n>(
+        &self,
+        rid: Rid,
+        nid: Option<Nid>,
+        name: &'n str,
+        interval_ms: u32,
+    ) -> Call<'n> {
+        let host = self.replica_behind(rid).and_then(|c| self.rscs[c].running_on.first().copied());
+        Call { rid, nid, name, interval_ms, host }
+    }
+
     /// The parameters of a resource on a node, rules evaluated.
-    pub(crate) fn params(&mut self, rid: Rid, nid: Option<Nid>) -> Arc<Pairs> {
+    pub(crate) fn params(&self, rid: Rid, nid: Option<Nid>) -> Arc<Pairs> {
         let Some(prim) = self.rscs[rid].prim else { return Arc::default() };
         let by_node = self.prims[prim].params_by_node;
-        if !by_node && let Some(known) = &self.prims[prim].params_cache {
+        if !by_node && let Some(known) = self.prims[prim].params_cache.get() {
             return Arc::clone(known);
         }
         let meta = Arc::clone(&self.rscs[rid].meta);
@@ -29,7 +56,7 @@ impl<'a> World<'a> {
         }
         let shared = Arc::new(pairs);
         if !by_node {
-            self.prims[prim].params_cache = Some(Arc::clone(&shared));
+            conf.params_cache.get_or_init(|| Arc::clone(&shared));
         }
         shared
     }
@@ -61,7 +88,7 @@ impl<'a> World<'a> {
     }
 
     /// Timeout of an operation in milliseconds, as configured or by default.
-    pub(crate) fn timeout_ms(&mut self, rid: Rid, name: &str, interval_ms: u32) -> u32 {
+    pub(crate) fn timeout_ms(&self, rid: Rid, name: &str, interval_ms: u32) -> u32 {
         if self.is_fencing(rid) && matches!(name, "start" | "monitor") {
             let params = self.params(rid, None);
             if let Some(ms) = get(&params, "pcmk_monitor_timeout").and_then(|t| limit_millis(t)) {
@@ -91,13 +118,8 @@ impl<'a> World<'a> {
 
     /// The parameters an operation is run with: the resource's, the operation's own, and for
     /// a recurring one its timeout.
-    pub(crate) fn op_params(
-        &mut self,
-        rid: Rid,
-        nid: Option<Nid>,
-        name: &str,
-        interval_ms: u32,
-    ) -> Arc<Pairs> {
+    pub(crate) fn op_params(&self, call: Call<'_>) -> Arc<Pairs> {
+        let Call { rid, nid, name, interval_ms, host } = call;
         let mut params = self.params(rid, nid);
         let source = self.op_conf(rid, name, interval_ms).and_then(|op| op.source);
         if let Some(source) = source
@@ -123,27 +145,21 @@ impl<'a> World<'a> {
                 }
             }
         }
-        if let Some(host) = self.bundle_host(rid)
+        if let Some(host) = host
             && let Some(slot) = params.iter().position(|(n, v)| n == "addr" && v == "#uname")
         {
-            Arc::make_mut(&mut params)[slot].1 = host;
+            Arc::make_mut(&mut params)[slot].1 = self.nodes[host].name.clone();
         }
         params
     }
 
     /// Digest of all parameters of an operation.
-    pub(crate) fn digest(
-        &mut self,
-        rid: Rid,
-        nid: Option<Nid>,
-        name: &str,
-        interval_ms: u32,
-    ) -> Text {
-        let params = self.op_params(rid, nid, name, interval_ms);
+    pub(crate) fn digest(&self, call: Call<'_>) -> Text {
+        let params = self.op_params(call);
         let mut pairs: Pairs =
             params.iter().filter(|(n, _)| !n.starts_with("CRM_meta_")).cloned().collect();
-        if interval_ms > 0 {
-            let timeout = self.timeout_ms(rid, name, interval_ms);
+        if call.interval_ms > 0 {
+            let timeout = self.timeout_ms(call.rid, call.name, call.interval_ms);
             pairs.push(("CRM_meta_timeout".into(), timeout.to_string().into()));
         }
         crate::digest::of(&pairs)

@@ -1,4 +1,4 @@
-//! Resources and instances, as they are and as they shall be.
+//! Resources and instances, as they are.
 
 use std::sync::Arc;
 
@@ -75,13 +75,15 @@ pub(crate) enum Kind {
     Bundle(Box<BundleConf>),
 }
 
-/// What changed parameters need.
-#[derive(Clone, Debug)]
-pub(crate) enum Outdated {
-    /// Its agent takes them up while it runs; with this digest it runs now.
-    Reload(Text),
-    /// It has to be restarted.
-    Restart,
+/// Why a resource may have no higher role than some, whatever its scores are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Limit {
+    /// A failure calls for it.
+    Failure,
+    /// It is a connection that waits until its remote node is fenced.
+    RemoteReset,
+    /// It is active in several places (`multiple-active=stop_only`).
+    MultiplyActive,
 }
 
 /// A resource or an instance of one.
@@ -117,8 +119,6 @@ pub(crate) struct Rsc {
     pub promotable: bool,
     /// Whether it is configured no more, or is an instance too many.
     pub orphan: bool,
-    /// Such a one that lived inside another resource: it ends with that.
-    pub orphan_filler: bool,
     /// Whether nothing is done about it until somebody has cleaned up.
     pub blocked: bool,
     /// Why a failed stop blocked it rather than costing the node its life; else empty.
@@ -137,16 +137,12 @@ pub(crate) struct Rsc {
     pub stops_for_failure: Vec<Nid>,
     /// Its last promotion failed: it is not promoted again before it was well in the other role.
     pub promotion_failed: bool,
-    /// What is to be done for parameters that have changed since it was started.
-    pub outdated: Option<Outdated>,
     /// Its role is known from the record of a start only (promotable).
     pub just_started: bool,
     /// Its highest role anywhere.
     pub role: Role,
-    /// The role that it will have; none as long as that is open.
-    pub next_role: Option<Role>,
-    /// What decided that, for explanations.
-    pub next_role_why: &'static str,
+    /// The highest role that its history leaves it, and why; none: any.
+    pub limit: Option<(Role, Limit)>,
     /// Where it is active.
     pub running_on: Vec<Nid>,
     /// Nodes where it was found while it was not managed: there it stays, whatever else is said.
@@ -163,24 +159,8 @@ pub(crate) struct Rsc {
     pub pending_task: Option<(Text, Nid)>,
     /// The node that it waits for (`shutdown-lock`).
     pub lock_node: Option<Nid>,
-    /// Since when, in seconds since 1970.
-    pub lock_time: i64,
-    /// What each node is worth to it, by index of the node.
-    pub allowed: Scores,
-    /// The node that was chosen.
-    pub assigned: Option<Nid>,
-    /// Whether the choice is still to be made.
-    pub provisional: bool,
-    /// Whether it is being made right now: who asks again has come round in a circle.
-    pub allocating: bool,
-    /// Who chooses first; raised for an instance that is to be promoted.
-    pub priority: i32,
-    /// How much it would rather stay where it is.
-    pub stickiness: i32,
-    /// Promotion score; none when it cannot be promoted.
-    pub promotion: Option<i32>,
-    /// Whether it is looked for, and runs, only on nodes that are named for it.
-    pub exclusive_discover: bool,
+    /// The nodes that are in question before any constraint has spoken.
+    pub candidates: Scores,
     /// Of a connection to a remote node: seconds after which it is tried again.
     pub reconnect_s: i64,
     /// A failure that blocks stands until people have looked: none of them expires.
@@ -236,6 +216,10 @@ impl Rsc {
             (false, 0) => self.reconnect_s,
             (false, timeout) => timeout,
         }
+    }
+    /// The highest role that its history leaves it; none: any.
+    pub fn role_at_most(&self) -> Option<Role> {
+        self.limit.map(|(role, _)| role)
     }
     pub fn is_active(&self) -> bool {
         self.role >= Role::Started

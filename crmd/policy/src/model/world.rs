@@ -3,10 +3,13 @@
 use rota_cib::{Cib, Text};
 use rustc_hash::FxHashMap;
 
-use super::{Constraints, Kind, Nid, Node, NodeSort, PrimConf, Properties, Rid, Rsc, Table};
+use super::{
+    Constraints, Kind, Nid, NoQuorum, Node, NodeSort, Presence, PrimConf, Properties, Rid, Rsc,
+    Table,
+};
 use crate::values::{Values, boolean, get};
 
-/// Everything that the stages after unpacking work on.
+/// All that is read. It is written to until the history has been gone through, and then no more.
 pub(crate) struct World<'a> {
     /// What it was all read from.
     pub cib: &'a Cib,
@@ -18,14 +21,10 @@ pub(crate) struct World<'a> {
     pub opts: Properties,
     /// Whether this partition may begin anything.
     pub quorum: bool,
-    /// Whether nobody can be fenced: see [`crate::Options::alone`].
-    pub alone: bool,
     /// What the caller wants and knows.
     pub asked: crate::asked::Options,
     /// Whether there is a fence device or a watchdog.
     pub has_fencer: bool,
-    /// Whether some resource needs unfencing.
-    pub have_unfencing: bool,
     /// Every node, remote and guest nodes among them.
     pub nodes: Table<Nid, Node>,
     /// Where a node stands in `nodes`.
@@ -58,28 +57,14 @@ pub(crate) struct World<'a> {
     pub chores: Vec<Chore>,
     /// By resource: names of parameters recorded as needing a restart, and as secret.
     pub recorded_names: FxHashMap<Rid, (Option<Text>, Option<Text>)>,
-    /// Nodes to be let in again, because the device that did so has changed since.
-    pub unfence: Vec<(Nid, &'static str)>,
     /// Records of failures that count no more: what they watch for is begun anew.
     pub lapsed: rustc_hash::FxHashSet<(Rid, Nid, Text)>,
     /// Histories as found, with the instance that each was given to.
     pub records: Vec<(Rid, Nid, &'a rota_cib::status::ResourceHistory)>,
-    /// Recurring operations that run and are as configured.
-    pub active_ops: FxHashMap<(Rid, Nid), Vec<(Text, u32)>>,
-    /// Those whose last result counts no more.
-    pub lapsed_ops: FxHashMap<(Rid, Nid), Vec<(Text, u32)>>,
-    /// Recurring operations that are in the history, as configured or not.
-    pub watched_ops: FxHashMap<(Rid, Nid), Vec<(Text, u32)>>,
-    /// The instances of each clone as they chose: those to be promoted, then the others.
-    pub ranked: FxHashMap<Rid, Vec<Rid>>,
     /// For members of anonymous clones: nodes whose state is known.
     pub known_by_name: FxHashMap<(Rid, Text), Vec<Nid>>,
-    /// Instances that must not be promoted (tickets).
-    pub no_promotion: rustc_hash::FxHashSet<Rid>,
     /// Pairs that are together by nature: address and container.
     pub implied: Vec<(Rid, Rid)>,
-    /// What made each score, if anybody wants to know.
-    pub ledger: Option<crate::assign::Ledger>,
 }
 
 /// A ticket and its state.
@@ -100,6 +85,13 @@ pub(crate) enum Chore {
     DeleteHistory { rid: Rid, nid: Nid },
     /// A lock on a node whose time is over.
     LiftLock { rid: Rid, nid: Nid },
+}
+
+impl Chore {
+    /// Whether it clears the failures of this resource on this node.
+    pub fn clears(&self, resource: Rid, node: Nid) -> bool {
+        matches!(*self, Self::ClearFailures { rid, nid, .. } if rid == resource && nid == node)
+    }
 }
 
 impl<'a> World<'a> {
@@ -139,11 +131,37 @@ impl<'a> World<'a> {
         self.conf(rid).is_some_and(PrimConf::is_fencing)
     }
 
+    /// Whether it is of those that wait for a node which was shut down (`shutdown-lock`).
+    pub fn is_lockable(&self, rid: Rid) -> bool {
+        let rsc = &self.rscs[rid];
+        self.opts.shutdown_lock
+            && rsc.is_primitive()
+            && self.instance_owner(rid).is_none()
+            && !self.is_fencing(rid)
+            && rsc.serves.is_none()
+    }
+
+    /// The state of a ticket; one that nobody has heard of is not granted.
+    pub fn ticket(&self, name: &str) -> TicketInfo {
+        self.tickets.get(name).cloned().unwrap_or_default()
+    }
+
     /// All primitives at or below a resource, in order.
     pub fn leaves(&self, rid: Rid) -> Vec<Rid> {
         let mut out = Vec::new();
         self.leaves_into(rid, &mut out);
         out
+    }
+
+    /// A resource and all that is in it, the outer before the inner.
+    pub fn tree(&self, rid: Rid) -> Vec<Rid> {
+        let mut all = vec![rid];
+        let mut at = 0;
+        while let Some(&next) = all.get(at) {
+            all.extend(&self.rscs[next].children);
+            at += 1;
+        }
+        all
     }
 
     fn leaves_into(&self, rid: Rid, out: &mut Vec<Rid>) {
@@ -157,41 +175,38 @@ impl<'a> World<'a> {
 
     /// Nobody can be fenced: see [`crate::Options::alone`].
     pub fn leave_alone(&mut self) {
-        self.alone = true;
-        for node in self.nodes.iter_mut().filter(|node| node.online && !node.is_remote()) {
-            node.unclean = false;
-            node.fence_reason = None;
+        for node in self.nodes.iter_mut().filter(|node| node.found.online && !node.is_remote()) {
+            node.found.unclean = false;
+            node.found.fence_reason = None;
         }
     }
 
     /// Asks for a node to be fenced; the first reason is kept.
     pub fn fence(&mut self, nid: Nid, reason: &str) {
-        if self.alone && self.nodes[nid].sort != NodeSort::Guest {
+        if self.asked.alone && self.nodes[nid].sort != NodeSort::Guest {
             return;
         }
-        let guest_container = self.nodes[nid].container;
-        match (self.nodes[nid].sort, guest_container) {
-            (NodeSort::Guest, Some(container)) => {
-                // A guest dies with what it lives in: that is recovered instead.
-                if !self.rscs[container].failed && self.rscs[container].managed {
-                    self.nodes[nid].remote_reset = true;
-                    self.rscs[container].failed = true;
-                    self.rscs[container].stop_required = true;
-                }
+        let node = &mut self.nodes[nid];
+        if let (NodeSort::Guest, Some(container)) = (node.sort, node.container) {
+            // A guest dies with what it lives in: that is recovered instead.
+            if !self.rscs[container].failed && self.rscs[container].managed {
+                node.found.remote_reset = true;
+                self.rscs[container].failed = true;
+                self.rscs[container].stop_required = true;
             }
-            (NodeSort::Remote, _) => {
-                self.nodes[nid].remote_reset = true;
-                if self.nodes[nid].fence_reason.is_none() {
-                    self.nodes[nid].fence_reason = Some(reason.into());
-                }
-                self.nodes[nid].unclean = true;
-            }
-            _ => {
-                if self.nodes[nid].fence_reason.is_none() {
-                    self.nodes[nid].fence_reason = Some(reason.into());
-                }
-                self.nodes[nid].unclean = true;
-            }
+            return;
         }
+        node.found.remote_reset |= node.sort == NodeSort::Remote;
+        node.found.condemn(reason);
+    }
+
+    /// Whether what a node ran is known to be gone or can be made so.
+    pub fn can_fence(&self, nid: Nid, presence: &Presence) -> bool {
+        let sort = self.nodes[nid].sort;
+        let may = self.quorum
+            || self.opts.no_quorum == NoQuorum::Ignore
+            || presence.online
+            || (sort == NodeSort::Remote && self.opts.fence_remote_without_quorum);
+        sort == NodeSort::Guest || (self.opts.fencing && may)
     }
 }

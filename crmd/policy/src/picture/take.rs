@@ -8,8 +8,8 @@ use super::{
     Bundle, CloneSet, Group, Health, Instance, Node, Picture, Replica, Shown, Sort, Whole,
 };
 use crate::asked::Options;
+use crate::facts::state;
 use crate::model::{Kind, Nid, NodeSort, Rid, World};
-use crate::state::state;
 
 /// What there is, as a Cib has it.
 pub fn take(cib: &Cib, now: WallTime, options: &Options) -> Picture {
@@ -62,13 +62,13 @@ fn node(world: &World<'_>, nid: Nid) -> Node {
             NodeSort::Guest => Sort::Guest,
             NodeSort::Ping => Sort::Ping,
         },
-        online: node.online,
+        online: node.found.online,
         pending: node.pending,
-        unclean: node.unclean,
+        unclean: node.found.unclean,
         standby: node.standby,
         standby_by_failure: node.standby_by_failure,
         maintenance: node.maintenance,
-        shutdown: node.shutdown,
+        shutdown: node.found.shutdown,
         expected_up: node.expected_up,
         health: health.max().unwrap_or_default(),
         health_counts: world.opts.health != crate::model::Health::None,
@@ -162,9 +162,9 @@ fn instance(world: &World<'_>, rid: Rid) -> Instance {
         target_role: rsc.meta.target_role,
         promotable: rsc.promotable,
         nodes: names(world, &rsc.running_on),
-        on_online: place.is_some_and(|node| node.online),
-        on_unclean: place.is_some_and(|node| !node.online && node.unclean),
-        on_lost_guest: place.is_some_and(|node| node.sort == NodeSort::Guest && !node.online),
+        on_online: place.is_some_and(|node| node.found.online),
+        on_unclean: place.is_some_and(|node| !node.found.online && node.found.unclean),
+        on_lost_guest: place.is_some_and(|node| node.sort == NodeSort::Guest && !node.found.online),
         pending: rsc.pending_task.as_ref().map(|(task, nid)| (task.clone(), name(*nid))),
         failed: rsc.failed,
         failure_ignored: rsc.failure_ignored,
@@ -184,7 +184,7 @@ fn instance(world: &World<'_>, rid: Rid) -> Instance {
 /// something was heard of it, the ones that run nothing of it. One that is to be nowhere is so on
 /// all nodes there are.
 fn stopped_on(world: &World<'_>, clone: Rid) -> Vec<Nid> {
-    let mut listed = world.rscs[clone].allowed.map(|c| c.present);
+    let mut listed = world.rscs[clone].candidates.map(|c| c.present);
     for ban in world.constraints.bans.iter().filter(|b| b.rid == clone) {
         listed[ban.nid] = true;
     }

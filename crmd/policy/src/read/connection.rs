@@ -18,7 +18,7 @@ pub(crate) fn add_node(world: &mut World<'_>, name: Text, sort: NodeSort) -> Nid
     world.node_by_name.insert(name.clone(), nid);
     world.node_by_id.insert(name, nid);
     for rsc in world.rscs.iter_mut() {
-        rsc.allowed.push(Cand::ABSENT);
+        rsc.candidates.push(Cand::ABSENT);
     }
     nid
 }
@@ -35,7 +35,7 @@ pub(crate) fn connect(world: &mut World<'_>) {
     for (nid, child) in inside {
         for (rid, rsc) in world.rscs.each_mut() {
             if Some(rid) != child {
-                rsc.allowed[nid] = Cand { discover: Discover::Never, ..Cand::ABSENT };
+                rsc.candidates[nid] = Cand { discover: Discover::Never, ..Cand::ABSENT };
             }
         }
     }
@@ -142,7 +142,7 @@ pub(crate) fn connection(world: &mut World<'_>, name: &Text, made: Connection<'_
         ops: vec![op("monitor", 30_000, "30s"), op("start", 0, made.start_timeout)],
         fixed_params: made.params,
         params_by_node: false,
-        params_cache: None,
+        params_cache: std::cell::OnceCell::new(),
     });
     let prim = world.prims.len() - 1;
     let meta = resources::meta(made.meta, &world.opts, false, true, false);

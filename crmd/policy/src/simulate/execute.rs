@@ -47,7 +47,7 @@ pub fn execute(cib: &mut Cib, graph: &Graph, failures: &Failures, now: WallTime)
 /// The names that histories use, of those nodes whose histories count: a node that left in good
 /// order has none.
 fn names_in_use(cib: &Cib, now: WallTime) -> FxHashSet<Text> {
-    let world = crate::state::state(cib, now, &Options::default());
+    let world = crate::facts::state(cib, now, &Options::default());
     world.records.iter().map(|(_, _, history)| history.id.clone()).collect()
 }
 

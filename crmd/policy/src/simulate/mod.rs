@@ -12,8 +12,8 @@ pub use execute::{Failures, execute};
 pub use modify::{forget_node, inject, set_node, set_ticket};
 
 use crate::asked::Options;
+use crate::facts::state;
 use crate::picture;
-use crate::state::state;
 
 /// The cluster's status as `crm_simulate` prints it, from the node list on; and what it says
 /// first, if anything: that nothing is managed, how many resources are disabled and blocked.

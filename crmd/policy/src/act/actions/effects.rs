@@ -2,7 +2,8 @@
 
 use super::{Act, Collect};
 use super::{Actions, Aid, Edge, Verb, edge};
-use crate::model::{Nid, World};
+use crate::assign::Assignment;
+use crate::model::Nid;
 
 /// The two ends of an ordering as they concern each other: of a clone only what is on the other
 /// action's node counts.
@@ -20,7 +21,7 @@ struct Ends {
 
 impl Actions {
     /// Carries the effects of one ordering from either end to the other.
-    pub(super) fn update(&mut self, world: &World<'_>, edge: Edge) {
+    pub(super) fn update(&mut self, world: &Assignment<'_>, edge: Edge) {
         let kind = edge.kind;
         self.following = Some((edge.first, edge.then));
         if kind.has(edge::SERIAL) {
@@ -66,7 +67,7 @@ impl Actions {
         }
     }
 
-    fn ends(&self, world: &World<'_>, edge: Edge) -> Ends {
+    fn ends(&self, world: &Assignment<'_>, edge: Edge) -> Ends {
         let (first, then) = (&self.acts[edge.first], &self.acts[edge.then]);
         // That all were told is no matter of the place where a group starts.
         let asked = if first.verb == Verb::Notice { then.node } else { place(world, then) };
@@ -79,7 +80,7 @@ impl Actions {
     }
 
     /// Stop and start of one resource: the start must come or cannot, and the stop comes either way.
-    fn restart(&mut self, world: &World<'_>, edge: Edge, ends: Ends) {
+    fn restart(&mut self, world: &Assignment<'_>, edge: Edge, ends: Ends) {
         let rsc = self.acts[edge.first].rid.map(|r| &world.rscs[r]);
         let managed = rsc.is_none_or(|r| r.managed);
         if ends.first_optional && (!ends.then_optional || (!ends.then_runnable && managed)) {
@@ -97,7 +98,7 @@ impl Actions {
     }
 
     /// A running second is not touched by what happens to the first.
-    fn one_way(&mut self, world: &World<'_>, edge: Edge, ends: Ends) {
+    fn one_way(&mut self, world: &Assignment<'_>, edge: Edge, ends: Ends) {
         let starts = ends.then_runnable && !ends.then_optional;
         if edge.kind.has(edge::NEEDS) && !ends.first_runnable && starts {
             let why = self.words(world, edge.first, "unrunnable");
@@ -119,7 +120,7 @@ impl Actions {
     }
 
     /// What must be with something that cannot start; whether that settles the ordering.
-    fn together(&mut self, world: &World<'_>, edge: Edge, ends: Ends) -> bool {
+    fn together(&mut self, world: &Assignment<'_>, edge: Edge, ends: Ends) -> bool {
         let first = &self.acts[edge.first];
         // Of what is up already nothing starts.
         let is_up = first.rid.is_some_and(|r| !world.rscs[r].running_on.is_empty());
@@ -136,7 +137,7 @@ impl Actions {
 
     /// A live migration touches nobody, unless something it builds on is started anew, or at
     /// all if it is a member of the same group.
-    fn migration_builds_on(&mut self, world: &World<'_>, edge: Edge) {
+    fn migration_builds_on(&mut self, world: &Assignment<'_>, edge: Edge) {
         let (first, then) = (&self.acts[edge.first], &self.acts[edge.then]);
         if !then.migratable || first.migratable {
             return;
@@ -160,7 +161,7 @@ impl Actions {
     }
 
     /// The first happens: so must the second.
-    fn forces(&mut self, world: &World<'_>, edge: Edge) {
+    fn forces(&mut self, world: &Assignment<'_>, edge: Edge) {
         if self.spares_some(edge.then) && !self.acts[edge.first].migratable {
             let quiet = edge.kind.has(edge::QUIET);
             let why = (!quiet).then(|| self.reason_of(world, edge, "required"));
@@ -169,7 +170,7 @@ impl Actions {
     }
 
     /// The second happens: so must the first.
-    fn wants(&mut self, world: &World<'_>, edge: Edge) {
+    fn wants(&mut self, world: &Assignment<'_>, edge: Edge) {
         // That some instances of a clone end or are demoted is no matter of what comes after it:
         // only when none can be up any more, that stops.
         let some_only =
@@ -185,7 +186,7 @@ impl Actions {
     }
 
     /// A stop that must and cannot happen keeps what comes after it from happening.
-    fn stuck_stop(&mut self, world: &World<'_>, edge: Edge) {
+    fn stuck_stop(&mut self, world: &Assignment<'_>, edge: Edge) {
         let (first, user) = (&self.acts[edge.first], edge.kind.has(edge::USER));
         let ordered = edge.kind.has(edge::FORCES) && user && first.verb == Verb::Stop;
         let stuck = (first.fixed && !user)
@@ -284,9 +285,11 @@ impl Actions {
 }
 
 /// Where an action takes place; a group starts in one place.
-fn place(world: &World<'_>, act: &Act) -> Option<Nid> {
+fn place(world: &Assignment<'_>, act: &Act) -> Option<Nid> {
     act.node.or_else(|| {
         let rsc = &world.rscs[act.rid?];
-        (act.verb == Verb::Start && rsc.is_group()).then_some(rsc.assigned).flatten()
+        (act.verb == Verb::Start && rsc.is_group())
+            .then_some(world.choice[act.rid?].assigned)
+            .flatten()
     })
 }

@@ -4,6 +4,7 @@
 //! it; both only ever change in one direction, so that [`settle`](Plan::settle) ends after a
 //! number of steps that is linear in actions and edges.
 
+mod compared;
 pub(crate) mod edge;
 mod effects;
 mod settle;
@@ -12,7 +13,9 @@ mod words;
 use rota_cib::Text;
 use rustc_hash::FxHashMap;
 
-use crate::model::{Nid, Rid, Table, World, id};
+pub(crate) use self::compared::{Compared, Outdated};
+use crate::assign::Assignment;
+use crate::model::{Nid, Rid, Table, id};
 
 id! {
     /// An action.
@@ -219,6 +222,8 @@ pub(crate) struct Actions {
     pub after_fencing: Vec<Aid>,
     /// The first one that the comparison of history and configuration did not call for; see `sequence`.
     pub checked: Aid,
+    /// What that comparison found.
+    pub compared: Compared,
     /// Orderings that each action is the first of, save those without consequences.
     outs: Table<Aid, Vec<u32>>,
     /// Orderings that each action is the second of, likewise.
@@ -236,7 +241,7 @@ pub(crate) struct Actions {
 }
 
 impl Actions {
-    pub fn new(world: &World<'_>) -> Self {
+    pub fn new(world: &Assignment<'_>) -> Self {
         Self { of_rsc: world.rscs.map(|_| Vec::new()), ..Self::default() }
     }
 
@@ -260,6 +265,11 @@ impl Actions {
     /// All actions of a resource with this verb.
     pub fn all(&self, rid: Rid, verb: Verb) -> Vec<Aid> {
         self.of_rsc[rid].iter().copied().filter(|&a| self.acts[a].verb == verb).collect()
+    }
+
+    /// Whether a resource must be down before it is anywhere.
+    pub fn must_stop(&self, world: &Assignment<'_>, rid: Rid) -> bool {
+        world.rscs[rid].stop_required || self.compared.replaced.contains(&rid)
     }
 
     /// A point with a name of its own.

@@ -1,7 +1,7 @@
 //! Consequences: what is required and what is forbidden because of other actions.
 
 use super::{Actions, Aid, Collect, Verb, edge};
-use crate::model::World;
+use crate::assign::Assignment;
 
 impl Actions {
     /// Builds the adjacency; edges added later do not take part.
@@ -148,7 +148,7 @@ impl Actions {
     }
 
     /// Follows all consequences until nothing changes.
-    pub fn settle(&mut self, world: &World<'_>) {
+    pub fn settle(&mut self, world: &Assignment<'_>) {
         self.link();
         for aid in self.acts.ids() {
             if self.acts[aid].collect != Collect::No {

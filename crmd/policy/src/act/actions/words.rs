@@ -1,11 +1,11 @@
 //! What an action says of the one that it follows from.
 
 use super::{Actions, Aid, Edge, Verb, edge};
-use crate::model::World;
+use crate::assign::Assignment;
 
 impl Actions {
     /// "unmigrateable web stop": what keeps others from being migrated is that it goes down first.
-    pub(super) fn unmigrateable(&self, world: &World<'_>, first: Aid) -> String {
+    pub(super) fn unmigrateable(&self, world: &Assignment<'_>, first: Aid) -> String {
         match self.acts[first].rid {
             Some(rid) => format!("unmigrateable {} stop", world.rscs[rid].id),
             None => self.words(world, first, "unmigrateable"),
@@ -13,7 +13,7 @@ impl Actions {
     }
 
     /// Why the first of an edge acts on the second.
-    pub(super) fn reason_of(&self, world: &World<'_>, edge: Edge, word: &str) -> String {
+    pub(super) fn reason_of(&self, world: &Assignment<'_>, edge: Edge, word: &str) -> String {
         let first = &self.acts[edge.first];
         if edge.kind.has(edge::SAME_REASON)
             && let Some(own) = &first.reason
@@ -36,7 +36,7 @@ impl Actions {
     }
 
     /// "required web start": what an action's reason says of another action.
-    pub fn words(&self, world: &World<'_>, aid: Aid, word: &str) -> String {
+    pub fn words(&self, world: &Assignment<'_>, aid: Aid, word: &str) -> String {
         let act = &self.acts[aid];
         match act.rid {
             Some(rid) => {

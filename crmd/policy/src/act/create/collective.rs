@@ -1,11 +1,12 @@
 //! Groups and clones: the points that stand for what their members or instances do.
 
 use crate::act::actions::{Actions, Aid, Collect, Verb, blank, edge};
-use crate::model::{Rid, World};
+use crate::assign::Assignment;
+use crate::model::Rid;
 
 /// A pseudo action that stands for those of the members, with the one that follows it.
 fn collective(
-    world: &World<'_>,
+    world: &Assignment<'_>,
     acts: &mut Actions,
     rid: Rid,
     verb: Verb,
@@ -20,7 +21,7 @@ fn collective(
         if members.is_empty() {
             let missing = verb == Verb::Start
                 && collect == Collect::All
-                && world.rscs[child].assigned.is_none();
+                && world.choice[child].assigned.is_none();
             if missing {
                 // A member without a node: the group as a whole cannot start.
                 let mut none = blank(Some(child), verb, None);
@@ -54,7 +55,7 @@ fn collective(
     (aid, done)
 }
 
-pub(super) fn group(world: &World<'_>, acts: &mut Actions, rid: Rid, ordered: bool) {
+pub(super) fn group(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, ordered: bool) {
     let (start, running) = collective(world, acts, rid, Verb::Start, Collect::All);
     let (stop, stopped) = collective(world, acts, rid, Verb::Stop, Collect::All);
     acts.order(stopped, start, edge::ORDER);
@@ -107,7 +108,7 @@ fn chain(acts: &mut Actions, first: Rid, then: Rid, verb: Verb, kind: edge::Effe
     }
 }
 
-pub(super) fn clone(world: &World<'_>, acts: &mut Actions, rid: Rid, promotable: bool) {
+pub(super) fn clone(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, promotable: bool) {
     let (start, running) = collective(world, acts, rid, Verb::Start, Collect::Least(0));
     let (stop, stopped) = collective(world, acts, rid, Verb::Stop, Collect::Least(0));
     acts.order(stopped, start, edge::ORDER);
@@ -124,7 +125,7 @@ pub(super) fn clone(world: &World<'_>, acts: &mut Actions, rid: Rid, promotable:
 
 /// An instance that is stopped while it is still starting: the clone is up again when that is done, and
 /// what comes after the clone waits for it, even if no other instance starts.
-fn taken_back(world: &World<'_>, acts: &mut Actions) {
+fn taken_back(world: &Assignment<'_>, acts: &mut Actions) {
     for rid in world.rscs.ids().filter(|&r| world.rscs[r].is_clone()) {
         let starting = |leaf: &Rid| {
             world.rscs[*leaf].start_pending
@@ -157,7 +158,7 @@ pub(crate) fn down_in_part(acts: &mut Actions) {
 
 /// Instances of clones with `ordered` start one after the other and stop the other way round;
 /// those that have nothing to do are passed over, so it must be known who has.
-pub(crate) fn one_after_other(world: &World<'_>, acts: &mut Actions) {
+pub(crate) fn one_after_other(world: &Assignment<'_>, acts: &mut Actions) {
     for rid in world.rscs.ids() {
         if !world.rscs[rid].clone_conf().is_some_and(|c| c.ordered) {
             continue;
@@ -188,7 +189,7 @@ pub(crate) fn one_after_other(world: &World<'_>, acts: &mut Actions) {
 
 /// The actions that say that a resource is done with something: its own, or the point that
 /// follows those of its members.
-fn completed(world: &World<'_>, acts: &Actions, rid: Rid, verb: Verb) -> Vec<Aid> {
+fn completed(world: &Assignment<'_>, acts: &Actions, rid: Rid, verb: Verb) -> Vec<Aid> {
     match verb.done() {
         Some(done) if !world.rscs[rid].is_primitive() => acts.all(rid, done),
         Some(_) | None => acts.all(rid, verb),
@@ -197,7 +198,7 @@ fn completed(world: &World<'_>, acts: &Actions, rid: Rid, verb: Verb) -> Vec<Aid
 
 /// Where others are ordered after enough instances of a clone (`clone-min`), a stop of any is
 /// followed by the point at which the clone is up again, even if none is started.
-pub(crate) fn least_points(world: &World<'_>, acts: &mut Actions) {
+pub(crate) fn least_points(world: &Assignment<'_>, acts: &mut Actions) {
     taken_back(world, acts);
     for order in &world.constraints.orders {
         let rid = order.first;

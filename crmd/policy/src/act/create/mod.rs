@@ -4,18 +4,19 @@ mod collective;
 mod primitive;
 
 use crate::act::actions::{Act, Actions, Aid, Verb, blank};
-use crate::model::{Kind, Nid, NoQuorum, NodeSort, Requires, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Kind, Nid, NoQuorum, NodeSort, Requires, Rid};
 
 pub(crate) use collective::{down_in_part, least_points, one_after_other};
 
 /// Makes the actions of everything.
-pub(crate) fn run(world: &mut World<'_>, acts: &mut Actions) {
-    for rid in world.top.clone() {
+pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
+    for rid in world.turns.clone() {
         resource(world, acts, rid);
     }
 }
 
-fn resource(world: &mut World<'_>, acts: &mut Actions, rid: Rid) {
+fn resource(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     match world.rscs[rid].kind.clone() {
         Kind::Primitive => primitive::primitive(world, acts, rid),
         Kind::Group { ordered, .. } => {
@@ -37,28 +38,13 @@ fn resource(world: &mut World<'_>, acts: &mut Actions, rid: Rid) {
     }
 }
 
-pub(crate) fn resource_actions(world: &mut World<'_>, acts: &mut Actions, rid: Rid) {
+pub(crate) fn resource_actions(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     resource(world, acts, rid);
-}
-
-/// Whether what a node ran is known to be gone or can be made so.
-pub(crate) fn can_fence(world: &World<'_>, nid: Nid) -> bool {
-    let node = &world.nodes[nid];
-    if node.sort == NodeSort::Guest {
-        return true;
-    }
-    if !world.opts.fencing {
-        return false;
-    }
-    world.quorum
-        || world.opts.no_quorum == NoQuorum::Ignore
-        || node.online
-        || (node.sort == NodeSort::Remote && world.opts.fence_remote_without_quorum)
 }
 
 /// Makes (or finds) an action of a primitive.
 pub(crate) fn act(
-    world: &mut World<'_>,
+    world: &Assignment<'_>,
     acts: &mut Actions,
     rid: Rid,
     verb: Verb,
@@ -73,7 +59,7 @@ pub(crate) fn act(
     }
     let mut act = blank(Some(rid), verb, node);
     act.optional = optional;
-    act.priority = world.rscs[rid].priority;
+    act.priority = world.choice[rid].priority;
     act.fixed = !world.rscs[rid].managed
         && matches!(verb, Verb::Start | Verb::Stop | Verb::Promote | Verb::Demote);
     let runs = node.is_some_and(|nid| world.rscs[rid].running_on.contains(&nid));
@@ -94,7 +80,7 @@ pub(crate) fn act(
 }
 
 /// Whether an action can be carried out at all, as far as its node and quorum say.
-fn judge(world: &mut World<'_>, act: &mut Act, rid: Rid) {
+fn judge(world: &Assignment<'_>, act: &mut Act, rid: Rid) {
     let Some(nid) = act.node else {
         act.runnable = false;
         return;
@@ -103,11 +89,11 @@ fn judge(world: &mut World<'_>, act: &mut Act, rid: Rid) {
     let rsc = &world.rscs[rid];
     // What would start in a guest that will not be there waits for its connection: see `remote`.
     let waits = act.verb == Verb::Start && node.sort == NodeSort::Guest;
-    if !node.online && !waits {
+    if !world.presence[nid].online && !waits {
         // On a node that is off nothing can be done, but what runs there can be ended by
         // fencing; see `fence`.
         act.runnable = false;
-        if act.verb == Verb::Stop && rsc.managed && node.unclean {
+        if act.verb == Verb::Stop && rsc.managed && world.presence[nid].unclean {
             act.reason = None;
         }
         return;
@@ -136,7 +122,8 @@ fn judge(world: &mut World<'_>, act: &mut Act, rid: Rid) {
             }
             NoQuorum::Freeze => {
                 // Nothing is begun; what runs is not stopped for a promotion that cannot be.
-                let more = act.verb != Verb::Start && rsc.next_role.is_some_and(|r| r > rsc.role);
+                let more = act.verb != Verb::Start
+                    && world.choice[rid].next_role.is_some_and(|r| r > rsc.role);
                 if rsc.running_on.is_empty() || more {
                     act.runnable = false;
                     act.reason = Some("quorum freeze".into());
@@ -154,8 +141,8 @@ fn judge(world: &mut World<'_>, act: &mut Act, rid: Rid) {
 }
 
 /// Whether a guest lives on a host that can neither be asked nor fenced.
-fn out_of_reach(world: &World<'_>, nid: Nid) -> bool {
+fn out_of_reach(world: &Assignment<'_>, nid: Nid) -> bool {
     let Some(container) = world.nodes[nid].container else { return false };
     let hosts = &world.rscs[container].running_on;
-    hosts.first().is_some_and(|&h| world.nodes[h].unclean && !can_fence(world, h))
+    hosts.first().is_some_and(|&h| world.presence[h].unclean && !world.is_fenceable(h))
 }

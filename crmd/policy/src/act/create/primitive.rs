@@ -3,15 +3,13 @@
 use rota_cib::constraint::Role;
 
 use super::act;
-use crate::act::actions::{Actions, Verb, edge};
-use crate::model::{Multiple, Nid, NoQuorum, Outdated, Requires, Rid, World};
+use crate::act::actions::{Actions, Outdated, Verb, edge};
+use crate::assign::Assignment;
+use crate::model::{Multiple, Nid, Requires, Rid};
 
-pub(super) fn primitive(world: &mut World<'_>, acts: &mut Actions, rid: Rid) {
-    if frozen(world, rid) {
-        world.rscs[rid].next_role = Some(Role::Unpromoted);
-    }
-    let chosen = world.rscs[rid].assigned;
-    let next = world.rscs[rid].next_role.unwrap_or(Role::Stopped);
+pub(super) fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
+    let chosen = world.choice[rid].assigned;
+    let next = world.choice[rid].next_role.unwrap_or(Role::Stopped);
     clean_up(world, acts, rid);
     let places = world.rscs[rid].running_on.clone();
     let partial = continue_migration(world, rid, chosen, &places);
@@ -30,7 +28,7 @@ pub(super) fn primitive(world: &mut World<'_>, acts: &mut Actions, rid: Rid) {
     };
     let rsc = &world.rscs[rid];
     // What failed and is not managed is not started anew.
-    let need_stop = (rsc.stop_required && current.is_some() && rsc.managed)
+    let need_stop = (acts.must_stop(world, rid) && current.is_some() && rsc.managed)
         || several == Several::StopAll
         || moving
         || rsc.blocked
@@ -41,7 +39,7 @@ pub(super) fn primitive(world: &mut World<'_>, acts: &mut Actions, rid: Rid) {
         && places.len() == 1
         && !moving
         && !anew
-        && !world.rscs[rid].stop_required;
+        && !acts.must_stop(world, rid);
     if role > Role::Stopped && !places.is_empty() {
         if several == Several::StopStrays && stays_up {
             only_stray(world, acts, rid, &places, chosen);
@@ -70,7 +68,7 @@ pub(super) fn primitive(world: &mut World<'_>, acts: &mut Actions, rid: Rid) {
 }
 
 /// What was left behind by a migration is stopped.
-fn clean_up(world: &mut World<'_>, acts: &mut Actions, rid: Rid) {
+fn clean_up(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     for nid in world.rscs[rid].dangling.clone() {
         let stop = act(world, acts, rid, Verb::Stop, Some(nid), false);
         acts.acts[stop].reason.get_or_insert_with(|| "dangling migration".into());
@@ -88,11 +86,11 @@ enum Several {
     StopStrays,
 }
 
-fn several(world: &World<'_>, rid: Rid, chosen: Option<Nid>, places: &[Nid]) -> Several {
+fn several(world: &Assignment<'_>, rid: Rid, chosen: Option<Nid>, places: &[Nid]) -> Several {
     let meta = &world.rscs[rid].meta;
     // What needs no proof of fencing may run elsewhere before a node is off.
     let proof = matches!(meta.requires, Requires::Fencing | Requires::Unfencing);
-    let counts = |n: &&Nid| proof || (world.nodes[**n].online && !world.nodes[**n].unclean);
+    let counts = |n: &&Nid| proof || (world.presence[**n].online && !world.presence[**n].unclean);
     // What is not managed is left where it is, even twice.
     if !world.rscs[rid].managed || places.iter().filter(counts).count() <= 1 {
         return Several::No;
@@ -110,7 +108,7 @@ fn several(world: &World<'_>, rid: Rid, chosen: Option<Nid>, places: &[Nid]) -> 
 /// Makes the start in its place, whether or not it is needed; says whether another definition calls
 /// for it.
 fn start_in_reserve(
-    world: &mut World<'_>,
+    world: &Assignment<'_>,
     acts: &mut Actions,
     rid: Rid,
     there: Nid,
@@ -124,19 +122,9 @@ fn start_in_reserve(
     !acts.acts[start].optional
 }
 
-/// Whether an instance stays unpromoted because nothing is begun without quorum
-/// (`no-quorum-policy=freeze`).
-fn frozen(world: &World<'_>, rid: Rid) -> bool {
-    let rsc = &world.rscs[rid];
-    !world.quorum
-        && world.opts.no_quorum == NoQuorum::Freeze
-        && rsc.next_role == Some(Role::Promoted)
-        && rsc.role == Role::Unpromoted
-}
-
 /// A migration that is under way goes on if its target is still the best place.
 fn continue_migration(
-    world: &World<'_>,
+    world: &Assignment<'_>,
     rid: Rid,
     chosen: Option<Nid>,
     places: &[Nid],
@@ -148,14 +136,14 @@ fn continue_migration(
         && places.contains(&source)
         && places.contains(&target)
         && rsc.meta.allow_migrate
-        && rsc.next_role.is_some_and(|r| r > Role::Stopped))
+        && world.choice[rid].is_to_run())
     .then_some((source, target))
 }
 
 /// Of several places all but the chosen one are stopped. What depends on it starts anew, as
 /// after a restart, though it is not touched itself (`multiple-active=stop_unexpected`).
 fn only_stray(
-    world: &mut World<'_>,
+    world: &Assignment<'_>,
     acts: &mut Actions,
     rid: Rid,
     places: &[Nid],
@@ -171,7 +159,7 @@ fn only_stray(
 
 /// Stays where it is: role changes, and a restart in reserve.
 fn steady(
-    world: &mut World<'_>,
+    world: &Assignment<'_>,
     acts: &mut Actions,
     rid: Rid,
     places: &[Nid],
@@ -192,14 +180,15 @@ fn steady(
     let proof = matches!(world.rscs[rid].meta.requires, Requires::Fencing | Requires::Unfencing);
     for &nid in places {
         // Elsewhere it is only on a node that is to be fenced, if that does no harm.
-        let node = &world.nodes[nid];
-        let stray = world.rscs[rid].managed && (proof || (node.online && !node.unclean));
+        let stray = world.rscs[rid].managed && (proof || (world.presence[nid].is_sound()));
         if stray || Some(nid) == here {
             act(world, acts, rid, Verb::Stop, Some(nid), Some(nid) == here);
         }
     }
     act(world, acts, rid, Verb::Start, here, true);
-    if matches!(world.rscs[rid].outdated, Some(Outdated::Reload(_))) && world.rscs[rid].managed {
+    if matches!(acts.compared.outdated.get(&rid), Some(Outdated::Reload(_)))
+        && world.rscs[rid].managed
+    {
         act(world, acts, rid, Verb::Reload, here, false);
     }
     if next == Role::Promoted {
@@ -209,7 +198,7 @@ fn steady(
 }
 
 /// Demote if need be, and stop, everywhere.
-fn down(world: &mut World<'_>, acts: &mut Actions, rid: Rid, places: &[Nid]) {
+fn down(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, places: &[Nid]) {
     let promoted = world.rscs[rid].role == Role::Promoted;
     for &nid in places {
         if promoted {
@@ -226,7 +215,7 @@ fn down(world: &mut World<'_>, acts: &mut Actions, rid: Rid, places: &[Nid]) {
     }
 }
 
-fn up(world: &mut World<'_>, acts: &mut Actions, rid: Rid, chosen: Option<Nid>, next: Role) {
+fn up(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, chosen: Option<Nid>, next: Role) {
     let start = act(world, acts, rid, Verb::Start, chosen, false);
     if world.rscs[rid].blocked || !world.rscs[rid].managed {
         acts.acts[start].runnable = false;
@@ -240,7 +229,7 @@ fn up(world: &mut World<'_>, acts: &mut Actions, rid: Rid, chosen: Option<Nid>, 
 }
 
 /// Order among the actions of one primitive.
-fn inside(world: &World<'_>, acts: &mut Actions, rid: Rid) {
+fn inside(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     let (starts, stops) = (acts.all(rid, Verb::Start), acts.all(rid, Verb::Stop));
     let (promotes, demotes) = (acts.all(rid, Verb::Promote), acts.all(rid, Verb::Demote));
     // What watched it, and is configured no more, ends when it is down.

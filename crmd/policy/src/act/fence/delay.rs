@@ -9,8 +9,8 @@ use rota_cib::zone::Zone;
 use rota_ids::{NodeName, WallTime};
 
 use crate::asked::Options;
+use crate::facts::state;
 use crate::model::{Nid, Node, NodeSort, Rid, World};
-use crate::state::state;
 
 /// Seconds to wait before a node is fenced, so that in a match of two halves the more important
 /// one wins (`priority-fencing-delay` in "Cluster-Wide Configuration" of Pacemaker Explained).
@@ -24,7 +24,7 @@ pub(crate) fn delay_s(world: &World<'_>, nid: Nid) -> u32 {
         return 0;
     }
     let members = || world.nodes.iter().filter(|n| n.sort == NodeSort::Member);
-    let here = members().filter(|n| n.online).count();
+    let here = members().filter(|n| n.found.online).count();
     if here > members().count() / 2 {
         return 0;
     }

@@ -1,11 +1,12 @@
 //! What the end of a node ends, and who waits for the proof.
 
 use crate::act::actions::{Actions, Aid, Verb, edge};
-use crate::model::{Nid, Requires, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Nid, Requires, Rid};
 use crate::values::{boolean, get};
 
 /// Ends on a fenced node are done by the fencing.
-pub(super) fn implied(world: &mut World<'_>, acts: &mut Actions, nid: Nid, fence: Aid) {
+pub(super) fn implied(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, fence: Aid) {
     for aid in acts.of_node.get(&nid).cloned().unwrap_or_default() {
         let act = &acts.acts[aid];
         let Some(rid) = act.rid else { continue };
@@ -50,14 +51,14 @@ pub(super) fn implied(world: &mut World<'_>, acts: &mut Actions, nid: Nid, fence
 }
 
 /// The clone or group that a resource is part of, the outermost one.
-pub(super) fn whole(world: &World<'_>, rid: Rid) -> Option<Rid> {
+pub(super) fn whole(world: &Assignment<'_>, rid: Rid) -> Option<Rid> {
     let parent = |rid: Rid| world.rscs[rid].parent.filter(|&p| !world.rscs[p].is_bundle());
     let first = parent(rid)?;
     Some(parent(first).unwrap_or(first))
 }
 
 /// What needs the proof before it starts.
-pub(super) fn starts_wait(world: &World<'_>, acts: &mut Actions, nid: Nid, fence: Aid) {
+pub(super) fn starts_wait(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, fence: Aid) {
     for rid in world.rscs.ids() {
         let rsc = &world.rscs[rid];
         if !rsc.is_primitive() {
@@ -65,7 +66,9 @@ pub(super) fn starts_wait(world: &World<'_>, acts: &mut Actions, nid: Nid, fence
         }
         let waits = match rsc.meta.requires {
             Requires::Fencing | Requires::Unfencing => true,
-            Requires::Quorum => !rsc.known_on.contains(&nid) && rsc.allowed[nid].present,
+            Requires::Quorum => {
+                !rsc.known_on.contains(&nid) && world.choice[rid].allowed[nid].present
+            }
             Requires::Nothing => false,
         };
         if !waits {

@@ -3,15 +3,16 @@
 use rota_cib::constraint::Role;
 
 use crate::act::actions::{Actions, Aid, Verb, blank, edge};
-use crate::model::{Nid, NodeSort, World};
+use crate::assign::Assignment;
+use crate::model::{Nid, NodeSort};
 
 /// Nodes that want to leave may do so when nothing runs on them any more.
-pub(super) fn shutdowns(world: &World<'_>, acts: &mut Actions, fences: &[(Nid, Aid)]) {
+pub(super) fn shutdowns(world: &Assignment<'_>, acts: &mut Actions, fences: &[(Nid, Aid)]) {
     let mut leaves: Vec<(Nid, Aid)> = Vec::new();
     for (nid, node) in world.nodes.each() {
-        let leaving = node.online
-            && node.shutdown
-            && !node.unclean
+        let leaving = world.presence[nid].online
+            && world.presence[nid].shutdown
+            && !world.presence[nid].unclean
             && matches!(node.sort, NodeSort::Member | NodeSort::Ping);
         if !leaving {
             continue;

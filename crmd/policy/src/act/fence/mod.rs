@@ -5,13 +5,12 @@ mod implied;
 mod leave;
 mod unfence;
 
-use rota_cib::constraint::Role;
 use rota_transition::FenceAction;
 use smol_str::format_smolstr;
 
 use crate::act::actions::{Actions, Aid, Extra, Verb, blank, edge};
-use crate::act::create::can_fence;
-use crate::model::{Nid, NodeSort, World};
+use crate::assign::Assignment;
+use crate::model::{Nid, NodeSort};
 
 pub(crate) use self::delay::delay_s;
 pub use self::delay::{PriorityFencing, priority_fencing};
@@ -21,8 +20,7 @@ pub(crate) use self::unfence::lets_in;
 use self::unfence::unfence;
 
 /// Makes fencing actions and what hangs on them.
-pub(crate) fn run(world: &mut World<'_>, acts: &mut Actions) {
-    unrecoverable(world);
+pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
     guests(world, acts);
     let mut fences: Vec<(Nid, Aid)> = Vec::new();
     // Nobody is fenced for the sake of resources that are all left alone: the fencing waits until
@@ -30,13 +28,16 @@ pub(crate) fn run(world: &mut World<'_>, acts: &mut Actions) {
     let any_managed = world.rscs.iter().any(|rsc| rsc.managed);
     for nid in world.nodes.ids().filter(|_| any_managed) {
         let node = &world.nodes[nid];
-        if node.sort == NodeSort::Guest || !node.unclean || node.sort == NodeSort::Ping {
+        if node.sort == NodeSort::Guest
+            || !world.presence[nid].unclean
+            || node.sort == NodeSort::Ping
+        {
             continue;
         }
-        if !can_fence(world, nid) {
+        if !world.is_fenceable(nid) {
             continue;
         }
-        if node.sort == NodeSort::Remote && node.remote_was_fenced && !node.online {
+        if node.sort == NodeSort::Remote && node.remote_was_fenced && !world.presence[nid].online {
             continue;
         }
         let aid = fence(world, acts, nid);
@@ -56,17 +57,17 @@ pub(crate) fn run(world: &mut World<'_>, acts: &mut Actions) {
 }
 
 /// The action that makes a node harmless.
-fn fence_action(world: &World<'_>) -> FenceAction {
+fn fence_action(world: &Assignment<'_>) -> FenceAction {
     if world.opts.fencing_action_off { FenceAction::Off } else { FenceAction::Reboot }
 }
 
-fn fence(world: &mut World<'_>, acts: &mut Actions, nid: Nid) -> Aid {
+fn fence(world: &Assignment<'_>, acts: &mut Actions, nid: Nid) -> Aid {
     if let Some(&aid) = acts.fences.get(&nid) {
         return aid;
     }
     let mut act = blank(None, Verb::Fence, Some(nid));
     act.optional = false;
-    act.reason = world.nodes[nid].fence_reason.clone().or(Some("node is unclean".into()));
+    act.reason = world.presence[nid].fence_reason.clone().or(Some("node is unclean".into()));
     act.extra = Some(Box::new(Extra { fence: Some(fence_action(world)), ..Extra::default() }));
     let aid = acts.add(act);
     acts.fences.insert(nid, aid);
@@ -74,9 +75,9 @@ fn fence(world: &mut World<'_>, acts: &mut Actions, nid: Nid) -> Aid {
 }
 
 /// Guests are fenced by stopping what they live in.
-fn guests(world: &mut World<'_>, acts: &mut Actions) {
+fn guests(world: &Assignment<'_>, acts: &mut Actions) {
     for nid in world.nodes.ids() {
-        if world.nodes[nid].sort != NodeSort::Guest || !world.nodes[nid].remote_reset {
+        if world.nodes[nid].sort != NodeSort::Guest || !world.presence[nid].remote_reset {
             continue;
         }
         let Some(container) = world.nodes[nid].container else { continue };
@@ -90,7 +91,7 @@ fn guests(world: &mut World<'_>, acts: &mut Actions) {
         }
         let restarted = acts.all(container, Verb::Start).iter().any(|&a| !acts.acts[a].optional);
         // Where the host can neither be asked nor fenced, nothing can be said of the guest.
-        let beyond = |nid: Nid| world.nodes[nid].unclean && !can_fence(world, nid);
+        let beyond = |nid: Nid| world.presence[nid].unclean && !world.is_fenceable(nid);
         if stop.and_then(|s| acts.acts[s].node).is_some_and(beyond) {
             continue;
         }
@@ -116,42 +117,37 @@ fn guests(world: &mut World<'_>, acts: &mut Actions) {
     }
 }
 
-/// Remote nodes whose connection failed, or went down with its host, and will be nowhere: what
-/// they run can be ended by fencing only. Where the connection comes back nothing need be done.
-fn unrecoverable(world: &mut World<'_>) {
-    for nid in world.nodes.ids() {
-        let node = &world.nodes[nid];
-        let (NodeSort::Remote, Some(connection)) = (node.sort, node.connection) else { continue };
-        let rsc = &world.rscs[connection];
-        let lost = !rsc.running_on.is_empty()
-            && rsc.running_on.iter().all(|&host| world.nodes[host].unclean);
-        let back = rsc.assigned.is_some() && rsc.next_role.is_some_and(|r| r > Role::Stopped);
-        if back || node.unclean {
-            continue;
-        }
-        if rsc.failed && rsc.managed {
-            world.fence(nid, "the connection is unrecoverable");
-            continue;
-        }
-        if !lost {
-            continue;
-        }
-        let known = world
-            .cib
-            .status
-            .nodes
-            .iter()
-            .any(|s| (s.id == node.id || s.uname == node.name) && s.history_id.is_some());
-        if !node.running.is_empty() {
-            world.fence(nid, "resources are active but connection is unrecoverable");
-        } else if !known {
-            world.fence(nid, "resources are in unknown state and connection is unrecoverable");
-        }
+/// Remote nodes whose connection failed, or went down with its host, and will be nowhere, each with the
+/// reason: what they run can be ended by fencing only. Where the connection comes back nothing need be done.
+pub(crate) fn unrecoverable(world: &Assignment<'_>) -> Vec<(Nid, &'static str)> {
+    let nodes = world.nodes.ids().filter(|_| !world.asked.alone);
+    nodes.filter_map(|nid| Some((nid, why_unrecoverable(world, nid)?))).collect()
+}
+
+fn why_unrecoverable(world: &Assignment<'_>, nid: Nid) -> Option<&'static str> {
+    let node = &world.nodes[nid];
+    let (NodeSort::Remote, Some(connection)) = (node.sort, node.connection) else { return None };
+    let (rsc, choice) = (&world.rscs[connection], &world.choice[connection]);
+    if (choice.assigned.is_some() && choice.is_to_run()) || world.presence[nid].unclean {
+        return None;
     }
+    if rsc.failed && rsc.managed {
+        return Some("the connection is unrecoverable");
+    }
+    let is_lost = |&host: &Nid| world.presence[host].unclean;
+    if rsc.running_on.is_empty() || !rsc.running_on.iter().all(is_lost) {
+        return None;
+    }
+    if !node.running.is_empty() {
+        return Some("resources are active but connection is unrecoverable");
+    }
+    let mut states = world.cib.status.nodes.iter();
+    let known = states.any(|s| (s.id == node.id || s.uname == node.name) && s.history_id.is_some());
+    (!known).then_some("resources are in unknown state and connection is unrecoverable")
 }
 
 /// Failures of a connection are forgotten when the node that it leads to is off.
-fn connections_after(world: &World<'_>, acts: &mut Actions, fences: &[(Nid, Aid)]) {
+fn connections_after(world: &Assignment<'_>, acts: &mut Actions, fences: &[(Nid, Aid)]) {
     for &(nid, fence) in fences {
         let Some(connection) = world.nodes[nid].connection else { continue };
         if world.rscs[connection].reconnect_s == 0 {
@@ -164,7 +160,7 @@ fn connections_after(world: &World<'_>, acts: &mut Actions, fences: &[(Nid, Aid)
 }
 
 /// The node that leads is fenced last, so that the others are sure to be.
-fn dc_last(world: &World<'_>, acts: &mut Actions, fences: &[(Nid, Aid)]) {
+fn dc_last(world: &Assignment<'_>, acts: &mut Actions, fences: &[(Nid, Aid)]) {
     let Some(&(_, dc)) = fences.iter().find(|(n, _)| Some(*n) == world.dc) else { return };
     for &(nid, aid) in fences {
         if Some(nid) != world.dc && world.nodes[nid].sort == NodeSort::Member {
@@ -174,7 +170,7 @@ fn dc_last(world: &World<'_>, acts: &mut Actions, fences: &[(Nid, Aid)]) {
 }
 
 /// One node after the other as they came up, the one that leads last (`concurrent-fencing`).
-fn one_by_one(world: &World<'_>, acts: &mut Actions, fences: &[(Nid, Aid)]) {
+fn one_by_one(world: &Assignment<'_>, acts: &mut Actions, fences: &[(Nid, Aid)]) {
     let mut order: Vec<(bool, Aid)> =
         fences.iter().map(|&(nid, aid)| (Some(nid) == world.dc, aid)).collect();
     order.sort_unstable();

@@ -3,11 +3,12 @@
 use rota_transition::FenceAction;
 
 use crate::act::actions::{Actions, Extra, Verb, blank, edge};
-use crate::model::{NodeSort, Requires, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{NodeSort, Requires, Rid};
 use crate::values::get;
 
 /// Nodes that a device must let in before anything is looked at or started there.
-pub(super) fn unfence(world: &World<'_>, acts: &mut Actions) {
+pub(super) fn unfence(world: &Assignment<'_>, acts: &mut Actions) {
     if !world.opts.fencing {
         return;
     }
@@ -19,11 +20,10 @@ pub(super) fn unfence(world: &World<'_>, acts: &mut Actions) {
             .attributes
             .get("#node-unfenced")
             .is_some_and(|v| crate::score::leading_number(v).unwrap_or(0) > 0);
-        let again = world.unfence.iter().find(|(n, _)| *n == nid).map(|(_, why)| *why);
-        let wanted = node.online
-            && !node.unclean
+        let again = acts.compared.unfence.iter().find(|(n, _)| *n == nid).map(|(_, why)| *why);
+        let wanted = world.presence[nid].is_sound()
             && !node.pending
-            && !node.shutdown
+            && !world.presence[nid].shutdown
             && node.sort != NodeSort::Ping
             && (!done || again.is_some())
             && !acts.fences.contains_key(&nid);
@@ -70,7 +70,7 @@ pub(super) fn unfence(world: &World<'_>, acts: &mut Actions) {
 }
 
 /// Whether a resource is a device that lets nodes in.
-pub(crate) fn lets_in(world: &World<'_>, rid: Rid) -> bool {
+pub(crate) fn lets_in(world: &Assignment<'_>, rid: Rid) -> bool {
     world.is_fencing(rid)
         && get(&world.rscs[rid].meta.pairs, "provides").is_some_and(|v| v == "unfencing")
 }

@@ -8,12 +8,18 @@ use smol_str::format_smolstr;
 use super::firsts;
 use super::paired::instances;
 use crate::act::actions::{Actions, Aid, Verb, edge};
-use crate::model::{AnyOf, OrderC, World};
+use crate::assign::Assignment;
+use crate::model::{AnyOf, OrderC};
 
 /// How many instances of a clone are enough for what comes up after it, if not all count
 /// (`require-all=false`, `clone-min`). In Pacemaker that many are then needed, whatever kind of
 /// order it is.
-pub(super) fn enough(world: &World<'_>, order: &OrderC, first: Verb, then: Verb) -> Option<usize> {
+pub(super) fn enough(
+    world: &Assignment<'_>,
+    order: &OrderC,
+    first: Verb,
+    then: Verb,
+) -> Option<usize> {
     let conf = world.rscs[order.first].clone_conf()?;
     if order.inverse || !matches!(then, Verb::Start | Verb::Promote) {
         return None;
@@ -26,14 +32,19 @@ pub(super) fn enough(world: &World<'_>, order: &OrderC, first: Verb, then: Verb)
 
 /// Whether an order is about the end of instances of a clone of which some are enough (`clone-min`): what
 /// starts after that waits for those that end, and is not started anew for them.
-pub(super) fn ends_in_part(world: &World<'_>, order: &OrderC, first: Verb, then: Verb) -> bool {
+pub(super) fn ends_in_part(
+    world: &Assignment<'_>,
+    order: &OrderC,
+    first: Verb,
+    then: Verb,
+) -> bool {
     let some = world.rscs[order.first].clone_conf().is_some_and(|conf| conf.min > 0);
     some && !order.inverse && first == Verb::Stop && then == Verb::Start
 }
 
 /// Enough instances of a clone, rather than all of them.
 pub(super) fn clone_any(
-    world: &World<'_>,
+    world: &Assignment<'_>,
     acts: &mut Actions,
     order: &OrderC,
     first: Verb,
@@ -63,7 +74,7 @@ pub(super) fn clone_any(
     }
 }
 
-pub(super) fn any_of(world: &World<'_>, acts: &mut Actions, set: &AnyOf) {
+pub(super) fn any_of(world: &Assignment<'_>, acts: &mut Actions, set: &AnyOf) {
     let key = format_smolstr!("one-or-more:{}", set.name);
     let point = acts.point(key, None);
     acts.acts[point].needed = 1;

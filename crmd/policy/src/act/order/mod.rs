@@ -9,24 +9,17 @@ use rustc_hash::FxHashSet;
 use smol_str::format_smolstr;
 
 use crate::act::actions::{Actions, Aid, Verb, blank, edge};
-use crate::model::{OrderC, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{OrderC, Rid};
 
 pub(crate) use self::any::points;
 use self::any::{any_of, clone_any, ends_in_part, enough};
-use self::paired::{interleaved, interleaves, unpaired};
+pub(crate) use self::paired::unpaired;
+use self::paired::{interleaved, interleaves};
 use self::space::{apart, relieve, together};
 
-/// Applies all orders.
-pub(crate) fn run(world: &mut World<'_>, acts: &mut Actions) {
-    let alone = unpaired(world);
-    orders(world, acts, &alone);
-    // Without its counterpart an instance is not to be anywhere.
-    for &rid in &alone {
-        give_up(world, rid);
-    }
-}
-
-fn orders(world: &World<'_>, acts: &mut Actions, alone: &FxHashSet<Rid>) {
+/// Applies all orders; `alone` are the instances that are [`unpaired`].
+pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions, alone: &FxHashSet<Rid>) {
     for order in &world.constraints.orders {
         one(world, acts, order, alone);
     }
@@ -36,15 +29,6 @@ fn orders(world: &World<'_>, acts: &mut Actions, alone: &FxHashSet<Rid>) {
     together(world, acts);
     apart(world, acts);
     relieve(world, acts);
-}
-
-/// A resource and all that is in it shall be nowhere.
-fn give_up(world: &mut World<'_>, rid: Rid) {
-    world.rscs[rid].assigned = None;
-    world.rscs[rid].next_role = Some(Role::Stopped);
-    for child in world.rscs[rid].children.clone() {
-        give_up(world, child);
-    }
 }
 
 /// The strength of an order as edge bits.
@@ -76,7 +60,7 @@ fn strength(order: &OrderC) -> edge::Effects {
     }
 }
 
-fn one(world: &World<'_>, acts: &mut Actions, order: &OrderC, alone: &FxHashSet<Rid>) {
+fn one(world: &Assignment<'_>, acts: &mut Actions, order: &OrderC, alone: &FxHashSet<Rid>) {
     let (Some(first), Some(then)) =
         (Verb::parse(order.first_action), Verb::parse(order.then_action))
     else {
@@ -112,7 +96,13 @@ fn one(world: &World<'_>, acts: &mut Actions, order: &OrderC, alone: &FxHashSet<
 }
 
 /// The actions that come first; one that cannot be stands for "never" if need be.
-fn firsts(world: &World<'_>, acts: &mut Actions, rid: Rid, verb: Verb, needed: bool) -> Vec<Aid> {
+fn firsts(
+    world: &Assignment<'_>,
+    acts: &mut Actions,
+    rid: Rid,
+    verb: Verb,
+    needed: bool,
+) -> Vec<Aid> {
     let rsc = &world.rscs[rid];
     if !rsc.is_primitive() {
         return firsts_done(world, acts, rid, verb);
@@ -138,7 +128,7 @@ fn firsts(world: &World<'_>, acts: &mut Actions, rid: Rid, verb: Verb, needed: b
 
 /// The actions that come second: of a bundle also those of its containers, which have to do with
 /// it even where the bundle as a whole has something to do already.
-fn thens(world: &World<'_>, acts: &Actions, rid: Rid, verb: Verb) -> Vec<Aid> {
+fn thens(world: &Assignment<'_>, acts: &Actions, rid: Rid, verb: Verb) -> Vec<Aid> {
     let mut found = acts.all(rid, verb);
     if let Some(conf) = world.rscs[rid].bundle_conf()
         && matches!(verb, Verb::Start | Verb::Stop)
@@ -151,7 +141,7 @@ fn thens(world: &World<'_>, acts: &Actions, rid: Rid, verb: Verb) -> Vec<Aid> {
 }
 
 /// When all of it is done; if its instances are told, when they have been.
-fn firsts_done(world: &World<'_>, acts: &Actions, rid: Rid, verb: Verb) -> Vec<Aid> {
+fn firsts_done(world: &Assignment<'_>, acts: &Actions, rid: Rid, verb: Verb) -> Vec<Aid> {
     let Some(done) = verb.done() else { return Vec::new() };
     if world.rscs[rid].notify {
         let key = format_smolstr!("{}_confirmed-post_notify_{}_0", world.rscs[rid].id, done.name());

@@ -4,11 +4,12 @@ use rustc_hash::FxHashSet;
 
 use super::{firsts_done, strength};
 use crate::act::actions::{Actions, Aid, Verb, edge};
-use crate::model::{Nid, OrderC, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Nid, OrderC, Rid};
 
 /// Instances of interleaved clones that have nothing on their node to start after, directly or
 /// because their counterpart is in the same position.
-pub(super) fn unpaired(world: &World<'_>) -> FxHashSet<Rid> {
+pub(crate) fn unpaired(world: &Assignment<'_>) -> FxHashSet<Rid> {
     let mut alone = FxHashSet::default();
     let starts = |action: &str| action == "start";
     let strict: Vec<&OrderC> = world
@@ -26,12 +27,12 @@ pub(super) fn unpaired(world: &World<'_>) -> FxHashSet<Rid> {
             let places: FxHashSet<Nid> = instances(world, order.first)
                 .into_iter()
                 .filter(|f| !alone.contains(f))
-                .filter_map(|f| world.rscs[f].assigned)
+                .filter_map(|f| world.choice[f].assigned)
                 .collect();
             for instance in instances(world, order.then) {
                 let lonely =
                     |n: Nid| !places.contains(&n) && !stays(world, strength(order), instance, n);
-                if world.rscs[instance].assigned.is_some_and(lonely) {
+                if world.choice[instance].assigned.is_some_and(lonely) {
                     alone.insert(instance);
                 }
             }
@@ -44,7 +45,7 @@ pub(super) fn unpaired(world: &World<'_>) -> FxHashSet<Rid> {
 
 /// Whether instances are paired: the clone that depends on the other one says so (`interleave`),
 /// for the opposite order, too, unless any instances of the other are enough (`clone-min`).
-pub(super) fn interleaves(world: &World<'_>, order: &OrderC) -> bool {
+pub(super) fn interleaves(world: &Assignment<'_>, order: &OrderC) -> bool {
     let multi = |r: Rid| world.rscs[r].is_clone() || world.rscs[r].is_bundle();
     let dependent = if order.inverse { order.first } else { order.then };
     let some = world.rscs[order.then].clone_conf().is_some_and(|c| c.min > 0);
@@ -56,12 +57,12 @@ pub(super) fn interleaves(world: &World<'_>, order: &OrderC) -> bool {
 
 /// Whether an instance stays up on a node although its counterpart cannot start: where the order is not
 /// symmetrical, what runs is not touched ("Pacemaker Explained", "Ordering Properties").
-fn stays(world: &World<'_>, kind: edge::Effects, instance: Rid, nid: Nid) -> bool {
+fn stays(world: &Assignment<'_>, kind: edge::Effects, instance: Rid, nid: Nid) -> bool {
     kind.has(edge::ONEWAY) && world.rscs[instance].running_on.contains(&nid)
 }
 
 /// Instances of a clone, or of what a bundle runs in its replicas.
-pub(super) fn instances(world: &World<'_>, rid: Rid) -> Vec<Rid> {
+pub(super) fn instances(world: &Assignment<'_>, rid: Rid) -> Vec<Rid> {
     match world.rscs[rid].bundle_conf() {
         Some(conf) => conf.replicas.iter().map(|r| r.container).collect(),
         None => world.rscs[rid].children.clone(),
@@ -73,13 +74,13 @@ fn goes_up(verb: Verb) -> bool {
 }
 
 /// The node on which this is done to an instance.
-fn place(world: &World<'_>, instance: Rid, verb: Verb) -> Option<Nid> {
+fn place(world: &Assignment<'_>, instance: Rid, verb: Verb) -> Option<Nid> {
     let rsc = &world.rscs[instance];
-    if goes_up(verb) { rsc.assigned } else { rsc.running_on.first().copied() }
+    if goes_up(verb) { world.choice[instance].assigned } else { rsc.running_on.first().copied() }
 }
 
 /// Nothing of this can be done: what must come first in that clone is missing.
-fn forbid(world: &World<'_>, acts: &mut Actions, clone: Rid, missing: &str, then: &[Aid]) {
+fn forbid(world: &Assignment<'_>, acts: &mut Actions, clone: Rid, missing: &str, then: &[Aid]) {
     for &action in then {
         acts.forbid_early(action, format!("unrunnable {} {missing}", world.rscs[clone].id));
     }
@@ -87,7 +88,7 @@ fn forbid(world: &World<'_>, acts: &mut Actions, clone: Rid, missing: &str, then
 
 /// Instance by instance on the same node.
 pub(super) fn interleaved(
-    world: &World<'_>,
+    world: &Assignment<'_>,
     acts: &mut Actions,
     order: &OrderC,
     first: Verb,

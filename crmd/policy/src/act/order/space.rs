@@ -6,10 +6,11 @@ use rota_cib::constraint::Role;
 use smol_str::format_smolstr;
 
 use crate::act::actions::{Actions, Aid, Verb, blank, edge};
-use crate::model::{Coloc, Nid, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Coloc, Nid, Rid};
 
 /// Where capacity counts, a node is relieved of what leaves it before anything new starts.
-pub(super) fn relieve(world: &World<'_>, acts: &mut Actions) {
+pub(super) fn relieve(world: &Assignment<'_>, acts: &mut Actions) {
     if world.opts.placement == crate::model::Placement::Default {
         return;
     }
@@ -23,7 +24,7 @@ pub(super) fn relieve(world: &World<'_>, acts: &mut Actions) {
         }
         let mut points = Vec::new();
         // It may have to leave a node that it is not to be on, too.
-        for (nid, cand) in rsc.allowed.each() {
+        for (nid, cand) in world.choice[rid].allowed.each() {
             if !cand.present && !rsc.running_on.contains(&nid) {
                 continue;
             }
@@ -51,7 +52,7 @@ pub(super) fn relieve(world: &World<'_>, acts: &mut Actions) {
 }
 
 /// What must be with another cannot start when that cannot.
-pub(super) fn together(world: &World<'_>, acts: &mut Actions) {
+pub(super) fn together(world: &Assignment<'_>, acts: &mut Actions) {
     for coloc in &world.constraints.colocations {
         // The address of a replica may wait for its container.
         let inner = coloc.id == "#group-members" || coloc.id == "#ip-with-container";
@@ -85,7 +86,7 @@ pub(super) fn together(world: &World<'_>, acts: &mut Actions) {
 /// Of two that must never be together one leaves a node before the other comes. Of what has
 /// several members or instances all have left by then, or have the other role if only one is
 /// ruled out.
-pub(super) fn apart(world: &World<'_>, acts: &mut Actions) {
+pub(super) fn apart(world: &Assignment<'_>, acts: &mut Actions) {
     let never = |c: &&Coloc| c.score <= -crate::score::INF;
     for coloc in world.constraints.colocations.iter().filter(never) {
         let dependent = (coloc.dependent, coloc.dependent_role);

@@ -3,38 +3,38 @@
 use rota_cib::constraint::Role;
 
 use super::{Affects, affects, same_place};
-use crate::assign::{Assign, settle, usable};
-use crate::model::{Coloc, Kind, Nid, Rid, Scores, World};
+use crate::assign::{Assign, Assignment, settle, usable};
+use crate::model::{Coloc, Kind, Nid, Rid, Scores};
 use crate::score::{INF, sum};
 
 /// Assigns the primary and lets the dependent follow.
 ///
 /// A mere dislike, or a wish about promotion, that leaves the dependent no node is given up.
-pub(crate) fn follow(world: &mut World<'_>, state: &mut Assign, dependent: Rid, index: usize) {
+pub(crate) fn follow(world: &mut Assignment<'_>, state: &mut Assign, dependent: Rid, index: usize) {
     let coloc = world.constraints.colocations[index].clone();
     let revocable = coloc.dependent_role.is_some_and(|r| r >= Role::Promoted)
         || (coloc.score < 0 && coloc.score > -INF);
-    let before = revocable.then(|| world.rscs[dependent].allowed.clone());
+    let before = revocable.then(|| world.choice[dependent].allowed.clone());
     crate::assign::resource(world, state, coloc.primary, None);
     apply(world, dependent, coloc.primary, &coloc);
     if let Some(before) = before
-        && !any_usable(world, &world.rscs[dependent].allowed)
+        && !any_usable(world, &world.choice[dependent].allowed)
     {
-        world.rscs[dependent].allowed = before;
+        world.choice[dependent].allowed = before;
     }
 }
 
-fn any_usable(world: &World<'_>, list: &Scores) -> bool {
+fn any_usable(world: &Assignment<'_>, list: &Scores) -> bool {
     list.each().any(|(n, c)| c.present && c.score >= 0 && usable(world, n))
 }
 
 /// The primary has its node: the dependent's scores follow.
-pub(crate) fn apply(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) {
+pub(crate) fn apply(world: &mut Assignment<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) {
     if let Kind::Group { colocated, .. } = world.rscs[dependent].kind {
         // An instance of a clone: its first member decides for all.
         let members = world.rscs[dependent].children.clone();
         let count = if colocated { 1 } else { members.len() };
-        if world.rscs[dependent].provisional {
+        if world.choice[dependent].is_provisional() {
             for &member in members.iter().take(count) {
                 apply(world, member, primary, coloc);
             }
@@ -54,8 +54,14 @@ pub(crate) fn apply(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: 
 }
 
 /// One place for all: the last member stands for the group, the first when it is but a wish.
-fn to_group(world: &mut World<'_>, dependent: Rid, group: Rid, coloc: &Coloc, colocated: bool) {
-    if world.rscs[group].provisional {
+fn to_group(
+    world: &mut Assignment<'_>,
+    dependent: Rid,
+    group: Rid,
+    coloc: &Coloc,
+    colocated: bool,
+) {
+    if world.choice[group].is_provisional() {
         return;
     }
     if !colocated && coloc.score >= INF {
@@ -73,12 +79,12 @@ fn to_group(world: &mut World<'_>, dependent: Rid, group: Rid, coloc: &Coloc, co
     }
 }
 
-fn location(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) {
-    let place = world.rscs[primary].assigned;
+fn location(world: &mut Assignment<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) {
+    let place = world.choice[primary].assigned;
     if place.is_none() && coloc.score < 0 {
         return;
     }
-    let mut work = world.rscs[dependent].allowed.clone();
+    let mut work = world.choice[dependent].allowed.clone();
     for (nid, cand) in work.each_mut() {
         if !cand.present {
             continue;
@@ -95,18 +101,18 @@ fn location(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) 
         }
     }
     if coloc.score.abs() >= INF || any_usable(world, &work) {
-        world.rscs[dependent].allowed = work;
+        world.choice[dependent].allowed = work;
     }
 }
 
 /// Whether the dependent may be promoted, and how gladly.
-fn role(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) {
+fn role(world: &mut Assignment<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) {
     let (Some(d), Some(promotion)) =
-        (world.rscs[dependent].assigned, world.rscs[dependent].promotion)
+        (world.choice[dependent].assigned, world.choice[dependent].promotion)
     else {
         return;
     };
-    let together = world.rscs[primary]
+    let together = world.choice[primary]
         .assigned
         .is_some_and(|p| same_place(world, Some(coloc), world.host_of(p), world.host_of(d)));
     let promoted = coloc.dependent_role == Some(Role::Promoted);
@@ -115,22 +121,22 @@ fn role(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) {
             return;
         }
         -INF
-    } else if coloc.primary_role.is_some_and(|r| world.rscs[primary].next_role != Some(r)) {
+    } else if coloc.primary_role.is_some_and(|r| world.choice[primary].next_role != Some(r)) {
         return;
     } else {
         sum(promotion, if promoted { coloc.score } else { -coloc.score })
     };
-    world.rscs[dependent].promotion = Some(new);
+    world.choice[dependent].promotion = Some(new);
 }
 
-fn to_clone(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) {
-    if world.rscs[primary].provisional {
+fn to_clone(world: &mut Assignment<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) {
+    if world.choice[primary].is_provisional() {
         return;
     }
     if world.rscs[primary].promotable
         && let Some(wanted) = coloc.primary_role
     {
-        if world.rscs[dependent].provisional {
+        if world.choice[dependent].is_provisional() {
             to_promoted(world, dependent, primary, coloc, wanted);
         } else if coloc.dependent_role == Some(Role::Promoted) {
             promoted_with(world, dependent, primary, coloc, wanted);
@@ -152,7 +158,7 @@ fn to_clone(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) 
         let places: Vec<Nid> = instances
             .iter()
             .filter(|&&i| !blocked(world, i))
-            .filter_map(|&i| world.rscs[i].assigned)
+            .filter_map(|&i| world.choice[i].assigned)
             .collect();
         keep_only(world, dependent, coloc, &places);
         return;
@@ -165,7 +171,7 @@ fn to_clone(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) 
 }
 
 /// Whether each instance of the dependent's clone is to be with one of the primary's.
-fn interleaved(world: &World<'_>, dependent: Rid, primary: Rid) -> bool {
+fn interleaved(world: &Assignment<'_>, dependent: Rid, primary: Rid) -> bool {
     world.instance_owner(dependent).is_some_and(|owner| {
         match (world.per_node(owner), world.per_node(primary)) {
             (Some(d), Some(p)) => world.interleaves(owner) && d == p,
@@ -174,39 +180,45 @@ fn interleaved(world: &World<'_>, dependent: Rid, primary: Rid) -> bool {
     })
 }
 
-fn blocked(world: &World<'_>, rid: Rid) -> bool {
+fn blocked(world: &Assignment<'_>, rid: Rid) -> bool {
     world.leaves(rid).iter().any(|&l| world.rscs[l].blocked)
 }
 
 /// The dependent cannot run at all.
-fn nowhere(world: &mut World<'_>, rid: Rid) {
+fn nowhere(world: &mut Assignment<'_>, rid: Rid) {
     for child in world.rscs[rid].children.clone() {
         nowhere(world, child);
     }
-    if world.rscs[rid].provisional {
+    if world.choice[rid].is_provisional() {
         settle(world, rid, None);
     }
 }
 
 /// The dependent is to be where instances have a certain role.
-fn to_promoted(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: &Coloc, wanted: Role) {
+fn to_promoted(
+    world: &mut Assignment<'_>,
+    dependent: Rid,
+    primary: Rid,
+    coloc: &Coloc,
+    wanted: Role,
+) {
     let mut places: Vec<(Nid, i32)> = Vec::new();
     for instance in world.rscs[primary].children.clone() {
         let rsc = &world.rscs[instance];
-        if rsc.next_role != Some(wanted) {
+        if world.choice[instance].next_role != Some(wanted) {
             continue;
         }
-        let Some(place) = rsc.assigned else { continue };
+        let Some(place) = world.choice[instance].assigned else { continue };
         // What must not be touched is there, whether or not it is to be.
-        let score = if rsc.managed { rsc.allowed[place].score } else { 0 };
+        let score = if rsc.managed { world.choice[instance].allowed[place].score } else { 0 };
         places.push((place, score));
         if coloc.score >= INF {
             continue;
         }
         for nid in world.nodes.ids() {
-            let cand = world.rscs[dependent].allowed[nid];
+            let cand = world.choice[dependent].allowed[nid];
             if cand.present && same_place(world, Some(coloc), place, nid) {
-                world.rscs[dependent].allowed[nid].score = sum(cand.score, coloc.score);
+                world.choice[dependent].allowed[nid].score = sum(cand.score, coloc.score);
             }
         }
     }
@@ -216,70 +228,79 @@ fn to_promoted(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: &Colo
         return;
     }
     for nid in world.nodes.ids() {
-        let cand = world.rscs[dependent].allowed[nid];
+        let cand = world.choice[dependent].allowed[nid];
         if !cand.present {
             continue;
         }
         let there = |(p, _): &&(Nid, i32)| same_place(world, Some(coloc), *p, nid);
         // Of several on a node the last one speaks for it.
         let found = places.iter().rfind(there);
-        world.rscs[dependent].allowed[nid].score =
+        world.choice[dependent].allowed[nid].score =
             found.map_or(-INF, |(_, score)| sum(cand.score, *score));
     }
 }
 
 /// The dependent has its node: whether it may be promoted there.
-fn promoted_with(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: &Coloc, wanted: Role) {
-    let Some(promotion) = world.rscs[dependent].promotion else { return };
+fn promoted_with(
+    world: &mut Assignment<'_>,
+    dependent: Rid,
+    primary: Rid,
+    coloc: &Coloc,
+    wanted: Role,
+) {
+    let Some(promotion) = world.choice[dependent].promotion else { return };
     let instances = world.rscs[primary].children.clone();
     let new = match compatible(world, dependent, &instances, Some(wanted)) {
         Some(_) => sum(promotion, coloc.score),
         None if coloc.score >= INF => -INF,
         None => return,
     };
-    world.rscs[dependent].promotion = Some(new);
+    world.choice[dependent].promotion = Some(new);
 }
 
-fn keep_only(world: &mut World<'_>, dependent: Rid, coloc: &Coloc, places: &[Nid]) {
+fn keep_only(world: &mut Assignment<'_>, dependent: Rid, coloc: &Coloc, places: &[Nid]) {
     let d = &world.rscs[dependent];
-    if !d.provisional {
+    if !world.choice[dependent].is_provisional() {
         if d.promotable && coloc.dependent_role == Some(Role::Promoted) {
-            let here = d.assigned.map(|n| world.host_of(n));
+            let here = world.choice[dependent].assigned.map(|n| world.host_of(n));
             let there =
                 here.is_some_and(|n| places.iter().any(|&p| same_place(world, Some(coloc), p, n)));
-            if !there && d.promotion.is_some() {
-                world.rscs[dependent].promotion = Some(-INF);
+            if !there && world.choice[dependent].promotion.is_some() {
+                world.choice[dependent].promotion = Some(-INF);
             }
         }
         return;
     }
-    if coloc.dependent_role.is_some_and(|role| d.next_role != Some(role)) {
+    if coloc.dependent_role.is_some_and(|role| world.choice[dependent].next_role != Some(role)) {
         return;
     }
     for nid in world.nodes.ids() {
-        if world.rscs[dependent].allowed[nid].present
+        if world.choice[dependent].allowed[nid].present
             && !places.iter().any(|&p| same_place(world, Some(coloc), p, nid))
         {
-            world.rscs[dependent].allowed[nid].score = -INF;
+            world.choice[dependent].allowed[nid].score = -INF;
         }
     }
 }
 
-fn to_bundle(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) {
+fn to_bundle(world: &mut Assignment<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) {
     let Some(conf) = world.rscs[primary].bundle_conf() else { return };
     let by_role = coloc.dependent_role.is_some_and(|r| r >= Role::Promoted);
-    let d = &world.rscs[dependent];
-    if world.rscs[primary].provisional || (by_role && world.in_bundle(dependent) && d.provisional) {
+    if world.choice[primary].is_provisional()
+        || (by_role && world.in_bundle(dependent) && world.choice[dependent].is_provisional())
+    {
         // Roles are taken by what is in containers, not by them.
         return;
     }
     let has_role = |child: Option<Rid>| {
-        coloc.primary_role.is_none_or(|r| child.is_some_and(|c| world.rscs[c].next_role == Some(r)))
+        coloc
+            .primary_role
+            .is_none_or(|r| child.is_some_and(|c| world.choice[c].next_role == Some(r)))
     };
     let containers: Vec<Rid> =
         conf.replicas.iter().filter(|r| has_role(r.child)).map(|r| r.container).collect();
-    let places: Vec<Nid> = containers.iter().filter_map(|&c| world.rscs[c].assigned).collect();
-    if !d.provisional {
+    let places: Vec<Nid> = containers.iter().filter_map(|&c| world.choice[c].assigned).collect();
+    if !world.choice[dependent].is_provisional() {
         promoted_where(world, dependent, coloc, &places);
     } else if interleaved(world, dependent, primary) {
         match compatible(world, dependent, &containers, None) {
@@ -291,24 +312,28 @@ fn to_bundle(world: &mut World<'_>, dependent: Rid, primary: Rid, coloc: &Coloc)
         keep_only(world, dependent, coloc, &places);
     } else {
         for nid in world.nodes.ids() {
-            let cand = world.rscs[dependent].allowed[nid];
+            let cand = world.choice[dependent].allowed[nid];
             if cand.present && places.iter().any(|&p| same_place(world, Some(coloc), p, nid)) {
-                world.rscs[dependent].allowed[nid].score = sum(cand.score, coloc.score);
+                world.choice[dependent].allowed[nid].score = sum(cand.score, coloc.score);
             }
         }
     }
 }
 
 /// The dependent has its node: how gladly it is promoted there, with what is in these places.
-fn promoted_where(world: &mut World<'_>, dependent: Rid, coloc: &Coloc, places: &[Nid]) {
+fn promoted_where(world: &mut Assignment<'_>, dependent: Rid, coloc: &Coloc, places: &[Nid]) {
     let d = &world.rscs[dependent];
-    let (Some(promotion), Some(at)) = (d.promotion, d.assigned) else { return };
+    let (Some(promotion), Some(at)) =
+        (world.choice[dependent].promotion, world.choice[dependent].assigned)
+    else {
+        return;
+    };
     if !d.promotable || coloc.dependent_role != Some(Role::Promoted) {
         return;
     }
     let here = world.host_of(at);
     let there = places.iter().any(|&p| same_place(world, Some(coloc), p, here));
-    world.rscs[dependent].promotion = Some(match there {
+    world.choice[dependent].promotion = Some(match there {
         true => sum(promotion, coloc.score),
         false if coloc.score >= INF => -INF,
         false => promotion,
@@ -317,23 +342,28 @@ fn promoted_where(world: &mut World<'_>, dependent: Rid, coloc: &Coloc, places: 
 
 /// The instance that can be together with a resource: on its node, or on the best of its
 /// candidates.
-fn compatible(world: &World<'_>, rid: Rid, instances: &[Rid], role: Option<Role>) -> Option<Rid> {
+fn compatible(
+    world: &Assignment<'_>,
+    rid: Rid,
+    instances: &[Rid],
+    role: Option<Role>,
+) -> Option<Rid> {
     let fits = |instance: Rid, nid: Nid| {
-        let rsc = &world.rscs[instance];
-        rsc.assigned.map(|n| world.host_of(n)) == Some(nid)
-            && role.is_none_or(|r| rsc.next_role == Some(r))
+        world.choice[instance].assigned.map(|n| world.host_of(n)) == Some(nid)
+            && role.is_none_or(|r| world.choice[instance].next_role == Some(r))
             && !blocked(world, instance)
     };
-    if let Some(nid) = world.rscs[rid].assigned {
+    if let Some(nid) = world.choice[rid].assigned {
         let nid = world.host_of(nid);
         return instances.iter().copied().find(|&i| fits(i, nid));
     }
     let mut order: Vec<Nid> =
-        world.nodes.ids().filter(|&n| world.rscs[rid].allowed[n].present).collect();
+        world.nodes.ids().filter(|&n| world.choice[rid].allowed[n].present).collect();
     order.sort_by(|&a, &b| {
-        let score = |n: Nid| if usable(world, n) { world.rscs[rid].allowed[n].score } else { -INF };
-        (score(b), world.nodes[a].load)
-            .cmp(&(score(a), world.nodes[b].load))
+        let score =
+            |n: Nid| if usable(world, n) { world.choice[rid].allowed[n].score } else { -INF };
+        (score(b), world.load[a])
+            .cmp(&(score(a), world.load[b]))
             .then_with(|| world.nodes[a].name.cmp(&world.nodes[b].name))
     });
     order.iter().find_map(|&n| instances.iter().copied().find(|&i| fits(i, n)))

@@ -2,14 +2,15 @@
 
 use std::cmp::Ordering;
 
-use crate::model::{Kind, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Kind, Rid};
 use crate::score::INF;
 
 /// Colocations in which a resource depends on others, its parents' included.
 ///
 /// The first member of a group speaks for the group: it takes the group's colocations, and the
 /// mandatory ones of the other members with resources outside, because all will be together.
-pub(crate) fn colocs_as_dependent(world: &World<'_>, rid: Rid) -> Vec<usize> {
+pub(crate) fn colocs_as_dependent(world: &Assignment<'_>, rid: Rid) -> Vec<usize> {
     let mut list = Vec::new();
     let mut at = rid;
     if let Kind::Group { colocated: true, .. } = world.rscs[rid].kind {
@@ -41,7 +42,7 @@ pub(crate) fn colocs_as_dependent(world: &World<'_>, rid: Rid) -> Vec<usize> {
 }
 
 /// The mandatory colocations of a group's members, except one, with what is not in the group.
-fn members_wishes(world: &World<'_>, group: Rid, except: Rid, list: &mut Vec<usize>) {
+fn members_wishes(world: &Assignment<'_>, group: Rid, except: Rid, list: &mut Vec<usize>) {
     for &member in world.rscs[group].children.iter().filter(|&&m| m != except) {
         let Some(own) = world.constraints.depends.get(&member) else { continue };
         let outward: Vec<usize> = own
@@ -59,7 +60,7 @@ fn members_wishes(world: &World<'_>, group: Rid, except: Rid, list: &mut Vec<usi
 /// Colocations in which others depend on a resource, its parents' included.
 ///
 /// What is with a group is with its last member, which is there when all are.
-pub(crate) fn colocs_as_primary(world: &World<'_>, rid: Rid) -> Vec<usize> {
+pub(crate) fn colocs_as_primary(world: &Assignment<'_>, rid: Rid) -> Vec<usize> {
     let mut list = Vec::new();
     let mut at = rid;
     loop {
@@ -86,7 +87,7 @@ pub(crate) fn colocs_as_primary(world: &World<'_>, rid: Rid) -> Vec<usize> {
 }
 
 /// Adds colocations to a list; what was defined later goes first where nothing else decides.
-fn add(world: &World<'_>, list: &mut Vec<usize>, own: &[usize], end: End) {
+fn add(world: &Assignment<'_>, list: &mut Vec<usize>, own: &[usize], end: End) {
     let mut own: Vec<usize> = own.iter().rev().copied().collect();
     own.sort_by(|&a, &b| compare(world, a, b, end));
     if list.is_empty() {
@@ -107,7 +108,7 @@ enum End {
 }
 
 /// More important resources first, clones before others, then by name.
-fn compare(world: &World<'_>, a: usize, b: usize, end: End) -> Ordering {
+fn compare(world: &Assignment<'_>, a: usize, b: usize, end: End) -> Ordering {
     let kind = |rid: Rid| match world.rscs[rid].kind {
         Kind::Bundle(_) => 0,
         Kind::Clone(_) if world.rscs[rid].promotable => 1,
@@ -120,9 +121,9 @@ fn compare(world: &World<'_>, a: usize, b: usize, end: End) -> Ordering {
         End::Primary => (c[a].primary, c[b].primary),
         End::Dependent => (c[a].dependent, c[b].dependent),
     };
-    world.rscs[y]
+    world.choice[y]
         .priority
-        .cmp(&world.rscs[x].priority)
+        .cmp(&world.choice[x].priority)
         .then_with(|| kind(x).cmp(&kind(y)))
         .then_with(|| world.rscs[x].id.cmp(&world.rscs[y].id))
 }

@@ -10,7 +10,8 @@ mod wishes;
 use rota_cib::Text;
 use rota_cib::constraint::Role;
 
-use crate::model::{Coloc, Nid, Rid, World};
+use crate::assign::Assignment;
+use crate::model::{Coloc, Nid, Rid};
 
 pub(crate) use follow::{apply, follow};
 pub(crate) use lists::{colocs_as_dependent, colocs_as_primary};
@@ -29,34 +30,34 @@ pub(crate) enum Affects {
 /// A dependent that has a node as well can only be given another role; roles that are not (yet)
 /// those of the constraint take it out of force.
 pub(crate) fn affects(
-    world: &World<'_>,
+    world: &Assignment<'_>,
     dependent: Rid,
     primary: Rid,
     coloc: &Coloc,
     preview: bool,
 ) -> Affects {
-    let (d, p) = (&world.rscs[dependent], &world.rscs[primary]);
-    if p.provisional && !preview {
+    let d = &world.rscs[dependent];
+    if world.choice[primary].is_provisional() && !preview {
         return Affects::Nothing;
     }
     let by_role = coloc.dependent_role.is_some_and(|r| r >= Role::Unpromoted);
-    if by_role && d.promotable && !d.provisional {
+    if by_role && d.promotable && !world.choice[dependent].is_provisional() {
         return Affects::Role;
     }
-    if !d.provisional && !preview {
+    if !world.choice[dependent].is_provisional() && !preview {
         return Affects::Nothing;
     }
-    if coloc.dependent_role.is_some_and(|role| d.next_role != Some(role)) {
+    if coloc.dependent_role.is_some_and(|role| world.choice[dependent].next_role != Some(role)) {
         return Affects::Nothing;
     }
-    if coloc.primary_role.is_some_and(|role| p.next_role != Some(role)) {
+    if coloc.primary_role.is_some_and(|role| world.choice[primary].next_role != Some(role)) {
         return Affects::Nothing;
     }
     Affects::Location
 }
 
 /// The value that must be equal: an attribute of the node, or the node itself.
-pub(super) fn same_place(world: &World<'_>, coloc: Option<&Coloc>, a: Nid, b: Nid) -> bool {
+pub(super) fn same_place(world: &Assignment<'_>, coloc: Option<&Coloc>, a: Nid, b: Nid) -> bool {
     match coloc.and_then(|c| c.attribute.as_ref()) {
         None => a == b,
         // As in rules, `A` and `a` are the same.
@@ -67,6 +68,6 @@ pub(super) fn same_place(world: &World<'_>, coloc: Option<&Coloc>, a: Nid, b: Ni
     }
 }
 
-fn attribute<'w>(world: &'w World<'_>, nid: Nid, name: &str) -> Option<&'w Text> {
+fn attribute<'w>(world: &'w Assignment<'_>, nid: Nid, name: &str) -> Option<&'w Text> {
     world.nodes[nid].attributes.get(name)
 }

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::{colocs_as_dependent, colocs_as_primary, same_place};
-use crate::assign::{Assign, usable};
-use crate::model::{Cand, Coloc, Kind, Nid, Rid, Scores, Table, World};
+use crate::assign::{Assign, Assignment, usable};
+use crate::model::{Cand, Coloc, Kind, Nid, Rid, Scores, Table};
 use crate::score::{INF, sum};
 
 /// Whose wishes are followed further.
@@ -36,13 +36,13 @@ pub(crate) fn share(coloc: &Coloc) -> f32 {
 
 /// Whether the dependent's wishes count: always, unless the constraint (or the dependent's
 /// `critical`) says that an active primary is left alone.
-pub(crate) fn influences(world: &World<'_>, coloc: &Coloc) -> bool {
+pub(crate) fn influences(world: &Assignment<'_>, coloc: &Coloc) -> bool {
     coloc.influence || world.rscs[coloc.primary].running_on.is_empty()
 }
 
 /// The dependents' preferences, added to the scores of the primary before its choice.
 pub(crate) fn add_dependents(
-    world: &mut World<'_>,
+    world: &mut Assignment<'_>,
     state: &mut Assign,
     index: usize,
     primary: Rid,
@@ -57,17 +57,17 @@ pub(crate) fn add_dependents(
         keep_positive: world.rscs[primary].is_clone(),
         toward: Toward::Dependents,
     };
-    let mut work = world.rscs[primary].allowed.clone();
+    let mut work = world.choice[primary].allowed.clone();
     merge(world, state, coloc.dependent, &mut work, wish);
-    world.rscs[primary].allowed = work;
+    world.choice[primary].allowed = work;
 }
 
 /// What a resource would like itself, together with those it depends on: one score for each
 /// node.
-pub(crate) fn wanted(world: &World<'_>, state: &mut Assign, rid: Rid) -> Table<Nid, i32> {
+pub(crate) fn wanted(world: &Assignment<'_>, state: &mut Assign, rid: Rid) -> Table<Nid, i32> {
     let wish = Wish { coloc: None, factor: 1.0, keep_positive: false, toward: Toward::Primaries };
     let source = speaker(world, rid, wish);
-    let mut work = world.rscs[source].allowed.clone();
+    let mut work = world.choice[source].allowed.clone();
     if any_usable(world, &work) {
         bounded(state, source, &mut work, |state, work| further(world, state, source, work, wish));
     } else {
@@ -76,7 +76,7 @@ pub(crate) fn wanted(world: &World<'_>, state: &mut Assign, rid: Rid) -> Table<N
     work.map(|cand| cand.effective())
 }
 
-fn any_usable(world: &World<'_>, list: &Scores) -> bool {
+fn any_usable(world: &Assignment<'_>, list: &Scores) -> bool {
     list.each().any(|(n, c)| c.present && c.score >= 0 && usable(world, n))
 }
 
@@ -88,7 +88,7 @@ const SPENT: i32 = -100 * INF;
 ///
 /// Wishes that would leave no usable node are not added, and nothing that follows from them.
 pub(crate) fn merge(
-    world: &World<'_>,
+    world: &Assignment<'_>,
     state: &mut Assign,
     source: Rid,
     work: &mut Scores,
@@ -150,7 +150,7 @@ fn bounded(
     run(state, work);
 }
 
-fn add(world: &World<'_>, state: &mut Assign, source: Rid, work: &mut Scores, wish: Wish<'_>) {
+fn add(world: &Assignment<'_>, state: &mut Assign, source: Rid, work: &mut Scores, wish: Wish<'_>) {
     if state.merging[source] {
         return;
     }
@@ -167,7 +167,7 @@ fn add(world: &World<'_>, state: &mut Assign, source: Rid, work: &mut Scores, wi
 /// Who speaks for a resource: from the first member of a group all that follow are reached,
 /// from the last all before it. Who wishes to be with something as a member of a group speaks
 /// for the group.
-fn speaker(world: &World<'_>, source: Rid, wish: Wish<'_>) -> Rid {
+fn speaker(world: &Assignment<'_>, source: Rid, wish: Wish<'_>) -> Rid {
     let group = match world.rscs[source].parent {
         Some(parent)
             if wish.toward == Toward::Dependents
@@ -189,7 +189,13 @@ fn speaker(world: &World<'_>, source: Rid, wish: Wish<'_>) -> Rid {
     member.copied().unwrap_or(source)
 }
 
-fn add_own(world: &World<'_>, state: &mut Assign, source: Rid, work: &mut Scores, wish: Wish<'_>) {
+fn add_own(
+    world: &Assignment<'_>,
+    state: &mut Assign,
+    source: Rid,
+    work: &mut Scores,
+    wish: Wish<'_>,
+) {
     if state.merging[source] || state.walk.steps_left == 0 || state.walk.hops >= state.walk.hops_max
     {
         return;
@@ -205,7 +211,13 @@ fn add_own(world: &World<'_>, state: &mut Assign, source: Rid, work: &mut Scores
 }
 
 /// Adds the wishes of those who are tied to `source`.
-fn further(world: &World<'_>, state: &mut Assign, source: Rid, work: &mut Scores, wish: Wish<'_>) {
+fn further(
+    world: &Assignment<'_>,
+    state: &mut Assign,
+    source: Rid,
+    work: &mut Scores,
+    wish: Wish<'_>,
+) {
     // Beyond the last hop nobody is heard, and there may be hundreds at each.
     if state.walk.hops + 1 >= state.walk.hops_max {
         return;
@@ -231,7 +243,7 @@ fn further(world: &World<'_>, state: &mut Assign, source: Rid, work: &mut Scores
 
 /// The colocations by which others are tied to `source`. They are asked for again and again, and
 /// stay as they are while nodes are chosen.
-fn tied(world: &World<'_>, state: &mut Assign, source: Rid, toward: Toward) -> Arc<[usize]> {
+fn tied(world: &Assignment<'_>, state: &mut Assign, source: Rid, toward: Toward) -> Arc<[usize]> {
     let known = state.tied.entry((source, toward)).or_insert_with(|| {
         let list = match toward {
             Toward::Dependents => colocs_as_primary(world, source),
@@ -243,9 +255,9 @@ fn tied(world: &World<'_>, state: &mut Assign, source: Rid, toward: Toward) -> A
 }
 
 /// For each candidate: the best score of `source` in the same place, times the factor.
-fn add_matching(world: &World<'_>, source: Rid, work: &mut Scores, wish: Wish<'_>) {
+fn add_matching(world: &Assignment<'_>, source: Rid, work: &mut Scores, wish: Wish<'_>) {
     // (A clone has more than one place to choose.)
-    let choosy = !world.rscs[source].is_clone() && only_one(&world.rscs[source].allowed);
+    let choosy = !world.rscs[source].is_clone() && only_one(&world.choice[source].allowed);
     for (nid, cand) in work.each_mut() {
         if !cand.present || cand.score == SPENT {
             continue;
@@ -287,8 +299,8 @@ fn only_one(allowed: &Scores) -> bool {
     allowed.iter().filter(|c| c.present && c.score >= 0).count() == 1
 }
 
-fn best_in_place(world: &World<'_>, source: Rid, coloc: Option<&Coloc>, nid: Nid) -> i32 {
-    let allowed = &world.rscs[source].allowed;
+fn best_in_place(world: &Assignment<'_>, source: Rid, coloc: Option<&Coloc>, nid: Nid) -> i32 {
+    let allowed = &world.choice[source].allowed;
     let here = |n: Nid| {
         if allowed[n].present && usable(world, n) { allowed[n].score } else { -INF }
     };

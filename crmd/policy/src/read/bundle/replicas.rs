@@ -197,7 +197,7 @@ fn replica<'a>(
             None => add_node(maker.world, name.clone(), NodeSort::Guest),
         };
         maker.world.nodes[nid].sort = NodeSort::Guest;
-        maker.world.nodes[nid].unclean = false;
+        maker.world.nodes[nid].found.unclean = false;
         maker.world.nodes[nid].container = Some(container);
         node = Some(nid);
         let params = vec![
@@ -216,7 +216,7 @@ fn replica<'a>(
         maker.world.rscs[rid].serves = Some(nid);
         // Wherever the container may be there is a way to it.
         let world = &mut *maker.world;
-        for (cand, node) in world.rscs[rid].allowed.iter_mut().zip(world.nodes.iter()) {
+        for (cand, node) in world.rscs[rid].candidates.iter_mut().zip(world.nodes.iter()) {
             if node.sort == NodeSort::Member && !cand.present {
                 *cand = Cand::OPEN;
             }
@@ -225,11 +225,11 @@ fn replica<'a>(
     }
     if let Some(child) = child {
         let world = &mut *maker.world;
-        for cand in world.rscs[child].allowed.iter_mut() {
+        for cand in world.rscs[child].candidates.iter_mut() {
             *cand = Cand::ABSENT;
         }
         if let Some(nid) = node {
-            world.rscs[child].allowed[nid] =
+            world.rscs[child].candidates[nid] =
                 Cand { score: 500, present: true, discover: Discover::Exclusive };
         }
         world.rscs[child].container = Some(container);
@@ -296,7 +296,7 @@ fn implicit(
         }],
         fixed_params: params,
         params_by_node: false,
-        params_cache: None,
+        params_cache: std::cell::OnceCell::new(),
     });
     let prim = world.prims.len() - 1;
     let meta = resources::meta(pairs, &world.opts, false, false, false);

@@ -7,7 +7,7 @@ use crate::model::{Coloc, Kind, World};
 use crate::score::INF;
 
 /// Members of a group stay together, and so do the parts of a replica.
-pub(crate) fn implied(world: &mut World<'_>) {
+pub(super) fn add(world: &mut World<'_>) {
     for (dependent, primary) in world.implied.clone() {
         let coloc = Coloc {
             id: Text::new_static("#ip-with-container"),

@@ -8,8 +8,6 @@ mod order;
 use rota_cib::Text;
 use rota_cib::constraint::{Constraint, LossPolicy, OrderKind, ResourceSet, Role, Ticket};
 
-pub(crate) use self::implied::implied;
-
 use crate::model::{Coloc, Rid, TicketC, World};
 
 use crate::values::{Context, holds};
@@ -35,14 +33,14 @@ pub(crate) fn unpack(world: &mut World<'_>) {
             Constraint::Ticket(c) => ticket(world, c),
         }
     }
+    implied::add(world);
     index(world);
 }
 
 /// Makes the lists per resource.
-pub(crate) fn index(world: &mut World<'_>) {
+fn index(world: &mut World<'_>) {
     let c = &mut world.constraints;
-    c.depends.clear();
-    c.dependents.clear();
+
     for (i, coloc) in c.colocations.iter().enumerate() {
         c.depends.entry(coloc.dependent).or_default().push(i);
         c.dependents.entry(coloc.primary).or_default().push(i);

@@ -11,7 +11,7 @@ use rota_cib::status::NodeState;
 use rota_cib::{Cib, Text};
 use rustc_hash::FxHashMap;
 
-use crate::model::{Nid, Node, NodeSort, Properties, Table};
+use crate::model::{Nid, Node, NodeSort, Presence, Properties, Table};
 use crate::values::{Context, Pairs, Values};
 
 pub(crate) use self::attributes::attributes;
@@ -62,7 +62,7 @@ pub(crate) fn unpack<'a>(cib: &'a Cib, opts: &Properties, values: &Values<'a>) -
         };
         let mut node = new(conf.id.clone(), conf.uname.clone(), sort);
         if sort == NodeSort::Member {
-            node.unclean = opts.fencing && opts.startup_fencing;
+            node.found.unclean = opts.fencing && opts.startup_fencing;
             node.unseen = true;
         }
         node.base_score = conf.score.map_or(0, rota_cib::Score::value);
@@ -76,13 +76,13 @@ pub(crate) fn unpack<'a>(cib: &'a Cib, opts: &Properties, values: &Values<'a>) -
             } else {
                 node.sort = NodeSort::Remote;
             }
-            node.unclean = false;
+            node.found.unclean = false;
         } else {
             let sort = if guest { NodeSort::Guest } else { NodeSort::Remote };
             let mut node = new(name.clone(), name, sort);
             // Nothing is known of it until its connection is to come (or its state is found).
             node.unseen = !guest;
-            node.unclean = !guest && opts.fencing && opts.startup_fencing;
+            node.found.unclean = !guest && opts.fencing && opts.startup_fencing;
             nodes.push(node);
         }
     }
@@ -90,7 +90,7 @@ pub(crate) fn unpack<'a>(cib: &'a Cib, opts: &Properties, values: &Values<'a>) -
         match nodes.iter_mut().find(|node| node.name == name) {
             Some(node) => {
                 node.sort = NodeSort::Guest;
-                node.unclean = false;
+                node.found.unclean = false;
             }
             None => {
                 let mut node = new(name.clone(), name, NodeSort::Guest);
@@ -122,18 +122,14 @@ pub(crate) fn new(id: Text, name: Text, sort: NodeSort) -> Node {
         id,
         name,
         sort,
-        online: false,
+        found: Presence::default(),
         pending: false,
-        unclean: false,
-        fence_reason: None,
         unseen: false,
         standby: false,
         standby_by_failure: false,
         maintenance: false,
-        shutdown: false,
         shutdown_at: None,
         expected_up: false,
-        has_state: false,
         attributes: FxHashMap::default(),
         transient: FxHashMap::default(),
         capacity: Vec::new(),
@@ -142,11 +138,8 @@ pub(crate) fn new(id: Text, name: Text, sort: NodeSort) -> Node {
         discovery: true,
         connection: None,
         container: None,
-        coming: false,
         from_bundle: false,
-        remote_reset: false,
         remote_was_fenced: false,
-        load: 0,
         running: Vec::new(),
     }
 }

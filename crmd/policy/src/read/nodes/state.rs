@@ -43,19 +43,18 @@ pub(super) fn settle(
         return;
     }
     if let Some(state) = state {
-        node.has_state = true;
         node.unseen = false;
         if node.is_remote() {
-            node.unclean = false;
+            node.found.unclean = false;
             let other =
                 |name: &str| state.other.iter().find(|(n, _)| n == name).map(|(_, v)| v.as_str());
             node.remote_was_fenced = other("node_fenced")
                 .is_some_and(|v| boolean(v).unwrap_or(leading_number(v).unwrap_or(0) > 0));
             if node.transient.get("shutdown").is_some_and(|v| leading_number(v).unwrap_or(0) != 0) {
-                node.shutdown = true;
+                node.found.shutdown = true;
             }
         } else {
-            node.unclean = false;
+            node.found.unclean = false;
             member_state(node, state, opts, values);
         }
     }
@@ -75,7 +74,7 @@ pub(super) fn member_state(
     node.expected_up = expected_up;
     if let Some(value) = node.transient.get("shutdown") {
         let at = leading_number(value).unwrap_or(0);
-        node.shutdown = at != 0;
+        node.found.shutdown = at != 0;
         node.shutdown_at = (at > 0).then_some(at);
     }
     let terminate = node.attributes.get("terminate").is_some_and(|value| {
@@ -86,16 +85,16 @@ pub(super) fn member_state(
         if in_cluster && peer > 0 {
             // Pacemaker takes one that has not joined for stopped. It is there, and so is what
             // ran on it: nothing is started there or recovered from it.
-            node.online = true;
+            node.found.online = true;
             node.pending = !joined;
-        } else if in_cluster && !node.shutdown && expected_up {
-            node.fence_reason = Some("peer is unexpectedly down".into());
-            node.unclean = true;
+        } else if in_cluster && !node.found.shutdown && expected_up {
+            node.found.fence_reason = Some("peer is unexpectedly down".into());
+            node.found.unclean = true;
         }
         return;
     }
-    node.online = if node.shutdown { peer > 0 } else { in_cluster };
-    let complaint = if node.shutdown {
+    node.found.online = if node.found.shutdown { peer > 0 } else { in_cluster };
+    let complaint = if node.found.shutdown {
         None
     } else if member.is_none() {
         Some("peer has not been seen by the cluster")
@@ -115,26 +114,27 @@ pub(super) fn member_state(
     // Who is said to have joined, but has no process that could be told anything, is only on its
     // way, too.
     let ready = joined && peer > 0;
-    if complaint.is_none() && (in_cluster || peer > 0) && !ready && !node.shutdown {
+    if complaint.is_none() && (in_cluster || peer > 0) && !ready && !node.found.shutdown {
         let waited = values.now - member.unwrap_or(0);
         if opts.node_pending_timeout_s > 0
             && peer <= 0
             && member.unwrap_or(0) > 1
             && waited >= opts.node_pending_timeout_s
         {
-            node.fence_reason = Some("peer pending timed out on joining the process group".into());
-            node.unclean = true;
+            node.found.fence_reason =
+                Some("peer pending timed out on joining the process group".into());
+            node.found.unclean = true;
             return;
         }
         if opts.node_pending_timeout_s > 0 && peer <= 0 && member.unwrap_or(0) > 1 {
             values.wake_at(member.unwrap_or(0).saturating_add(opts.node_pending_timeout_s));
         }
         node.pending = true;
-        node.online = true;
+        node.found.online = true;
     }
     if let Some(complaint) = complaint {
-        node.fence_reason = Some(complaint.into());
-        node.unclean = true;
+        node.found.fence_reason = Some(complaint.into());
+        node.found.unclean = true;
     }
 }
 

@@ -55,7 +55,7 @@ impl<'a> Maker<'_, 'a> {
             ops: Vec::new(),
             fixed_params: Pairs::new(),
             params_by_node,
-            params_cache: None,
+            params_cache: std::cell::OnceCell::new(),
         };
         let mut ops: Vec<OpConf<'a>> = Vec::new();
         for source in self.operations(p) {

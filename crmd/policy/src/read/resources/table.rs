@@ -7,7 +7,7 @@ use rota_cib::constraint::Role;
 use smol_str::format_smolstr;
 
 use super::Instance;
-use crate::model::{Cand, Kind, Meta, Node, NodeSort, Requires, Rid, Rsc, World};
+use crate::model::{Cand, Kind, Meta, Node, NodeSort, Rid, Rsc, World};
 
 /// Marks an instance, and what is in it, as configured no more. Where such are not to be stopped
 /// (`stop-orphan-resources=false`) they are left alone altogether.
@@ -39,9 +39,8 @@ pub(crate) fn add(
         || meta.maintenance
         || parent.is_some_and(|p| world.rscs[p].maintenance);
     let is_open = |node: &Node| world.opts.symmetric && node.sort != NodeSort::Ping;
-    let allowed = world.nodes.iter().map(|n| if is_open(n) { Cand::OPEN } else { Cand::ABSENT });
-    let allowed = allowed.collect();
-    world.have_unfencing |= meta.requires == Requires::Unfencing && prim.is_some();
+    let candidates = world.nodes.map(|n| if is_open(n) { Cand::OPEN } else { Cand::ABSENT });
+
     world.rscs.push(Rsc {
         id: name.clone(),
         conf_id: id.clone(),
@@ -57,7 +56,6 @@ pub(crate) fn add(
         notify: instance.notify,
         promotable: instance.promotable,
         orphan: false,
-        orphan_filler: false,
         blocked: false,
         blocked_why: "",
         failed: false,
@@ -67,10 +65,8 @@ pub(crate) fn add(
         stop_required: false,
         stops_for_failure: Vec::new(),
         just_started: false,
-        outdated: None,
         role: Role::Stopped,
-        next_role: None,
-        next_role_why: "",
+        limit: None,
         running_on: Vec::new(),
         held_on: Vec::new(),
         promotion_failed: false,
@@ -80,15 +76,7 @@ pub(crate) fn add(
         migration_target: None,
         pending_task: None,
         lock_node: None,
-        lock_time: 0,
-        allowed,
-        assigned: None,
-        provisional: true,
-        allocating: false,
-        priority: meta.priority,
-        stickiness: meta.stickiness,
-        promotion: None,
-        exclusive_discover: false,
+        candidates,
         reconnect_s: 0,
         failures_stay: false,
         fail_counts: Vec::new(),

@@ -1,0 +1,60 @@
+//! What is: the configuration and the history, read.
+
+use std::ops::Deref;
+
+use rota_cib::Cib;
+use rota_ids::WallTime;
+
+use crate::asked::Options;
+use crate::history;
+use crate::model::World;
+use crate::read::{constraints, resources};
+
+/// All that a plan goes by. Nobody can change it: the later stages keep what they find beside it.
+pub(crate) struct Facts<'a>(World<'a>);
+
+impl<'a> Facts<'a> {
+    /// Reads the state, then the constraints, which may speak of what the history brought along.
+    pub fn gather(cib: &'a Cib, now: WallTime, options: &Options) -> Self {
+        let mut world = state(cib, now, options);
+        if options.needs_device && world.opts.fencing && !world.has_fencer {
+            for rsc in world.rscs.iter_mut() {
+                rsc.managed = false;
+                rsc.held_on.clone_from(&rsc.running_on);
+            }
+        }
+        constraints::unpack(&mut world);
+        history::renew_locks(&mut world);
+        history::lose_tickets(&mut world);
+        history::known_names(&mut world);
+        Self(world)
+    }
+}
+
+impl<'a> Deref for Facts<'a> {
+    type Target = World<'a>;
+
+    fn deref(&self) -> &World<'a> {
+        &self.0
+    }
+}
+
+/// The tables as far as they say what is: nodes, resources, what runs where.
+pub(crate) fn state<'a>(cib: &'a Cib, now: WallTime, options: &Options) -> World<'a> {
+    let mut world = resources::world(cib, now.0, &options.zone);
+    world.asked.clone_from(options);
+    if let Some(quorum) = options.quorum {
+        world.quorum = quorum;
+    }
+    if options.alone {
+        world.leave_alone();
+    }
+    history::quorum_policy(&mut world);
+    history::unpack(&mut world);
+    // The more important comes first, here and in all lists.
+    let mut top = std::mem::take(&mut world.top);
+    top.sort_by_key(|&rid| -world.rscs[rid].meta.priority);
+    world.top = top;
+
+    world
+}
