@@ -19,7 +19,7 @@ impl<'a> Facts<'a> {
         let mut world = state(cib, now, options);
         if options.needs_device && world.opts.fencing && !world.has_fencer {
             for rsc in world.rscs.iter_mut() {
-                rsc.managed = false;
+                rsc.control.leave_alone();
                 rsc.held_on.clone_from(&rsc.running_on);
             }
         }

@@ -129,9 +129,9 @@ fn collect(
             .map(|&node| NodeName(world.nodes[node].name.clone()))
             .collect(),
         doing: rsc.pending_task.as_ref().and_then(|(task, _)| doing(task)).map(Text::from),
-        failed: rsc.failed,
-        managed: rsc.managed,
-        blocked: rsc.blocked,
+        failed: rsc.has_failed(),
+        managed: rsc.is_managed(),
+        blocked: rsc.is_blocked(),
         disabled: rsc.meta.target_role == Some(Role::Stopped),
         orphan: rsc.orphan,
         spare: spares == Spares::Wanted,

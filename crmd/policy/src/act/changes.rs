@@ -31,12 +31,12 @@ fn one(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, history: 
     }
     if rsc.orphan {
         let gone = !rsc.running_on.contains(&nid) && rsc.parent.is_none();
-        if gone && rsc.managed {
+        if gone && rsc.is_managed() {
             acts.compared.chores.push(Chore::DeleteHistory { rid, nid });
         }
         return;
     }
-    if !maintained && rsc.managed && class_changed(world, rid, history) {
+    if !maintained && rsc.is_managed() && class_changed(world, rid, history) {
         acts.compared.chores.push(Chore::DeleteHistory { rid, nid });
         let_in_again(world, acts, rid, nid, "Device definition changed");
         let rsc = &world.rscs[rid];
@@ -157,7 +157,7 @@ fn definition(
     nid: Nid,
     op: &OperationRecord,
 ) {
-    if !world.rscs[rid].managed {
+    if !world.rscs[rid].is_managed() {
         return;
     }
     // What came by migration or was promoted is started anew like any other.

@@ -13,7 +13,7 @@ pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
                     continue;
                 }
                 // Of what is not managed the failures stand until people have seen them.
-                if !world.rscs[rid].managed {
+                if !world.rscs[rid].is_managed() {
                     continue;
                 }
                 let aid = simple(acts, rid, nid, Verb::ClearFailures);
@@ -31,7 +31,7 @@ pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
             }
             // What failed is remembered for people to see, even where it is not configured any more.
             Chore::DeleteHistory { rid, nid } => {
-                if !(world.rscs[rid].orphan && world.rscs[rid].failed)
+                if !(world.rscs[rid].orphan && world.rscs[rid].has_failed())
                     && world.presence[nid].is_sound()
                     && acts.find(rid, Verb::Delete, Some(nid)).is_none()
                 {
@@ -68,13 +68,13 @@ fn removed(world: &Assignment<'_>, acts: &mut Actions) {
         if !(rsc.orphan || rsc.meta.remove_after_stop)
             || !rsc.is_primitive()
             || rsc.parent.is_some()
-            || rsc.failed
+            || rsc.has_failed()
         {
             continue;
         }
         for stop in acts.all(rid, Verb::Stop) {
             let Some(nid) = acts.acts[stop].node else { continue };
-            if acts.acts[stop].optional || !world.can_run(nid) || !rsc.managed {
+            if acts.acts[stop].optional || !world.can_run(nid) || !rsc.is_managed() {
                 continue;
             }
             let delete = simple(acts, rid, nid, Verb::Delete);

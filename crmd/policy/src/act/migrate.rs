@@ -18,10 +18,10 @@ pub(crate) fn consider(
     let (Some(source), Some(target)) = (current, chosen) else { return };
     let rsc = &world.rscs[rid];
     let may = rsc.meta.allow_migrate
-        && rsc.managed
-        && !rsc.failed
+        && rsc.is_managed()
+        && !rsc.has_failed()
         && !rsc.start_pending
-        && !rsc.blocked
+        && !rsc.is_blocked()
         && rsc.dangling.is_empty()
         // Where one is half done it is not known whether there is anything to push.
         && (partial || (rsc.running_on.len() == 1 && rsc.migration_source.is_none()))

@@ -84,7 +84,7 @@ fn tell(
 ) {
     let rsc = &world.rscs[leaf];
     // What is not managed is told nothing, either.
-    if !rsc.managed {
+    if !rsc.is_managed() {
         return;
     }
     let mut places: Vec<Nid> = Vec::new();

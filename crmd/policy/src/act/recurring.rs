@@ -13,7 +13,7 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     let Some(prim) = world.rscs[rid].prim else { return };
     let rsc = &world.rscs[rid];
     // What is blocked is left alone in every respect, also where it is not.
-    if rsc.maintenance || rsc.blocked {
+    if rsc.maintenance || rsc.is_blocked() {
         return;
     }
     let node_maintained = rsc.running_on.iter().any(|&n| world.nodes[n].maintenance);
@@ -112,7 +112,7 @@ fn active(
     let start = acts.find(rid, Verb::Start, Some(nid));
     // What is not managed is watched where it is, whatever ought to be done about it.
     let rsc = &world.rscs[rid];
-    let left_alone = !rsc.managed && !rsc.blocked && rsc.running_on.contains(&nid);
+    let left_alone = !rsc.is_managed() && !rsc.is_blocked() && rsc.running_on.contains(&nid);
     let start_optional = left_alone || start.is_none_or(|s| acts.acts[s].optional);
     if !fits {
         // With a new start nothing is left of it.

@@ -48,7 +48,7 @@ fn reach(world: &Assignment<'_>, nid: Nid, connection: Rid) -> Reach {
     let guest = world.nodes[nid].sort == NodeSort::Guest;
     let stands =
         |&host: &Nid| world.presence[host].online && (guest || !world.presence[host].unclean);
-    if world.presence[nid].remote_reset || rsc.failed {
+    if world.presence[nid].remote_reset || rsc.has_failed() {
         Reach::Gone
     } else if rsc.is_active()
         && rsc.running_on.iter().any(stands)

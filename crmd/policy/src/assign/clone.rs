@@ -114,7 +114,7 @@ fn stay_place(
     instance: Rid,
     fair: usize,
 ) -> Option<Nid> {
-    if world.rscs[instance].failed {
+    if world.rscs[instance].has_failed() {
         return None;
     }
     let here = *world.rscs[instance].running_on.first()?;
@@ -211,7 +211,7 @@ fn is_taken(world: &Assignment<'_>, owner: Rid, instance: Rid, nid: Nid, node_ma
             && world.rscs[other].anonymous
             && world.leaves(other).iter().any(|&leaf| {
                 let rsc = &world.rscs[leaf];
-                rsc.blocked && rsc.failed && rsc.running_on.contains(&nid)
+                rsc.is_blocked() && rsc.has_failed() && rsc.running_on.contains(&nid)
             })
     };
     world.rscs[owner].children.iter().filter(is_stuck).count() >= node_max.max(1)
@@ -255,7 +255,7 @@ fn turn(world: &Assignment<'_>, rid: Rid, wishes: &Scores) -> Turn {
         places: all.len(),
         stays: place.is_none_or(|n| world.choice[rid].allowed[n].effective() >= 0),
         node: place.map_or((false, false), state),
-        failed: leaves.iter().any(|&l| world.rscs[l].failed),
+        failed: leaves.iter().any(|&l| world.rscs[l].has_failed()),
         wished: place.map_or(-INF, |n| wishes[n].effective()),
     }
 }

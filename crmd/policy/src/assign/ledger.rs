@@ -20,7 +20,7 @@ pub(crate) enum Source {
     /// A location constraint, by index.
     Location(usize),
     /// Kept off a node by a failure.
-    Ban(&'static str),
+    Ban,
     /// Failed too often.
     Threshold,
     /// Nodes that were not named (`resource-discovery=exclusive`).

@@ -25,7 +25,7 @@ pub(crate) fn prepare(world: &mut Assignment<'_>) {
     for ban in &world.facts.constraints.bans {
         apply(world, ban.rid, &[(ban.nid, -INF)], Discover::Always, true);
         ban_tree(world, ban.rid, ban.nid);
-        world.mark_tree(ban.rid, Source::Ban(ban.why));
+        world.mark_tree(ban.rid, Source::Ban);
     }
     for rid in world.top.clone() {
         thresholds(world, rid);
@@ -43,7 +43,7 @@ pub(crate) fn prepare(world: &mut Assignment<'_>) {
             }
         }
         world.mark(rid, Source::Discovery);
-        if world.rscs[rid].is_primitive() && !world.rscs[rid].managed {
+        if world.rscs[rid].is_primitive() && !world.rscs[rid].is_managed() {
             // What must not be touched stays, whatever else is said.
             for nid in world.rscs[rid].held_on.clone() {
                 world.add_score(rid, nid, INF);
@@ -242,7 +242,7 @@ fn stick_one(world: &mut Assignment<'_>, rid: Rid) {
         _ => None,
     };
     let stickiness = rsc.meta.stickiness;
-    let Some(nid) = home.filter(|_| rsc.managed && stickiness != 0) else { return };
+    let Some(nid) = home.filter(|_| rsc.is_managed() && stickiness != 0) else { return };
     if world.choice[rid].allowed[nid].present || world.opts.symmetric {
         world.add_score(rid, nid, stickiness);
     }

@@ -118,9 +118,9 @@ pub(crate) fn set_roles(world: &mut Assignment<'_>, state: &mut Assign, clone: R
         }
         let count = per_node.entry(nid).or_default();
         let may = world.choice[child].promotion.is_some_and(|p| p >= 0)
-            && (*count < node_max || !rsc.managed)
+            && (*count < node_max || !rsc.is_managed())
             && world.choice[clone].allowed[nid].present
-            && (rsc.managed || promoted_for_good(world, child))
+            && (rsc.is_managed() || promoted_for_good(world, child))
             && role_open(world.choice[child].next_role)
             && rsc.children.iter().all(|&c| world.choice[c].assigned.is_some())
             && !no_promotion(world)
@@ -142,7 +142,7 @@ pub(crate) fn set_roles(world: &mut Assignment<'_>, state: &mut Assign, clone: R
 /// successor, since its place was preferred. What had been written since was lost.) One that runs has told its agent.
 fn the_well_first(world: &Assignment<'_>, order: &mut [(i32, Rid)]) {
     let is_promoted = |child: Rid| world.rscs[child].role == Role::Promoted;
-    let has_failed = |child: Rid| world.leaves(child).iter().any(|&l| world.rscs[l].failed);
+    let has_failed = |child: Rid| world.leaves(child).iter().any(|&l| world.rscs[l].has_failed());
     let is_well = |&(score, child): &(i32, Rid)| {
         score >= 0
             && is_promoted(child)
@@ -167,7 +167,7 @@ fn role_open(role: Option<Role>) -> bool {
 
 fn set_role(world: &mut Assignment<'_>, rid: Rid, role: Role) {
     let rsc = &world.rscs[rid];
-    if rsc.is_primitive() && !rsc.managed && world.choice[rid].next_role.is_some() {
+    if rsc.is_primitive() && !rsc.is_managed() && world.choice[rid].next_role.is_some() {
         // It keeps the role it has.
         return;
     }
@@ -181,7 +181,7 @@ fn set_role(world: &mut Assignment<'_>, rid: Rid, role: Role) {
 
 /// Whether something in an instance is promoted and must not be touched.
 fn promoted_for_good(world: &Assignment<'_>, rid: Rid) -> bool {
-    let fixed = |r: Rid| !world.rscs[r].managed && world.rscs[r].role == Role::Promoted;
+    let fixed = |r: Rid| !world.rscs[r].is_managed() && world.rscs[r].role == Role::Promoted;
     fixed(rid) || world.rscs[rid].children.iter().any(|&c| fixed(c))
 }
 

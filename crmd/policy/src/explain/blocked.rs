@@ -14,7 +14,7 @@ impl Causes<'_, '_> {
     /// What keeps a resource that has a node from being started there.
     pub fn start_blocked(&self, rid: Rid) -> Option<Fact> {
         let rsc = &self.world.rscs[rid];
-        let there = self.world.choice[rid].assigned.filter(|_| !rsc.blocked)?;
+        let there = self.world.choice[rid].assigned.filter(|_| !rsc.is_blocked())?;
         let blocked = |verb| {
             let aid = self.acts.find(rid, verb, Some(there))?;
             let act = &self.acts.acts[aid];
@@ -33,7 +33,8 @@ impl Causes<'_, '_> {
         let stuck = |&nid: &Nid| {
             let aid = self.acts.find(rid, Verb::Stop, Some(nid))?;
             let act = &self.acts.acts[aid];
-            (!act.optional && !act.runnable && rsc.managed && !rsc.blocked).then_some((nid, aid))
+            (!act.optional && !act.runnable && rsc.is_managed() && !rsc.is_blocked())
+                .then_some((nid, aid))
         };
         let (nid, aid) = rsc.running_on.iter().find_map(stuck)?;
         let about = About { resource: &rsc.id, node: &self.world.nodes[nid].name };

@@ -191,7 +191,7 @@ impl Causes<'_, '_> {
         if verb == Verb::Reload || self.acts.all(rid, Verb::Start).into_iter().any(redefined) {
             return Some(Origin::at_once(self.definition(rid, node)));
         }
-        if rsc.failed || self.acts.must_stop(world, rid) {
+        if rsc.has_failed() || self.acts.must_stop(world, rid) {
             return Some(Origin::at_once(self.failed(rid, here)));
         }
         self.role_change(rid, verb, next, company)
@@ -219,7 +219,7 @@ impl Causes<'_, '_> {
             return origin;
         }
         let rsc = &self.world.rscs[rid];
-        if rsc.failed {
+        if rsc.has_failed() {
             return Origin::at_once(self.failed(rid, here));
         }
         // Another node was chosen, but it is stopped because it may not be started on any.
@@ -237,7 +237,7 @@ impl Causes<'_, '_> {
 
     fn failed(&self, rid: Rid, here: Nid) -> Reason {
         let rsc = &self.world.rscs[rid];
-        if let Some(container) = rsc.container.filter(|&c| self.world.rscs[c].failed) {
+        if let Some(container) = rsc.container.filter(|&c| self.world.rscs[c].has_failed()) {
             return Reason::Container { container: self.world.rscs[container].id.clone() };
         }
         let failure = failure::find(self.world, rid, here)

@@ -176,7 +176,7 @@ impl Causes<'_, '_> {
         if let Some(fact) = self.start_blocked(rid).or_else(|| self.stop_blocked(rid)) {
             return Some(line(fact.text, fact.command));
         }
-        if !stays_down && rsc.managed && !rsc.blocked {
+        if !stays_down && rsc.is_managed() && !rsc.is_blocked() {
             return None;
         }
         if let Some(fact) = whole::of(self.world, rid).into_iter().next() {

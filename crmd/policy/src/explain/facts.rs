@@ -11,7 +11,7 @@ use super::{compare, failure, whole};
 use crate::assign::{
     Assignment, Entry, Source, colocs_as_dependent, fail_count, is_ignored, usable,
 };
-use crate::model::{Health, Kind, LocationC, Nid, Rid};
+use crate::model::{Banned, Health, Kind, LocationC, Nid, Rid};
 use crate::score::INF;
 
 /// How far "because" goes from resource to resource.
@@ -203,9 +203,10 @@ impl Found<'_, '_> {
             if speaks_for(world, ban.rid, self.rid) {
                 let failure = self.failure(ban.rid);
                 let consequence = Text::new_static(match ban.why {
-                    "stop-failed" => "it could not be stopped",
-                    "hard-error" => "it cannot run there as it is",
-                    other => other,
+                    Banned::StopFailed => "it could not be stopped",
+                    Banned::HardError => "it cannot run there as it is",
+                    Banned::OnFailBan => "on-fail=ban",
+                    Banned::OnFailStop => "on-fail=stop",
                 });
                 self.push(Reason::Failed { failure, consequence }, Some(-INF));
             }
@@ -327,11 +328,11 @@ impl Found<'_, '_> {
                 }
                 Source::NodeScore => Reason::NodeScore,
                 Source::Discovery => Reason::Exclusive,
-                Source::Stickiness if rsc.blocked => {
+                Source::Stickiness if rsc.is_blocked() => {
                     let failure = failure::anywhere(world, self.rid);
-                    Reason::Blocked { failure, why: rsc.blocked_why.into() }
+                    Reason::Blocked { failure, why: rsc.control.why_spared().into() }
                 }
-                Source::Stickiness if !rsc.managed => whole::unmanaged(world, self.rid),
+                Source::Stickiness if !rsc.is_managed() => whole::unmanaged(world, self.rid),
                 Source::Stickiness => Reason::Stickiness,
                 Source::NotOnItself => Reason::Unsuitable,
                 Source::WantedBy(i) => {
@@ -350,7 +351,7 @@ impl Found<'_, '_> {
                     Reason::Promotion { attribute: format_smolstr!("master-{}", rsc.conf_id) }
                 }
                 Source::Location(_)
-                | Source::Ban(_)
+                | Source::Ban
                 | Source::Threshold
                 | Source::Health
                 | Source::Ticket
@@ -368,7 +369,8 @@ impl Found<'_, '_> {
 /// Why nothing can be with a resource although it is here.
 fn blocked_here(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Vec<Fact> {
     let mut leaves = world.leaves(rid).into_iter();
-    let here = leaves.find(|&l| world.choice[l].assigned == Some(nid) && world.rscs[l].blocked);
+    let here =
+        leaves.find(|&l| world.choice[l].assigned == Some(nid) && world.rscs[l].is_blocked());
     here.map_or_else(Vec::new, |leaf| whole::of(world, leaf))
 }
 
@@ -376,7 +378,7 @@ fn blocked_here(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Vec<Fact> {
 fn not_here(world: &Assignment<'_>, rid: Rid, nid: Nid, depth: usize) -> Vec<Fact> {
     let leaf = world.leaves(rid).first().copied().unwrap_or(rid);
     let rsc = &world.rscs[leaf];
-    let fixed = rsc.blocked || !rsc.managed;
+    let fixed = rsc.is_blocked() || !rsc.is_managed();
     if fixed || world.choice[leaf].next_role.unwrap_or(Role::Stopped) == Role::Stopped {
         let facts = whole::of(world, leaf);
         if !facts.is_empty() {

@@ -31,7 +31,7 @@ impl Causes<'_, '_> {
         let here = there.filter(|t| rsc.running_on.contains(t)).or(rsc.running_on.first().copied());
         let happens = |verb| self.acts.all(rid, verb).iter().any(|&a| self.acts.happens(a));
         match (here, there) {
-            (Some(h), _) if rsc.blocked => format_smolstr!("{id} is blocked on {}", name(h)),
+            (Some(h), _) if rsc.is_blocked() => format_smolstr!("{id} is blocked on {}", name(h)),
             (Some(h), Some(t)) if h != t && happens(Verb::MigrateFrom) => {
                 format_smolstr!("{id} migrates from {} to {}", name(h), name(t))
             }
@@ -65,8 +65,8 @@ impl Causes<'_, '_> {
         let rsc = &self.world.rscs[rid];
         let fine = |&n: &Nid| usable(self.world, n);
         rsc.is_primitive()
-            && !rsc.failed
-            && !rsc.blocked
+            && !rsc.has_failed()
+            && !rsc.is_blocked()
             && !rsc.orphan
             && rsc.role > Role::Stopped
             && rsc.running_on.len() == 1

@@ -47,13 +47,13 @@ pub(super) fn of(world: &Assignment<'_>, rid: Rid) -> Vec<Fact> {
     if world.opts.stop_all && !world.is_fencing(rid) {
         reasons.push(Reason::StopAll);
     }
-    if rsc.blocked && rsc.running_on.len() > 1 && rsc.meta.multiple == Multiple::Block {
+    if rsc.is_blocked() && rsc.running_on.len() > 1 && rsc.meta.multiple == Multiple::Block {
         let nodes = rsc.running_on.iter().map(|&n| world.nodes[n].name.clone()).collect();
         reasons.push(Reason::MultiplyActive { nodes });
-    } else if rsc.blocked {
-        let why = rsc.blocked_why.into();
+    } else if rsc.is_blocked() {
+        let why = rsc.control.why_spared().into();
         reasons.push(Reason::Blocked { failure: failure::anywhere(world, rid), why });
-    } else if !rsc.managed {
+    } else if !rsc.is_managed() {
         reasons.push(unmanaged(world, rid));
     }
     // Before any choice it was settled that it must not run.

@@ -40,7 +40,8 @@ pub(crate) fn graph(world: &Assignment<'_>, acts: &Actions) -> Graph {
             router: act.node.and_then(|n| router(world, n)),
             inputs,
             priority: act.priority,
-            can_fail: act.rid.is_some_and(|r| !world.rscs[r].managed) && act.verb == Verb::Monitor,
+            can_fail: act.rid.is_some_and(|r| !world.rscs[r].is_managed())
+                && act.verb == Verb::Monitor,
             note: None,
             unit,
         });
@@ -236,7 +237,7 @@ fn operation(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> ResourceOp {
     if act.interval > 0 {
         meta.push(("CRM_meta_interval".into(), act.interval.to_string().into()));
         // Whoever else looks after it is to go on with that.
-        if !rsc.managed {
+        if !rsc.is_managed() {
             meta.push(("CRM_meta_is_managed".into(), "false".into()));
         }
     }

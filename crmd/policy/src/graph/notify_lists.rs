@@ -55,7 +55,7 @@ fn of(world: &Assignment<'_>, acts: &Actions, clone: Rid) -> Vec<(Text, Text)> {
             };
             // One that could not be stopped and was left in peace hears nothing: who is promoted would wait for its
             // answer. (PostgreSQL: no failover as long as a wreck stood.)
-            let is_deaf = rsc.blocked && rsc.role != Role::Promoted;
+            let is_deaf = rsc.is_blocked() && rsc.role != Role::Promoted;
             if fits
                 && !is_deaf
                 && let Some(nid) = rsc.running_on.first().copied().or(recovered)

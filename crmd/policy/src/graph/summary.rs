@@ -112,7 +112,7 @@ fn leaf(world: &Assignment<'_>, acts: &Actions, rid: Rid) -> Vec<Line> {
     let rsc = &world.rscs[rid];
     let next_role = world.choice[rid].next_role.unwrap_or(Role::Stopped);
     let leaf = Leaf { world, acts, rid, rsc, assigned: world.choice[rid].assigned, next_role };
-    if !rsc.managed {
+    if !rsc.is_managed() {
         return Vec::new();
     }
     let there = world.choice[rid].assigned.filter(|_| next_role > Role::Stopped);
@@ -262,7 +262,7 @@ impl Leaf<'_, '_> {
         let pulls = |&a: &Aid| self.acts.acts[a].runnable && !self.acts.acts[a].optional;
         if self.acts.all(self.rid, Verb::MigrateFrom).iter().any(pulls) {
             self.line("Migrate", detail, start)
-        } else if self.rsc.failed {
+        } else if self.rsc.has_failed() {
             self.line("Recover", detail, stop)
         } else {
             self.line("Move", detail, stop)
@@ -273,7 +273,7 @@ impl Leaf<'_, '_> {
         let (start, stop) = (self.find(Verb::Start, t), self.find(Verb::Stop, t));
         let strays = |&other: &Nid| other != t && self.required(self.find(Verb::Stop, other));
         let stray = self.rsc.running_on.iter().copied().find(strays);
-        if let Some(other) = stray.filter(|_| stop.is_none() && self.rsc.failed) {
+        if let Some(other) = stray.filter(|_| stop.is_none() && self.rsc.has_failed()) {
             return Some(self.line("Recover", self.at(t), self.find(Verb::Stop, other)));
         }
         if !self.required(start) && !self.required(stop) {
@@ -285,14 +285,14 @@ impl Leaf<'_, '_> {
         if self.rsc.start_pending && self.required(start) && !self.required(stop) {
             return Some(self.line("Start", self.name(t).to_owned(), start));
         }
-        if self.rsc.blocked || !self.runnable(stop) {
+        if self.rsc.is_blocked() || !self.runnable(stop) {
             let mut line = self.line("Stop", self.at(t), stop);
             line.blocked = true;
             return Some(line);
         }
-        let word = if self.rsc.failed { "Recover" } else { "Restart" };
+        let word = if self.rsc.has_failed() { "Recover" } else { "Restart" };
         let mut line = self.line(word, self.turns(t), start);
-        line.reason = line.reason.filter(|_| !self.rsc.failed);
+        line.reason = line.reason.filter(|_| !self.rsc.has_failed());
         Some(line)
     }
 

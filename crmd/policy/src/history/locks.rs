@@ -29,7 +29,7 @@ fn lock(world: &mut World<'_>, rid: Rid) {
     let rsc = &world.rscs[rid];
     let [nid] = rsc.running_on[..] else { return };
     let node = &world.nodes[nid];
-    if !rsc.managed || !node.found.shutdown || !node.found.is_sound() || node.is_remote() {
+    if !rsc.is_managed() || !node.found.shutdown || !node.found.is_sound() || node.is_remote() {
         return;
     }
     let limit = (world.opts.shutdown_lock_limit_ms / 1000) as i64;

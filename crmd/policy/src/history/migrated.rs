@@ -8,7 +8,7 @@ use rota_cib::constraint::Role;
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 
 use super::record::{Reading, active_role, status};
-use crate::model::{Nid, Rid, World};
+use crate::model::{Condition, Nid, Rid, World};
 
 pub(super) fn state_of<'a>(world: &World<'a>, nid: Nid) -> Option<&'a NodeState> {
     let node = &world.nodes[nid];
@@ -110,8 +110,7 @@ pub(super) fn migrated_away(
     let Some(&t) = world.node_by_name.get(target) else {
         // That node was removed since, and whatever arrived there: it is started anew from here.
         reading.role = Role::Started;
-        world.rscs[rid].failed = true;
-        world.rscs[rid].stop_required = true;
+        world.rscs[rid].condition.add(Condition::Broken);
         return;
     };
     let there = history_on(world, t, rid);
@@ -147,8 +146,7 @@ pub(super) fn migrated_away(
             // The target cannot have it, or has said since what it has without a word of an
             // arrival: it is started anew, from here as far as is known.
             reading.role = Role::Started;
-            world.rscs[rid].failed = true;
-            world.rscs[rid].stop_required = true;
+            world.rscs[rid].condition.add(Condition::Broken);
         }
     }
 }

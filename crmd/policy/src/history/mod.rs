@@ -106,12 +106,12 @@ fn settle_remote(world: &mut World<'_>, nid: Nid) {
         let rsc = &world.rscs[connection];
         let role = rsc.role;
         let next = rsc.role_at_most();
-        let failed = rsc.failed;
-        let managed = rsc.managed;
+        let failed = rsc.has_failed();
+        let managed = rsc.is_managed();
         let hosts = rsc.running_on.clone();
         let maintained = (rsc.maintenance && !world.in_bundle(connection))
             || (role == Role::Started && !managed);
-        let container_failed = container.is_some_and(|c| world.rscs[c].failed);
+        let container_failed = container.is_some_and(|c| world.rscs[c].has_failed());
         let node = &mut world.nodes[nid];
         node.found.online = role == Role::Started;
         // Whoever took a connection out of the cluster's hands has the node, whether by the
@@ -185,7 +185,7 @@ fn resource_history(
         fail_next: None,
         hopeless: false,
         promotion_failed: false,
-        spared: "",
+        spared: None,
     };
     let old_role = world.rscs[rid].role;
     if world.rscs[rid].serves.is_some() {

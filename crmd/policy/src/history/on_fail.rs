@@ -6,7 +6,7 @@ use rota_ids::{NodeName, Text};
 
 use super::migrated::{failed_migrate_from, failed_migrate_to};
 use super::record::{Reading, active_role, status};
-use crate::model::{Nid, Rid, World};
+use crate::model::{Banned, Nid, Rid, Spared, World};
 use crate::values::get;
 
 /// What a failure calls for; later ones outrank earlier ones.
@@ -47,15 +47,15 @@ pub(super) fn spared(
     nid: Nid,
     rid: Rid,
     op: &OperationRecord,
-) -> Option<&'static str> {
+) -> Option<Spared> {
     let (rsc, node) = (&world.rscs[rid], NodeName(world.nodes[nid].name.clone()));
     let is_listed = |id: &Text| world.asked.spared.contains(&(id.clone(), node.clone()));
     if op.operation != "stop" {
         None
     } else if was_not_executed(op) {
-        Some("its stop could not be executed at all")
+        Some(Spared::NotExecuted)
     } else if [&rsc.id, &rsc.conf_id, &rsc.history_id].into_iter().any(is_listed) {
-        Some("it has cost a node already")
+        Some(Spared::CostANode)
     } else {
         None
     }
@@ -157,10 +157,8 @@ pub(super) fn failure(
     reading.last_failure = Some((op.operation.clone(), op.interval_ms));
     let mut severity = on_fail(world, nid, rid, op);
     if severity == OnFail::Block {
-        let needed = is_needed(world, nid).then_some(
-            "its node would be fenced for that, and without it the cluster would lose its quorum",
-        );
-        reading.spared = spared(world, nid, rid, op).or(needed).unwrap_or_default();
+        let needed = is_needed(world, nid).then_some(Spared::NodeNeeded);
+        reading.spared = spared(world, nid, rid, op).or(needed);
     }
     if op.op_status == status::NOT_INSTALLED && severity == OnFail::Ignore {
         severity = OnFail::Recover;
@@ -181,7 +179,7 @@ pub(super) fn failure(
     match task {
         "stop" => {
             reading.hopeless = matches!(rc, 2..=5);
-            world.ban(rid, nid, "stop-failed");
+            world.ban(rid, nid, Banned::StopFailed);
         }
         "migrate_to" => failed_migrate_to(world, rid, op),
         "migrate_from" => failed_migrate_from(world, rid, op),
@@ -195,7 +193,7 @@ pub(super) fn failure(
                 reading.fail_next = Some(Role::Stopped);
             } else if rc == 7 {
                 reading.role = Role::Stopped;
-            } else if world.nodes[nid].maintenance || !world.rscs[rid].managed {
+            } else if world.nodes[nid].maintenance || !world.rscs[rid].is_managed() {
                 // Elsewhere a stop follows. Here nobody ends what it may still be, and another one was promoted.
                 reading.role = Role::Promoted;
             } else {

@@ -4,11 +4,11 @@ use rota_cib::constraint::Role;
 
 use super::on_fail::OnFail;
 use super::record::Reading;
-use crate::model::{Limit, Nid, NodeSort, Rid, World};
+use crate::model::{Banned, Condition, Control, Limit, Nid, NodeSort, Rid, World};
 
 /// Everything of the history read: role, place and consequences.
 pub(super) fn place(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading, old_role: Role) {
-    let managed = world.rscs[rid].managed;
+    let managed = world.rscs[rid].is_managed();
     if reading.role > Role::Stopped && managed {
         lost(world, nid, rid);
     }
@@ -18,14 +18,12 @@ pub(super) fn place(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading
         limit(world, rid, next, Limit::Failure);
     }
     consequences(world, nid, rid, on_fail, role, reading);
-    if on_fail == OnFail::ResetRemote {
-        reset_remote(world, rid, role, reading);
-    }
+
     if role > Role::Stopped {
         if reading.promotion_failed {
             world.rscs[rid].promotion_failed = true;
         }
-        if stops(on_fail) {
+        if harm(on_fail, role) == Condition::Broken {
             world.rscs[rid].stops_for_failure.push(nid);
         }
         world.add_running(rid, nid);
@@ -47,8 +45,7 @@ fn lost(world: &mut World<'_>, nid: Nid, rid: Rid) {
         return;
     }
     if node.sort == NodeSort::Guest {
-        world.rscs[rid].failed = true;
-        world.rscs[rid].stop_required = true;
+        world.rscs[rid].condition.add(Condition::Broken);
     } else if !world.opts.fencing {
         return;
     }
@@ -70,7 +67,7 @@ fn lost(world: &mut World<'_>, nid: Nid, rid: Rid) {
 /// Whether another member may reach a remote node: it is fenced only if none will.
 fn node_is_reachable_elsewhere(world: &World<'_>, nid: Nid) -> bool {
     let node = &world.nodes[nid];
-    node.sort == NodeSort::Remote && node.connection.is_some_and(|c| !world.rscs[c].failed)
+    node.sort == NodeSort::Remote && node.connection.is_some_and(|c| !world.rscs[c].has_failed())
 }
 
 /// Whether a node left, and is taken at its word, since there is no fencing.
@@ -92,29 +89,30 @@ fn in_force(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading, role: 
     }
     if world.nodes[nid].maintenance && role > Role::Stopped {
         // Nothing is done to anything on this node.
-        world.rscs[rid].managed = false;
-        world.rscs[rid].failed |= reading.on_fail >= OnFail::Recover;
+        world.rscs[rid].control.leave_alone();
+        if reading.on_fail >= OnFail::Recover {
+            world.rscs[rid].condition.add(Condition::Failed);
+        }
         on_fail = OnFail::Ignore;
     }
     on_fail
 }
 
-/// Whether a failure ends the resource where it is.
-fn stops(on_fail: OnFail) -> bool {
-    match on_fail {
-        OnFail::Ignore | OnFail::Demote | OnFail::Block => false,
-        OnFail::Fence
-        | OnFail::Standby
-        | OnFail::Ban
-        | OnFail::Stop
-        | OnFail::Recover
-        | OnFail::RestartContainer
-        | OnFail::ResetRemote => true,
-    }
+/// What a failure makes of the resource itself: where it is active, and where it is not ("Failure Response"
+/// in Pacemaker Explained). What is not active has nothing to be stopped, save where the failure is about the
+/// node.
+fn harm(on_fail: OnFail, role: Role) -> Condition {
+    use Condition::{Broken, Failed, Well};
+    let (active, inactive) = match on_fail {
+        OnFail::Ignore => (Well, Well),
+        OnFail::Demote | OnFail::Block => (Failed, Failed),
+        OnFail::Recover | OnFail::Ban | OnFail::Stop | OnFail::Standby => (Broken, Well),
+        OnFail::Fence | OnFail::RestartContainer | OnFail::ResetRemote => (Broken, Broken),
+    };
+    if role > Role::Stopped { active } else { inactive }
 }
 
-/// What each kind of failure does to the resource and its node ("Failure Response" in Pacemaker
-/// Explained).
+/// What each kind of failure does beside that: to its role, its places and its node.
 fn consequences(
     world: &mut World<'_>,
     nid: Nid,
@@ -123,19 +121,11 @@ fn consequences(
     role: Role,
     reading: &Reading,
 ) {
-    // What is not active has nothing to be stopped, save where the failure is about the node.
-    let whatever_role =
-        matches!(on_fail, OnFail::Fence | OnFail::RestartContainer | OnFail::ResetRemote);
-    if stops(on_fail) && (role > Role::Stopped || whatever_role) {
-        world.rscs[rid].failed = true;
-        world.rscs[rid].stop_required = true;
-    }
+    world.rscs[rid].condition.add(harm(on_fail, role));
     match on_fail {
-        OnFail::Ignore | OnFail::Recover | OnFail::ResetRemote => {}
-        OnFail::Demote => {
-            world.rscs[rid].failed = true;
-            limit(world, rid, Role::Unpromoted, Limit::Failure);
-        }
+        OnFail::Ignore | OnFail::Recover => {}
+        OnFail::ResetRemote => reset_remote(world, rid, role, reading),
+        OnFail::Demote => limit(world, rid, Role::Unpromoted, Limit::Failure),
         OnFail::Fence => {
             let reason = format!("{} failed there", world.rscs[rid].id);
             world.fence(nid, &reason);
@@ -144,18 +134,12 @@ fn consequences(
             world.nodes[nid].standby = true;
             world.nodes[nid].standby_by_failure = true;
         }
-        OnFail::Block => {
-            let rsc = &mut world.rscs[rid];
-            rsc.managed = false;
-            rsc.blocked = true;
-            rsc.blocked_why = reading.spared;
-            rsc.failed = true;
-        }
-        OnFail::Ban => world.ban(rid, nid, "on-fail=ban"),
+        OnFail::Block => world.rscs[rid].control = Control::Blocked(reading.spared),
+        OnFail::Ban => world.ban(rid, nid, Banned::OnFailBan),
         OnFail::Stop => stop_for_good(world, rid),
         OnFail::RestartContainer => {
             if let Some(container) = world.rscs[rid].container {
-                world.rscs[container].stop_required = true;
+                world.rscs[container].condition.add(Condition::Doomed);
             }
         }
     }
@@ -169,7 +153,7 @@ fn stop_for_good(world: &mut World<'_>, rid: Rid) {
     let top = world.instance_top(rid);
     if top != rid {
         for nid in world.nodes.ids() {
-            world.ban(top, nid, "on-fail=stop");
+            world.ban(top, nid, Banned::OnFailStop);
         }
     }
 }
@@ -215,16 +199,14 @@ pub(super) fn multiple_active(world: &mut World<'_>, rid: Rid) {
             limit(world, rid, Role::Stopped, Limit::MultiplyActive);
         }
         Multiple::Block => {
-            world.rscs[rid].managed = false;
-            world.rscs[rid].blocked = true;
+            world.rscs[rid].control.block();
             // What belongs together waits together, where that is said of the whole.
             if let Some(parent) = world.rscs[rid].parent
                 && world.rscs[parent].is_group()
                 && world.rscs[parent].meta.multiple == Multiple::Block
             {
                 for sibling in world.rscs[parent].children.clone() {
-                    world.rscs[sibling].managed = false;
-                    world.rscs[sibling].blocked = true;
+                    world.rscs[sibling].control.block();
                 }
             }
         }
@@ -242,9 +224,9 @@ impl World<'_> {
         if self.rscs[rid].is_primitive() {
             self.nodes[nid].running.push(rid);
             if self.nodes[nid].maintenance {
-                self.rscs[rid].managed = false;
+                self.rscs[rid].control.leave_alone();
             }
-            if !self.rscs[rid].managed {
+            if !self.rscs[rid].is_managed() {
                 self.rscs[rid].held_on.push(nid);
             }
         }
@@ -254,7 +236,7 @@ impl World<'_> {
     }
 
     /// Keeps a resource off a node, whatever else is said.
-    pub(crate) fn ban(&mut self, rid: Rid, nid: Nid, why: &'static str) {
+    pub(crate) fn ban(&mut self, rid: Rid, nid: Nid, why: Banned) {
         self.constraints.bans.push(crate::model::Ban { rid, nid, why });
     }
 

@@ -7,7 +7,7 @@ use rota_cib::status::{OperationRecord, ResourceHistory};
 use super::failure::failure_expired;
 use super::migrated::{migrated_away, state_of};
 use super::on_fail::{OnFail, failure, on_fail};
-use crate::model::{Nid, Rid, World};
+use crate::model::{Banned, Condition, Nid, Rid, Spared, World};
 use crate::values::get;
 
 /// Execution status of a record.
@@ -45,8 +45,8 @@ pub(super) struct Reading {
     pub hopeless: bool,
     /// The last promotion failed, and nothing has succeeded since.
     pub promotion_failed: bool,
-    /// Why a failed stop blocks the resource rather than costing the node its life; else empty.
-    pub spared: &'static str,
+    /// Why a failed stop blocks the resource rather than costing the node its life.
+    pub spared: Option<Spared>,
 }
 
 /// Order of records: by call number; the pending one of no number is the newest, save when
@@ -159,10 +159,10 @@ pub(super) fn record(
             let target = world.instance_top(rid);
             if scope_all {
                 for n in world.nodes.ids() {
-                    world.ban(target, n, "hard-error");
+                    world.ban(target, n, Banned::HardError);
                 }
             } else {
-                world.ban(target, nid, "hard-error");
+                world.ban(target, nid, Banned::HardError);
             }
         }
         _ => failure(world, nid, rid, op, reading, rc),
@@ -264,7 +264,7 @@ pub(super) fn pending(
                     let rsc = &mut world.rscs[rid];
                     rsc.migration_source = Some(nid);
                     rsc.role = rsc.role.max(active);
-                    rsc.stop_required = true;
+                    rsc.condition.add(Condition::Doomed);
                 }
             }
         }

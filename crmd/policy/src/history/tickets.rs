@@ -32,8 +32,7 @@ fn lost(world: &mut World<'_>, rid: Rid, need: &TicketC) {
             }
         }
         LossPolicy::Freeze => {
-            rsc.managed = false;
-            rsc.blocked = true;
+            rsc.control.block();
         }
     }
 }

@@ -4,7 +4,7 @@ use rota_cib::Text;
 use rota_cib::constraint::{LossPolicy, OrderKind, Role};
 use rustc_hash::FxHashMap;
 
-use super::{Discover, Nid, Rid};
+use super::{Banned, Discover, Nid, Rid};
 
 /// All constraints.
 #[derive(Default)]
@@ -35,7 +35,7 @@ pub(crate) struct Ban {
     /// The node.
     pub nid: Nid,
     /// What for, for explanations.
-    pub why: &'static str,
+    pub why: Banned,
 }
 
 /// A location constraint with its nodes found.

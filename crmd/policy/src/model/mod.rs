@@ -8,6 +8,7 @@ mod parameters;
 mod properties;
 mod resource;
 mod table;
+mod verdict;
 mod world;
 
 pub(crate) use self::constraints::{AnyOf, Ban, Coloc, Constraints, LocationC, OrderC, TicketC};
@@ -15,6 +16,7 @@ pub(crate) use self::definition::{Meta, Multiple, OpConf, PrimConf, Requires};
 pub(crate) use self::node::{Cand, Discover, Node, NodeSort, Presence, Scores};
 pub(crate) use self::parameters::Call;
 pub(crate) use self::properties::{Health, NoQuorum, Placement, Properties};
-pub(crate) use self::resource::{BundleConf, CloneConf, FailCount, Kind, Limit, Replica, Rsc};
+pub(crate) use self::resource::{BundleConf, CloneConf, FailCount, Kind, Replica, Rsc};
 pub(crate) use self::table::{Id, Nid, Rid, Table, id};
+pub(crate) use self::verdict::{Banned, Condition, Control, Limit, Spared};
 pub(crate) use self::world::{Chore, TicketInfo, World};

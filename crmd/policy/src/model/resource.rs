@@ -5,7 +5,7 @@ use std::sync::Arc;
 use rota_cib::Text;
 use rota_cib::constraint::Role;
 
-use super::{Meta, Nid, Rid, Scores};
+use super::{Condition, Control, Limit, Meta, Nid, Rid, Scores};
 
 /// Options of a clone.
 #[derive(Clone, Debug)]
@@ -75,17 +75,6 @@ pub(crate) enum Kind {
     Bundle(Box<BundleConf>),
 }
 
-/// Why a resource may have no higher role than some, whatever its scores are.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Limit {
-    /// A failure calls for it.
-    Failure,
-    /// It is a connection that waits until its remote node is fenced.
-    RemoteReset,
-    /// It is active in several places (`multiple-active=stop_only`).
-    MultiplyActive,
-}
-
 /// A resource or an instance of one.
 #[derive(Clone, Debug)]
 pub(crate) struct Rsc {
@@ -106,7 +95,7 @@ pub(crate) struct Rsc {
     /// Its meta attributes.
     pub meta: Arc<Meta>,
     /// Whether anything may be done to it, as things stand; `meta.managed` is only what was configured.
-    pub managed: bool,
+    pub control: Control,
     /// Whether people are at work on it.
     pub maintenance: bool,
     /// Instance of an anonymous clone (or within one).
@@ -119,20 +108,14 @@ pub(crate) struct Rsc {
     pub promotable: bool,
     /// Whether it is configured no more, or is an instance too many.
     pub orphan: bool,
-    /// Whether nothing is done about it until somebody has cleaned up.
-    pub blocked: bool,
-    /// Why a failed stop blocked it rather than costing the node its life; else empty.
-    pub blocked_why: &'static str,
-    /// Whether a failure of it counts.
-    pub failed: bool,
+    /// What its history says of its health.
+    pub condition: Condition,
     /// Whether a failure of it was ignored because `on-fail` says so.
     pub failure_ignored: bool,
     /// Why a probe could not tell anything.
     pub probe_error: Option<&'static str>,
     /// Whether a start is under way: it is not asked for a second time.
     pub start_pending: bool,
-    /// Whether it must be down before it is anywhere.
-    pub stop_required: bool,
     /// Where its failures call for a stop.
     pub stops_for_failure: Vec<Nid>,
     /// Its last promotion failed: it is not promoted again before it was well in the other role.
@@ -220,6 +203,22 @@ impl Rsc {
     /// The highest role that its history leaves it; none: any.
     pub fn role_at_most(&self) -> Option<Role> {
         self.limit.map(|(role, _)| role)
+    }
+    /// Whether anything may be done to it.
+    pub fn is_managed(&self) -> bool {
+        self.control == Control::Managed
+    }
+    /// Whether nothing is done about it until somebody has cleaned up.
+    pub fn is_blocked(&self) -> bool {
+        matches!(self.control, Control::Blocked(_))
+    }
+    /// Whether a failure of it counts.
+    pub fn has_failed(&self) -> bool {
+        matches!(self.condition, Condition::Failed | Condition::Broken)
+    }
+    /// Whether it must be down before it is anywhere.
+    pub fn must_stop(&self) -> bool {
+        matches!(self.condition, Condition::Doomed | Condition::Broken)
     }
     pub fn is_active(&self) -> bool {
         self.role >= Role::Started

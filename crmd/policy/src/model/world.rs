@@ -4,8 +4,8 @@ use rota_cib::{Cib, Text};
 use rustc_hash::FxHashMap;
 
 use super::{
-    Constraints, Kind, Nid, NoQuorum, Node, NodeSort, Presence, PrimConf, Properties, Rid, Rsc,
-    Table,
+    Condition, Constraints, Kind, Nid, NoQuorum, Node, NodeSort, Presence, PrimConf, Properties,
+    Rid, Rsc, Table,
 };
 use crate::values::{Values, boolean, get};
 
@@ -189,10 +189,9 @@ impl<'a> World<'a> {
         let node = &mut self.nodes[nid];
         if let (NodeSort::Guest, Some(container)) = (node.sort, node.container) {
             // A guest dies with what it lives in: that is recovered instead.
-            if !self.rscs[container].failed && self.rscs[container].managed {
+            if !self.rscs[container].has_failed() && self.rscs[container].is_managed() {
                 node.found.remote_reset = true;
-                self.rscs[container].failed = true;
-                self.rscs[container].stop_required = true;
+                self.rscs[container].condition.add(Condition::Broken);
             }
             return;
         }

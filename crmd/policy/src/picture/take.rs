@@ -33,7 +33,7 @@ pub(crate) fn of(world: &World<'_>) -> Picture {
         resources: tops.map(|&rid| shown(world, rid)).collect(),
         count: counted.len(),
         disabled: counted.iter().filter(disabled).count(),
-        blocked: counted.iter().filter(|&&r| world.rscs[r].blocked).count(),
+        blocked: counted.iter().filter(|&&r| world.rscs[r].is_blocked()).count(),
         maintenance: world.opts.maintenance,
         stop_all: world.opts.stop_all,
     }
@@ -42,7 +42,7 @@ pub(crate) fn of(world: &World<'_>) -> Picture {
 /// What is no longer configured is shown as long as there is something to see.
 fn is_shown(world: &World<'_>, rid: Rid) -> bool {
     let rsc = &world.rscs[rid];
-    !rsc.orphan || !rsc.running_on.is_empty() || rsc.failed
+    !rsc.orphan || !rsc.running_on.is_empty() || rsc.has_failed()
 }
 
 fn node(world: &World<'_>, nid: Nid) -> Node {
@@ -84,7 +84,7 @@ fn whole(world: &World<'_>, rid: Rid) -> Whole {
     let rsc = &world.rscs[rid];
     Whole {
         id: rsc.id.clone(),
-        managed: rsc.managed,
+        managed: rsc.is_managed(),
         maintenance: rsc.maintenance,
         target_role: rsc.meta.target_role,
     }
@@ -166,12 +166,12 @@ fn instance(world: &World<'_>, rid: Rid) -> Instance {
         on_unclean: place.is_some_and(|node| !node.found.online && node.found.unclean),
         on_lost_guest: place.is_some_and(|node| node.sort == NodeSort::Guest && !node.found.online),
         pending: rsc.pending_task.as_ref().map(|(task, nid)| (task.clone(), name(*nid))),
-        failed: rsc.failed,
+        failed: rsc.has_failed(),
         failure_ignored: rsc.failure_ignored,
         probe_error: rsc.probe_error,
-        managed: rsc.managed && (world.opts.stop_orphans || !rsc.orphan),
+        managed: rsc.is_managed() && (world.opts.stop_orphans || !rsc.orphan),
         maintenance: rsc.maintenance || rsc.running_on.iter().any(|&n| world.nodes[n].maintenance),
-        blocked: rsc.blocked,
+        blocked: rsc.is_blocked(),
         orphan: rsc.orphan,
         connects_guest: rsc.serves.is_some_and(|n| world.nodes[n].sort == NodeSort::Guest)
             && rsc.container.is_some()

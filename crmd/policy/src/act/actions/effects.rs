@@ -82,7 +82,7 @@ impl Actions {
     /// Stop and start of one resource: the start must come or cannot, and the stop comes either way.
     fn restart(&mut self, world: &Assignment<'_>, edge: Edge, ends: Ends) {
         let rsc = self.acts[edge.first].rid.map(|r| &world.rscs[r]);
-        let managed = rsc.is_none_or(|r| r.managed);
+        let managed = rsc.is_none_or(|r| r.is_managed());
         if ends.first_optional && (!ends.then_optional || (!ends.then_runnable && managed)) {
             let reason = self.acts[edge.then].reason.clone();
             self.require(edge.first, reason);
@@ -91,7 +91,7 @@ impl Actions {
         if !stays && !ends.first_runnable && ends.then_runnable && !ends.first_optional {
             self.forbid(edge.then, None);
         }
-        if !ends.first_optional && ends.then_optional && !rsc.is_some_and(|r| r.blocked) {
+        if !ends.first_optional && ends.then_optional && !rsc.is_some_and(|r| r.is_blocked()) {
             let reason = self.acts[edge.first].reason.clone();
             self.require(edge.then, reason);
         }
@@ -190,7 +190,7 @@ impl Actions {
         let (first, user) = (&self.acts[edge.first], edge.kind.has(edge::USER));
         let ordered = edge.kind.has(edge::FORCES) && user && first.verb == Verb::Stop;
         let stuck = (first.fixed && !user)
-            || first.rid.is_some_and(|r| world.rscs[r].blocked)
+            || first.rid.is_some_and(|r| world.rscs[r].is_blocked())
             || (first.stuck && first.verb == Verb::Stop && first.collect == Collect::No);
         // (Of a collective action members may go on, so its own word counts: once is enough.)
         if (edge.kind.has(edge::WANTS) || ordered) && self.acts[edge.then].runnable && stuck {

@@ -269,7 +269,7 @@ impl Actions {
 
     /// Whether a resource must be down before it is anywhere.
     pub fn must_stop(&self, world: &Assignment<'_>, rid: Rid) -> bool {
-        world.rscs[rid].stop_required || self.compared.replaced.contains(&rid)
+        world.rscs[rid].must_stop() || self.compared.replaced.contains(&rid)
     }
 
     /// A point with a name of its own.

@@ -60,12 +60,12 @@ pub(crate) fn act(
     let mut act = blank(Some(rid), verb, node);
     act.optional = optional;
     act.priority = world.choice[rid].priority;
-    act.fixed = !world.rscs[rid].managed
+    act.fixed = !world.rscs[rid].is_managed()
         && matches!(verb, Verb::Start | Verb::Stop | Verb::Promote | Verb::Demote);
     let runs = node.is_some_and(|nid| world.rscs[rid].running_on.contains(&nid));
     // Members of a group go up and down one after the other: who is not managed holds up the rest.
     let grouped = world.rscs[rid].parent.is_some_and(|p| world.rscs[p].is_group());
-    act.up = act.fixed && verb == Verb::Start && runs && !world.rscs[rid].blocked;
+    act.up = act.fixed && verb == Verb::Start && runs && !world.rscs[rid].is_blocked();
     act.idle = act.up && !grouped;
     judge(world, &mut act, rid);
     // Whatever would have to be done: what is not managed is not touched.
@@ -93,7 +93,7 @@ fn judge(world: &Assignment<'_>, act: &mut Act, rid: Rid) {
         // On a node that is off nothing can be done, but what runs there can be ended by
         // fencing; see `fence`.
         act.runnable = false;
-        if act.verb == Verb::Stop && rsc.managed && world.presence[nid].unclean {
+        if act.verb == Verb::Stop && rsc.is_managed() && world.presence[nid].unclean {
             act.reason = None;
         }
         return;

@@ -28,10 +28,10 @@ pub(super) fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     };
     let rsc = &world.rscs[rid];
     // What failed and is not managed is not started anew.
-    let need_stop = (acts.must_stop(world, rid) && current.is_some() && rsc.managed)
+    let need_stop = (acts.must_stop(world, rid) && current.is_some() && rsc.is_managed())
         || several == Several::StopAll
         || moving
-        || rsc.blocked
+        || rsc.is_blocked()
         || anew;
     let role = world.rscs[rid].role;
     // A start that is under way is not stopped for that alone.
@@ -51,7 +51,7 @@ pub(super) fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
             };
             down(world, acts, rid, &leaving);
             // What cannot be stopped is not started again either.
-            if next > Role::Stopped && !world.rscs[rid].blocked {
+            if next > Role::Stopped && !world.rscs[rid].is_blocked() {
                 up(world, acts, rid, chosen, next);
             }
         } else {
@@ -92,7 +92,7 @@ fn several(world: &Assignment<'_>, rid: Rid, chosen: Option<Nid>, places: &[Nid]
     let proof = matches!(meta.requires, Requires::Fencing | Requires::Unfencing);
     let counts = |n: &&Nid| proof || (world.presence[**n].online && !world.presence[**n].unclean);
     // What is not managed is left where it is, even twice.
-    if !world.rscs[rid].managed || places.iter().filter(counts).count() <= 1 {
+    if !world.rscs[rid].is_managed() || places.iter().filter(counts).count() <= 1 {
         return Several::No;
     }
     match meta.multiple {
@@ -115,7 +115,7 @@ fn start_in_reserve(
     current: Option<Nid>,
 ) -> bool {
     let start = act(world, acts, rid, Verb::Start, Some(there), true);
-    if world.rscs[rid].start_pending && Some(there) == current && world.rscs[rid].managed {
+    if world.rscs[rid].start_pending && Some(there) == current && world.rscs[rid].is_managed() {
         // Under way already; it is not stopped for that.
         acts.acts[start].always = true;
     }
@@ -174,25 +174,25 @@ fn steady(
     let promoted = world.rscs[rid].role == Role::Promoted;
     if promoted {
         // What failed is demoted and promoted again (on-fail=demote), if it may be touched.
-        let again = world.rscs[rid].failed && world.rscs[rid].managed;
+        let again = world.rscs[rid].has_failed() && world.rscs[rid].is_managed();
         act(world, acts, rid, Verb::Demote, here, next == Role::Promoted && !again);
     }
     let proof = matches!(world.rscs[rid].meta.requires, Requires::Fencing | Requires::Unfencing);
     for &nid in places {
         // Elsewhere it is only on a node that is to be fenced, if that does no harm.
-        let stray = world.rscs[rid].managed && (proof || (world.presence[nid].is_sound()));
+        let stray = world.rscs[rid].is_managed() && (proof || (world.presence[nid].is_sound()));
         if stray || Some(nid) == here {
             act(world, acts, rid, Verb::Stop, Some(nid), Some(nid) == here);
         }
     }
     act(world, acts, rid, Verb::Start, here, true);
     if matches!(acts.compared.outdated.get(&rid), Some(Outdated::Reload(_)))
-        && world.rscs[rid].managed
+        && world.rscs[rid].is_managed()
     {
         act(world, acts, rid, Verb::Reload, here, false);
     }
     if next == Role::Promoted {
-        let demoting = world.rscs[rid].failed && world.rscs[rid].managed && promoted;
+        let demoting = world.rscs[rid].has_failed() && world.rscs[rid].is_managed() && promoted;
         act(world, acts, rid, Verb::Promote, here, promoted && !demoting);
     }
 }
@@ -203,13 +203,13 @@ fn down(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, places: &[Nid]) {
     for &nid in places {
         if promoted {
             let demote = act(world, acts, rid, Verb::Demote, Some(nid), false);
-            if !world.rscs[rid].managed || world.rscs[rid].blocked {
+            if !world.rscs[rid].is_managed() || world.rscs[rid].is_blocked() {
                 acts.acts[demote].runnable = false;
             }
         }
         // A migration's target that is not to be kept is stopped like any other place.
         let stop = act(world, acts, rid, Verb::Stop, Some(nid), false);
-        if !world.rscs[rid].managed || world.rscs[rid].blocked {
+        if !world.rscs[rid].is_managed() || world.rscs[rid].is_blocked() {
             acts.acts[stop].runnable = false;
         }
     }
@@ -217,12 +217,12 @@ fn down(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, places: &[Nid]) {
 
 fn up(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, chosen: Option<Nid>, next: Role) {
     let start = act(world, acts, rid, Verb::Start, chosen, false);
-    if world.rscs[rid].blocked || !world.rscs[rid].managed {
+    if world.rscs[rid].is_blocked() || !world.rscs[rid].is_managed() {
         acts.acts[start].runnable = false;
     }
     if next == Role::Promoted {
         let promote = act(world, acts, rid, Verb::Promote, chosen, false);
-        if world.rscs[rid].blocked {
+        if world.rscs[rid].is_blocked() {
             acts.acts[promote].runnable = false;
         }
     }

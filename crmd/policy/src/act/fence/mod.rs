@@ -25,7 +25,7 @@ pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
     let mut fences: Vec<(Nid, Aid)> = Vec::new();
     // Nobody is fenced for the sake of resources that are all left alone: the fencing waits until
     // there is something to manage.
-    let any_managed = world.rscs.iter().any(|rsc| rsc.managed);
+    let any_managed = world.rscs.iter().any(|rsc| rsc.is_managed());
     for nid in world.nodes.ids().filter(|_| any_managed) {
         let node = &world.nodes[nid];
         if node.sort == NodeSort::Guest
@@ -131,7 +131,7 @@ fn why_unrecoverable(world: &Assignment<'_>, nid: Nid) -> Option<&'static str> {
     if (choice.assigned.is_some() && choice.is_to_run()) || world.presence[nid].unclean {
         return None;
     }
-    if rsc.failed && rsc.managed {
+    if rsc.has_failed() && rsc.is_managed() {
         return Some("the connection is unrecoverable");
     }
     let is_lost = |&host: &Nid| world.presence[host].unclean;

@@ -114,8 +114,8 @@ fn firsts(
     let already = match verb {
         Verb::Stop => rsc.role == Role::Stopped,
         Verb::Demote => rsc.role != Role::Promoted,
-        Verb::Start => rsc.role > Role::Stopped && !rsc.managed,
-        Verb::Promote => rsc.role == Role::Promoted && !rsc.managed,
+        Verb::Start => rsc.role > Role::Stopped && !rsc.is_managed(),
+        Verb::Promote => rsc.role == Role::Promoted && !rsc.is_managed(),
         _ => true,
     };
     if already {

@@ -110,7 +110,8 @@ pub(super) fn interleaved(
         let stays = stays(world, kind, instance, here);
         let must_wait = kind.has(edge::NEEDS) && starting && !stays;
         // Of instances the other one goes though what is built on it could not be stopped, as `crm_simulate` shows.
-        let is_stuck = |f: Rid| !starting && world.leaves(f).iter().any(|&l| world.rscs[l].blocked);
+        let is_stuck =
+            |f: Rid| !starting && world.leaves(f).iter().any(|&l| world.rscs[l].is_blocked());
         let is_here = |f: Rid| place(world, f, first) == Some(here);
         let partner = firsts.iter().copied().find(|&f| is_here(f) && !is_stuck(f));
         let then_acts = acts.all(instance, then);

@@ -64,7 +64,7 @@ pub(super) fn together(world: &Assignment<'_>, acts: &mut Actions) {
             _ => Verb::Start,
         };
         let primary = &world.rscs[coloc.primary];
-        if (primary.blocked || !primary.managed) && !primary.running_on.is_empty() {
+        if (primary.is_blocked() || !primary.is_managed()) && !primary.running_on.is_empty() {
             // It stays where it is, whatever ought to become of it.
             continue;
         }

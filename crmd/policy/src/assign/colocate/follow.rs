@@ -181,7 +181,7 @@ fn interleaved(world: &Assignment<'_>, dependent: Rid, primary: Rid) -> bool {
 }
 
 fn blocked(world: &Assignment<'_>, rid: Rid) -> bool {
-    world.leaves(rid).iter().any(|&l| world.rscs[l].blocked)
+    world.leaves(rid).iter().any(|&l| world.rscs[l].is_blocked())
 }
 
 /// The dependent cannot run at all.
@@ -210,7 +210,7 @@ fn to_promoted(
         }
         let Some(place) = world.choice[instance].assigned else { continue };
         // What must not be touched is there, whether or not it is to be.
-        let score = if rsc.managed { world.choice[instance].allowed[place].score } else { 0 };
+        let score = if rsc.is_managed() { world.choice[instance].allowed[place].score } else { 0 };
         places.push((place, score));
         if coloc.score >= INF {
             continue;

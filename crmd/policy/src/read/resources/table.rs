@@ -7,13 +7,15 @@ use rota_cib::constraint::Role;
 use smol_str::format_smolstr;
 
 use super::Instance;
-use crate::model::{Cand, Kind, Meta, Node, NodeSort, Rid, Rsc, World};
+use crate::model::{Cand, Condition, Control, Kind, Meta, Node, NodeSort, Rid, Rsc, World};
 
 /// Marks an instance, and what is in it, as configured no more. Where such are not to be stopped
 /// (`stop-orphan-resources=false`) they are left alone altogether.
 pub(crate) fn mark_orphan(world: &mut World<'_>, rid: Rid) {
     world.rscs[rid].orphan = true;
-    world.rscs[rid].managed &= world.opts.stop_orphans;
+    if !world.opts.stop_orphans {
+        world.rscs[rid].control.leave_alone();
+    }
     for child in world.rscs[rid].children.clone() {
         mark_orphan(world, child);
     }
@@ -49,20 +51,18 @@ pub(crate) fn add(
         parent,
         children: Vec::new(),
         prim,
-        managed: meta.managed && !maintenance,
+        control: if meta.managed && !maintenance { Control::Managed } else { Control::LeftAlone },
         maintenance,
         anonymous,
         unique: instance.unique,
         notify: instance.notify,
         promotable: instance.promotable,
         orphan: false,
-        blocked: false,
-        blocked_why: "",
-        failed: false,
+        condition: Condition::Well,
         failure_ignored: false,
         probe_error: None,
         start_pending: false,
-        stop_required: false,
+
         stops_for_failure: Vec::new(),
         just_started: false,
         role: Role::Stopped,
