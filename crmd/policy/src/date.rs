@@ -1,4 +1,4 @@
-//! Moments for people.
+//! Moments and lengths of time for people.
 
 /// A moment as `2016-10-05 07:32:34Z`.
 pub fn date_text(at: i64) -> String {
@@ -15,4 +15,13 @@ pub fn date_text(at: i64) -> String {
     let year = year_of_era + era * 400 + i64::from(month <= 2);
     let (hour, minute, second) = (clock / 3600, clock / 60 % 60, clock % 60);
     format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}Z")
+}
+
+/// A length of time as people say it.
+pub(crate) fn span(seconds: i64) -> String {
+    match seconds {
+        s if s % 3600 == 0 && s > 0 => format!("{} h", s / 3600),
+        s if s % 60 == 0 && s > 0 => format!("{} min", s / 60),
+        s => format!("{s} s"),
+    }
 }

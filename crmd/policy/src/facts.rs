@@ -8,7 +8,7 @@ use rota_ids::WallTime;
 use crate::asked::Options;
 use crate::history;
 use crate::model::World;
-use crate::read::{constraints, resources};
+use crate::read::constraints;
 
 /// All that a plan goes by. Nobody can change it: the later stages keep what they find beside it.
 pub(crate) struct Facts<'a>(World<'a>);
@@ -41,7 +41,7 @@ impl<'a> Deref for Facts<'a> {
 
 /// The tables as far as they say what is: nodes, resources, what runs where.
 pub(crate) fn state<'a>(cib: &'a Cib, now: WallTime, options: &Options) -> World<'a> {
-    let mut world = resources::world(cib, now.0, &options.zone);
+    let mut world = crate::read::world(cib, now.0, &options.zone);
     world.asked.clone_from(options);
     if let Some(quorum) = options.quorum {
         world.quorum = quorum;

@@ -1,5 +1,6 @@
 //! Names and values: sets under rules resolved. What a value means, `rota_cib::value` says.
 
+use crate::model::Condition;
 use std::time::Duration;
 
 use rota_cib::evaluate::{AgentName, RuleContext};

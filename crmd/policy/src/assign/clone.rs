@@ -3,7 +3,8 @@
 use rota_cib::constraint::Role;
 
 use super::assignment::Progress;
-use super::colocate::{self, Toward, Wish};
+use super::colocate::{self, Wish};
+use super::scratch::Toward;
 use super::sort::merge_sort;
 use super::{Assign, add_dependents, available, colocs_as_dependent, colocs_as_primary, primitive};
 use crate::assign::{Assignment, Source};

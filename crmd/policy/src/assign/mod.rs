@@ -10,6 +10,7 @@ mod limits;
 mod primitive;
 mod promote;
 
+mod scratch;
 mod sort;
 mod tickets;
 mod utilization;
@@ -17,32 +18,12 @@ mod utilization;
 use rota_cib::constraint::Role;
 
 use crate::facts::Facts;
-use crate::model::{Kind, Nid, NoQuorum, Placement, Rid, Table};
+use crate::model::{Kind, Nid, NoQuorum, Placement, Rid};
 
 pub(crate) use assignment::{Assignment, available, settle, usable};
 pub(crate) use ledger::{Entry, Source};
 pub(crate) use limits::{fail_count, is_ignored};
-
-/// State of the assignment beside the world.
-#[derive(Default)]
-pub(crate) struct Assign {
-    /// Lines of the score table, if wanted.
-    pub trace: Option<Vec<String>>,
-    /// Instances counted per clone and node.
-    pub counts: rustc_hash::FxHashMap<(Rid, Nid), usize>,
-    /// Guard against circles among colocations.
-    pub merging: Table<Rid, bool>,
-    /// What is left of the bounds within which wishes are followed.
-    pub walk: colocate::Walk,
-    /// Resources to which others are tied in more ways than can be followed.
-    pub crowded: Table<Rid, bool>,
-    /// The colocations along which wishes are followed, as far as they were asked for.
-    pub tied: rustc_hash::FxHashMap<(Rid, colocate::Toward), std::sync::Arc<[usize]>>,
-    /// What is left of each node's capacity (index as in the node table).
-    pub capacity: Table<Nid, Vec<(rota_cib::Text, i64)>>,
-    /// All nodes, in the order in which they are compared: that of their names.
-    pub by_name: Vec<Nid>,
-}
+pub(crate) use scratch::Assign;
 
 /// Assigns everything. Gives the table of scores as well, if it was asked for.
 pub(crate) fn run<'a>(facts: &'a Facts<'a>) -> (Assignment<'a>, Vec<String>) {
@@ -129,31 +110,3 @@ pub(crate) fn resource(
 pub(crate) use clone::distribute;
 pub(crate) use colocate::{add_dependents, colocs_as_dependent, colocs_as_primary};
 pub(crate) use promote::{add_scores as add_promotion_scores, set_roles};
-
-impl Assign {
-    /// Writes down the scores of a resource as they are now.
-    pub fn show(&mut self, world: &Assignment<'_>, stage: &str, rid: Rid) {
-        let Some(trace) = &mut self.trace else { return };
-        let rsc = &world.rscs[rid];
-        if rsc.orphan {
-            return;
-        }
-        for (nid, cand) in world.choice[rid].allowed.each() {
-            if cand.present {
-                trace.push(format!(
-                    "{stage}: {} allocation score on {}: {}",
-                    rsc.id,
-                    world.nodes[nid].name,
-                    crate::score::text(cand.score)
-                ));
-            }
-        }
-    }
-
-    /// Adds a line to the score table.
-    pub fn line(&mut self, text: impl FnOnce() -> String) {
-        if let Some(trace) = &mut self.trace {
-            trace.push(text());
-        }
-    }
-}

@@ -5,7 +5,8 @@ use rota_cib::constraint::Role;
 use smol_str::format_smolstr;
 
 use super::Assign;
-use super::colocate::{self, Toward, Wish};
+use super::colocate::{self, Wish};
+use super::scratch::Toward;
 use crate::assign::Assignment;
 use crate::model::{Cand, Nid, NoQuorum, Rid, Scores};
 use crate::score::{INF, leading_number, sum, text};

@@ -4,9 +4,10 @@ use rota_cib::Text;
 use smol_str::format_smolstr;
 
 use super::cause::{Causes, stops};
+use super::nowhere::no_node;
 use super::reason::{Fact, Reason};
+use super::whole;
 use super::words::{self, About};
-use super::{facts, whole};
 use crate::act::actions::{Aid, Verb};
 use crate::model::{Nid, Rid};
 
@@ -76,7 +77,8 @@ impl Causes<'_, '_> {
         if let Some(reason) = act.reason.as_deref().filter(|_| act.why_blocked) {
             return reason.into();
         }
-        if let Some(state) = act.node.and_then(|n| facts::states(self.world, n).into_iter().next())
+        if let Some(state) =
+            act.node.and_then(|n| super::node::states(self.world, n).into_iter().next())
         {
             return words::words(&state, None, About { resource: "", node: "" }).into();
         }
@@ -90,7 +92,7 @@ impl Causes<'_, '_> {
             Some(fact) => format_smolstr!("{id}: {}", fact.text),
             None if self.world.choice[leaf].assigned.is_none() => {
                 let about = About { resource: id, node: "" };
-                let words = words::words(&whole::no_node(self.world, leaf), None, about);
+                let words = words::words(&no_node(self.world, leaf), None, about);
                 format_smolstr!("{id}: {words}")
             }
             None => "that cannot happen".into(),

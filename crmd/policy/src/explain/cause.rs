@@ -4,8 +4,9 @@ use rota_cib::Text;
 use rota_cib::constraint::Role;
 use smol_str::format_smolstr;
 
+use super::nowhere::no_node;
 use super::reason::{Fact, Reason};
-use super::{compare, definition, facts, failure, promotion, whole};
+use super::{definition, facts, failure, promotion, whole};
 use crate::act::actions::{Actions, Aid, Verb};
 use crate::assign::Assignment;
 use crate::model::{Nid, Rid};
@@ -164,7 +165,7 @@ impl Causes<'_, '_> {
             None => rsc.running_on.first().copied(),
         };
         if let Some(here) = here.filter(|&n| world.presence[n].unclean) {
-            return Some(Origin::at_once(facts::states(world, here).into_iter().next()?));
+            return Some(Origin::at_once(super::node::states(world, here).into_iter().next()?));
         }
         let Some(here) = here else {
             return self.begins(rid, verb);
@@ -210,7 +211,7 @@ impl Causes<'_, '_> {
                 let (clone, limit) = (self.world.rscs[clone].conf_id.clone(), conf.max);
                 return Origin::at_once(Reason::CloneEnough { clone, limit });
             }
-            Origin::at_once(whole::no_node(self.world, rid))
+            Origin::at_once(no_node(self.world, rid))
         })
     }
 
@@ -229,7 +230,7 @@ impl Causes<'_, '_> {
         {
             return Origin::at_once(fact.reason);
         }
-        match compare::better(self.world, rid, here, there) {
+        match facts::better(self.world, rid, here, there) {
             Some(fact) => Origin::at_once(fact.reason),
             None => Origin::at_once(Reason::NotRunning),
         }

@@ -3,8 +3,8 @@
 use rota_cib::Text;
 use smol_str::format_smolstr;
 
-use super::facts::{about, with_depth};
 use super::reason::{Fact, Reason};
+use super::whole::about;
 use crate::assign::Assignment;
 use crate::model::{Nid, Rid};
 
@@ -21,14 +21,21 @@ fn alike(a: &Fact, b: &Fact) -> bool {
     }
 }
 
-/// That another node has the higher score, and what makes the difference.
-pub(super) fn better(world: &Assignment<'_>, rid: Rid, from: Nid, to: Nid) -> Option<Fact> {
+/// That another node has the higher score, and what makes the difference; `facts` gives what
+/// counts on a node.
+pub(super) fn better(
+    world: &Assignment<'_>,
+    rid: Rid,
+    from: Nid,
+    to: Nid,
+    facts: impl Fn(Nid) -> Vec<Fact>,
+) -> Option<Fact> {
     if from == to {
         return None;
     }
     let score = |nid: Nid| world.choice[rid].allowed[nid].effective();
     let name = |nid: Nid| world.nodes[nid].name.clone();
-    let (here, there) = (with_depth(world, rid, from, 0), with_depth(world, rid, to, 0));
+    let (here, there) = (facts(from), facts(to));
     // What counts the same on both makes no difference.
     let told = |facts: &[Fact], others: &[Fact], wanted: fn(i32) -> bool, at: Text| -> Vec<Text> {
         let common = |f: &Fact| others.iter().any(|o| o.score == f.score && alike(o, f));

@@ -7,6 +7,7 @@ use serde::Serialize;
 use smol_str::format_smolstr;
 
 use super::cause::{Causes, Origin};
+use super::nowhere::no_node;
 use super::reason::Reason;
 use super::whole;
 use super::words::{self, About};
@@ -182,7 +183,7 @@ impl Causes<'_, '_> {
         if let Some(fact) = whole::of(self.world, rid).into_iter().next() {
             return Some(line(fact.text, fact.command));
         }
-        let reason = whole::no_node(self.world, rid);
+        let reason = no_node(self.world, rid);
         let about = About { resource: &rsc.id, node: "" };
         let command = format!("rota resource why {}", rsc.conf_id);
         Some(line(format_smolstr!("{}", words::words(&reason, None, about)).into(), Some(command)))

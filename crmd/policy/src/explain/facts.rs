@@ -5,31 +5,28 @@ use rota_cib::rule::Rule;
 use rota_cib::{Text, rule_words};
 use smol_str::format_smolstr;
 
-use super::reason::{Fact, NodeState, Reason};
-use super::words::About;
+use super::node::states;
+use super::reason::{Fact, Reason};
+use super::whole::about;
 use super::{compare, failure, whole};
-use crate::assign::{
-    Assignment, Entry, Source, colocs_as_dependent, fail_count, is_ignored, usable,
-};
+use crate::assign::{Assignment, Entry, Source, colocs_as_dependent, fail_count, is_ignored};
 use crate::model::{Banned, Health, Kind, LocationC, Nid, Rid};
 use crate::score::INF;
 
 /// How far "because" goes from resource to resource.
 const DEPTH: usize = 4;
 
-/// The names for words about a resource on a node.
-pub(super) fn about<'w>(world: &'w Assignment<'_>, rid: Rid, nid: Nid) -> About<'w> {
-    let rsc = &world.rscs[rid];
-    let resource = if rsc.anonymous { &rsc.conf_id } else { &rsc.id };
-    About { resource, node: &world.nodes[nid].name }
-}
-
 /// Everything that counts, the strongest first.
 pub(super) fn of(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Vec<Fact> {
     with_depth(world, rid, nid, DEPTH)
 }
 
-pub(super) fn with_depth(world: &Assignment<'_>, rid: Rid, nid: Nid, depth: usize) -> Vec<Fact> {
+/// That another node has the higher score, and what makes the difference.
+pub(super) fn better(world: &Assignment<'_>, rid: Rid, from: Nid, to: Nid) -> Option<Fact> {
+    compare::better(world, rid, from, to, |nid| with_depth(world, rid, nid, 0))
+}
+
+fn with_depth(world: &Assignment<'_>, rid: Rid, nid: Nid, depth: usize) -> Vec<Fact> {
     let mut found = Found { world, rid, nid, facts: Vec::new() };
     for reason in states(world, nid) {
         found.push(reason, None);
@@ -61,38 +58,6 @@ pub(super) fn bars(fact: &Fact) -> bool {
         Reason::Node { .. } | Reason::OptIn | Reason::Unsuitable => true,
         _ => fact.score.is_some_and(|s| s <= -INF),
     }
-}
-
-/// Why a node can run nothing, all that applies.
-pub(super) fn states(world: &Assignment<'_>, nid: Nid) -> Vec<Reason> {
-    let node = &world.nodes[nid];
-    let mut states = Vec::new();
-    if world.presence[nid].unclean {
-        states.push(NodeState::Unclean);
-    } else if world.presence[nid].shutdown && world.presence[nid].online && !node.is_remote() {
-        states.push(NodeState::Leaving);
-    } else if !world.presence[nid].online && !node.pending {
-        states.push(if node.is_remote() { NodeState::Unconnected } else { NodeState::Offline });
-    } else if node.pending {
-        states.push(NodeState::Joining);
-    }
-    if node.standby_by_failure {
-        states.push(NodeState::StandbyByFailure);
-    } else if node.standby {
-        states.push(NodeState::Standby);
-    }
-    if node.maintenance {
-        states.push(NodeState::Maintenance);
-    }
-    if states.is_empty() && !usable(world, nid) {
-        states.push(NodeState::Unconnected);
-    }
-    let why = |state| match state {
-        NodeState::Unclean => world.presence[nid].fence_reason.as_deref().map(Text::from),
-        _ => None,
-    };
-    let reason = |state| Reason::Node { node: node.name.clone(), state, why: why(state) };
-    states.into_iter().map(reason).collect()
 }
 
 /// Where a resource will be as seen from a node: of a clone, here if any of it is here.
@@ -390,7 +355,7 @@ fn not_here(world: &Assignment<'_>, rid: Rid, nid: Nid, depth: usize) -> Vec<Fac
     if facts.is_empty()
         && let Some(there) = world.choice[leaf].assigned
     {
-        facts.extend(compare::better(world, leaf, nid, there));
+        facts.extend(better(world, leaf, nid, there));
     }
     facts
 }

@@ -35,7 +35,7 @@ impl Failure {
     pub fn words(&self) -> String {
         let every = match self.interval_ms {
             0 => String::new(),
-            ms => format!(" (every {})", super::words::span(i64::from(ms) / 1000)),
+            ms => format!(" (every {})", crate::date::span(i64::from(ms) / 1000)),
         };
         let end = if self.pending {
             "has not ended".to_owned()

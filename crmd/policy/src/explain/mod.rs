@@ -18,6 +18,8 @@ mod facts;
 mod failure;
 
 mod movement;
+mod node;
+mod nowhere;
 mod promotion;
 mod reason;
 mod target;

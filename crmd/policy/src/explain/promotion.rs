@@ -3,8 +3,9 @@
 use rota_cib::constraint::Role;
 use smol_str::format_smolstr;
 
-use super::facts::{about, location_reason, place_of};
+use super::facts::{location_reason, place_of};
 use super::reason::{Fact, Reason};
+use super::whole::about;
 use crate::assign::{Assignment, colocs_as_dependent, colocs_as_primary};
 use crate::model::{Nid, Rid};
 

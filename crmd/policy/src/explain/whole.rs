@@ -5,11 +5,11 @@ use rota_cib::constraint::Role;
 use rota_cib::resource::{CloneChild, Resource};
 use smol_str::format_smolstr;
 
+use super::failure;
 use super::reason::{Fact, Reason};
 use super::words::About;
-use super::{facts, failure};
 use crate::assign::Assignment;
-use crate::model::{Limit, Multiple, Nid, NoQuorum, NodeSort, Rid};
+use crate::model::{Limit, Multiple, Nid, NoQuorum, Rid};
 use crate::score::leading_number;
 
 /// The outermost resource around one.
@@ -175,21 +175,9 @@ pub(super) fn utilization(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Reason 
     Reason::Utilization { needs, has }
 }
 
-/// Per node what is decisive, for a resource that has none.
-pub(super) fn no_node(world: &Assignment<'_>, rid: Rid) -> Reason {
-    let told = |nid: Nid| {
-        let (node, cand) = (&world.nodes[nid], world.choice[rid].allowed[nid]);
-        let open = cand.effective() >= 0 && crate::assign::usable(world, nid);
-        if node.sort == NodeSort::Ping || open {
-            return None;
-        }
-        let facts = facts::of(world, rid, nid);
-        let against = |f: &&Fact| f.score.is_some_and(|s| s < 0);
-        let fact = facts.iter().find(|f| facts::bars(f)).or_else(|| facts.iter().find(against))?;
-        match fact.text.starts_with(node.name.as_str()) {
-            true => Some(fact.text.as_str().into()),
-            false => Some(format_smolstr!("{}: {}", node.name, fact.text)),
-        }
-    };
-    Reason::NoNode { nodes: world.nodes.ids().filter_map(told).collect() }
+/// The names for words about a resource on a node.
+pub(super) fn about<'w>(world: &'w Assignment<'_>, rid: Rid, nid: Nid) -> About<'w> {
+    let rsc = &world.rscs[rid];
+    let resource = if rsc.anonymous { &rsc.conf_id } else { &rsc.id };
+    About { resource, node: &world.nodes[nid].name }
 }

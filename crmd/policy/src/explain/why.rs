@@ -312,7 +312,7 @@ fn promoted_role(
     if world.choice[leaf].next_role != Some(Role::Promoted)
         && let Some(reason) = promotion::better(world, clone, leaf)
     {
-        let fact = Fact::new(reason, None, facts::about(world, leaf, nid));
+        let fact = Fact::new(reason, None, whole::about(world, leaf, nid));
         facts.push(Fact { decisive: true, ..fact });
     }
     Some(PromotedRole { score: promotion::total(world, clone, leaf), facts })

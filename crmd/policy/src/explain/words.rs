@@ -21,15 +21,6 @@ impl Fact {
     }
 }
 
-/// A length of time as people say it.
-pub(super) fn span(seconds: i64) -> String {
-    match seconds {
-        s if s % 3600 == 0 && s > 0 => format!("{} h", s / 3600),
-        s if s % 60 == 0 && s > 0 => format!("{} min", s / 60),
-        s => format!("{s} s"),
-    }
-}
-
 /// What a state of a node means.
 pub(super) fn node_words(node: &str, state: NodeState, why: Option<&str>) -> String {
     match (state, why) {

@@ -4,7 +4,7 @@ use rota_cib::Text;
 use rota_cib::status::{OperationRecord, ResourceHistory};
 use rustc_hash::FxHashMap;
 
-use super::record::{status, target_rc};
+use super::reading::{status, target_rc};
 use crate::model::{Chore, FailCount, Nid, OpConf, Rid, Rsc, World};
 use crate::score::leading_number;
 use crate::values::get;

@@ -7,7 +7,7 @@
 use rota_cib::constraint::Role;
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 
-use super::record::{Reading, active_role, status};
+use super::reading::{Reading, active_role, status};
 use crate::model::{Condition, Nid, Rid, World};
 
 pub(super) fn state_of<'a>(world: &World<'a>, nid: Nid) -> Option<&'a NodeState> {

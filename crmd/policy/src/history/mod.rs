@@ -7,6 +7,7 @@ mod migrated;
 mod on_fail;
 mod place;
 mod quorum;
+mod reading;
 mod record;
 mod tickets;
 
@@ -17,11 +18,12 @@ use self::failure::FailCounts;
 pub(crate) use self::locate::known_names;
 use self::locate::{bind_containers, locate};
 pub(crate) use self::locks::renew as renew_locks;
-use self::on_fail::OnFail;
+
 use self::place::{finish, place};
 pub(crate) use self::quorum::quorum_policy;
+use self::reading::{OnFail, Reading};
 pub(crate) use self::record::in_time;
-use self::record::{Reading, record};
+use self::record::record;
 pub(crate) use self::tickets::apply as lose_tickets;
 use crate::model::{Chore, Nid, NodeSort, Rid, World};
 

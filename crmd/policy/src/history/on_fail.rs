@@ -5,24 +5,9 @@ use rota_cib::status::OperationRecord;
 use rota_ids::{NodeName, Text};
 
 use super::migrated::{failed_migrate_from, failed_migrate_to};
-use super::record::{Reading, active_role, status};
+use super::reading::{OnFail, Reading, active_role, status};
 use crate::model::{Banned, Nid, Rid, Spared, World};
 use crate::values::get;
-
-/// What a failure calls for; later ones outrank earlier ones.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum OnFail {
-    Ignore,
-    Demote,
-    Recover,
-    RestartContainer,
-    ResetRemote,
-    Ban,
-    Block,
-    Stop,
-    Standby,
-    Fence,
-}
 
 /// What failures of an operation call for: what the configuration says, except where fencing would
 /// be for nothing.

@@ -2,8 +2,7 @@
 
 use rota_cib::constraint::Role;
 
-use super::on_fail::OnFail;
-use super::record::Reading;
+use super::reading::{OnFail, Reading};
 use crate::model::{Banned, Condition, Control, Limit, Nid, NodeSort, Rid, World};
 
 /// Everything of the history read: role, place and consequences.

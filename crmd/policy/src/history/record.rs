@@ -1,53 +1,14 @@
 //! Records one by one: what each says of role and failure.
 
-use rota_cib::Text;
 use rota_cib::constraint::Role;
 use rota_cib::status::{OperationRecord, ResourceHistory};
 
 use super::failure::failure_expired;
 use super::migrated::{migrated_away, state_of};
-use super::on_fail::{OnFail, failure, on_fail};
-use crate::model::{Banned, Condition, Nid, Rid, Spared, World};
+use super::on_fail::{failure, on_fail};
+use super::reading::{OnFail, Reading, active_role, status, target_rc};
+use crate::model::{Banned, Condition, Nid, Rid, World};
 use crate::values::get;
-
-/// Execution status of a record.
-pub(super) mod status {
-    pub const PENDING: i32 = -1;
-    pub const DONE: i32 = 0;
-    pub const CANCELLED: i32 = 1;
-    pub const NOT_SUPPORTED: i32 = 3;
-    pub const ERROR: i32 = 4;
-    pub const ERROR_HARD: i32 = 5;
-    pub const ERROR_FATAL: i32 = 6;
-    pub const NOT_INSTALLED: i32 = 7;
-}
-
-/// The expected exit code in a transition key.
-pub(super) fn target_rc(op: &OperationRecord) -> Option<i32> {
-    let key = op.transition_key.as_ref().or(op.transition_magic.as_ref())?;
-    let key = key.rsplit_once(';').map_or(key.as_str(), |(_, k)| k);
-    let mut parts = key.split(':');
-    let (_action, _transition) = (parts.next()?, parts.next()?);
-    parts.next()?.parse().ok()
-}
-
-/// The state of one resource on one node while its history is read.
-pub(super) struct Reading {
-    /// What it is as far as the records were read.
-    pub role: Role,
-    /// The gravest failure that still counts.
-    pub on_fail: OnFail,
-    /// The operation that failed last, with its interval: a success of the same one forgives it.
-    pub last_failure: Option<(Text, u32)>,
-    /// The role that the failure leaves it.
-    pub fail_next: Option<Role>,
-    /// The last stop failed for a reason that another attempt will not cure.
-    pub hopeless: bool,
-    /// The last promotion failed, and nothing has succeeded since.
-    pub promotion_failed: bool,
-    /// Why a failed stop blocks the resource rather than costing the node its life.
-    pub spared: Option<Spared>,
-}
 
 /// Order of records: by call number; the pending one of no number is the newest, save when
 /// its time says otherwise.
@@ -74,10 +35,6 @@ pub(super) fn pending_after(
         (Some(x), Some(y)) if x < y => std::cmp::Ordering::Less,
         _ => std::cmp::Ordering::Greater,
     }
-}
-
-pub(super) fn active_role(world: &World<'_>, rid: Rid) -> Role {
-    if world.rscs[rid].promotable { Role::Unpromoted } else { Role::Started }
 }
 
 /// One record: what it says of role and failure.

@@ -27,6 +27,17 @@ pub(crate) struct Constraints {
     pub tickets: Vec<TicketC>,
 }
 
+impl Constraints {
+    /// Adds a colocation; those without weight say nothing.
+    pub fn colocate(&mut self, coloc: Coloc) {
+        if coloc.score != 0 {
+            self.depends.entry(coloc.dependent).or_default().push(self.colocations.len());
+            self.dependents.entry(coloc.primary).or_default().push(self.colocations.len());
+            self.colocations.push(coloc);
+        }
+    }
+}
+
 /// Never on this node, whatever else is said.
 #[derive(Clone, Debug)]
 pub(crate) struct Ban {

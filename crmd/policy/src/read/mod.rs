@@ -6,3 +6,6 @@ pub(crate) mod constraints;
 pub(crate) mod nodes;
 pub(crate) mod options;
 pub(crate) mod resources;
+mod tables;
+
+pub(crate) use self::tables::world;

@@ -2,7 +2,7 @@
 
 use rota_cib::constraint::Role;
 
-use super::act;
+use super::make::act;
 use crate::act::actions::{Actions, Outdated, Verb, edge};
 use crate::assign::Assignment;
 use crate::model::{Multiple, Nid, Requires, Rid};

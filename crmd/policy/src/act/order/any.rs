@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use rota_cib::constraint::OrderKind;
 use smol_str::format_smolstr;
 
-use super::firsts;
+use super::ends::firsts;
 use super::paired::instances;
 use crate::act::actions::{Actions, Aid, Verb, edge};
 use crate::assign::Assignment;

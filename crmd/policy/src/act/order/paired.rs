@@ -2,7 +2,7 @@
 
 use rustc_hash::FxHashSet;
 
-use super::{firsts_done, strength};
+use super::ends::{firsts_done, strength};
 use crate::act::actions::{Actions, Aid, Verb, edge};
 use crate::assign::Assignment;
 use crate::model::{Nid, OrderC, Rid};

@@ -3,18 +3,10 @@
 use std::sync::Arc;
 
 use super::{colocs_as_dependent, colocs_as_primary, same_place};
+use crate::assign::scratch::{Toward, Walk};
 use crate::assign::{Assign, Assignment, usable};
 use crate::model::{Cand, Coloc, Kind, Nid, Rid, Scores, Table};
 use crate::score::{INF, sum};
-
-/// Whose wishes are followed further.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Toward {
-    /// Those who depend on the one whose wishes are added.
-    Dependents,
-    /// Those on whom it depends itself.
-    Primaries,
-}
 
 /// How wishes are added.
 #[derive(Clone, Copy)]
@@ -112,23 +104,6 @@ const STEPS_MAX: u32 = 4000;
 /// those who are tied to it directly.
 const HOPS_MAX: u32 = 2;
 
-/// What is left of the bounds of one go.
-#[derive(Clone, Copy)]
-pub(crate) struct Walk {
-    /// How many more wishes may be asked for.
-    steps_left: u32,
-    /// How far from the beginning it has come.
-    hops: u32,
-    /// How far it may go.
-    hops_max: u32,
-}
-
-impl Default for Walk {
-    fn default() -> Self {
-        Self { steps_left: STEPS_MAX, hops: 0, hops_max: u32::MAX }
-    }
-}
-
 /// Adds wishes by all paths from a resource, or where those are too many by the short ones alone.
 fn bounded(
     state: &mut Assign,
@@ -138,7 +113,7 @@ fn bounded(
 ) {
     if !state.crowded[source] {
         let before = work.clone();
-        state.walk = Walk::default();
+        state.walk = Walk { steps_left: STEPS_MAX, hops: 0, hops_max: u32::MAX };
         run(state, work);
         if state.walk.steps_left > 0 {
             return;

@@ -3,6 +3,8 @@
 use rota_cib::Text;
 use rota_cib::resource::Bundle;
 
+use crate::read::resources::INSTANCES_MAX;
+use crate::score::leading_number;
 use crate::values::{Pairs, boolean, get};
 
 /// The port at which the inside of a container listens.
@@ -112,4 +114,13 @@ pub(super) fn container_params(
     }
     params.push(("monitor_cmd".into(), "/bin/true".into()));
     params
+}
+
+/// How many replicas a bundle has.
+pub(crate) fn replica_count(bundle: &Bundle) -> usize {
+    let number = |name: &str| {
+        get(&bundle.container, name).and_then(|v| leading_number(v)).map(|n| n.max(0) as usize)
+    };
+    let promoted = number("promoted-max").or_else(|| number("masters")).unwrap_or(0);
+    number("replicas").filter(|n| *n > 0).unwrap_or(promoted.max(1)).min(INSTANCES_MAX)
 }

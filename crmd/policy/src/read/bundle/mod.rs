@@ -6,4 +6,5 @@ mod engine;
 
 mod replicas;
 
-pub(crate) use replicas::{replicas, unpack};
+pub(crate) use engine::replica_count;
+pub(crate) use replicas::unpack;

@@ -6,23 +6,14 @@ use std::sync::Arc;
 use rota_cib::Text;
 use rota_cib::resource::{Bundle, Primitive};
 
-use super::engine::{container_params, control_port};
+use super::engine::{container_params, control_port, replica_count};
 use crate::model::{
     BundleConf, Cand, CloneConf, Discover, Kind, NodeSort, OpConf, PrimConf, Replica, Rid, World,
 };
 use crate::read::connection::{Connection, add_node, connection};
-use crate::read::resources::{self, INSTANCES_MAX, Inherited, Instance, Maker};
+use crate::read::resources::{self, Inherited, Instance, Maker};
 use crate::score::leading_number;
 use crate::values::{Pairs, boolean, get};
-
-/// How many replicas a bundle has.
-pub(crate) fn replicas(bundle: &Bundle) -> usize {
-    let number = |name: &str| {
-        get(&bundle.container, name).and_then(|v| leading_number(v)).map(|n| n.max(0) as usize)
-    };
-    let promoted = number("promoted-max").or_else(|| number("masters")).unwrap_or(0);
-    number("replicas").filter(|n| *n > 0).unwrap_or(promoted.max(1)).min(INSTANCES_MAX)
-}
 
 /// Makes the resources of a bundle: per replica a container, perhaps an address, a connection
 /// and an instance of what runs inside.
@@ -33,7 +24,7 @@ pub(crate) fn unpack<'a>(maker: &mut Maker<'_, 'a>, bundle: &'a Bundle) -> Rid {
     let said = maker.said(&bundle.meta, None, &Vec::new(), None);
     let pairs = maker.with_defaults(said.clone(), None);
     let promoted_max = number("promoted-max").or_else(|| number("masters")).unwrap_or(0);
-    let max = replicas(bundle);
+    let max = replica_count(bundle);
     let per_host = number("replicas-per-host").unwrap_or(1).max(1);
     let promotable = get(&pairs, "promotable").is_some_and(|v| boolean(v) == Some(true));
     let promoted_max = if promotable {

@@ -2,7 +2,7 @@
 
 use rota_cib::constraint::{Colocation, Role};
 
-use super::{add_coloc, expand, find, spelled};
+use super::names::{expand, find, spelled};
 use crate::model::{Coloc, Kind, Rid, World};
 
 pub(super) fn colocation(world: &mut World<'_>, c: &Colocation) {
@@ -104,17 +104,14 @@ fn pair(
     }
     let dependent_role = dependent_role.filter(|_| has_roles(dependent));
     let primary_role = primary_role.filter(|_| has_roles(primary));
-    add_coloc(
-        world,
-        Coloc {
-            id: c.id.clone(),
-            dependent,
-            primary,
-            score,
-            dependent_role: dependent_role.filter(|r| *r != Role::Started),
-            primary_role: primary_role.filter(|r| *r != Role::Started),
-            attribute: c.node_attribute.clone().filter(|a| a != "#uname"),
-            influence,
-        },
-    );
+    world.constraints.colocate(Coloc {
+        id: c.id.clone(),
+        dependent,
+        primary,
+        score,
+        dependent_role: dependent_role.filter(|r| *r != Role::Started),
+        primary_role: primary_role.filter(|r| *r != Role::Started),
+        attribute: c.node_attribute.clone().filter(|a| a != "#uname"),
+        influence,
+    });
 }

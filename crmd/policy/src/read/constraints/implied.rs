@@ -2,7 +2,6 @@
 
 use rota_cib::Text;
 
-use super::add_coloc;
 use crate::model::{Coloc, Kind, World};
 use crate::score::INF;
 
@@ -19,7 +18,7 @@ pub(super) fn add(world: &mut World<'_>) {
             attribute: None,
             influence: true,
         };
-        add_coloc(world, coloc);
+        world.constraints.colocate(coloc);
     }
     for nid in world.nodes.ids() {
         // A guest's connection goes where the guest is. That of a replica would like to, and so
@@ -38,7 +37,7 @@ pub(super) fn add(world: &mut World<'_>) {
                 attribute: None,
                 influence: true,
             };
-            add_coloc(world, coloc);
+            world.constraints.colocate(coloc);
         }
     }
     for rid in world.rscs.ids() {
@@ -47,19 +46,16 @@ pub(super) fn add(world: &mut World<'_>) {
         };
         for two in world.rscs[rid].children.clone().windows(2) {
             let influence = world.rscs[two[1]].meta.critical;
-            add_coloc(
-                world,
-                Coloc {
-                    id: Text::new_static("#group-members"),
-                    dependent: two[1],
-                    primary: two[0],
-                    score: INF,
-                    dependent_role: None,
-                    primary_role: None,
-                    attribute: None,
-                    influence,
-                },
-            );
+            world.constraints.colocate(Coloc {
+                id: Text::new_static("#group-members"),
+                dependent: two[1],
+                primary: two[0],
+                score: INF,
+                dependent_role: None,
+                primary_role: None,
+                attribute: None,
+                influence,
+            });
         }
     }
 }

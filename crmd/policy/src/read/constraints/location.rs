@@ -5,7 +5,7 @@ use rota_cib::constraint::{Constraint, Location, Role};
 use rota_cib::pattern::Pattern;
 use rota_cib::rule::Rule;
 
-use super::{expand, resolve};
+use super::names::{expand, resolve};
 use crate::model::{Discover, LocationC, Nid, Rid, World};
 use crate::read::resources;
 use crate::score;

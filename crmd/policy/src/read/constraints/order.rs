@@ -2,7 +2,7 @@
 
 use rota_cib::constraint::{Order, OrderKind, opposite_action};
 
-use super::{Set, action, expand, spelled};
+use super::names::{Set, action, expand, spelled};
 use crate::model::{AnyOf, OrderC, Rid, World};
 
 pub(super) fn order(world: &mut World<'_>, c: &Order) {

@@ -181,7 +181,7 @@ fn bundle_names(cib: &Cib) -> Vec<Text> {
     for resource in &cib.config.resources {
         let Resource::Bundle(bundle) = resource else { continue };
         if bundle.primitive.is_some() {
-            for n in 0..crate::read::bundle::replicas(bundle) {
+            for n in 0..crate::read::bundle::replica_count(bundle) {
                 found.push(smol_str::format_smolstr!("{}-{n}", bundle.id));
             }
         }

@@ -25,7 +25,7 @@ impl<'a> Maker<'_, 'a> {
         self.world.nodes.iter().filter(known).count()
     }
 
-    pub(super) fn clone_set(&mut self, c: &'a rota_cib::resource::Clone_) -> Rid {
+    pub fn clone_set(&mut self, c: &'a rota_cib::resource::Clone_) -> Rid {
         let said = self.said(&c.meta, None, &Pairs::new(), None);
         let pairs = self.with_defaults(said.clone(), None);
         let flag = |name: &str| get(&pairs, name).and_then(|v| boolean(v));

@@ -1,49 +1,11 @@
-//! Meta attributes: where they come from and what they mean.
+//! Meta attributes: what they mean.
 
 use rota_cib::Text;
 use rota_cib::constraint::Role;
-use rota_cib::nvset::NvSet;
-use rota_cib::resource::Primitive;
 
-use super::Maker;
 use crate::model::{Discover, Meta, Multiple, Properties, Requires};
 use crate::score;
-use crate::values::{Context, Pairs, boolean, get, millis};
-
-impl<'a> Maker<'_, 'a> {
-    /// Meta attributes that somebody gave it: itself or its template, else what it is part of.
-    pub fn said(
-        &self,
-        own: &'a [NvSet],
-        template: Option<&'a Primitive>,
-        inherited: &Pairs,
-        agent: Option<(&str, Option<&str>, &str)>,
-    ) -> Pairs {
-        let mut pairs = Pairs::new();
-        let context = Context { agent, ..Context::default() };
-        // The scores of sets count among all of these; of the same score the own ones are first.
-        let sets: Vec<_> = template.iter().flat_map(|t| &t.meta).chain(own).collect();
-        self.world.values.collect(&sets, None, &context, &mut pairs);
-        for (name, value) in inherited {
-            if get(&pairs, name).is_none() {
-                pairs.push((name.clone(), value.clone()));
-            }
-        }
-        pairs
-    }
-
-    /// Adds the defaults. They are not handed down: a rule may give other ones to those inside.
-    pub fn with_defaults(
-        &self,
-        mut pairs: Pairs,
-        agent: Option<(&str, Option<&str>, &str)>,
-    ) -> Pairs {
-        let context = Context { agent, ..Context::default() };
-        let sets: Vec<_> = self.world.cib.config.rsc_defaults.iter().collect();
-        self.world.values.collect(&sets, None, &context, &mut pairs);
-        pairs
-    }
-}
+use crate::values::{Pairs, boolean, get, millis};
 
 /// Reads the meta attributes that count.
 pub(crate) fn meta(

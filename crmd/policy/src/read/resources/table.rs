@@ -6,7 +6,6 @@ use rota_cib::Text;
 use rota_cib::constraint::Role;
 use smol_str::format_smolstr;
 
-use super::Instance;
 use crate::model::{Cand, Condition, Control, Kind, Meta, Node, NodeSort, Rid, Rsc, World};
 
 /// Marks an instance, and what is in it, as configured no more. Where such are not to be stopped
@@ -87,4 +86,17 @@ pub(crate) fn add(
     });
     world.by_id.insert(name, rid);
     rid
+}
+
+/// What instance of what clone is being made.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Instance {
+    /// Which instance it is; none: it is none.
+    pub number: Option<usize>,
+    /// Whether its number matters.
+    pub unique: bool,
+    /// Whether it is told of what happens to the others.
+    pub notify: bool,
+    /// Whether it can be promoted.
+    pub promotable: bool,
 }

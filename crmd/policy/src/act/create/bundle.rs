@@ -3,22 +3,13 @@
 use smol_str::format_smolstr;
 
 use crate::act::actions::{Actions, Collect, Verb, blank, edge};
-use crate::act::create;
+
 use crate::act::remote::pairwise;
 use crate::assign::Assignment;
-use crate::model::Rid;
+use crate::model::{BundleConf, Rid};
 
 /// Makes a bundle's actions and ties its parts together.
-pub(crate) fn actions(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
-    let Some(conf) = world.rscs[rid].bundle_conf().cloned() else { return };
-    for r in &conf.replicas {
-        for part in [r.ip, Some(r.container), r.remote].into_iter().flatten() {
-            create::resource_actions(world, acts, part);
-        }
-    }
-    if let Some(clone) = conf.clone {
-        create::resource_actions(world, acts, clone);
-    }
+pub(super) fn actions(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, conf: &BundleConf) {
     let mut verbs = vec![Verb::Start, Verb::Stop];
     if conf.promoted_max > 0 {
         verbs.extend([Verb::Promote, Verb::Demote]);

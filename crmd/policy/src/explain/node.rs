@@ -1,0 +1,39 @@
+//! Why a node can run nothing.
+
+use rota_cib::Text;
+
+use super::reason::{NodeState, Reason};
+use crate::assign::{Assignment, usable};
+use crate::model::Nid;
+
+/// Why a node can run nothing, all that applies.
+pub(super) fn states(world: &Assignment<'_>, nid: Nid) -> Vec<Reason> {
+    let node = &world.nodes[nid];
+    let mut states = Vec::new();
+    if world.presence[nid].unclean {
+        states.push(NodeState::Unclean);
+    } else if world.presence[nid].shutdown && world.presence[nid].online && !node.is_remote() {
+        states.push(NodeState::Leaving);
+    } else if !world.presence[nid].online && !node.pending {
+        states.push(if node.is_remote() { NodeState::Unconnected } else { NodeState::Offline });
+    } else if node.pending {
+        states.push(NodeState::Joining);
+    }
+    if node.standby_by_failure {
+        states.push(NodeState::StandbyByFailure);
+    } else if node.standby {
+        states.push(NodeState::Standby);
+    }
+    if node.maintenance {
+        states.push(NodeState::Maintenance);
+    }
+    if states.is_empty() && !usable(world, nid) {
+        states.push(NodeState::Unconnected);
+    }
+    let why = |state| match state {
+        NodeState::Unclean => world.presence[nid].fence_reason.as_deref().map(Text::from),
+        _ => None,
+    };
+    let reason = |state| Reason::Node { node: node.name.clone(), state, why: why(state) };
+    states.into_iter().map(reason).collect()
+}

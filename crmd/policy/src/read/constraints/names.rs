@@ -1,0 +1,106 @@
+//! What the names in constraints stand for: resources, sets of them, actions.
+
+use rota_cib::Text;
+use rota_cib::constraint::{Constraint, OrderKind, ResourceSet, Role};
+
+use crate::model::{Rid, World};
+
+/// The resource that a constraint names: a clone stands for what is in it.
+pub(super) fn find(world: &World<'_>, id: &str) -> Option<Rid> {
+    if let Some(&rid) = world.by_id.get(id) {
+        let mut result = rid;
+        let mut at = rid;
+        while let Some(parent) = world.rscs[at].parent {
+            if world.rscs[parent].is_clone() {
+                result = parent;
+            }
+            at = parent;
+        }
+        return Some(result);
+    }
+    world.clone_of.get(id).copied()
+}
+
+/// The resources behind an id: itself, those of a template, those of a tag.
+pub(super) fn expand(world: &World<'_>, id: &str) -> Vec<Rid> {
+    if let Some(rid) = find(world, id) {
+        return vec![rid];
+    }
+    let list = world.templates.get(id).or_else(|| world.tags.get(id));
+    list.map(|ids| ids.iter().filter_map(|id| find(world, id)).collect()).unwrap_or_default()
+}
+
+pub(super) fn resolve<'a>(
+    sets: &'a [ResourceSet],
+    set: &'a ResourceSet,
+    cib: &'a rota_cib::Cib,
+) -> &'a ResourceSet {
+    let Some(id) = &set.id_ref else { return set };
+    if let Some(found) = sets.iter().find(|s| s.id.as_ref() == Some(id)) {
+        return found;
+    }
+    for constraint in &cib.config.constraints {
+        let sets = match constraint {
+            Constraint::Location(c) => &c.sets,
+            Constraint::Colocation(c) => &c.sets,
+            Constraint::Order(c) => &c.sets,
+            Constraint::Ticket(c) => &c.sets,
+        };
+        if let Some(found) = sets.iter().find(|s| s.id.as_ref() == Some(id)) {
+            return found;
+        }
+    }
+    set
+}
+
+/// A set with templates and tags spelled out.
+pub(super) struct Set {
+    /// Its members, as listed.
+    pub rids: Vec<Rid>,
+    /// Whether the constraint holds among them, too.
+    pub sequential: bool,
+    /// Whether all of them are needed, or one is enough.
+    pub require_all: bool,
+    /// The role that it is about.
+    pub role: Option<Role>,
+    /// The score among its members.
+    pub score: Option<i32>,
+    /// The action that it is about.
+    pub action: Option<&'static str>,
+    /// Whether each depends on the next (`ordering=listed`), not on the one before.
+    pub listed: bool,
+    /// The kind of order among its members.
+    pub kind: Option<OrderKind>,
+    /// Its id.
+    pub id: Text,
+}
+
+pub(super) fn spelled(world: &World<'_>, sets: &[ResourceSet]) -> Vec<Set> {
+    sets.iter()
+        .map(|set| {
+            let set = resolve(sets, set, world.cib);
+            Set {
+                rids: set.resources.iter().flat_map(|id| expand(world, id)).collect(),
+                sequential: set.sequential.unwrap_or(true),
+                require_all: set.require_all.unwrap_or(true),
+                role: set.role,
+                score: set.score.map(rota_cib::Score::value),
+                action: set.action.as_deref().and_then(action),
+                listed: set.ordering.as_deref() == Some("listed"),
+                kind: set.kind,
+                id: set.id.clone().unwrap_or_default(),
+            }
+        })
+        .collect()
+}
+
+/// The action of a name.
+pub(super) fn action(name: &str) -> Option<&'static str> {
+    match name {
+        "start" => Some("start"),
+        "stop" => Some("stop"),
+        "promote" => Some("promote"),
+        "demote" => Some("demote"),
+        _ => None,
+    }
+}

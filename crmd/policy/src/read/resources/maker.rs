@@ -1,0 +1,128 @@
+//! Primitives and groups, with what is handed down to them.
+
+use std::sync::Arc;
+
+use rota_cib::Text;
+use rota_cib::nvset::NvSet;
+use rota_cib::resource::{Group, Primitive};
+use rustc_hash::FxHashMap;
+
+use super::meta::meta;
+use super::table::{Instance, add};
+use crate::model::{Kind, Meta, Rid, World};
+use crate::values::{Context, Pairs, boolean, get};
+
+/// What an element hands down to those inside.
+#[derive(Clone, Default)]
+pub(crate) struct Inherited<'a> {
+    /// Meta attributes of what it is part of, without the defaults.
+    pub meta: Pairs,
+    /// Parameters, likewise: the innermost first.
+    pub params: Vec<Vec<&'a NvSet>>,
+}
+
+/// Makes the rows of resources.
+pub(crate) struct Maker<'w, 'a> {
+    /// The tables that are being filled.
+    pub world: &'w mut World<'a>,
+    /// Templates by id.
+    pub templates: FxHashMap<&'a str, &'a Primitive>,
+}
+
+impl<'a> Maker<'_, 'a> {
+    pub fn primitive(
+        &mut self,
+        p: &'a Primitive,
+        prim: usize,
+        parent: Option<Rid>,
+        inherited: &Inherited<'a>,
+        instance: Instance,
+    ) -> Rid {
+        let template = p.template.as_ref().and_then(|t| self.templates.get(t.as_str()).copied());
+        let conf = &self.world.prims[prim];
+        let agent = (conf.class.as_str(), conf.provider.as_deref(), conf.agent.as_str());
+        let said = self.said(&p.meta, template, &inherited.meta, Some(agent));
+        let pairs = self.with_defaults(said, Some(agent));
+        let (fencing, connection) = (conf.is_fencing(), conf.is_connection());
+        let meta = meta(pairs, &self.world.opts, fencing, connection, instance.number.is_some());
+        self.add(&p.id, Kind::Primitive, Some(prim), parent, Arc::new(meta), instance)
+    }
+
+    pub fn group_confs(&mut self, g: &'a Group, inherited: &Inherited<'a>) -> Vec<usize> {
+        let mut inner = inherited.clone();
+        inner.params.insert(0, g.parameters.iter().collect());
+        g.members.iter().map(|m| self.conf(m, &inner)).collect()
+    }
+
+    pub fn group(
+        &mut self,
+        g: &'a Group,
+        prims: &[usize],
+        parent: Option<Rid>,
+        inherited: &Inherited<'a>,
+        instance: Instance,
+    ) -> Rid {
+        let said = self.said(&g.meta, None, &inherited.meta, None);
+        // Whether members are in order or together is the group's own affair.
+        let own = |name: &str| name == "ordered" || name == "collocated";
+        let handed: Pairs = said.iter().filter(|(n, _)| !own(n)).cloned().collect();
+        let pairs = self.with_defaults(said, None);
+        let flag = |name: &str| get(&pairs, name).and_then(|v| boolean(v)).unwrap_or(true);
+        let kind = Kind::Group { ordered: flag("ordered"), colocated: flag("collocated") };
+        let meta = Arc::new(meta(pairs, &self.world.opts, false, false, instance.number.is_some()));
+        let rid = self.add(&g.id, kind, None, parent, meta, instance);
+        let inner = Inherited { meta: handed, params: Vec::new() };
+        for (member, &prim) in g.members.iter().zip(prims) {
+            let child = self.primitive(member, prim, Some(rid), &inner, instance);
+            self.world.rscs[rid].children.push(child);
+        }
+        rid
+    }
+
+    pub fn add(
+        &mut self,
+        id: &Text,
+        kind: Kind,
+        prim: Option<usize>,
+        parent: Option<Rid>,
+        meta: Arc<Meta>,
+        instance: Instance,
+    ) -> Rid {
+        add(self.world, id, kind, prim, parent, meta, instance)
+    }
+}
+
+impl<'a> Maker<'_, 'a> {
+    /// Meta attributes that somebody gave it: itself or its template, else what it is part of.
+    pub fn said(
+        &self,
+        own: &'a [NvSet],
+        template: Option<&'a Primitive>,
+        inherited: &Pairs,
+        agent: Option<(&str, Option<&str>, &str)>,
+    ) -> Pairs {
+        let mut pairs = Pairs::new();
+        let context = Context { agent, ..Context::default() };
+        // The scores of sets count among all of these; of the same score the own ones are first.
+        let sets: Vec<_> = template.iter().flat_map(|t| &t.meta).chain(own).collect();
+        self.world.values.collect(&sets, None, &context, &mut pairs);
+        for (name, value) in inherited {
+            if get(&pairs, name).is_none() {
+                pairs.push((name.clone(), value.clone()));
+            }
+        }
+        pairs
+    }
+
+    /// Adds the defaults. They are not handed down: a rule may give other ones to those inside.
+    pub fn with_defaults(
+        &self,
+        mut pairs: Pairs,
+        agent: Option<(&str, Option<&str>, &str)>,
+    ) -> Pairs {
+        let context = Context { agent, ..Context::default() };
+        let sets: Vec<_> = self.world.cib.config.rsc_defaults.iter().collect();
+        self.world.values.collect(&sets, None, &context, &mut pairs);
+        pairs
+    }
+}
