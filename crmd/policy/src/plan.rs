@@ -3,17 +3,15 @@
 use std::collections::BTreeSet;
 
 use rota_cib::constraint::Role;
-
 use rota_cib::{Cib, Text};
 use rota_ids::{NodeName, WallTime};
 use rota_transition::Graph;
 
 use crate::asked::Options;
 use crate::assign::Assignment;
+use crate::facts::Facts;
 use crate::graph::{emit, recovery, summary};
 use crate::{act, assign};
-
-use crate::facts::Facts;
 
 /// Where an instance will be and in which role.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,12 +1,13 @@
 //! Names and values: sets under rules resolved. What a value means, `rota_cib::value` says.
 
-use crate::model::Condition;
 use std::time::Duration;
 
 use rota_cib::evaluate::{AgentName, RuleContext};
 use rota_cib::index::Index;
 use rota_cib::nvset::NvSet;
 use rota_cib::rule::Rule;
+
+use crate::model::Condition;
 pub(crate) use rota_cib::value::parse_bool as boolean;
 use rota_cib::value::{parse_duration, parse_limit};
 use rota_cib::zone::Zone;

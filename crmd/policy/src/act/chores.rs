@@ -16,18 +16,7 @@ pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
                 if !world.rscs[rid].is_managed() {
                     continue;
                 }
-                let aid = simple(acts, rid, nid, Verb::ClearFailures);
-                acts.acts[aid].reason = Some(why.into());
-                for start in acts.all(rid, Verb::Start) {
-                    acts.order(aid, start, edge::ORDER);
-                }
-                for stop in acts.all(rid, Verb::Stop) {
-                    if world.rscs[rid].orphan {
-                        acts.order(aid, stop, edge::ORDER);
-                    } else if acts.acts[stop].node == Some(nid) {
-                        acts.order(stop, aid, edge::ORDER);
-                    }
-                }
+                clear(world, acts, rid, nid, why);
             }
             // What failed is remembered for people to see, even where it is not configured any more.
             Chore::DeleteHistory { rid, nid } => {
@@ -58,6 +47,22 @@ pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
         }
     }
     removed(world, acts);
+}
+
+/// Failures are forgotten when it has stopped there, and before it starts.
+fn clear(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, why: &str) {
+    let aid = simple(acts, rid, nid, Verb::ClearFailures);
+    acts.acts[aid].reason = Some(why.into());
+    for start in acts.all(rid, Verb::Start) {
+        acts.order(aid, start, edge::ORDER);
+    }
+    for stop in acts.all(rid, Verb::Stop) {
+        if world.rscs[rid].orphan {
+            acts.order(aid, stop, edge::ORDER);
+        } else if acts.acts[stop].node == Some(nid) {
+            acts.order(stop, aid, edge::ORDER);
+        }
+    }
 }
 
 /// A removed resource is forgotten once it is stopped; one that failed is remembered for people to

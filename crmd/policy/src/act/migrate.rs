@@ -16,22 +16,8 @@ pub(crate) fn consider(
     partial: bool,
 ) {
     let (Some(source), Some(target)) = (current, chosen) else { return };
-    let rsc = &world.rscs[rid];
-    let may = rsc.meta.allow_migrate
-        && rsc.is_managed()
-        && !rsc.has_failed()
-        && !rsc.start_pending
-        && !rsc.is_blocked()
-        && rsc.dangling.is_empty()
-        // Where one is half done it is not known whether there is anything to push.
-        && (partial || (rsc.running_on.len() == 1 && rsc.migration_source.is_none()))
-        // What is pushed runs on as it was begun, and the new parameters would never count. (Pacemaker pushes
-        // it all the same.)
-        && (partial || !matches!(acts.compared.outdated.get(&rid), Some(Outdated::Restart)))
-        && world.choice[rid].is_to_run()
-        && world.presence[source].is_sound()
-        && world.presence[target].is_sound();
-    if !may {
+
+    if !may(world, acts, rid, (source, target), partial) {
         return;
     }
     let (Some(start), Some(stop)) =
@@ -73,6 +59,26 @@ pub(crate) fn consider(
     }
 }
 
+/// Whether a resource may go from one node to another while it runs; `partial`: it is on its way.
+fn may(world: &Assignment<'_>, acts: &Actions, rid: Rid, way: (Nid, Nid), partial: bool) -> bool {
+    let (source, target) = way;
+    let rsc = &world.rscs[rid];
+    rsc.meta.allow_migrate
+        && rsc.is_managed()
+        && !rsc.has_failed()
+        && !rsc.start_pending
+        && !rsc.is_blocked()
+        && rsc.dangling.is_empty()
+        // Where one is half done it is not known whether there is anything to push.
+        && (partial || (rsc.running_on.len() == 1 && rsc.migration_source.is_none()))
+        // What is pushed runs on as it was begun, and the new parameters would never count. (Pacemaker pushes
+        // it all the same.)
+        && (partial || !matches!(acts.compared.outdated.get(&rid), Some(Outdated::Restart)))
+        && world.choice[rid].is_to_run()
+        && world.presence[source].is_sound()
+        && world.presence[target].is_sound()
+}
+
 /// After all consequences are known: which migrations really are ones.
 pub(crate) fn decide(acts: &mut Actions) {
     let mut real: Vec<Migration> = Vec::new();
@@ -104,10 +110,25 @@ pub(crate) fn decide(acts: &mut Actions) {
             acts.acts[aid].runnable = false;
         }
     }
-    // A migration begins when everything is done that its start or its stop would wait for;
-    // of another migration, when that has arrived.
+    waits_like_its_ends(acts, &real);
+    serialized(acts, &real);
+    stays_up(acts, &real);
+    // What is restarted need not be reloaded.
+    for aid in acts.acts.ids() {
+        if acts.acts[aid].verb == Verb::Reload
+            && let Some(rid) = acts.acts[aid].rid
+            && acts.all(rid, Verb::Start).iter().any(|&s| !acts.acts[s].optional)
+        {
+            acts.acts[aid].optional = true;
+        }
+    }
+}
+
+/// A migration begins when everything is done that its start or its stop would wait for;
+/// of another migration, when that has arrived.
+fn waits_like_its_ends(acts: &mut Actions, real: &[Migration]) {
     let edges = acts.edges.clone();
-    for &(push, from, start, stop) in &real {
+    for &(push, from, start, stop) in real {
         for e in edges.iter().filter(|e| e.then == start || e.then == stop) {
             let (rid, waits) = (acts.acts[e.first].rid, acts.acts[push].rid);
             // What it is part of begins to stop and to start with it, not before it.
@@ -119,17 +140,6 @@ pub(crate) fn decide(acts: &mut Actions) {
             if arrived != from && !e.kind.has(edge::TOGETHER | edge::SERIAL) {
                 acts.order(arrived, push, edge::ORDER);
             }
-        }
-    }
-    serialized(acts, &real);
-    stays_up(acts, &real);
-    // What is restarted need not be reloaded.
-    for aid in acts.acts.ids() {
-        if acts.acts[aid].verb == Verb::Reload
-            && let Some(rid) = acts.acts[aid].rid
-            && acts.all(rid, Verb::Start).iter().any(|&s| !acts.acts[s].optional)
-        {
-            acts.acts[aid].optional = true;
         }
     }
 }

@@ -9,6 +9,19 @@ use crate::act::actions::{Actions, Aid, Collect, Extra, Verb, blank, edge};
 use crate::assign::Assignment;
 use crate::model::{Nid, Rid};
 
+/// What all instances are told at one time.
+#[derive(Clone, Copy)]
+struct Round {
+    /// `pre` or `post`.
+    stage: &'static str,
+    /// What happens.
+    verb: Verb,
+    /// The action whose fate the messages share.
+    all: Aid,
+    /// The points before and after them.
+    between: (Aid, Aid),
+}
+
 /// Adds the notifications of one clone around its collective actions.
 pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, clone: Rid) {
     let mut ends: Vec<(Verb, Aid, Aid)> = Vec::new();
@@ -28,8 +41,10 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, clone: Rid) {
         acts.order(pre_done, all, edge::ORDER);
         acts.order(done, post, edge::ORDER);
         acts.order(post, post_done, edge::ORDER);
+        let before = Round { stage: "pre", verb, all, between: (pre, pre_done) };
+        let after = Round { stage: "post", between: (post, post_done), ..before };
         for leaf in world.leaves(clone) {
-            tell(world, acts, leaf, verb, all, (pre, pre_done), (post, post_done));
+            tell(world, acts, leaf, [before, after]);
         }
         ends.push((verb, pre, post_done));
     }
@@ -73,15 +88,7 @@ fn notice(
 
 /// Tells one instance before and after, wherever it is or will be; which of these are sent
 /// shows once it is settled what happens, see [`settle`].
-fn tell(
-    world: &Assignment<'_>,
-    acts: &mut Actions,
-    leaf: Rid,
-    verb: Verb,
-    all: Aid,
-    pre: (Aid, Aid),
-    post: (Aid, Aid),
-) {
+fn tell(world: &Assignment<'_>, acts: &mut Actions, leaf: Rid, rounds: [Round; 2]) {
     let rsc = &world.rscs[leaf];
     // What is not managed is told nothing, either.
     if !rsc.is_managed() {
@@ -96,8 +103,7 @@ fn tell(
     }
     for nid in places {
         if hears_on(world, nid) {
-            message(world, acts, leaf, nid, "pre", verb, all, pre);
-            message(world, acts, leaf, nid, "post", verb, all, post);
+            rounds.into_iter().for_each(|round| message(world, acts, leaf, nid, round));
         }
     }
 }
@@ -126,7 +132,9 @@ pub(crate) fn fenced(world: &Assignment<'_>, acts: &mut Actions, instance: Rid, 
         {
             for nid in world.rscs[leaf].running_on.clone() {
                 if hears_on(world, nid) {
-                    message(world, acts, leaf, nid, "post", Verb::Stop, stop, (gone, told));
+                    let round =
+                        Round { stage: "post", verb: Verb::Stop, all: stop, between: (gone, told) };
+                    message(world, acts, leaf, nid, round);
                 }
             }
         }
@@ -230,17 +238,8 @@ pub(crate) fn any_happens(acts: &Actions, all: Aid) -> bool {
     })
 }
 
-#[expect(clippy::too_many_arguments, reason = "the parts of a message")]
-fn message(
-    world: &Assignment<'_>,
-    acts: &mut Actions,
-    leaf: Rid,
-    nid: Nid,
-    stage: &str,
-    verb: Verb,
-    all: Aid,
-    between: (Aid, Aid),
-) {
+fn message(world: &Assignment<'_>, acts: &mut Actions, leaf: Rid, nid: Nid, round: Round) {
+    let Round { stage, verb, all, between } = round;
     let what = if stage == "pre" { verb.name() } else { verb.done().map_or("", Verb::name) };
     let name: Text = format_smolstr!("{stage}_notify_{}", verb.name());
     let known = acts.of_rsc[leaf].iter().any(|&a| {

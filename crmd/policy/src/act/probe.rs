@@ -114,51 +114,10 @@ fn known(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
 
 fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid) {
     let rsc = &world.rscs[rid];
-    if rsc.orphan || known(world, rid, nid) {
-        return;
-    }
-    // No connection leads to a replica that is nowhere and goes nowhere.
-    if let Some(container) = rsc.container.filter(|_| rsc.serves.is_some() && world.in_bundle(rid))
-        && world.rscs[container].running_on.is_empty()
-        && world.choice[container].assigned.is_none()
-    {
+    if !is_wanted(world, rid, nid) {
         return;
     }
     let node = &world.nodes[nid];
-    // What is at work already need not wait for a look at a node that is just joining.
-    if node.pending && (!rsc.running_on.is_empty() || world.instance_owner(rid).is_some()) {
-        return;
-    }
-    if node.is_remote() {
-        // Guests and containers run on remote nodes, too, but not within one another.
-        let holds = rsc.fillers.iter().any(|&f| world.rscs[f].serves.is_some());
-        let nests = holds && node.sort == NodeSort::Guest;
-        let special = world.is_fencing(rid) || rsc.serves.is_some() || nests;
-        if special {
-            return;
-        }
-    }
-    let cand = world.choice[rid].allowed[nid];
-    let exclusive = exclusive(world, rid);
-    if cand.discover == Discover::Never || (exclusive && cand.discover != Discover::Exclusive) {
-        return;
-    }
-    // What lives inside another resource is there exactly when that is.
-    if rsc.container.is_some() && rsc.serves.is_none() && !world.in_bundle(rid) {
-        return;
-    }
-    // What lives inside a container is looked for there only.
-    if let Some(container) = rsc.container
-        && rsc.parent.is_some()
-        && world.in_bundle(rid)
-        && node.container != Some(container)
-        && rsc.serves.is_none()
-    {
-        return;
-    }
-    if node.container.is_some_and(|c| rsc.fillers.is_empty() && c == rid) {
-        return;
-    }
     let mut act = blank(Some(rid), Verb::Monitor, Some(nid));
     act.name = "monitor".into();
     act.optional = false;
@@ -176,6 +135,54 @@ fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid) {
     }));
     let aid = acts.add(act);
     acts.of_node.entry(nid).or_default().push(aid);
+}
+
+/// Whether a primitive is to be looked for on a node.
+fn is_wanted(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
+    let rsc = &world.rscs[rid];
+    if rsc.orphan || known(world, rid, nid) {
+        return false;
+    }
+    // No connection leads to a replica that is nowhere and goes nowhere.
+    if let Some(container) = rsc.container.filter(|_| rsc.serves.is_some() && world.in_bundle(rid))
+        && world.rscs[container].running_on.is_empty()
+        && world.choice[container].assigned.is_none()
+    {
+        return false;
+    }
+    let node = &world.nodes[nid];
+    // What is at work already need not wait for a look at a node that is just joining.
+    if node.pending && (!rsc.running_on.is_empty() || world.instance_owner(rid).is_some()) {
+        return false;
+    }
+    if node.is_remote() {
+        // Guests and containers run on remote nodes, too, but not within one another.
+        let holds = rsc.fillers.iter().any(|&f| world.rscs[f].serves.is_some());
+        let nests = holds && node.sort == NodeSort::Guest;
+        let special = world.is_fencing(rid) || rsc.serves.is_some() || nests;
+        if special {
+            return false;
+        }
+    }
+    let cand = world.choice[rid].allowed[nid];
+    let exclusive = exclusive(world, rid);
+    if cand.discover == Discover::Never || (exclusive && cand.discover != Discover::Exclusive) {
+        return false;
+    }
+    // What lives inside another resource is there exactly when that is.
+    if rsc.container.is_some() && rsc.serves.is_none() && !world.in_bundle(rid) {
+        return false;
+    }
+    // What lives inside a container is looked for there only.
+    if let Some(container) = rsc.container
+        && rsc.parent.is_some()
+        && world.in_bundle(rid)
+        && node.container != Some(container)
+        && rsc.serves.is_none()
+    {
+        return false;
+    }
+    !(node.container == Some(rid) && rsc.fillers.is_empty())
 }
 
 /// Whether only nodes named for it are looked at; what a bundle was told is about its

@@ -6,7 +6,7 @@ use rota_cib::status::OperationRecord;
 
 use crate::act::actions::{Actions, Aid, Extra, Verb, blank, edge};
 use crate::assign::Assignment;
-use crate::model::{Nid, NoQuorum, Requires, Rid};
+use crate::model::{Nid, NoQuorum, OpConf, Requires, Rid};
 
 /// Makes the recurring operations of a primitive in its new place.
 pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
@@ -20,12 +20,11 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     if node_maintained {
         return;
     }
-    let ops: Vec<(Text, u32, Option<Role>, bool)> = world.prims[prim]
+    let ops: Vec<_> = world.prims[prim]
         .ops
         .iter()
         .filter(|op| op.interval_ms > 0 && !op.ambiguous)
         .filter(|op| op.name != "start" && op.name != "stop")
-        .map(|op| (op.name.clone(), op.interval_ms, op.role, op.enabled))
         .collect();
     if ops.is_empty() || rsc.orphan {
         return;
@@ -35,24 +34,20 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     if let Some(nid) = chosen
         && next > Role::Stopped
     {
-        for (name, interval, role, enabled) in &ops {
-            if !enabled || *role == Some(Role::Stopped) {
-                if *enabled && goes_on(world, rid, nid, name, *interval) {
-                    // What watches that it is not here ends before it is.
-                    let aid = cancel(world, acts, rid, nid, name, *interval);
-                    for start in acts.all(rid, Verb::Start) {
-                        acts.order(aid, start, edge::ORDER);
-                    }
+        for op in ops.iter().filter(|op| op.enabled) {
+            if op.role != Some(Role::Stopped) {
+                active(world, acts, rid, nid, op, next);
+            } else if goes_on(world, rid, nid, &op.name, op.interval_ms) {
+                // What watches that it is not here ends before it is.
+                let aid = cancel(world, acts, rid, nid, &op.name, op.interval_ms);
+                for start in acts.all(rid, Verb::Start) {
+                    acts.order(aid, start, edge::ORDER);
                 }
-                continue;
             }
-            active(world, acts, rid, nid, name, *interval, *role, next);
         }
     }
-    for (name, interval, role, enabled) in &ops {
-        if *role == Some(Role::Stopped) && *enabled {
-            inactive(world, acts, rid, name, *interval);
-        }
+    for op in ops.iter().filter(|op| op.enabled && op.role == Some(Role::Stopped)) {
+        inactive(world, acts, rid, &op.name, op.interval_ms);
     }
 }
 
@@ -93,18 +88,16 @@ fn records_of<'w>(
     records.filter(move |record| record.operation == name && record.interval_ms == interval)
 }
 
-#[expect(clippy::too_many_arguments, reason = "an operation has that many parts")]
 fn active(
     world: &Assignment<'_>,
     acts: &mut Actions,
     rid: Rid,
     nid: Nid,
-    name: &Text,
-    interval: u32,
-    role: Option<Role>,
+    op: &OpConf<'_>,
     next: Role,
 ) {
-    let fits = match role {
+    let (name, interval) = (&op.name, op.interval_ms);
+    let fits = match op.role {
         None => next != Role::Promoted,
         Some(given) => given == next,
     };
@@ -148,6 +141,11 @@ fn active(
     if let Some(start) = start.filter(|_| !left_alone) {
         acts.order(start, aid, edge::FORCES | edge::NEEDS | edge::QUIET);
     }
+    after_roles(world, acts, rid, aid, promoted);
+}
+
+/// A watch begins when the resource has its role and its parameters.
+fn after_roles(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, aid: Aid, promoted: bool) {
     for promote in acts.all(rid, Verb::Promote) {
         acts.order(
             promote,
@@ -161,7 +159,7 @@ fn active(
         );
     }
     for demote in acts.all(rid, Verb::Demote) {
-        if acts.acts[demote].node == Some(nid) && !promoted {
+        if acts.acts[demote].node == acts.acts[aid].node && !promoted {
             acts.order(demote, aid, edge::FORCES | edge::NEEDS | edge::QUIET);
         } else {
             acts.order(demote, aid, edge::ORDER);

@@ -4,7 +4,7 @@ use rota_cib::constraint::Role;
 
 use super::assignment::Progress;
 use crate::assign::{self, Assign, Assignment};
-use crate::model::{Cand, Discover, Nid, NodeSort, Rid};
+use crate::model::{Cand, Discover, Nid, NodeSort, Replica, Rid};
 use crate::score::INF;
 
 /// Assigns a bundle's replicas: containers like the instances of a clone, the rest with them.
@@ -31,22 +31,7 @@ pub(crate) fn assign(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid) {
     let containers: Vec<Rid> = conf.replicas.iter().map(|r| r.container).collect();
     assign::distribute(world, state, rid, &containers, conf.max, conf.per_host);
     for r in &conf.replicas {
-        if let Some(ip) = r.ip {
-            assign::resource(world, state, ip, None);
-        }
-        let host = world.choice[r.container].assigned;
-        if let Some(remote) = r.remote {
-            if let Some(host) = host {
-                beside_host(world, remote, host);
-            }
-            assign::resource(world, state, remote, None);
-        }
-        if let (Some(child), Some(nid)) = (r.child, r.node) {
-            let cand = &mut world.choice[child].allowed[nid];
-            if cand.present && cand.score > -INF {
-                cand.score = INF;
-            }
-        }
+        with_container(world, state, r);
     }
     world.choice[rid].progress = Progress::Done;
     if let Some(clone) = conf.clone {
@@ -61,6 +46,26 @@ pub(crate) fn assign(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid) {
     }
     let active = containers.iter().any(|&c| world.choice[c].assigned.is_some());
     world.choice[rid].next_role = Some(if active { Role::Started } else { Role::Stopped });
+}
+
+/// Assigns what belongs to a container that has its node.
+fn with_container(world: &mut Assignment<'_>, state: &mut Assign, r: &Replica) {
+    if let Some(ip) = r.ip {
+        assign::resource(world, state, ip, None);
+    }
+    let host = world.choice[r.container].assigned;
+    if let Some(remote) = r.remote {
+        if let Some(host) = host {
+            beside_host(world, remote, host);
+        }
+        assign::resource(world, state, remote, None);
+    }
+    if let (Some(child), Some(nid)) = (r.child, r.node) {
+        let cand = &mut world.choice[child].allowed[nid];
+        if cand.present && cand.score > -INF {
+            cand.score = INF;
+        }
+    }
 }
 
 /// Writes down the scores of a bundle and of all that is in it.

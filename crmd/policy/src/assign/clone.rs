@@ -79,7 +79,7 @@ pub(crate) fn distribute(
             continue;
         }
         let Some(here) = stay_place(world, state, owner, instance, fair) else { continue };
-        if early(world, state, owner, instance, here, node_max, max - assigned) {
+        if early(world, state, owner, instance, here, max - assigned) {
             assigned += 1;
         }
     }
@@ -91,10 +91,10 @@ pub(crate) fn distribute(
             // More than wanted.
             ban_tree(world, instance);
             world.mark_tree(instance, Source::CloneEnough);
-            one(world, state, owner, instance, None, node_max);
+            one(world, state, owner, instance, None);
             continue;
         }
-        if one(world, state, owner, instance, None, node_max).is_some() {
+        if one(world, state, owner, instance, None).is_some() {
             assigned += 1;
         }
     }
@@ -136,7 +136,6 @@ fn early(
     owner: Rid,
     instance: Rid,
     here: Nid,
-    node_max: usize,
     left: usize,
 ) -> bool {
     let parts = world.tree(instance);
@@ -145,7 +144,7 @@ fn early(
     let mut aside: Vec<Nid> = Vec::new();
     let mut kept = false;
     while aside.len() < left {
-        let chosen = one(world, state, owner, instance, Some(here), node_max);
+        let chosen = one(world, state, owner, instance, Some(here));
         if chosen == Some(here) {
             kept = true;
             break;
@@ -176,8 +175,8 @@ fn one(
     owner: Rid,
     instance: Rid,
     prefer: Option<Nid>,
-    node_max: usize,
 ) -> Option<Nid> {
+    let node_max = world.per_node(owner).unwrap_or(0);
     if !world.choice[instance].is_provisional() {
         return None;
     }

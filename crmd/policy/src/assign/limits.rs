@@ -32,16 +32,7 @@ pub(crate) fn prepare(world: &mut Assignment<'_>) {
     }
     world.mark_all(Source::Threshold);
     for rid in world.rscs.ids() {
-        // (What is said of a member alone is about where it is looked for; the group goes where it can.)
-        let group = world.rscs[rid].parent.filter(|&p| world.rscs[p].is_group());
-        let alone = group.is_some_and(|group| !world.choice[group].exclusive_discover);
-        if world.choice[rid].exclusive_discover && !alone {
-            for cand in world.choice[rid].allowed.iter_mut() {
-                if cand.present && cand.discover != Discover::Exclusive {
-                    cand.score = -INF;
-                }
-            }
-        }
+        only_named(world, rid);
         world.mark(rid, Source::Discovery);
         if world.rscs[rid].is_primitive() && !world.rscs[rid].is_managed() {
             // What must not be touched stays, whatever else is said.
@@ -53,6 +44,20 @@ pub(crate) fn prepare(world: &mut Assignment<'_>) {
     }
     not_on_itself(world);
     world.mark_all(Source::NotOnItself);
+}
+
+/// What is looked for on named nodes only runs on no others.
+fn only_named(world: &mut Assignment<'_>, rid: Rid) {
+    // (What is said of a member alone is about where it is looked for; the group goes where it can.)
+    let group = world.rscs[rid].parent.filter(|&p| world.rscs[p].is_group());
+    let alone = group.is_some_and(|group| !world.choice[group].exclusive_discover);
+    if world.choice[rid].exclusive_discover && !alone {
+        for cand in world.choice[rid].allowed.iter_mut() {
+            if cand.present && cand.discover != Discover::Exclusive {
+                cand.score = -INF;
+            }
+        }
+    }
 }
 
 /// Where nodes must be named, the connections that nobody configured may go to any member: it is

@@ -30,26 +30,7 @@ pub(super) fn assign(
         return None;
     }
     world.choice[rid].progress = Progress::Choosing;
-    // What must be comes before what would be nice, so that as much as possible is kept.
-    let dependent = colocate::colocs_as_dependent(world, rid);
-    let primary = colocate::colocs_as_primary(world, rid);
-    for mandatory in [true, false] {
-        let now = |world: &Assignment<'_>, i: usize| {
-            (world.constraints.colocations[i].score.abs() >= INF) == mandatory
-        };
-        for &i in &dependent {
-            if now(world, i) {
-                colocate::follow(world, state, rid, i);
-                world.mark(rid, Source::Colocation(i));
-            }
-        }
-        for &i in &primary {
-            if now(world, i) {
-                colocate::add_dependents(world, state, i, rid);
-                world.mark(rid, Source::WantedBy(i));
-            }
-        }
-    }
+    colocations(world, state, rid);
     if world.choice[rid].next_role == Some(Role::Stopped) {
         world.ban_all(rid);
     } else if !world.rscs[rid].orphan && target_stopped(world, rid) {
@@ -83,6 +64,29 @@ pub(super) fn assign(
     finish(world, state, rid, chosen);
 
     chosen
+}
+
+/// What must be comes before what would be nice, so that as much as possible is kept.
+fn colocations(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid) {
+    let dependent = colocate::colocs_as_dependent(world, rid);
+    let primary = colocate::colocs_as_primary(world, rid);
+    for mandatory in [true, false] {
+        let now = |world: &Assignment<'_>, i: usize| {
+            (world.constraints.colocations[i].score.abs() >= INF) == mandatory
+        };
+        for &i in &dependent {
+            if now(world, i) {
+                colocate::follow(world, state, rid, i);
+                world.mark(rid, Source::Colocation(i));
+            }
+        }
+        for &i in &primary {
+            if now(world, i) {
+                colocate::add_dependents(world, state, i, rid);
+                world.mark(rid, Source::WantedBy(i));
+            }
+        }
+    }
 }
 
 /// The target role, own or of what it is part of.

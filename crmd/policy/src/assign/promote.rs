@@ -106,11 +106,16 @@ pub(crate) fn set_roles(world: &mut Assignment<'_>, state: &mut Assign, clone: R
         state.line(|| line);
     }
     world.ranked.insert(clone, order.iter().map(|&(_, child)| child).collect());
+    promote_best(world, clone, &order);
+}
+
+/// Promotes as many as may be, in this order; the others are unpromoted.
+fn promote_best(world: &mut Assignment<'_>, clone: Rid, order: &[(i32, Rid)]) {
     let (max, node_max) =
         world.rscs[clone].clone_conf().map_or((0, 0), |c| (c.promoted_max, c.promoted_node_max));
     let mut promoted = 0;
     let mut per_node: rustc_hash::FxHashMap<Nid, usize> = rustc_hash::FxHashMap::default();
-    for &(_, child) in &order {
+    for &(_, child) in order {
         let rsc = &world.rscs[child];
         let Some(nid) = world.choice[child].assigned else { continue };
         if promoted >= max {

@@ -56,7 +56,26 @@ pub(super) fn of(world: &Assignment<'_>, rid: Rid) -> Vec<Fact> {
     } else if !rsc.is_managed() {
         reasons.push(unmanaged(world, rid));
     }
-    // Before any choice it was settled that it must not run.
+    limited(world, rid, &mut reasons);
+    if !world.quorum
+        && let Some(policy) = quorum_policy(world.opts.no_quorum)
+    {
+        reasons.push(Reason::NoQuorum { policy: policy.into() });
+    }
+    for need in &world.constraints.tickets {
+        let there = world.tickets.get(&need.ticket).is_some_and(|t| t.granted && !t.standby);
+        if !there && is_within(world, need.rid, rid) {
+            let (constraint, ticket) = (need.id.clone(), need.ticket.clone());
+            reasons.push(Reason::Ticket { constraint, ticket });
+        }
+    }
+    let fact = |reason| Fact { decisive: true, ..Fact::new(reason, None, about) };
+    reasons.into_iter().map(fact).collect()
+}
+
+/// Before any choice it was settled that it must not run.
+fn limited(world: &Assignment<'_>, rid: Rid, reasons: &mut Vec<Reason>) {
+    let rsc = &world.rscs[rid];
     let settled =
         world.choice[rid].next_role == Some(Role::Stopped) && rsc.meta.target_role.is_none();
     match rsc.limit.map(|(_, why)| why) {
@@ -74,20 +93,6 @@ pub(super) fn of(world: &Assignment<'_>, rid: Rid) -> Vec<Fact> {
         }
         _ => {}
     }
-    if !world.quorum
-        && let Some(policy) = quorum_policy(world.opts.no_quorum)
-    {
-        reasons.push(Reason::NoQuorum { policy: policy.into() });
-    }
-    for need in &world.constraints.tickets {
-        let there = world.tickets.get(&need.ticket).is_some_and(|t| t.granted && !t.standby);
-        if !there && is_within(world, need.rid, rid) {
-            let (constraint, ticket) = (need.id.clone(), need.ticket.clone());
-            reasons.push(Reason::Ticket { constraint, ticket });
-        }
-    }
-    let fact = |reason| Fact { decisive: true, ..Fact::new(reason, None, about) };
-    reasons.into_iter().map(fact).collect()
 }
 
 fn is_within(world: &Assignment<'_>, outer: Rid, rid: Rid) -> bool {

@@ -1,7 +1,14 @@
 //! Reasons in words, and the commands that would change them.
 
+use rota_cib::Text;
+
+use super::failure::Failure;
 use super::reason::{Fact, NodeState, Reason};
 use crate::score;
+
+const EXCLUSIVE: &str =
+    "only nodes with resource-discovery=exclusive are allowed, and this is none";
+const OPT_IN: &str = "the cluster is opt-in (symmetric-cluster=false) and nothing allows this node";
 
 /// Who is being explained, and where.
 #[derive(Clone, Copy)]
@@ -40,7 +47,7 @@ pub(super) fn node_words(node: &str, state: NodeState, why: Option<&str>) -> Str
 
 /// A reason in words.
 pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> String {
-    let at = |node: &Option<rota_cib::Text>| match node {
+    let at = |node: &Option<Text>| match node {
         Some(node) if node == about.node => "is here".to_owned(),
         Some(node) => format!("is on {node}"),
         None => "has no node".to_owned(),
@@ -49,20 +56,7 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
     match reason {
         Reason::Node { node, state, why } => node_words(node, *state, why.as_deref()),
         Reason::Location { constraint, resource, manual, rule } => {
-            let verb = if against { "keeps" } else { "wants" };
-            let there = match against {
-                true if about.node.is_empty() => "away",
-                true => "off this node",
-                false => "here",
-            };
-            let of = if resource == about.resource {
-                String::new()
-            } else {
-                format!(" (of {resource})")
-            };
-            let left = if *manual { ", left by 'resource move' or 'resource ban'" } else { "" };
-            let rule = rule.as_ref().map_or_else(String::new, |rule| format!(", where {rule}"));
-            format!("location {constraint}{of} {verb} it {there}{rule}{left}")
+            location(constraint, resource, *manual, rule.as_ref(), against, about)
         }
         Reason::Stickiness => "stickiness: it is active here".into(),
         Reason::Colocation { constraint, with, with_node, score } => {
@@ -73,55 +67,24 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
         Reason::GroupMember { group, with, with_node } => {
             format!("group {group}: must be with {with}, which {}", at(with_node))
         }
-        Reason::WantedBy { constraint, by } => {
-            let wish = if against { "would not come here" } else { "would come here" };
-            let kind = if constraint.starts_with("group ") { "" } else { "colocation " };
-            format!("{kind}{constraint}: {by}, which is to be with it, {wish}")
-        }
+        Reason::WantedBy { constraint, by } => wanted_by(constraint, by, against),
         Reason::Threshold { count, limit, failure, expires } => {
-            let count = match count {
-                c if *c >= score::INF => "it failed fatally".to_owned(),
-                1 => "it failed once".to_owned(),
-                c => format!("it failed {c} times"),
-            };
-            let here = if about.node.is_empty() { "" } else { " here" };
-            let limit = match limit {
-                l if *l >= score::INF => String::from(" (fail count INFINITY)"),
-                l => format!(", migration-threshold is {l}"),
-            };
-            let failure = failure.as_ref().map_or_else(String::new, |f| format!("; {}", f.words()));
-            let expires = expires.map_or_else(String::new, |at| {
-                format!("; forgotten at {}", crate::date::date_text(at))
-            });
-            format!("{count}{here}{limit}{failure}{expires}")
+            threshold(*count, *limit, failure.as_ref(), *expires, about)
         }
         Reason::Failed { failure, consequence } => match failure {
             Some(failure) => format!("{} ({consequence})", failure.words()),
             None => format!("it failed ({consequence})"),
         },
-        Reason::Health { attributes, strategy } => format!(
-            "node health ({strategy}): {}",
-            if attributes.is_empty() { "node-health-base".into() } else { attributes.join(", ") }
-        ),
+        Reason::Health { attributes, strategy } => health(attributes, strategy),
         Reason::NodeScore => "the node's own score".into(),
-        Reason::Exclusive => {
-            "only nodes with resource-discovery=exclusive are allowed, and this is none".into()
-        }
-        Reason::OptIn => {
-            "the cluster is opt-in (symmetric-cluster=false) and nothing allows this node".into()
-        }
-        Reason::Unsuitable => {
-            format!("{} cannot run on a node of this kind", about.resource)
-        }
+        Reason::Exclusive => EXCLUSIVE.into(),
+        Reason::OptIn => OPT_IN.into(),
+        Reason::Unsuitable => format!("{} cannot run on a node of this kind", about.resource),
         Reason::Locked { node } => format!("locked to {node} until it runs there (shutdown-lock)"),
         Reason::Ticket { constraint, ticket } => {
             format!("ticket {ticket} is not granted here (constraint {constraint})")
         }
-        Reason::Utilization { needs, has } => format!(
-            "not enough capacity left: needs {}, the node has {} in all",
-            list(needs),
-            list(has)
-        ),
+        Reason::Utilization { needs, has } => capacity(needs, has),
         Reason::Disabled { by } => format!("it is disabled (target-role=Stopped of {by})"),
         Reason::NotToPromote { by } => {
             format!("it is not to be promoted (target-role=Unpromoted of {by})")
@@ -129,11 +92,7 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
         Reason::StopAll => "everything is stopped (stop-all-resources)".into(),
         Reason::Removed => "it is not configured any more".into(),
         Reason::Unmanaged { by } => format!("it is not managed ({by})"),
-        Reason::Blocked { failure, why } => match failure {
-            Some(failure) if why.is_empty() => format!("blocked: {}", failure.words()),
-            Some(failure) => format!("blocked, for {why}: {}", failure.words()),
-            None => "blocked by a failure".into(),
-        },
+        Reason::Blocked { failure, why } => blocked(failure.as_ref(), why),
         Reason::MultiplyActive { nodes } => format!("it is active on {} at once", list(nodes)),
         Reason::NoQuorum { policy } => format!("there is no quorum (no-quorum-policy={policy})"),
         Reason::CloneNode { clone, limit } => {
@@ -153,16 +112,7 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
         ),
         Reason::Tie { by } => format!("equal scores; {by}"),
         Reason::Better { from, score_from, to, score_to, by } => {
-            if score_from == score_to {
-                let score = score::text(*score_to);
-                return format!("{to} has the same score, {score}, and was taken");
-            }
-            let by = if by.is_empty() { String::new() } else { format!(": {}", by.join("; ")) };
-            format!(
-                "{to} has score {}, {from} only {}{by}",
-                score::text(*score_to),
-                score::text(*score_from)
-            )
+            better((from, *score_from), (to, *score_to), by)
         }
         Reason::NoNode { nodes } if nodes.is_empty() => "there is no node for it".into(),
         Reason::NoNode { nodes } => format!("no node can run it: {}", nodes.join("; ")),
@@ -183,7 +133,7 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
     }
 }
 
-fn list(parts: &[rota_cib::Text]) -> String {
+fn list(parts: &[Text]) -> String {
     if parts.is_empty() { "none".into() } else { parts.join(", ") }
 }
 
@@ -272,4 +222,81 @@ pub(super) fn command(reason: &Reason, score: Option<i32>, about: About<'_>) -> 
         | Reason::Container { .. }
         | Reason::Other { .. } => return None,
     })
+}
+
+fn location(
+    constraint: &str,
+    resource: &str,
+    manual: bool,
+    rule: Option<&Text>,
+    against: bool,
+    about: About<'_>,
+) -> String {
+    let verb = if against { "keeps" } else { "wants" };
+    let there = match against {
+        true if about.node.is_empty() => "away",
+        true => "off this node",
+        false => "here",
+    };
+    let of = if resource == about.resource { String::new() } else { format!(" (of {resource})") };
+    let left = if manual { ", left by 'resource move' or 'resource ban'" } else { "" };
+    let rule = rule.map_or_else(String::new, |rule| format!(", where {rule}"));
+    format!("location {constraint}{of} {verb} it {there}{rule}{left}")
+}
+
+fn threshold(
+    count: i32,
+    limit: i32,
+    failure: Option<&Failure>,
+    expires: Option<i64>,
+    about: About<'_>,
+) -> String {
+    let count = match count {
+        c if c >= score::INF => "it failed fatally".to_owned(),
+        1 => "it failed once".to_owned(),
+        c => format!("it failed {c} times"),
+    };
+    let here = if about.node.is_empty() { "" } else { " here" };
+    let limit = match limit {
+        l if l >= score::INF => String::from(" (fail count INFINITY)"),
+        l => format!(", migration-threshold is {l}"),
+    };
+    let failure = failure.map_or_else(String::new, |f| format!("; {}", f.words()));
+    let expires = expires
+        .map_or_else(String::new, |at| format!("; forgotten at {}", crate::date::date_text(at)));
+    format!("{count}{here}{limit}{failure}{expires}")
+}
+
+fn better((from, score_from): (&str, i32), (to, score_to): (&str, i32), by: &[Text]) -> String {
+    if score_from == score_to {
+        let score = score::text(score_to);
+        return format!("{to} has the same score, {score}, and was taken");
+    }
+    let by = if by.is_empty() { String::new() } else { format!(": {}", by.join("; ")) };
+    format!("{to} has score {}, {from} only {}{by}", score::text(score_to), score::text(score_from))
+}
+
+fn blocked(failure: Option<&Failure>, why: &str) -> String {
+    match failure {
+        Some(failure) if why.is_empty() => format!("blocked: {}", failure.words()),
+        Some(failure) => format!("blocked, for {why}: {}", failure.words()),
+        None => "blocked by a failure".into(),
+    }
+}
+
+fn health(attributes: &[Text], strategy: &str) -> String {
+    format!(
+        "node health ({strategy}): {}",
+        if attributes.is_empty() { "node-health-base".into() } else { attributes.join(", ") }
+    )
+}
+
+fn capacity(needs: &[Text], has: &[Text]) -> String {
+    format!("not enough capacity left: needs {}, the node has {} in all", list(needs), list(has))
+}
+
+fn wanted_by(constraint: &str, by: &str, against: bool) -> String {
+    let wish = if against { "would not come here" } else { "would come here" };
+    let kind = if constraint.starts_with("group ") { "" } else { "colocation " };
+    format!("{kind}{constraint}: {by}, which is to be with it, {wish}")
 }

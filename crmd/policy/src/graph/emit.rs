@@ -10,6 +10,7 @@ use crate::assign::Assignment;
 use crate::graph::circles::Weight;
 use crate::graph::sequence::sequence;
 use crate::model::{Nid, Rid};
+use crate::values::{get, millis};
 
 /// The graph of all that happens.
 pub(crate) fn graph(world: &Assignment<'_>, acts: &Actions) -> Graph {
@@ -230,35 +231,10 @@ fn operation(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> ResourceOp {
     let digests = digests_of(world, acts, rid, act, &name);
     let rsc = &world.rscs[rid];
     let conf = world.conf(rid);
-    let mut meta: Vec<(Text, Text)> = vec![
-        ("CRM_meta_timeout".into(), timeout_ms.to_string().into()),
-        ("CRM_meta_name".into(), name.clone()),
-    ];
-    if act.interval > 0 {
-        meta.push(("CRM_meta_interval".into(), act.interval.to_string().into()));
-        // Whoever else looks after it is to go on with that.
-        if !rsc.is_managed() {
-            meta.push(("CRM_meta_is_managed".into(), "false".into()));
-        }
-    }
-    instance_meta(world, rid, &mut meta);
-    let op =
-        conf.and_then(|c| c.ops.iter().find(|o| o.name == name && o.interval_ms == act.interval));
-    let mut start_delay_ms = 0;
-    if let Some(op) = op {
-        for (n, v) in &op.options {
-            if n == "start-delay" {
-                start_delay_ms = crate::values::millis(v).unwrap_or(0);
-            }
-            if n == "on-fail" || n == "role" {
-                meta.push((format_smolstr!("CRM_meta_{}", n.replace('-', "_")), v.clone()));
-            }
-        }
-    }
+    let meta = meta(world, rid, act, &name, timeout_ms);
+    let options = world.op_conf(rid, &name, act.interval).map(|op| &op.options);
+    let start_delay_ms = options.and_then(|o| millis(get(o, "start-delay")?)).unwrap_or(0);
     let extra = act.extra.as_ref();
-    if let Some(extra) = extra {
-        meta.extend(extra.meta.iter().cloned());
-    }
     let node_name = |n: Option<Nid>| n.map(|n| NodeName(world.nodes[n].name.clone()));
     ResourceOp {
         resource: rsc.history_id.clone(),
@@ -287,4 +263,32 @@ fn operation(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> ResourceOp {
         migrate_source: extra.and_then(|e| node_name(e.source)),
         migrate_target: extra.and_then(|e| node_name(e.target)),
     }
+}
+
+/// What an agent is told beside its parameters.
+fn meta(
+    world: &Assignment<'_>,
+    rid: Rid,
+    act: &Act,
+    name: &Text,
+    timeout_ms: u32,
+) -> Vec<(Text, Text)> {
+    let mut meta: Vec<(Text, Text)> = vec![
+        ("CRM_meta_timeout".into(), timeout_ms.to_string().into()),
+        ("CRM_meta_name".into(), name.clone()),
+    ];
+    if act.interval > 0 {
+        meta.push(("CRM_meta_interval".into(), act.interval.to_string().into()));
+        // Whoever else looks after it is to go on with that.
+        if !world.rscs[rid].is_managed() {
+            meta.push(("CRM_meta_is_managed".into(), "false".into()));
+        }
+    }
+    instance_meta(world, rid, &mut meta);
+    let options = world.op_conf(rid, name, act.interval).into_iter().flat_map(|op| &op.options);
+    for (n, v) in options.filter(|(n, _)| n == "on-fail" || n == "role") {
+        meta.push((format_smolstr!("CRM_meta_{}", n.replace('-', "_")), v.clone()));
+    }
+    meta.extend(act.extra.iter().flat_map(|extra| extra.meta.iter().cloned()));
+    meta
 }

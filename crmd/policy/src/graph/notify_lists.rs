@@ -11,12 +11,11 @@ use rota_transition::{Graph, Task};
 use rustc_hash::FxHashMap;
 use smol_str::format_smolstr;
 
+use super::recovery;
 use crate::act::actions::{Actions, Aid, Verb};
 use crate::assign::Assignment;
 use crate::model::{Discover, Nid, NodeSort, Rid};
 use crate::values::get;
-
-use super::recovery;
 
 /// Hands the lists to the operations of clones that asked for notifications.
 pub(crate) fn add(world: &Assignment<'_>, acts: &Actions, order: &[Aid], graph: &mut Graph) {
@@ -42,29 +41,7 @@ pub(crate) fn add(world: &Assignment<'_>, acts: &Actions, order: &[Aid], graph: 
 fn of(world: &Assignment<'_>, acts: &Actions, clone: Rid) -> Vec<(Text, Text)> {
     let leaves: Vec<Rid> = world.leaves(clone);
     let mut lists = Lists { world, pairs: Vec::new() };
-    let active = |wanted: Option<Role>| -> Vec<(Rid, Nid)> {
-        let mut found = Vec::new();
-        for &leaf in &leaves {
-            let rsc = &world.rscs[leaf];
-            let recovered = recovery::half_done(world, acts, leaf);
-            let role = if recovered.is_some() { Role::Promoted } else { rsc.role };
-            let fits = match wanted {
-                Some(Role::Promoted) => role == Role::Promoted,
-                Some(Role::Unpromoted) => role == Role::Unpromoted,
-                Some(Role::Stopped | Role::Started) | None => role > Role::Stopped,
-            };
-            // One that could not be stopped and was left in peace hears nothing: who is promoted would wait for its
-            // answer. (PostgreSQL: no failover as long as a wreck stood.)
-            let is_deaf = rsc.is_blocked() && rsc.role != Role::Promoted;
-            if fits
-                && !is_deaf
-                && let Some(nid) = rsc.running_on.first().copied().or(recovered)
-            {
-                found.push((leaf, nid));
-            }
-        }
-        found
-    };
+    let active = |wanted| active(world, acts, &leaves, wanted);
     let planned = |verb: Verb| -> Vec<(Rid, Nid)> {
         let of_leaf = |&leaf: &Rid| {
             let all = acts.all(leaf, verb).into_iter().map(|aid| &acts.acts[aid]);
@@ -102,6 +79,36 @@ fn of(world: &Assignment<'_>, acts: &Actions, clone: Rid) -> Vec<(Text, Text)> {
         lists.one("all_hosts", all.iter().map(|&nid| host(world, nid)));
     }
     lists.pairs
+}
+
+/// The instances that have a role, or any, each with its node.
+fn active(
+    world: &Assignment<'_>,
+    acts: &Actions,
+    leaves: &[Rid],
+    wanted: Option<Role>,
+) -> Vec<(Rid, Nid)> {
+    let mut found = Vec::new();
+    for &leaf in leaves {
+        let rsc = &world.rscs[leaf];
+        let recovered = recovery::half_done(world, acts, leaf);
+        let role = if recovered.is_some() { Role::Promoted } else { rsc.role };
+        let fits = match wanted {
+            Some(Role::Promoted) => role == Role::Promoted,
+            Some(Role::Unpromoted) => role == Role::Unpromoted,
+            Some(Role::Stopped | Role::Started) | None => role > Role::Stopped,
+        };
+        // One that could not be stopped and was left in peace hears nothing: who is promoted would wait for its
+        // answer. (PostgreSQL: no failover as long as a wreck stood.)
+        let is_deaf = rsc.is_blocked() && rsc.role != Role::Promoted;
+        if fits
+            && !is_deaf
+            && let Some(nid) = rsc.running_on.first().copied().or(recovered)
+        {
+            found.push((leaf, nid));
+        }
+    }
+    found
 }
 
 /// Whether a clone's instances may be on a node as far as the configuration names nodes at all.

@@ -4,7 +4,7 @@ use rota_cib::Text;
 use rota_cib::status::{NodeState, ResourceHistory};
 
 use crate::model::{Nid, NodeSort, Requires, Rid, World};
-use crate::read::resources::{self, Instance};
+use crate::read::resources::{self, Instance, New};
 
 /// The instance that a history on a node is about; an orphan is made where there is none.
 pub(crate) fn locate(world: &mut World<'_>, nid: Nid, history: &ResourceHistory) -> Rid {
@@ -105,26 +105,24 @@ pub(super) fn make_instance(world: &mut World<'_>, clone: Rid, number: usize) ->
         notify: like.notify,
         promotable: like.promotable,
     };
-    let child = resources::add(
-        world,
-        &like.conf_id,
-        like.kind.clone(),
-        like.prim,
-        Some(clone),
-        like.meta.clone(),
-        instance,
-    );
+    let new = New {
+        id: &like.conf_id,
+        kind: like.kind.clone(),
+        prim: like.prim,
+        parent: Some(clone),
+        meta: like.meta.clone(),
+    };
+    let child = resources::add(world, new, instance);
     for member in like.children {
         let m = world.rscs[member].clone();
-        let made = resources::add(
-            world,
-            &m.conf_id,
-            m.kind.clone(),
-            m.prim,
-            Some(child),
-            m.meta.clone(),
-            instance,
-        );
+        let new = New {
+            id: &m.conf_id,
+            kind: m.kind.clone(),
+            prim: m.prim,
+            parent: Some(child),
+            meta: m.meta.clone(),
+        };
+        let made = resources::add(world, new, instance);
         world.rscs[child].children.push(made);
     }
     resources::mark_orphan(world, child);
@@ -145,6 +143,26 @@ pub(super) fn orphan(world: &mut World<'_>, history: &ResourceHistory, id: &Text
             return rid;
         }
     }
+    let rid = as_recorded(world, history, id);
+    resources::mark_orphan(world, rid);
+    world.top.push(rid);
+    if let Some(configured) = renamed {
+        world.by_id.insert(id.clone(), configured);
+    }
+    if world.conf(rid).is_some_and(crate::model::PrimConf::is_connection) {
+        let name = id.clone();
+        let nid = match world.node_by_name.get(&name) {
+            Some(&nid) => nid,
+            None => crate::read::connection::add_node(world, name.clone(), NodeSort::Remote),
+        };
+        world.nodes[nid].connection = Some(rid);
+        world.rscs[rid].serves = Some(nid);
+    }
+    rid
+}
+
+/// Adds a primitive of which nothing is known but its history.
+fn as_recorded(world: &mut World<'_>, history: &ResourceHistory, id: &Text) -> Rid {
     let class = history.class.clone().unwrap_or_default();
     let conf = crate::model::PrimConf {
         class,
@@ -164,30 +182,14 @@ pub(super) fn orphan(world: &mut World<'_>, history: &ResourceHistory, id: &Text
     let defaults: Vec<_> = world.cib.config.rsc_defaults.iter().collect();
     world.values.collect(&defaults, None, &crate::values::Context::default(), &mut pairs);
     let meta = resources::meta(pairs, &world.opts, fencing, connection, false);
-    let rid = resources::add(
-        world,
+    let new = New {
         id,
-        crate::model::Kind::Primitive,
-        Some(prim),
-        None,
-        std::sync::Arc::new(meta),
-        Instance::default(),
-    );
-    resources::mark_orphan(world, rid);
-    world.top.push(rid);
-    if let Some(configured) = renamed {
-        world.by_id.insert(id.clone(), configured);
-    }
-    if connection {
-        let name = id.clone();
-        let nid = match world.node_by_name.get(&name) {
-            Some(&nid) => nid,
-            None => crate::read::connection::add_node(world, name.clone(), NodeSort::Remote),
-        };
-        world.nodes[nid].connection = Some(rid);
-        world.rscs[rid].serves = Some(nid);
-    }
-    rid
+        kind: crate::model::Kind::Primitive,
+        prim: Some(prim),
+        parent: None,
+        meta: std::sync::Arc::new(meta),
+    };
+    resources::add(world, new, Instance::default())
 }
 
 /// Removed resources that lived inside another: found once all of a node's history is read.

@@ -181,6 +181,8 @@ fn resource_history(
     let mut ops: Vec<&OperationRecord> = history.operations.iter().collect();
     ops.sort_by(|a, b| in_time(a, b));
     let mut reading = Reading {
+        rid,
+        nid,
         role: Role::Stopped,
         on_fail: OnFail::Ignore,
         last_failure: None,

@@ -81,8 +81,6 @@ fn configured(world: &World<'_>, rid: Rid, op: &OperationRecord) -> OnFail {
             && op.interval_ms > 0
             && conf.is_some_and(|conf| conf.role == Some(Role::Promoted));
     let fencing = world.opts.fencing;
-    let is_connection =
-        world.rscs[rid].serves.is_some() && world.conf(rid).is_some_and(|c| c.is_connection());
     // What is not valid for an action is not heard: a service would stay dead for a word.
     let value = match configured.as_deref() {
         Some("block") => Some(OnFail::Block),
@@ -104,30 +102,22 @@ fn configured(world: &World<'_>, rid: Rid, op: &OperationRecord) -> OnFail {
     if task == "stop" && value == Some(OnFail::Stop) {
         return if fencing { OnFail::Fence } else { OnFail::Block };
     }
-    if let Some(value) = value {
-        return value;
-    }
-    if world.rscs[rid].container.is_some() && !is_connection && world.is_guest_filler(rid) {
-        return OnFail::RestartContainer;
-    }
-    if is_connection && task != "stop" && task != "start" {
+    value.unwrap_or_else(|| by_default(world, rid, task))
+}
+
+/// What a failure calls for of which nothing is said.
+fn by_default(world: &World<'_>, rid: Rid, task: &str) -> OnFail {
+    let rsc = &world.rscs[rid];
+    let is_connection = rsc.serves.is_some() && world.conf(rid).is_some_and(|c| c.is_connection());
+    match task {
+        _ if rsc.container.is_some() && !is_connection => OnFail::RestartContainer,
+        "stop" if world.opts.fencing => OnFail::Fence,
+        "stop" => OnFail::Block,
+        _ if rsc.container.is_some() => OnFail::RestartContainer,
         // The connection is lost: the remote node is in an unknown state.
-        let fence_remote = fencing && world.rscs[rid].container.is_none();
-        return if fence_remote {
-            OnFail::ResetRemote
-        } else if world.rscs[rid].container.is_some() {
-            OnFail::RestartContainer
-        } else {
-            OnFail::Recover
-        };
+        _ if is_connection && task != "start" && world.opts.fencing => OnFail::ResetRemote,
+        _ => OnFail::Recover,
     }
-    if is_connection && world.rscs[rid].container.is_some() && task != "stop" {
-        return OnFail::RestartContainer;
-    }
-    if task == "stop" {
-        return if fencing { OnFail::Fence } else { OnFail::Block };
-    }
-    OnFail::Recover
 }
 
 pub(super) fn failure(
@@ -140,25 +130,7 @@ pub(super) fn failure(
 ) {
     let task = op.operation.as_str();
     reading.last_failure = Some((op.operation.clone(), op.interval_ms));
-    let mut severity = on_fail(world, nid, rid, op);
-    if severity == OnFail::Block {
-        let needed = is_needed(world, nid).then_some(Spared::NodeNeeded);
-        reading.spared = spared(world, nid, rid, op).or(needed);
-    }
-    if op.op_status == status::NOT_INSTALLED && severity == OnFail::Ignore {
-        severity = OnFail::Recover;
-    }
-    if reading.on_fail < severity {
-        reading.on_fail = severity;
-        reading.fail_next = match severity {
-            OnFail::Stop => Some(Role::Stopped),
-            OnFail::Demote => Some(Role::Unpromoted),
-            _ => None,
-        };
-        if severity == OnFail::ResetRemote && reconnect_s(world, rid) > 0 {
-            reading.fail_next = Some(Role::Stopped);
-        }
-    }
+    let severity = weigh(world, op, reading);
     // A probe that finds no agent, or no way to run it, finds nothing running.
     let probe_found_nothing = op.is_probe() && matches!(rc, 2 | 5);
     match task {
@@ -200,6 +172,31 @@ pub(super) fn failure(
     if reading.role < Role::Started {
         reading.role = active_role(world, rid);
     }
+}
+
+/// What a failure calls for; the gravest of them is kept.
+fn weigh(world: &World<'_>, op: &OperationRecord, reading: &mut Reading) -> OnFail {
+    let (rid, nid) = (reading.rid, reading.nid);
+    let mut severity = on_fail(world, nid, rid, op);
+    if severity == OnFail::Block {
+        let needed = is_needed(world, nid).then_some(Spared::NodeNeeded);
+        reading.spared = spared(world, nid, rid, op).or(needed);
+    }
+    if op.op_status == status::NOT_INSTALLED && severity == OnFail::Ignore {
+        severity = OnFail::Recover;
+    }
+    if reading.on_fail < severity {
+        reading.on_fail = severity;
+        reading.fail_next = match severity {
+            OnFail::Stop => Some(Role::Stopped),
+            OnFail::Demote => Some(Role::Unpromoted),
+            _ => None,
+        };
+        if severity == OnFail::ResetRemote && reconnect_s(world, rid) > 0 {
+            reading.fail_next = Some(Role::Stopped);
+        }
+    }
+    severity
 }
 
 /// The `reconnect_interval` of a connection in seconds; 0 when there is none.

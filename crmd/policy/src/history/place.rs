@@ -11,7 +11,7 @@ pub(super) fn place(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading
     if reading.role > Role::Stopped && managed {
         lost(world, nid, rid);
     }
-    let role = if left(world, nid) { Role::Stopped } else { reading.role };
+    let role = if world.has_left(nid) { Role::Stopped } else { reading.role };
     let on_fail = in_force(world, nid, rid, reading, role);
     if let Some(next) = reading.fail_next {
         limit(world, rid, next, Limit::Failure);
@@ -67,12 +67,6 @@ fn lost(world: &mut World<'_>, nid: Nid, rid: Rid) {
 fn node_is_reachable_elsewhere(world: &World<'_>, nid: Nid) -> bool {
     let node = &world.nodes[nid];
     node.sort == NodeSort::Remote && node.connection.is_some_and(|c| !world.rscs[c].has_failed())
-}
-
-/// Whether a node left, and is taken at its word, since there is no fencing.
-fn left(world: &World<'_>, nid: Nid) -> bool {
-    let node = &world.nodes[nid];
-    !node.found.online && !node.found.unclean && !world.opts.fencing && !node.is_remote()
 }
 
 /// What failures call for here and now.
@@ -242,10 +236,5 @@ impl World<'_> {
     /// For anonymous instances the whole clone, else the resource itself.
     pub(crate) fn instance_top(&self, rid: Rid) -> Rid {
         if self.rscs[rid].anonymous { self.instance_owner(rid).unwrap_or(rid) } else { rid }
-    }
-
-    /// Whether a resource lives inside a container that is recovered with it.
-    pub(crate) fn is_guest_filler(&self, rid: Rid) -> bool {
-        self.rscs[rid].container.is_some()
     }
 }

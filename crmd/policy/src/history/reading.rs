@@ -4,7 +4,7 @@ use rota_cib::Text;
 use rota_cib::constraint::Role;
 use rota_cib::status::OperationRecord;
 
-use crate::model::{Rid, Spared, World};
+use crate::model::{Nid, Rid, Spared, World};
 
 /// Execution status of a record.
 pub(super) mod status {
@@ -35,6 +35,10 @@ pub(crate) enum OnFail {
 
 /// The state of one resource on one node while its history is read.
 pub(super) struct Reading {
+    /// The resource.
+    pub rid: Rid,
+    /// The node.
+    pub nid: Nid,
     /// What it is as far as the records were read.
     pub role: Role,
     /// The gravest failure that still counts.

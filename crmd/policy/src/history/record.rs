@@ -55,33 +55,18 @@ pub(super) fn record(
         return;
     }
     if op.op_status == status::PENDING {
-        // What has been under way for longer than failures count is no news any more; the node
-        // is asked again, if it can be.
-        let node = &world.nodes[nid];
-        let asked = node.found.online && node.discovery && world.opts.startup_probes;
-        if asked && failure_expired(world, nid, rid, op, op.op_status, op.rc) {
-            return;
-        }
-        // Of what is under way only these say already what the state will be.
-        if matches!(task, "start" | "promote") {
-            known(world, nid, rid);
-        }
-        pending(world, nid, rid, op, reading);
+        under_way(world, op, reading);
         return;
     }
     let wanted = target_rc(op);
     let rc = rota_cib::status::state_of_exit(op.rc);
-    if !world.nodes[nid].found.online
-        && !world.nodes[nid].found.unclean
-        && !world.nodes[nid].is_remote()
-        && !world.opts.fencing
-    {
+    if world.has_left(nid) {
         // The node left in good order: what it ran is gone with it.
         return;
     }
     let (mut result, mut why_role) = (op.op_status, None);
     if result == status::DONE || result == status::ERROR || result == status::NOT_SUPPORTED {
-        (result, why_role) = judge(world, nid, rid, op, rc, wanted);
+        (result, why_role) = judge(world, rid, op, rc, wanted);
     }
     let expired = failure_expired(world, nid, rid, op, result, rc);
     if expired {
@@ -98,6 +83,19 @@ pub(super) fn record(
     if let Some(role) = why_role {
         reading.role = role;
     }
+    conclude(world, op, reading, result, history);
+}
+
+/// What follows from a record that counts, `result` being its status.
+fn conclude(
+    world: &mut World<'_>,
+    op: &OperationRecord,
+    reading: &mut Reading,
+    result: i32,
+    history: &ResourceHistory,
+) {
+    let (rid, nid) = (reading.rid, reading.nid);
+    let (wanted, rc) = (target_rc(op), rota_cib::status::state_of_exit(op.rc));
     // That the agent is missing cannot be ignored.
     let ignored = result != status::DONE && op.op_status != status::NOT_INSTALLED && {
         let severity = on_fail(world, nid, rid, op);
@@ -106,10 +104,10 @@ pub(super) fn record(
     };
     match result {
         _ if ignored => {
-            success(world, nid, rid, op, reading, wanted.unwrap_or(0), history);
+            success(world, op, reading, wanted.unwrap_or(0), history);
             world.rscs[rid].failure_ignored = true;
         }
-        status::DONE => success(world, nid, rid, op, reading, rc, history),
+        status::DONE => success(world, op, reading, rc, history),
         status::NOT_INSTALLED | status::ERROR_HARD | status::ERROR_FATAL => {
             failure(world, nid, rid, op, reading, rc);
             let scope_all = result == status::ERROR_FATAL;
@@ -126,6 +124,23 @@ pub(super) fn record(
     }
 }
 
+/// A record of what has not ended.
+fn under_way(world: &mut World<'_>, op: &OperationRecord, reading: &mut Reading) {
+    let (rid, nid) = (reading.rid, reading.nid);
+    // What has been under way for longer than failures count is no news any more; the node
+    // is asked again, if it can be.
+    let node = &world.nodes[nid];
+    let asked = node.found.online && node.discovery && world.opts.startup_probes;
+    if asked && failure_expired(world, nid, rid, op, op.op_status, op.rc) {
+        return;
+    }
+    // Of what is under way only these say already what the state will be.
+    if matches!(op.operation.as_str(), "start" | "promote") {
+        known(world, nid, rid);
+    }
+    pending(world, nid, rid, op, reading);
+}
+
 /// The state of the resource on this node is known.
 fn known(world: &mut World<'_>, nid: Nid, rid: Rid) {
     if !world.rscs[rid].known_on.contains(&nid) {
@@ -136,7 +151,7 @@ fn known(world: &mut World<'_>, nid: Nid, rid: Rid) {
 /// Exit code against expectation: the status that counts, and a role if the code tells one.
 pub(super) fn judge(
     world: &World<'_>,
-    _nid: Nid,
+
     rid: Rid,
     op: &OperationRecord,
     rc: i32,
@@ -239,13 +254,12 @@ pub(super) fn pending(
 
 pub(super) fn success(
     world: &mut World<'_>,
-    nid: Nid,
-    rid: Rid,
     op: &OperationRecord,
     reading: &mut Reading,
     rc: i32,
     history: &ResourceHistory,
 ) {
+    let (rid, nid) = (reading.rid, reading.nid);
     let mut clears = false;
     reading.promotion_failed = false;
     if rc == 7 {

@@ -141,6 +141,12 @@ impl<'a> World<'a> {
             && rsc.serves.is_none()
     }
 
+    /// Whether a node left, and is taken at its word, since there is no fencing.
+    pub fn has_left(&self, nid: Nid) -> bool {
+        let node = &self.nodes[nid];
+        !node.found.online && !node.found.unclean && !self.opts.fencing && !node.is_remote()
+    }
+
     /// The state of a ticket; one that nobody has heard of is not granted.
     pub fn ticket(&self, name: &str) -> TicketInfo {
         self.tickets.get(name).cloned().unwrap_or_default()

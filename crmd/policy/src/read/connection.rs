@@ -5,7 +5,7 @@ use std::sync::Arc;
 use rota_cib::Text;
 
 use crate::model::{Cand, Discover, Kind, Nid, NodeSort, OpConf, PrimConf, Rid, World};
-use crate::read::resources::{self, Instance};
+use crate::read::resources::{self, Instance, New};
 use crate::values::{Pairs, get};
 
 /// Adds a node that only the status knows of. Nothing is for it that does not name it.
@@ -25,20 +25,7 @@ pub(crate) fn add_node(world: &mut World<'_>, name: Text, sort: NodeSort) -> Nid
 
 /// Ties remote and guest nodes to their connections.
 pub(crate) fn connect(world: &mut World<'_>) {
-    // A replica's inside is for its own instance only.
-    let inside: Vec<(Nid, Option<Rid>)> = world
-        .rscs
-        .iter()
-        .filter_map(|r| r.bundle_conf())
-        .flat_map(|b| b.replicas.iter().filter_map(|r| r.node.map(|n| (n, r.child))))
-        .collect();
-    for (nid, child) in inside {
-        for (rid, rsc) in world.rscs.each_mut() {
-            if Some(rid) != child {
-                rsc.candidates[nid] = Cand { discover: Discover::Never, ..Cand::ABSENT };
-            }
-        }
-    }
+    close_replicas(world);
     for rid in world.rscs.ids() {
         let is_connection = world.conf(rid).is_some_and(PrimConf::is_connection);
         if is_connection
@@ -78,6 +65,23 @@ pub(crate) fn connect(world: &mut World<'_>) {
             world.rscs[rid].container = Some(container);
             world.rscs[container].fillers.push(rid);
             world.implied.push((rid, container));
+        }
+    }
+}
+
+/// A replica's inside is for its own instance only.
+fn close_replicas(world: &mut World<'_>) {
+    let inside: Vec<(Nid, Option<Rid>)> = world
+        .rscs
+        .iter()
+        .filter_map(|r| r.bundle_conf())
+        .flat_map(|b| b.replicas.iter().filter_map(|r| r.node.map(|n| (n, r.child))))
+        .collect();
+    for (nid, child) in inside {
+        for (rid, rsc) in world.rscs.each_mut() {
+            if Some(rid) != child {
+                rsc.candidates[nid] = Cand { discover: Discover::Never, ..Cand::ABSENT };
+            }
         }
     }
 }
@@ -146,15 +150,14 @@ pub(crate) fn connection(world: &mut World<'_>, name: &Text, made: Connection<'_
     });
     let prim = world.prims.len() - 1;
     let meta = resources::meta(made.meta, &world.opts, false, true, false);
-    let rid = resources::add(
-        world,
-        name,
-        Kind::Primitive,
-        Some(prim),
-        made.bundle,
-        Arc::new(meta),
-        Instance::default(),
-    );
+    let new = New {
+        id: name,
+        kind: Kind::Primitive,
+        prim: Some(prim),
+        parent: made.bundle,
+        meta: Arc::new(meta),
+    };
+    let rid = resources::add(world, new, Instance::default());
     world.rscs[rid].container = Some(made.container);
     world.rscs[made.container].fillers.push(rid);
     if made.bundle.is_none() {

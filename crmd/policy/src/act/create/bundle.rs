@@ -2,8 +2,7 @@
 
 use smol_str::format_smolstr;
 
-use crate::act::actions::{Actions, Collect, Verb, blank, edge};
-
+use crate::act::actions::{Actions, Aid, Collect, Verb, blank, edge};
 use crate::act::remote::pairwise;
 use crate::assign::Assignment;
 use crate::model::{BundleConf, Rid};
@@ -34,30 +33,7 @@ pub(super) fn actions(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, conf
             }
         }
         if let Some(clone) = conf.clone {
-            // Coming and going is the containers' business; what is in them follows. The roles
-            // are those of what is inside.
-            let of_containers = matches!(verb, Verb::Start | Verb::Stop);
-            for inner in acts.all(clone, verb) {
-                acts.order(all, inner, edge::ORDER);
-                if !of_containers {
-                    acts.join(all, inner);
-                } else if !acts.acts[inner].members.iter().all(|&m| acts.acts[m].optional) {
-                    acts.acts[all].optional = false;
-                }
-            }
-            for inner in acts.all(clone, done_verb) {
-                acts.order(inner, done, edge::FORCES | edge::QUIET);
-            }
-            if world.rscs[clone].notify {
-                let key = format_smolstr!(
-                    "{}_confirmed-post_notify_{}_0",
-                    world.rscs[clone].id,
-                    done_verb.name()
-                );
-                if let Some(&confirmed) = acts.named.get(&key) {
-                    acts.order(confirmed, done, edge::ORDER);
-                }
-            }
+            inside(world, acts, clone, all, done);
         }
     }
     for (first, then) in [
@@ -66,16 +42,41 @@ pub(super) fn actions(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, conf
         (Verb::Running, Verb::Promote),
         (Verb::Demoted, Verb::Promote),
     ] {
-        for a in acts.all(rid, first) {
-            for b in acts.all(rid, then) {
-                acts.order(a, b, edge::ORDER);
-            }
-        }
+        pairwise(acts, rid, first, rid, then, edge::ORDER);
     }
     for r in &conf.replicas {
         if let Some(ip) = r.ip {
             pairwise(acts, ip, Verb::Start, r.container, Verb::Start, edge::NEEDS | edge::FORCES);
             pairwise(acts, r.container, Verb::Stop, ip, Verb::Stop, edge::WANTS);
+        }
+    }
+}
+
+/// Ties an action of a bundle, and the point after it, to those of the clone inside.
+fn inside(world: &Assignment<'_>, acts: &mut Actions, clone: Rid, all: Aid, done: Aid) {
+    let (verb, done_verb) = (acts.acts[all].verb, acts.acts[done].verb);
+    // Coming and going is the containers' business; what is in them follows. The roles
+    // are those of what is inside.
+    let of_containers = matches!(verb, Verb::Start | Verb::Stop);
+    for inner in acts.all(clone, verb) {
+        acts.order(all, inner, edge::ORDER);
+        if !of_containers {
+            acts.join(all, inner);
+        } else if !acts.acts[inner].members.iter().all(|&m| acts.acts[m].optional) {
+            acts.acts[all].optional = false;
+        }
+    }
+    for inner in acts.all(clone, done_verb) {
+        acts.order(inner, done, edge::FORCES | edge::QUIET);
+    }
+    if world.rscs[clone].notify {
+        let key = format_smolstr!(
+            "{}_confirmed-post_notify_{}_0",
+            world.rscs[clone].id,
+            done_verb.name()
+        );
+        if let Some(&confirmed) = acts.named.get(&key) {
+            acts.order(confirmed, done, edge::ORDER);
         }
     }
 }

@@ -75,30 +75,28 @@ fn judge(world: &Assignment<'_>, act: &mut Act, rid: Rid) {
     if rsc.meta.requires == Requires::Nothing {
         return;
     }
-    if !world.quorum {
-        match world.opts.no_quorum {
-            NoQuorum::Stop | NoQuorum::Fence => {
-                act.runnable = false;
-                act.reason = Some("no quorum".into());
-                act.why_blocked = true;
-            }
-            NoQuorum::Freeze => {
-                // Nothing is begun; what runs is not stopped for a promotion that cannot be.
-                let more = act.verb != Verb::Start
-                    && world.choice[rid].next_role.is_some_and(|r| r > rsc.role);
-                if rsc.running_on.is_empty() || more {
-                    act.runnable = false;
-                    act.reason = Some("quorum freeze".into());
-                    act.why_blocked = true;
-                }
-            }
-            NoQuorum::Demote if !(rsc.promotable && rsc.is_active()) => {
-                act.runnable = false;
-                act.reason = Some("no quorum".into());
-                act.why_blocked = true;
-            }
-            NoQuorum::Ignore | NoQuorum::Demote => {}
+    if !world.quorum
+        && let Some(why) = without_quorum(world, act.verb, rid)
+    {
+        act.runnable = false;
+        act.reason = Some(why.into());
+        act.why_blocked = true;
+    }
+}
+
+/// Why something cannot begin without a quorum, if it cannot.
+fn without_quorum(world: &Assignment<'_>, verb: Verb, rid: Rid) -> Option<&'static str> {
+    let rsc = &world.rscs[rid];
+    match world.opts.no_quorum {
+        NoQuorum::Stop | NoQuorum::Fence => Some("no quorum"),
+        NoQuorum::Freeze => {
+            // Nothing is begun; what runs is not stopped for a promotion that cannot be.
+            let more =
+                verb != Verb::Start && world.choice[rid].next_role.is_some_and(|r| r > rsc.role);
+            (rsc.running_on.is_empty() || more).then_some("quorum freeze")
         }
+        NoQuorum::Demote if !(rsc.promotable && rsc.is_active()) => Some("no quorum"),
+        NoQuorum::Ignore | NoQuorum::Demote => None,
     }
 }
 

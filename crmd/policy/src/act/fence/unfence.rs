@@ -2,9 +2,9 @@
 
 use rota_transition::FenceAction;
 
-use crate::act::actions::{Actions, Extra, Verb, blank, edge};
+use crate::act::actions::{Actions, Aid, Extra, Verb, blank, edge};
 use crate::assign::Assignment;
-use crate::model::{NodeSort, Requires, Rid};
+use crate::model::{Nid, NodeSort, Requires, Rid};
 use crate::values::get;
 
 /// Nodes that a device must let in before anything is looked at or started there.
@@ -37,34 +37,39 @@ pub(super) fn unfence(world: &Assignment<'_>, acts: &mut Actions) {
         act.extra = Some(Box::new(Extra { fence: Some(FenceAction::On), ..Extra::default() }));
         let aid = acts.add(act);
         acts.fences.insert(nid, aid);
-        for other in acts.of_node.get(&nid).cloned().unwrap_or_default() {
-            let Some(rid) = acts.acts[other].rid else { continue };
-            let verb = acts.acts[other].verb;
-            if world.rscs[rid].meta.requires != Requires::Unfencing && !lets_in(world, rid) {
-                continue;
+        before_all(world, acts, nid, aid);
+    }
+}
+
+/// Orders what happens on a node around the action that lets it in, and calls for that if need be.
+fn before_all(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, aid: Aid) {
+    for other in acts.of_node.get(&nid).cloned().unwrap_or_default() {
+        let Some(rid) = acts.acts[other].rid else { continue };
+        let verb = acts.acts[other].verb;
+        if world.rscs[rid].meta.requires != Requires::Unfencing && !lets_in(world, rid) {
+            continue;
+        }
+        let probes = acts.acts[other].extra.as_ref().is_some_and(|e| e.probe);
+        match verb {
+            // What runs there did so without: it goes through it.
+            Verb::Start => {
+                acts.order(aid, other, edge::NEEDS | edge::FORCES | edge::WANTS);
             }
-            let probes = acts.acts[other].extra.as_ref().is_some_and(|e| e.probe);
-            match verb {
-                // What runs there did so without: it goes through it.
-                Verb::Start => {
-                    acts.order(aid, other, edge::NEEDS | edge::FORCES | edge::WANTS);
-                }
-                Verb::Stop if lets_in(world, rid) => {}
-                Verb::Stop => acts.order(other, aid, edge::ORDER),
-                Verb::Monitor if probes => {
-                    acts.order(aid, other, edge::NEEDS | edge::WANTS | edge::QUIET);
-                }
-                // What watches follows the start.
-                Verb::Monitor => acts.order(aid, other, edge::NEEDS | edge::QUIET | edge::VOID),
-                Verb::Promote => acts.order(aid, other, edge::NEEDS | edge::QUIET),
-                _ => continue,
+            Verb::Stop if lets_in(world, rid) => {}
+            Verb::Stop => acts.order(other, aid, edge::ORDER),
+            Verb::Monitor if probes => {
+                acts.order(aid, other, edge::NEEDS | edge::WANTS | edge::QUIET);
             }
-            let wanted = verb == Verb::Start || verb == Verb::Monitor && !acts.acts[other].optional;
-            if wanted && acts.acts[aid].optional {
-                let why = acts.words(world, other, "required by");
-                acts.acts[aid].optional = false;
-                acts.acts[aid].reason = Some(why);
-            }
+            // What watches follows the start.
+            Verb::Monitor => acts.order(aid, other, edge::NEEDS | edge::QUIET | edge::VOID),
+            Verb::Promote => acts.order(aid, other, edge::NEEDS | edge::QUIET),
+            _ => continue,
+        }
+        let wanted = verb == Verb::Start || verb == Verb::Monitor && !acts.acts[other].optional;
+        if wanted && acts.acts[aid].optional {
+            let why = acts.words(world, other, "required by");
+            acts.acts[aid].optional = false;
+            acts.acts[aid].reason = Some(why);
         }
     }
 }

@@ -39,6 +39,32 @@ pub(super) fn container_params(
     }
     let port = control_port(bundle);
     opts.push_str(&format!(" -e PCMK_remote_port={port}"));
+    let points = mounts(bundle, &replica, has_child, &mut opts);
+    ports(bundle, has_child.then_some(&port), address.as_ref(), &mut opts);
+    if let Some(more) = value("options") {
+        opts.push_str(&format!(" {more}"));
+    }
+    opts.push(' ');
+    hosts(bundle, addresses, &mut opts);
+    let mut params: Pairs = vec![
+        ("image".into(), value("image").cloned().unwrap_or_default()),
+        ("allow_pull".into(), "true".into()),
+        ("force_kill".into(), "false".into()),
+        ("reuse".into(), "false".into()),
+        ("run_opts".into(), opts.into()),
+        ("mount_points".into(), points.join(",").into()),
+    ];
+    match (value("run-command"), has_child) {
+        (Some(command), _) => params.push(("run_cmd".into(), command.clone())),
+        (None, true) => params.push(("run_cmd".into(), "/usr/sbin/pacemaker-remoted".into())),
+        (None, false) => {}
+    }
+    params.push(("monitor_cmd".into(), "/bin/true".into()));
+    params
+}
+
+/// Mounts the storage; gives the directories that are the replica's own.
+fn mounts(bundle: &Bundle, replica: &str, has_child: bool, opts: &mut String) -> Vec<String> {
     let mut points: Vec<String> = Vec::new();
     let mut mount = |source: String, target: &str, options: Option<&Text>, own: bool| {
         if own {
@@ -62,6 +88,11 @@ pub(super) fn container_params(
         mount("/etc/pacemaker/authkey".into(), "/etc/pacemaker/authkey", None, false);
         mount(format!("/var/log/pacemaker/bundles/{replica}"), "/var/log", None, true);
     }
+    points
+}
+
+/// Opens the ports, that of the connection among them.
+fn ports(bundle: &Bundle, control: Option<&str>, address: Option<&Text>, opts: &mut String) {
     let mut ports: Vec<(Text, Text)> = Vec::new();
     for mapping in bundle.network.iter().flat_map(|net| &net.ports) {
         let outer = get(mapping, "port").or_else(|| get(mapping, "range"));
@@ -70,22 +101,20 @@ pub(super) fn container_params(
             ports.push((outer.clone(), inner.clone()));
         }
     }
-    if has_child {
-        ports.push((port.as_str().into(), port.as_str().into()));
-    }
+    ports.extend(control.map(|port| (port.into(), port.into())));
     for (outer, inner) in ports {
-        match &address {
+        match address {
             Some(address) => opts.push_str(&format!(" -p {address}:{outer}:{inner}")),
-            None if value("network").is_none_or(|net| net != "host") => {
+            None if get(&bundle.container, "network").is_none_or(|net| net != "host") => {
                 opts.push_str(&format!(" -p {outer}:{inner}"));
             }
             None => {}
         }
     }
-    if let Some(more) = value("options") {
-        opts.push_str(&format!(" {more}"));
-    }
-    opts.push(' ');
+}
+
+/// Tells a replica the addresses of all.
+fn hosts(bundle: &Bundle, addresses: &[Option<Text>], opts: &mut String) {
     let add_hosts = bundle
         .network
         .as_ref()
@@ -99,28 +128,19 @@ pub(super) fn container_params(
             }
         }
     }
-    let mut params: Pairs = vec![
-        ("image".into(), value("image").cloned().unwrap_or_default()),
-        ("allow_pull".into(), "true".into()),
-        ("force_kill".into(), "false".into()),
-        ("reuse".into(), "false".into()),
-        ("run_opts".into(), opts.into()),
-        ("mount_points".into(), points.join(",").into()),
-    ];
-    match (value("run-command"), has_child) {
-        (Some(command), _) => params.push(("run_cmd".into(), command.clone())),
-        (None, true) => params.push(("run_cmd".into(), "/usr/sbin/pacemaker-remoted".into())),
-        (None, false) => {}
-    }
-    params.push(("monitor_cmd".into(), "/bin/true".into()));
-    params
+}
+
+fn count(bundle: &Bundle, name: &str) -> Option<usize> {
+    get(&bundle.container, name).and_then(|v| leading_number(v)).map(|n| n.max(0) as usize)
+}
+
+/// How many replicas may have a promoted instance, as far as the container says.
+pub(super) fn promoted_count(bundle: &Bundle) -> usize {
+    count(bundle, "promoted-max").or_else(|| count(bundle, "masters")).unwrap_or(0)
 }
 
 /// How many replicas a bundle has.
 pub(crate) fn replica_count(bundle: &Bundle) -> usize {
-    let number = |name: &str| {
-        get(&bundle.container, name).and_then(|v| leading_number(v)).map(|n| n.max(0) as usize)
-    };
-    let promoted = number("promoted-max").or_else(|| number("masters")).unwrap_or(0);
-    number("replicas").filter(|n| *n > 0).unwrap_or(promoted.max(1)).min(INSTANCES_MAX)
+    let given = count(bundle, "replicas").filter(|n| *n > 0);
+    given.unwrap_or(promoted_count(bundle).max(1)).min(INSTANCES_MAX)
 }

@@ -6,14 +6,29 @@ use std::sync::Arc;
 use rota_cib::Text;
 use rota_cib::resource::{Bundle, Primitive};
 
-use super::engine::{container_params, control_port, replica_count};
+use super::engine::{container_params, control_port, promoted_count, replica_count};
 use crate::model::{
-    BundleConf, Cand, CloneConf, Discover, Kind, NodeSort, OpConf, PrimConf, Replica, Rid, World,
+    BundleConf, Cand, CloneConf, Discover, Kind, Nid, NodeSort, OpConf, PrimConf, Replica, Rid,
+    World,
 };
 use crate::read::connection::{Connection, add_node, connection};
-use crate::read::resources::{self, Inherited, Instance, Maker};
+use crate::read::resources::{self, Inherited, Instance, Maker, New};
 use crate::score::leading_number;
 use crate::values::{Pairs, boolean, get};
+
+/// What all replicas of a bundle have in common.
+struct Shape<'a> {
+    /// As it is configured.
+    bundle: &'a Bundle,
+    /// Its row.
+    rid: Rid,
+    /// Its meta attributes, which its parts get.
+    pairs: Pairs,
+    /// The clone of what runs inside.
+    clone: Option<Rid>,
+    /// The address of each replica.
+    addresses: Vec<Option<Text>>,
+}
 
 /// Makes the resources of a bundle: per replica a container, perhaps an address, a connection
 /// and an instance of what runs inside.
@@ -23,7 +38,7 @@ pub(crate) fn unpack<'a>(maker: &mut Maker<'_, 'a>, bundle: &'a Bundle) -> Rid {
         |name: &str| value(name).and_then(|v| leading_number(v)).map(|n| n.max(0) as usize);
     let said = maker.said(&bundle.meta, None, &Vec::new(), None);
     let pairs = maker.with_defaults(said.clone(), None);
-    let promoted_max = number("promoted-max").or_else(|| number("masters")).unwrap_or(0);
+    let promoted_max = promoted_count(bundle);
     let max = replica_count(bundle);
     let per_host = number("replicas-per-host").unwrap_or(1).max(1);
     let promotable = get(&pairs, "promotable").is_some_and(|v| boolean(v) == Some(true));
@@ -33,7 +48,7 @@ pub(crate) fn unpack<'a>(maker: &mut Maker<'_, 'a>, bundle: &'a Bundle) -> Rid {
     } else {
         promoted_max
     };
-    let named_promoted = number("promoted-max").or_else(|| number("masters")).unwrap_or(0) > 0;
+
     let meta = Arc::new(resources::meta(pairs.clone(), &maker.world.opts, false, false, false));
     let conf = BundleConf {
         replicas: Vec::new(),
@@ -43,23 +58,20 @@ pub(crate) fn unpack<'a>(maker: &mut Maker<'_, 'a>, bundle: &'a Bundle) -> Rid {
         clone: None,
         image: value("image").cloned().unwrap_or_default(),
     };
-    let rid = maker.add(
-        &bundle.id,
-        Kind::Bundle(Box::new(conf)),
-        None,
-        None,
-        Arc::clone(&meta),
-        Instance::default(),
-    );
-    let clone = bundle.primitive.as_ref().map(|p| {
-        inner_clone(maker, bundle, p, rid, said, (max, per_host, promoted_max), named_promoted)
-    });
-    let addresses: Vec<Option<Text>> = addresses(bundle, max);
-    let mut made = Vec::new();
-    for n in 0..max {
-        let replica = replica(maker, bundle, rid, n, &pairs, clone, &addresses);
-        made.push(replica);
-    }
+    let new = New {
+        id: &bundle.id,
+        kind: Kind::Bundle(Box::new(conf)),
+        prim: None,
+        parent: None,
+        meta: Arc::clone(&meta),
+    };
+    let rid = resources::add(maker.world, new, Instance::default());
+    let clone = bundle
+        .primitive
+        .as_ref()
+        .map(|p| inner_clone(maker, bundle, p, rid, said, (max, per_host, promoted_max)));
+    let shape = Shape { bundle, rid, pairs, clone, addresses: addresses(bundle, max) };
+    let made: Vec<Replica> = (0..max).map(|n| replica(maker.world, &shape, n)).collect();
     if let Kind::Bundle(conf) = &mut maker.world.rscs[rid].kind {
         conf.replicas = made.clone();
         conf.clone = clone;
@@ -100,10 +112,9 @@ fn inner_clone<'a>(
     parent: Rid,
     mut said: Pairs,
     (max, per_host, promoted_max): (usize, usize, usize),
-    named_promoted: bool,
 ) -> Rid {
     let promotable = promoted_max > 0;
-    let name: Text = if named_promoted {
+    let name: Text = if promoted_count(bundle) > 0 {
         format!("{}-master", bundle.id).into()
     } else {
         format!("{}-clone", bundle.id).into()
@@ -135,14 +146,15 @@ fn inner_clone<'a>(
     let own = p.meta.iter().find_map(|s| s.get("notify")).and_then(|v| boolean(v));
     let notify = flag("notify") || own.unwrap_or(false);
     let meta = Arc::new(resources::meta(inner, &maker.world.opts, false, false, true));
-    let rid = maker.add(
-        &name,
-        Kind::Clone(Box::new(conf)),
-        None,
-        Some(parent),
+    let new = New {
+        id: &name,
+        kind: Kind::Clone(Box::new(conf)),
+        prim: None,
+        parent: Some(parent),
         meta,
-        Instance { number: None, unique, notify, promotable },
-    );
+    };
+    let rid =
+        resources::add(maker.world, new, Instance { number: None, unique, notify, promotable });
     let inherited = Inherited { meta: said, params: Vec::new() };
     let prim = maker.conf(p, &inherited);
     maker.world.clone_of.insert(p.id.clone(), rid);
@@ -155,90 +167,58 @@ fn inner_clone<'a>(
 }
 
 /// One replica.
-fn replica<'a>(
-    maker: &mut Maker<'_, 'a>,
-    bundle: &'a Bundle,
-    parent: Rid,
-    n: usize,
-    pairs: &Pairs,
-    clone: Option<Rid>,
-    addresses: &[Option<Text>],
-) -> Replica {
-    let name: Text = format!("{}-{n}", bundle.id).into();
-    let address = addresses.get(n).cloned().flatten();
-    let ip = address.as_ref().map(|a| address_resource(maker, bundle, parent, a, pairs));
-    let params = container_params(bundle, n, clone.is_some(), addresses);
+fn replica(world: &mut World<'_>, shape: &Shape<'_>, n: usize) -> Replica {
+    let bundle = shape.bundle;
+    let ipaddr = shape.addresses.get(n).cloned().flatten();
+    let ip = ipaddr.as_ref().map(|address| address_resource(world, shape, address));
+    let params = container_params(bundle, n, shape.clone.is_some(), &shape.addresses);
     let id: Text = format!("{}-{}-{n}", bundle.id, bundle.engine).into();
-    let container = implicit(
-        maker.world,
-        &id,
-        "heartbeat",
-        &bundle.engine,
-        params,
-        60_000,
-        parent,
-        pairs.clone(),
-    );
-    let child = clone.map(|c| maker.world.rscs[c].children[n]);
-    let mut node = None;
-    let mut remote = None;
-    if child.is_some() {
-        let nid = match maker.world.node_by_name.get(&name) {
-            Some(&nid) => nid,
-            None => add_node(maker.world, name.clone(), NodeSort::Guest),
-        };
-        maker.world.nodes[nid].sort = NodeSort::Guest;
-        maker.world.nodes[nid].found.unclean = false;
-        maker.world.nodes[nid].container = Some(container);
-        node = Some(nid);
-        let params = vec![
-            ("addr".into(), address.clone().unwrap_or_else(|| "#uname".into())),
-            ("port".into(), control_port(bundle).into()),
-        ];
-        let made = Connection {
-            params,
-            meta: pairs.clone(),
-            start_timeout: "20s",
-            container,
-            bundle: Some(parent),
-        };
-        let rid = connection(maker.world, &name, made);
-        maker.world.nodes[nid].connection = Some(rid);
-        maker.world.rscs[rid].serves = Some(nid);
-        // Wherever the container may be there is a way to it.
-        let world = &mut *maker.world;
-        for (cand, node) in world.rscs[rid].candidates.iter_mut().zip(world.nodes.iter()) {
-            if node.sort == NodeSort::Member && !cand.present {
-                *cand = Cand::OPEN;
-            }
-        }
-        remote = Some(rid);
-    }
-    if let Some(child) = child {
-        let world = &mut *maker.world;
-        for cand in world.rscs[child].candidates.iter_mut() {
-            *cand = Cand::ABSENT;
-        }
-        if let Some(nid) = node {
-            world.rscs[child].candidates[nid] =
-                Cand { score: 500, present: true, discover: Discover::Exclusive };
-        }
-        world.rscs[child].container = Some(container);
-        world.rscs[container].fillers.push(child);
-    }
-    if let Some(ip) = ip {
-        maker.world.implied.push((ip, container));
-    }
-    Replica { container, ip, remote, child, node, ipaddr: address }
+    let container = implicit(world, shape, &id, &bundle.engine, params);
+    world.implied.extend(ip.map(|ip| (ip, container)));
+    let Some(child) = shape.clone.map(|clone| world.rscs[clone].children[n]) else {
+        return Replica { container, ip, remote: None, child: None, node: None, ipaddr };
+    };
+    let (nid, remote) = inside(world, shape, n, container);
+    let rsc = &mut world.rscs[child];
+    rsc.candidates = world.nodes.map(|_| Cand::ABSENT);
+    rsc.candidates[nid] = Cand { score: 500, present: true, discover: Discover::Exclusive };
+    rsc.container = Some(container);
+    world.rscs[container].fillers.push(child);
+    Replica { container, ip, remote: Some(remote), child: Some(child), node: Some(nid), ipaddr }
 }
 
-fn address_resource(
-    maker: &mut Maker<'_, '_>,
-    bundle: &Bundle,
-    parent: Rid,
-    address: &Text,
-    pairs: &Pairs,
-) -> Rid {
+/// The node that the container of a replica is, and the connection to it.
+fn inside(world: &mut World<'_>, shape: &Shape<'_>, n: usize, container: Rid) -> (Nid, Rid) {
+    let name: Text = format!("{}-{n}", shape.bundle.id).into();
+    let nid = match world.node_by_name.get(&name) {
+        Some(&nid) => nid,
+        None => add_node(world, name.clone(), NodeSort::Guest),
+    };
+    let address = shape.addresses.get(n).cloned().flatten();
+    let params = vec![
+        ("addr".into(), address.unwrap_or_else(|| "#uname".into())),
+        ("port".into(), control_port(shape.bundle).into()),
+    ];
+    let (meta, bundle) = (shape.pairs.clone(), Some(shape.rid));
+    let made = Connection { params, meta, start_timeout: "20s", container, bundle };
+    let rid = connection(world, &name, made);
+    let node = &mut world.nodes[nid];
+    node.sort = NodeSort::Guest;
+    node.found.unclean = false;
+    node.container = Some(container);
+    node.connection = Some(rid);
+    world.rscs[rid].serves = Some(nid);
+    // Wherever the container may be there is a way to it.
+    for (cand, node) in world.rscs[rid].candidates.iter_mut().zip(world.nodes.iter()) {
+        if node.sort == NodeSort::Member && !cand.present {
+            *cand = Cand::OPEN;
+        }
+    }
+    (nid, rid)
+}
+
+fn address_resource(world: &mut World<'_>, shape: &Shape<'_>, address: &Text) -> Rid {
+    let bundle = shape.bundle;
     let network = bundle.network.as_ref();
     let value = |n: &str| network.and_then(|net| get(&net.attributes, n)).cloned();
     let mut params = vec![("ip".into(), address.clone())];
@@ -247,21 +227,19 @@ fn address_resource(
     }
     params.push(("cidr_netmask".into(), value("host-netmask").unwrap_or_else(|| "32".into())));
     let id: Text = format!("{}-ip-{}", bundle.id, address.replace(':', ".")).into();
-    implicit(maker.world, &id, "heartbeat", "IPaddr2", params, 60_000, parent, pairs.clone())
+    implicit(world, shape, &id, "IPaddr2", params)
 }
 
 /// A primitive that nobody configured but the bundle.
-#[expect(clippy::too_many_arguments, reason = "the parts of an implicit resource")]
 fn implicit(
     world: &mut World<'_>,
+    shape: &Shape<'_>,
     id: &Text,
-    provider: &str,
     agent: &str,
     params: Pairs,
-    interval_ms: u32,
-    parent: Rid,
-    pairs: Pairs,
 ) -> Rid {
+    let (provider, interval_ms) = ("heartbeat", 60_000);
+    let (parent, pairs) = (shape.rid, shape.pairs.clone());
     let mut options = Pairs::new();
     let context = crate::values::Context {
         agent: Some(("ocf", Some(provider), agent)),
@@ -291,13 +269,12 @@ fn implicit(
     });
     let prim = world.prims.len() - 1;
     let meta = resources::meta(pairs, &world.opts, false, false, false);
-    resources::add(
-        world,
+    let new = New {
         id,
-        Kind::Primitive,
-        Some(prim),
-        Some(parent),
-        Arc::new(meta),
-        Instance::default(),
-    )
+        kind: Kind::Primitive,
+        prim: Some(prim),
+        parent: Some(parent),
+        meta: Arc::new(meta),
+    };
+    resources::add(world, new, Instance::default())
 }

@@ -22,11 +22,16 @@ pub(super) fn colocation(world: &mut World<'_>, c: &Colocation) {
         let primaries = expand(world, with);
         for &d in &dependents {
             for &p in &primaries {
-                pair(world, c, d, p, score, c.rsc_role, c.with_rsc_role);
+                pair(world, c, (d, c.rsc_role), (p, c.with_rsc_role), score);
             }
         }
         return;
     }
+    of_sets(world, c, score);
+}
+
+/// Within each set, then from set to set.
+fn of_sets(world: &mut World<'_>, c: &Colocation, score: i32) {
     let sets = spelled(world, &c.sets);
     for set in &sets {
         let score = set.score.unwrap_or(score);
@@ -38,7 +43,7 @@ pub(super) fn colocation(world: &mut World<'_>, c: &Colocation) {
             if set.sequential {
                 for (i, &d) in set.rids.iter().enumerate() {
                     for &p in &set.rids[..i] {
-                        pair(world, c, d, p, score, set.role, set.role);
+                        pair(world, c, (d, set.role), (p, set.role), score);
                     }
                 }
             }
@@ -46,7 +51,7 @@ pub(super) fn colocation(world: &mut World<'_>, c: &Colocation) {
         }
         for two in set.rids.windows(2) {
             let (d, p) = if set.listed { (two[0], two[1]) } else { (two[1], two[0]) };
-            pair(world, c, d, p, score, set.role, set.role);
+            pair(world, c, (d, set.role), (p, set.role), score);
         }
     }
     for two in sets.windows(2) {
@@ -64,7 +69,7 @@ pub(super) fn colocation(world: &mut World<'_>, c: &Colocation) {
         };
         for &d in &dependents {
             for &p in &primaries {
-                pair(world, c, d, p, score, dep.role, pri.role);
+                pair(world, c, (d, dep.role), (p, pri.role), score);
             }
         }
     }
@@ -73,11 +78,9 @@ pub(super) fn colocation(world: &mut World<'_>, c: &Colocation) {
 fn pair(
     world: &mut World<'_>,
     c: &Colocation,
-    dependent: Rid,
-    primary: Rid,
+    (dependent, dependent_role): (Rid, Option<Role>),
+    (primary, primary_role): (Rid, Option<Role>),
     score: i32,
-    dependent_role: Option<Role>,
-    primary_role: Option<Role>,
 ) {
     if dependent == primary {
         return;

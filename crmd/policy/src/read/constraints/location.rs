@@ -22,29 +22,7 @@ pub(super) fn location(world: &mut World<'_>, c: &Location) {
         }
     }
     if let Some(pattern) = &c.rsc_pattern {
-        let (inverted, pattern) = match pattern.strip_prefix('!') {
-            Some(rest) => (true, rest),
-            None => (false, pattern.as_str()),
-        };
-        let regex = match Pattern::new(pattern) {
-            Ok(regex) => regex,
-            // Refused at the door; one that stands there already says so.
-            Err(why) => {
-                let what = format!("constraint {} has no effect: '{pattern}' is no pattern", c.id);
-                return world.warnings.push(format!("{what}: {why}"));
-            }
-        };
-        for rid in world.rscs.ids() {
-            // Patterns are for what stands by itself: "all but this group" is not about its members.
-            if world.rscs[rid].orphan || world.rscs[rid].parent.is_some() {
-                continue;
-            }
-            match regex.find(&world.rscs[rid].id.clone()) {
-                Some(groups) if !inverted => locate(world, c, rid, c.role, &groups, None),
-                None if inverted => locate(world, c, rid, c.role, &[], None),
-                Some(_) | None => {}
-            }
-        }
+        by_pattern(world, c, pattern);
     }
     for set in &c.sets {
         let set = resolve(&c.sets, set, world.cib);
@@ -59,6 +37,32 @@ pub(super) fn location(world: &mut World<'_>, c: &Location) {
                     set.score.map(rota_cib::Score::value),
                 );
             }
+        }
+    }
+}
+
+fn by_pattern(world: &mut World<'_>, c: &Location, pattern: &Text) {
+    let (inverted, pattern) = match pattern.strip_prefix('!') {
+        Some(rest) => (true, rest),
+        None => (false, pattern.as_str()),
+    };
+    let regex = match Pattern::new(pattern) {
+        Ok(regex) => regex,
+        // Refused at the door; one that stands there already says so.
+        Err(why) => {
+            let what = format!("constraint {} has no effect: '{pattern}' is no pattern", c.id);
+            return world.warnings.push(format!("{what}: {why}"));
+        }
+    };
+    for rid in world.rscs.ids() {
+        // Patterns are for what stands by itself: "all but this group" is not about its members.
+        if world.rscs[rid].orphan || world.rscs[rid].parent.is_some() {
+            continue;
+        }
+        match regex.find(&world.rscs[rid].id.clone()) {
+            Some(groups) if !inverted => locate(world, c, rid, c.role, &groups, None),
+            None if inverted => locate(world, c, rid, c.role, &[], None),
+            Some(_) | None => {}
         }
     }
 }

@@ -39,26 +39,36 @@ fn simple_order(world: &mut World<'_>, c: &Order, kind: OrderKind, symmetrical: 
     let then_action = c.then_action.as_deref().and_then(action).unwrap_or(first_action);
     let firsts = expand(world, first);
     let thens = expand(world, then);
-    let require_all = c.require_all.unwrap_or(true);
+    let how = Strictness { kind, symmetrical, require_all: c.require_all.unwrap_or(true) };
     for &f in &firsts {
         for &t in &thens {
-            push(world, c, f, first_action, t, then_action, kind, symmetrical, require_all);
+            push(world, c, (f, first_action), (t, then_action), how);
         }
     }
 }
 
-#[expect(clippy::too_many_arguments, reason = "an order has that many parts")]
+/// A resource and what it does.
+type End = (Rid, &'static str);
+
+/// How strict an order is.
+#[derive(Clone, Copy)]
+struct Strictness {
+    /// See [`OrderC::kind`].
+    kind: OrderKind,
+    /// Whether its opposite holds as well.
+    symmetrical: bool,
+    /// See [`OrderC::require_all`].
+    require_all: bool,
+}
+
 fn push(
     world: &mut World<'_>,
     c: &Order,
-    first: Rid,
-    first_action: &'static str,
-    then: Rid,
-    then_action: &'static str,
-    kind: OrderKind,
-    symmetrical: bool,
-    require_all: bool,
+    (first, first_action): End,
+    (then, then_action): End,
+    how: Strictness,
 ) {
+    let Strictness { kind, symmetrical, require_all } = how;
     if first == then && first_action == then_action {
         return;
     }
@@ -100,6 +110,7 @@ fn push(
 /// listed before it, whether the set says that it is a sequence or not.
 fn inside_set(world: &mut World<'_>, c: &Order, set: &Set, kind: OrderKind, symmetrical: bool) {
     let act = set.action.unwrap_or("start");
+    let how = Strictness { kind, symmetrical, require_all: true };
     let serial = kind == OrderKind::Serialize;
     if !set.sequential && !serial {
         return;
@@ -107,7 +118,7 @@ fn inside_set(world: &mut World<'_>, c: &Order, set: &Set, kind: OrderKind, symm
     for (i, &then) in set.rids.iter().enumerate() {
         let before = if serial { 0 } else { i.saturating_sub(1) };
         for &first in &set.rids[before..i] {
-            push(world, c, first, act, then, act, kind, symmetrical, true);
+            push(world, c, (first, act), (then, act), how);
         }
     }
 }
@@ -125,9 +136,10 @@ fn between_sets(
     let first_action = before.action.unwrap_or("start");
     let then_action = after.action.unwrap_or(first_action);
     if before.require_all {
+        let how = Strictness { kind, symmetrical, require_all: true };
         for &f in &before.rids {
             for &t in &after.rids {
-                push(world, c, f, first_action, t, then_action, kind, symmetrical, true);
+                push(world, c, (f, first_action), (t, then_action), how);
             }
         }
         return;

@@ -52,6 +52,11 @@ pub(crate) fn attributes<'a>(
     for (name, value) in &node.transient {
         node.attributes.insert(name.clone(), value.clone());
     }
+    built_in(node, cib);
+}
+
+/// The attributes that every node has.
+fn built_in(node: &mut Node, cib: &Cib) {
     node.attributes.insert("#uname".into(), node.name.clone());
     node.attributes.insert("#id".into(), node.id.clone());
     node.attributes.insert(

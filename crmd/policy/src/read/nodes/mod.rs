@@ -68,6 +68,26 @@ pub(crate) fn unpack<'a>(cib: &'a Cib, opts: &Properties, values: &Values<'a>) -
         node.base_score = conf.score.map_or(0, rota_cib::Score::value);
         nodes.push(node);
     }
+    add_remote(&mut nodes, cib, opts, values);
+    nodes.sort_by(|a, b| by_name(&a.name, &b.name));
+    let states: FxHashMap<&str, &NodeState> =
+        cib.status.nodes.iter().map(|state| (state.id.as_str(), state)).collect();
+    let by_uname: FxHashMap<&str, &NodeState> =
+        cib.status.nodes.iter().map(|state| (state.uname.as_str(), state)).collect();
+    let confs: FxHashMap<&str, &rota_cib::node::Node> =
+        cib.config.nodes.iter().map(|conf| (conf.uname.as_str(), conf)).collect();
+    for node in &mut nodes {
+        let conf = confs.get(node.name.as_str()).copied();
+        let state =
+            states.get(node.id.as_str()).or_else(|| by_uname.get(node.name.as_str())).copied();
+        attributes(node, cib, conf, state, values);
+        settle(node, state, opts, values);
+    }
+    nodes.into_iter().collect()
+}
+
+/// Adds the nodes that resources bring along.
+fn add_remote<'a>(nodes: &mut Vec<Node>, cib: &'a Cib, opts: &Properties, values: &Values<'a>) {
     for (name, guest) in remote_names(cib, values) {
         if let Some(node) = nodes.iter_mut().find(|node| node.name == name) {
             // Configured as a node as well: keep its attributes.
@@ -99,21 +119,6 @@ pub(crate) fn unpack<'a>(cib: &'a Cib, opts: &Properties, values: &Values<'a>) -
             }
         }
     }
-    nodes.sort_by(|a, b| by_name(&a.name, &b.name));
-    let states: FxHashMap<&str, &NodeState> =
-        cib.status.nodes.iter().map(|state| (state.id.as_str(), state)).collect();
-    let by_uname: FxHashMap<&str, &NodeState> =
-        cib.status.nodes.iter().map(|state| (state.uname.as_str(), state)).collect();
-    let confs: FxHashMap<&str, &rota_cib::node::Node> =
-        cib.config.nodes.iter().map(|conf| (conf.uname.as_str(), conf)).collect();
-    for node in &mut nodes {
-        let conf = confs.get(node.name.as_str()).copied();
-        let state =
-            states.get(node.id.as_str()).or_else(|| by_uname.get(node.name.as_str())).copied();
-        attributes(node, cib, conf, state, values);
-        settle(node, state, opts, values);
-    }
-    nodes.into_iter().collect()
 }
 
 /// A node of which nothing is known.

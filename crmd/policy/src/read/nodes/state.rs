@@ -77,9 +77,7 @@ pub(super) fn member_state(
         node.found.shutdown = at != 0;
         node.shutdown_at = (at > 0).then_some(at);
     }
-    let terminate = node.attributes.get("terminate").is_some_and(|value| {
-        boolean(value).unwrap_or_else(|| leading_number(value).unwrap_or(0) > 0)
-    });
+
     let in_cluster = member.unwrap_or(0) > 0;
     if !opts.fencing {
         if in_cluster && peer > 0 {
@@ -88,13 +86,46 @@ pub(super) fn member_state(
             node.found.online = true;
             node.pending = !joined;
         } else if in_cluster && !node.found.shutdown && expected_up {
-            node.found.fence_reason = Some("peer is unexpectedly down".into());
-            node.found.unclean = true;
+            node.found.condemn("peer is unexpectedly down");
         }
         return;
     }
     node.found.online = if node.found.shutdown { peer > 0 } else { in_cluster };
-    let complaint = if node.found.shutdown {
+    let complaint = complaint(node, state, member, peer);
+    // Who is said to have joined, but has no process that could be told anything, is only on its
+    // way, too.
+    let ready = joined && peer > 0;
+    if complaint.is_none() && (in_cluster || peer > 0) && !ready && !node.found.shutdown {
+        if opts.node_pending_timeout_s > 0
+            && peer <= 0
+            && let Some(since) = member.filter(|at| *at > 1)
+        {
+            let until = since.saturating_add(opts.node_pending_timeout_s);
+            if values.now >= until {
+                return node.found.condemn("peer pending timed out on joining the process group");
+            }
+            values.wake_at(until);
+        }
+        node.pending = true;
+        node.found.online = true;
+    }
+    if let Some(complaint) = complaint {
+        node.found.condemn(complaint);
+    }
+}
+
+/// Why a member is to be fenced, if it is; `member` and `peer` are since when it and its process are there.
+fn complaint(
+    node: &Node,
+    state: &NodeState,
+    member: Option<i64>,
+    peer: i64,
+) -> Option<&'static str> {
+    let terminate = node.attributes.get("terminate").is_some_and(|value| {
+        boolean(value).unwrap_or_else(|| leading_number(value).unwrap_or(0) > 0)
+    });
+    let in_cluster = member.unwrap_or(0) > 0;
+    if node.found.shutdown {
         None
     } else if member.is_none() {
         Some("peer has not been seen by the cluster")
@@ -104,37 +135,12 @@ pub(super) fn member_state(
         && (in_cluster || peer > 0 || state.join.as_deref().is_some_and(|j| j != "down"))
     {
         Some("fencing was requested")
-    } else if expected_up && !in_cluster {
+    } else if node.expected_up && !in_cluster {
         Some("peer is no longer part of the cluster")
-    } else if expected_up && peer <= 0 {
+    } else if node.expected_up && peer <= 0 {
         Some("peer process is no longer available")
     } else {
         None
-    };
-    // Who is said to have joined, but has no process that could be told anything, is only on its
-    // way, too.
-    let ready = joined && peer > 0;
-    if complaint.is_none() && (in_cluster || peer > 0) && !ready && !node.found.shutdown {
-        let waited = values.now - member.unwrap_or(0);
-        if opts.node_pending_timeout_s > 0
-            && peer <= 0
-            && member.unwrap_or(0) > 1
-            && waited >= opts.node_pending_timeout_s
-        {
-            node.found.fence_reason =
-                Some("peer pending timed out on joining the process group".into());
-            node.found.unclean = true;
-            return;
-        }
-        if opts.node_pending_timeout_s > 0 && peer <= 0 && member.unwrap_or(0) > 1 {
-            values.wake_at(member.unwrap_or(0).saturating_add(opts.node_pending_timeout_s));
-        }
-        node.pending = true;
-        node.found.online = true;
-    }
-    if let Some(complaint) = complaint {
-        node.found.fence_reason = Some(complaint.into());
-        node.found.unclean = true;
     }
 }
 

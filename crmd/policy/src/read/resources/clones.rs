@@ -7,7 +7,7 @@ use rota_cib::Text;
 use rota_cib::resource::{AgentClass, CloneChild, Primitive};
 
 use super::{Inherited, Instance, Maker};
-use super::{mark_orphan, meta};
+use super::{New, add, mark_orphan, meta};
 use crate::model::{CloneConf, Kind, Node, NodeSort, Rid};
 use crate::score;
 use crate::values::{Pairs, boolean, get};
@@ -28,48 +28,15 @@ impl<'a> Maker<'_, 'a> {
     pub fn clone_set(&mut self, c: &'a rota_cib::resource::Clone_) -> Rid {
         let said = self.said(&c.meta, None, &Pairs::new(), None);
         let pairs = self.with_defaults(said.clone(), None);
-        let flag = |name: &str| get(&pairs, name).and_then(|v| boolean(v));
-        let number = |names: &[&str]| {
-            names
-                .iter()
-                .find_map(|n| get(&pairs, n))
-                .and_then(|v| score::parse(v))
-                .map(|n| n.max(0) as usize)
-        };
-        let promotable = c.written_as_master || flag("promotable").unwrap_or(false);
-        let per_node = number(&["clone-node-max"]).unwrap_or(1);
-        // "Pacemaker Explained", "Clone Options": by default true where a node may have several.
-        let wants_unique = flag("globally-unique").unwrap_or(per_node > 1);
-        let unique = wants_unique && !self.has_plain_service(&c.child);
-        let members = self.known_nodes().max(1);
-        // Those that cannot be told apart after all are one a node at most.
-        let most = if wants_unique && !unique { members } else { INSTANCES_MAX };
-        let max = number(&["clone-max"]).unwrap_or(members).min(most);
-        let conf = CloneConf {
-            max,
-            node_max: if unique { per_node } else { per_node.min(1) },
-            promoted_max: if promotable {
-                number(&["promoted-max", "master-max"]).unwrap_or(1)
-            } else {
-                0
-            },
-            promoted_node_max: if promotable {
-                number(&["promoted-node-max", "master-node-max"]).unwrap_or(1)
-            } else {
-                0
-            },
-            promotable,
-            unique,
-            wants_unique,
-            ordered: flag("ordered").unwrap_or(false),
-            interleave: flag("interleave").unwrap_or(false),
-            min: number(&["clone-min"]).unwrap_or(0),
-        };
-        let notify = flag("notify").unwrap_or(false);
+        let conf = self.clone_conf(c, &pairs);
+        let CloneConf { max, unique, promotable, .. } = conf;
+        let notify = get(&pairs, "notify").and_then(|v| boolean(v)).unwrap_or(false);
         let inherited = Inherited { meta: said, params: vec![c.parameters.iter().collect()] };
         let meta = Arc::new(meta(pairs, &self.world.opts, false, false, true));
         let whole = Instance { number: None, unique, notify, promotable };
-        let rid = self.add(&c.id, Kind::Clone(Box::new(conf)), None, None, meta, whole);
+        let new =
+            New { id: &c.id, kind: Kind::Clone(Box::new(conf)), prim: None, parent: None, meta };
+        let rid = add(self.world, new, whole);
         let prims = match &c.child {
             CloneChild::Primitive(p) => vec![self.conf(p, &inherited)],
             CloneChild::Group(g) => self.group_confs(g, &inherited),
@@ -99,6 +66,47 @@ impl<'a> Maker<'_, 'a> {
             self.world.rscs[rid].children.push(child);
         }
         rid
+    }
+
+    /// The options of a clone, from its meta attributes.
+    fn clone_conf(&self, c: &rota_cib::resource::Clone_, pairs: &Pairs) -> CloneConf {
+        let flag = |name: &str| get(pairs, name).and_then(|v| boolean(v));
+        let number = |names: &[&str]| {
+            names
+                .iter()
+                .find_map(|n| get(pairs, n))
+                .and_then(|v| score::parse(v))
+                .map(|n| n.max(0) as usize)
+        };
+        let promotable = c.written_as_master || flag("promotable").unwrap_or(false);
+        let per_node = number(&["clone-node-max"]).unwrap_or(1);
+        // "Pacemaker Explained", "Clone Options": by default true where a node may have several.
+        let wants_unique = flag("globally-unique").unwrap_or(per_node > 1);
+        let unique = wants_unique && !self.has_plain_service(&c.child);
+        let members = self.known_nodes().max(1);
+        // Those that cannot be told apart after all are one a node at most.
+        let most = if wants_unique && !unique { members } else { INSTANCES_MAX };
+        let max = number(&["clone-max"]).unwrap_or(members).min(most);
+        CloneConf {
+            max,
+            node_max: if unique { per_node } else { per_node.min(1) },
+            promoted_max: if promotable {
+                number(&["promoted-max", "master-max"]).unwrap_or(1)
+            } else {
+                0
+            },
+            promoted_node_max: if promotable {
+                number(&["promoted-node-max", "master-node-max"]).unwrap_or(1)
+            } else {
+                0
+            },
+            promotable,
+            unique,
+            wants_unique,
+            ordered: flag("ordered").unwrap_or(false),
+            interleave: flag("interleave").unwrap_or(false),
+            min: number(&["clone-min"]).unwrap_or(0),
+        }
     }
 
     /// Whether a service is cloned whose class cannot tell instances apart.

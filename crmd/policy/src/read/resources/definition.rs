@@ -19,15 +19,7 @@ impl<'a> Maker<'_, 'a> {
             self.world.templates.entry(template.clone()).or_default().push(p.id.clone());
         }
         let class = p.class.as_ref().or(template.and_then(|t| t.class.as_ref()));
-        let class: Text = match class {
-            Some(AgentClass::Ocf) => "ocf".into(),
-            Some(AgentClass::Systemd) => "systemd".into(),
-            Some(AgentClass::Lsb) => "lsb".into(),
-            Some(AgentClass::Service) => "service".into(),
-            Some(AgentClass::Stonith) => "stonith".into(),
-            Some(AgentClass::Other(other)) => other.clone(),
-            None => "".into(),
-        };
+        let class: Text = class.map_or("", AgentClass::as_str).into();
         let provider = p.provider.clone().or(template.and_then(|t| t.provider.clone()));
         let agent = p.agent.clone().or(template.and_then(|t| t.agent.clone())).unwrap_or_default();
         // The last one counts: its own, else those of the template.
@@ -57,15 +49,27 @@ impl<'a> Maker<'_, 'a> {
             params_by_node,
             params_cache: std::cell::OnceCell::new(),
         };
+        conf.ops = self.all_operations(&conf, p, template);
+        self.world.prims.push(conf);
+        self.world.prims.len() - 1
+    }
+
+    /// Its own operations, then those of its template.
+    fn all_operations(
+        &self,
+        conf: &PrimConf<'a>,
+        p: &'a Primitive,
+        template: Option<&'a Primitive>,
+    ) -> Vec<OpConf<'a>> {
         let mut ops: Vec<OpConf<'a>> = Vec::new();
         for source in self.operations(p) {
-            add(&mut ops, self.operation(&conf, source));
+            add(&mut ops, self.operation(conf, source));
         }
         // Of a template's operations those of another name or role are taken over.
         let own = ops.len();
         let shown = |op: &OpConf<'_>| op.role.unwrap_or(Role::Started);
         for source in template.map(|t| self.operations(t)).unwrap_or_default() {
-            let op = self.operation(&conf, source);
+            let op = self.operation(conf, source);
             let known = |o: &OpConf<'_>| {
                 o.name == op.name && (shown(o) == shown(&op) || o.interval_ms == op.interval_ms)
             };
@@ -73,9 +77,7 @@ impl<'a> Maker<'_, 'a> {
                 add(&mut ops, op);
             }
         }
-        conf.ops = ops;
-        self.world.prims.push(conf);
-        self.world.prims.len() - 1
+        ops
     }
 
     pub(super) fn operations(&self, p: &'a Primitive) -> Vec<&'a Operation> {

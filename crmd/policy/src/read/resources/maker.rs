@@ -2,14 +2,13 @@
 
 use std::sync::Arc;
 
-use rota_cib::Text;
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::{Group, Primitive};
 use rustc_hash::FxHashMap;
 
 use super::meta::meta;
-use super::table::{Instance, add};
-use crate::model::{Kind, Meta, Rid, World};
+use super::table::{Instance, New, add};
+use crate::model::{Kind, Rid, World};
 use crate::values::{Context, Pairs, boolean, get};
 
 /// What an element hands down to those inside.
@@ -45,7 +44,14 @@ impl<'a> Maker<'_, 'a> {
         let pairs = self.with_defaults(said, Some(agent));
         let (fencing, connection) = (conf.is_fencing(), conf.is_connection());
         let meta = meta(pairs, &self.world.opts, fencing, connection, instance.number.is_some());
-        self.add(&p.id, Kind::Primitive, Some(prim), parent, Arc::new(meta), instance)
+        let new = New {
+            id: &p.id,
+            kind: Kind::Primitive,
+            prim: Some(prim),
+            parent,
+            meta: Arc::new(meta),
+        };
+        add(self.world, new, instance)
     }
 
     pub fn group_confs(&mut self, g: &'a Group, inherited: &Inherited<'a>) -> Vec<usize> {
@@ -70,25 +76,14 @@ impl<'a> Maker<'_, 'a> {
         let flag = |name: &str| get(&pairs, name).and_then(|v| boolean(v)).unwrap_or(true);
         let kind = Kind::Group { ordered: flag("ordered"), colocated: flag("collocated") };
         let meta = Arc::new(meta(pairs, &self.world.opts, false, false, instance.number.is_some()));
-        let rid = self.add(&g.id, kind, None, parent, meta, instance);
+        let new = New { id: &g.id, kind, prim: None, parent, meta };
+        let rid = add(self.world, new, instance);
         let inner = Inherited { meta: handed, params: Vec::new() };
         for (member, &prim) in g.members.iter().zip(prims) {
             let child = self.primitive(member, prim, Some(rid), &inner, instance);
             self.world.rscs[rid].children.push(child);
         }
         rid
-    }
-
-    pub fn add(
-        &mut self,
-        id: &Text,
-        kind: Kind,
-        prim: Option<usize>,
-        parent: Option<Rid>,
-        meta: Arc<Meta>,
-        instance: Instance,
-    ) -> Rid {
-        add(self.world, id, kind, prim, parent, meta, instance)
     }
 }
 

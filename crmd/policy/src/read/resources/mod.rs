@@ -9,4 +9,4 @@ mod table;
 pub(crate) use self::clones::INSTANCES_MAX;
 pub(crate) use self::maker::{Inherited, Maker};
 pub(crate) use self::meta::{discover, meta};
-pub(crate) use self::table::{Instance, add, mark_orphan};
+pub(crate) use self::table::{Instance, New, add, mark_orphan};

@@ -20,16 +20,23 @@ pub(crate) fn mark_orphan(world: &mut World<'_>, rid: Rid) {
     }
 }
 
+/// What a resource is, before it has a row.
+pub(crate) struct New<'t> {
+    /// Its configured name.
+    pub id: &'t Text,
+    /// What it is made of.
+    pub kind: Kind,
+    /// Its definition in `World::prims`, if it is a primitive.
+    pub prim: Option<usize>,
+    /// What it is part of.
+    pub parent: Option<Rid>,
+    /// Its meta attributes.
+    pub meta: Arc<Meta>,
+}
+
 /// Adds a resource to the tables.
-pub(crate) fn add(
-    world: &mut World<'_>,
-    id: &Text,
-    kind: Kind,
-    prim: Option<usize>,
-    parent: Option<Rid>,
-    meta: Arc<Meta>,
-    instance: Instance,
-) -> Rid {
+pub(crate) fn add(world: &mut World<'_>, new: New<'_>, instance: Instance) -> Rid {
+    let New { id, kind, prim, parent, meta } = new;
     let rid = world.rscs.next_id();
     let name = match instance.number {
         Some(n) => format_smolstr!("{id}:{n}"),
