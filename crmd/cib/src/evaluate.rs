@@ -327,7 +327,17 @@ pub fn resolve<'a>(
     first: Option<&str>,
     context: &RuleContext<'a>,
 ) -> Resolved<'a> {
-    let mut found: Vec<&NvSet> = sets.iter().rev().filter_map(|s| context.index.set(s)).collect();
+    resolve_among(sets, first, context)
+}
+
+/// The same as [`resolve`], of sets that stand in several places.
+pub fn resolve_among<'a>(
+    sets: impl IntoIterator<Item = &'a NvSet, IntoIter: DoubleEndedIterator>,
+    first: Option<&str>,
+    context: &RuleContext<'a>,
+) -> Resolved<'a> {
+    let mut found: Vec<&NvSet> =
+        sets.into_iter().rev().filter_map(|s| context.index.set(s)).collect();
     found.sort_by_key(|set| {
         let is_first = first.is_some() && set.id.as_deref() == first;
         (!is_first, -set.score.unwrap_or(Score::ZERO).value())

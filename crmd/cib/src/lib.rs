@@ -37,6 +37,7 @@ mod shared;
 pub mod status;
 pub mod status_words;
 pub mod tag;
+mod typed;
 pub mod validate;
 pub mod value;
 pub mod walk;

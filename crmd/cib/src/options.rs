@@ -7,6 +7,7 @@ mod cluster;
 mod fence;
 mod resource;
 
+pub use crate::typed::*;
 use crate::value::is_tidy_duration;
 pub use crate::value::{parse_bool, parse_duration, parse_score};
 pub use cluster::CLUSTER;

@@ -19,22 +19,6 @@ pub(crate) fn parse(text: &str) -> Option<i32> {
     rota_cib::value::lenient_score(text).map(rota_cib::Score::value)
 }
 
-/// The whole number at the start of a text, as C's `atoi` family reads it.
-pub(crate) fn leading_number(text: &str) -> Option<i64> {
-    let text = text.trim_start();
-    let (negative, digits) = match text.as_bytes().first() {
-        Some(b'-') => (true, &text[1..]),
-        Some(b'+') => (false, &text[1..]),
-        _ => (false, text),
-    };
-    let end = digits.bytes().position(|b| !b.is_ascii_digit()).unwrap_or(digits.len());
-    if end == 0 {
-        return None;
-    }
-    let value = digits[..end].parse::<i64>().unwrap_or(i64::MAX);
-    Some(if negative { -value } else { value })
-}
-
 /// The score for people: INFINITY in words.
 pub(crate) fn text(score: i32) -> String {
     match score {

@@ -2,12 +2,11 @@
 
 use std::time::Duration;
 
-use rota_cib::evaluate::{AgentName, RuleContext};
+use rota_cib::evaluate::{AgentName, RuleContext, resolve_among};
 use rota_cib::index::Index;
 use rota_cib::nvset::NvSet;
 use rota_cib::rule::Rule;
 
-use crate::model::Condition;
 pub(crate) use rota_cib::value::parse_bool as boolean;
 use rota_cib::value::{parse_duration, parse_limit};
 use rota_cib::zone::Zone;
@@ -33,7 +32,8 @@ pub(crate) fn limit_millis(text: &str) -> Option<u64> {
     parse_limit(text).map(whole_millis)
 }
 
-fn whole_millis(length: std::time::Duration) -> u64 {
+/// A length of time in milliseconds.
+pub(crate) fn whole_millis(length: std::time::Duration) -> u64 {
     u64::try_from(length.as_millis()).unwrap_or(u64::MAX)
 }
 
@@ -95,31 +95,71 @@ impl<'a> Values<'a> {
         context: &Context<'_>,
         into: &mut Pairs,
     ) {
-        let mut order: Vec<&'a NvSet> =
-            sets.iter().rev().filter_map(|set| self.index.set(set)).collect();
-        if order.len() > 1 {
-            let rank = |set: &NvSet| {
-                let is_first = first.is_some() && set.id.as_deref() == first;
-                (!is_first, -set.score.map_or(0, rota_cib::Score::value))
-            };
-            order.sort_by_key(|set| rank(set));
+        if sets.is_empty() {
+            return;
         }
-        for set in order {
-            if set.rule.as_ref().is_some_and(|rule| !holds(rule, self, context)) {
-                continue;
-            }
-            for pair in &set.pairs {
-                let target = self.index.pair(pair);
-                let name = pair.name.as_ref().or(target.and_then(|t| t.name.as_ref()));
-                let value = pair.value.as_ref().or(target.and_then(|t| t.value.as_ref()));
-                if let (Some(name), Some(value)) = (name, value)
-                    && value != "#default"
-                    && get(into, name).is_none()
-                {
+        self.asking(context, sets, |asked, sets| {
+            let resolved = resolve_among(sets.iter().copied(), first, asked);
+            resolved.next_change.into_iter().for_each(|at| self.wake_at(at.0));
+            for (name, value) in resolved.pairs {
+                if get(into, name).is_none() {
                     into.push((name.clone(), value.clone()));
                 }
             }
-        }
+        });
+    }
+
+    /// Whether a rule holds.
+    pub fn holds(&self, rule: &Rule, context: &Context<'_>) -> bool {
+        self.asking(context, rule, |asked, rule| {
+            rule.next_change(asked).into_iter().for_each(|at| self.wake_at(at.0));
+            rule.holds(asked)
+        })
+    }
+
+    /// The properties of the cluster.
+    pub fn properties(&self, cib: &'a Cib) -> Pairs {
+        let mut pairs = Pairs::new();
+        let sets: Vec<_> = cib.config.properties.iter().collect();
+        self.collect(&sets, Some("cib-bootstrap-options"), &Context::default(), &mut pairs);
+        pairs
+    }
+
+    /// Asks about sets or a rule, with the context in the form that rules take it.
+    fn asking<Q: ?Sized, T>(
+        &self,
+        context: &Context<'_>,
+        about: &Q,
+        ask: impl for<'r> FnOnce(&RuleContext<'r>, &'r Q) -> T,
+    ) -> T {
+        let attribute = |name: &str| {
+            context.attributes.and_then(|list| list.get(name)).map(|value| value.as_str())
+        };
+        let parameter = |name: &str| {
+            context.params.and_then(|pairs| get(pairs, name)).map(|value| value.as_str())
+        };
+        let meta = |name: &str| {
+            context.meta.and_then(|pairs| get(pairs, name)).map(|value| value.as_str())
+        };
+        let captures: Vec<&str> = context.matches.iter().map(|text| text.as_str()).collect();
+        let asked = RuleContext {
+            now: WallTime(self.now),
+            zone: &self.zone,
+            index: &self.index,
+            attribute: if context.attributes.is_some() { Some(&attribute) } else { None },
+            parameter: Some(&parameter),
+            meta: Some(&meta),
+            agent: context.agent.map(|(class, provider, agent)| AgentName {
+                class,
+                provider,
+                agent,
+            }),
+            operation: context
+                .operation
+                .map(|(name, every)| (name, Duration::from_millis(u64::from(every)))),
+            captures: &captures,
+        };
+        ask(&asked, about)
     }
 }
 
@@ -145,32 +185,4 @@ pub(crate) fn rule_uses_params(rule: &rota_cib::rule::Rule) -> bool {
         Condition::Attribute(test) => test.value_source.as_deref() == Some("param"),
         Condition::Date(_) | Condition::Resource { .. } | Condition::Operation { .. } => false,
     })
-}
-
-/// Whether a rule holds.
-pub(crate) fn holds(rule: &Rule, values: &Values<'_>, context: &Context<'_>) -> bool {
-    let attribute =
-        |name: &str| context.attributes.and_then(|list| list.get(name)).map(|value| value.as_str());
-    let parameter =
-        |name: &str| context.params.and_then(|pairs| get(pairs, name)).map(|value| value.as_str());
-    let meta =
-        |name: &str| context.meta.and_then(|pairs| get(pairs, name)).map(|value| value.as_str());
-    let captures: Vec<&str> = context.matches.iter().map(|text| text.as_str()).collect();
-    let asked = RuleContext {
-        now: WallTime(values.now),
-        zone: &values.zone,
-        index: &values.index,
-        attribute: if context.attributes.is_some() { Some(&attribute) } else { None },
-        parameter: Some(&parameter),
-        meta: Some(&meta),
-        agent: context.agent.map(|(class, provider, agent)| AgentName { class, provider, agent }),
-        operation: context
-            .operation
-            .map(|(name, every)| (name, Duration::from_millis(u64::from(every)))),
-        captures: &captures,
-    };
-    if let Some(at) = rule.next_change(&asked) {
-        values.wake_at(at.0);
-    }
-    rule.holds(&asked)
 }

@@ -9,7 +9,7 @@ use super::colocate::{self, Wish};
 use super::scratch::Toward;
 use crate::assign::Assignment;
 use crate::model::{Cand, Nid, NoQuorum, Rid, Scores};
-use crate::score::{INF, leading_number, sum, text};
+use crate::score::{INF, sum, text};
 
 /// An instance goes gladly where it would be promoted.
 pub(crate) fn add_scores(world: &mut Assignment<'_>, clone: Rid) {
@@ -48,9 +48,7 @@ fn promotion_score(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Option<i32> {
     // Where its node knows no name for it, older agents may have written for its number.
     let others = || named(&rsc.conf_id).or_else(|| named(&rsc.id));
     let value = named(&rsc.history_id).or_else(|| rsc.anonymous.then(others).flatten())?;
-    Some(
-        crate::score::parse(value).or_else(|| leading_number(value).map(|n| n as i32)).unwrap_or(0),
-    )
+    Some(crate::score::parse(value).unwrap_or(0))
 }
 
 /// Whether the promotion score on a node is meant for an instance.

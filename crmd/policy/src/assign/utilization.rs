@@ -3,13 +3,14 @@
 use std::cmp::Ordering;
 
 use rota_cib::Text;
+use rota_cib::value::lenient_integer;
 
 use super::Assign;
 use super::colocate::{self, Affects};
 use super::sort::merge_sort;
 use crate::assign::Assignment;
 use crate::model::{Coloc, Kind, Nid, Placement, Rid};
-use crate::score::{INF, leading_number};
+use crate::score::INF;
 
 /// Top-level resources in the order of their assignment: by priority; where capacity counts,
 /// then by how much they want to stay where they are, then by how much they want each node, the
@@ -73,7 +74,7 @@ fn configured_needs(world: &Assignment<'_>, rid: Rid) -> Vec<(Text, i64)> {
     world.conf(rid).map_or_else(Vec::new, |conf| {
         conf.utilization
             .iter()
-            .map(|(name, value)| (name.clone(), leading_number(value).unwrap_or(0)))
+            .map(|(name, value)| (name.clone(), lenient_integer(value).unwrap_or(0)))
             .collect()
     })
 }

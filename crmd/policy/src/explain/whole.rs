@@ -3,6 +3,7 @@
 use rota_cib::Text;
 use rota_cib::constraint::Role;
 use rota_cib::resource::{CloneChild, Resource};
+use rota_cib::value::lenient_integer;
 use smol_str::format_smolstr;
 
 use super::failure;
@@ -10,7 +11,6 @@ use super::reason::{Fact, Reason};
 use super::words::About;
 use crate::assign::Assignment;
 use crate::model::{Limit, Multiple, Nid, NoQuorum, Rid};
-use crate::score::leading_number;
 
 /// The outermost resource around one.
 pub(super) fn top_of(world: &Assignment<'_>, mut rid: Rid) -> Rid {
@@ -173,7 +173,7 @@ fn has_meta(world: &Assignment<'_>, id: &str, name: &str) -> bool {
 pub(super) fn utilization(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Reason {
     let pair = |name: &Text, value: i64| format_smolstr!("{name}={value}");
     let needs = world.conf(rid).map_or_else(Vec::new, |conf| {
-        let number = |value: &Text| leading_number(value).unwrap_or(0);
+        let number = |value: &Text| lenient_integer(value).unwrap_or(0);
         conf.utilization.iter().map(|(n, v)| pair(n, number(v))).collect()
     });
     let has = world.nodes[nid].capacity.iter().map(|(n, v)| pair(n, *v)).collect();

@@ -1,6 +1,7 @@
 //! Stage 7: what will happen, as a graph for the executor.
 
 use rota_cib::Text;
+use rota_cib::options::START_DELAY;
 use rota_ids::NodeName;
 use rota_transition::{Action, ActionId, Digests, FenceAction, Graph, OpKey, ResourceOp, Task};
 use smol_str::format_smolstr;
@@ -10,7 +11,7 @@ use crate::assign::Assignment;
 use crate::graph::circles::Weight;
 use crate::graph::sequence::sequence;
 use crate::model::{Nid, Rid};
-use crate::values::{get, millis};
+use crate::values::whole_millis;
 
 /// The graph of all that happens.
 pub(crate) fn graph(world: &Assignment<'_>, acts: &Actions) -> Graph {
@@ -233,7 +234,7 @@ fn operation(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> ResourceOp {
     let conf = world.conf(rid);
     let meta = meta(world, rid, act, &name, timeout_ms);
     let options = world.op_conf(rid, &name, act.interval).map(|op| &op.options);
-    let start_delay_ms = options.and_then(|o| millis(get(o, "start-delay")?)).unwrap_or(0);
+    let start_delay_ms = options.map_or(0, |o| whole_millis(START_DELAY.of(o)));
     let extra = act.extra.as_ref();
     let node_name = |n: Option<Nid>| n.map(|n| NodeName(world.nodes[n].name.clone()));
     ResourceOp {

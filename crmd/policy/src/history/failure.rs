@@ -2,11 +2,11 @@
 
 use rota_cib::Text;
 use rota_cib::status::{OperationRecord, ResourceHistory};
+use rota_cib::value::lenient_integer;
 use rustc_hash::FxHashMap;
 
 use super::reading::{status, target_rc};
 use crate::model::{Chore, FailCount, Nid, OpConf, Rid, Rsc, World};
-use crate::score::leading_number;
 use crate::values::get;
 
 /// Fail counts of one node.
@@ -27,7 +27,7 @@ impl FailCounts {
                 entry.count = crate::score::sum(entry.count, more);
             } else if let Some(rest) = name.strip_prefix("last-failure-") {
                 let entry = by_name.entry(resource_part(rest)).or_default();
-                entry.last_failure = entry.last_failure.max(leading_number(value).unwrap_or(0));
+                entry.last_failure = entry.last_failure.max(lenient_integer(value).unwrap_or(0));
             }
         }
         let mut by_base: FxHashMap<Text, FailCount> = FxHashMap::default();

@@ -71,8 +71,8 @@ fn configured(world: &World<'_>, rid: Rid, op: &OperationRecord) -> OnFail {
     let configured = match conf {
         Some(conf) => get(&conf.options, "on-fail").cloned(),
         // A default for all is no word about stops: what did not stop would be started elsewhere as well.
-        None => world
-            .op_default(rid, task, op.interval_ms, "on-fail")
+        None => get(&world.op_defaults(rid, task, op.interval_ms), "on-fail")
+            .cloned()
             .filter(|word| task != "stop" || !matches!(word.as_str(), "ignore" | "nothing")),
     };
     // "Pacemaker Explained", "Operation Properties": where `demote` may be said.

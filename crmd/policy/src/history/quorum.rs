@@ -10,7 +10,7 @@ pub(crate) fn quorum_policy(world: &mut World<'_>) {
     let had_quorum = world.cib.header.other.iter().any(|(name, value)| {
         name == "no-quorum-panic"
             && crate::values::boolean(value)
-                .unwrap_or_else(|| crate::score::leading_number(value).unwrap_or(0) > 0)
+                .unwrap_or_else(|| rota_cib::value::lenient_integer(value).unwrap_or(0) > 0)
     });
     if world.opts.no_quorum != NoQuorum::Fence || world.quorum || !had_quorum {
         return;

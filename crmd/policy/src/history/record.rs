@@ -8,7 +8,6 @@ use super::migrated::{migrated_away, state_of};
 use super::on_fail::{failure, on_fail};
 use super::reading::{OnFail, Reading, active_role, status, target_rc};
 use crate::model::{Banned, Condition, Nid, Rid, World};
-use crate::values::get;
 
 /// Order of records: by call number; the pending one of no number is the newest, save when
 /// its time says otherwise.
@@ -244,8 +243,7 @@ pub(super) fn pending(
     }
     let record_pending = world
         .op_conf(rid, &op.operation, op.interval_ms)
-        .and_then(|o| get(&o.options, "record-pending"))
-        .is_none_or(|v| crate::values::boolean(v) != Some(false));
+        .is_none_or(|o| rota_cib::options::RECORD_PENDING.of(&o.options));
     // Who is merely looked for is not busy: what is under way elsewhere is told and counts.
     if world.rscs[rid].pending_task.is_none() && record_pending && !op.is_probe() {
         world.rscs[rid].pending_task = Some((op.operation.clone(), nid));

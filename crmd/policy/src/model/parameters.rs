@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use rota_cib::Text;
+use rota_cib::options::TIMEOUT;
 
 use crate::model::{Nid, OpConf, Rid, World};
-use crate::values::{Context, Pairs, get, limit_millis};
+use crate::values::{Context, Pairs, get, limit_millis, whole_millis};
 
 /// An operation of a resource, with all that its parameters depend on.
 #[derive(Clone, Copy)]
@@ -68,15 +69,9 @@ impl<'a> World<'a> {
     }
 
     /// What the defaults say of an operation that is not configured.
-    pub(crate) fn op_default(
-        &self,
-        rid: Rid,
-        name: &str,
-        interval_ms: u32,
-        option: &str,
-    ) -> Option<Text> {
-        let conf = self.conf(rid)?;
+    pub(crate) fn op_defaults(&self, rid: Rid, name: &str, interval_ms: u32) -> Pairs {
         let mut options = Pairs::new();
+        let Some(conf) = self.conf(rid) else { return options };
         let context = Context {
             agent: Some((&conf.class, conf.provider.as_deref(), &conf.agent)),
             operation: Some((name, interval_ms)),
@@ -84,7 +79,7 @@ impl<'a> World<'a> {
         };
         let defaults: Vec<_> = self.cib.config.op_defaults.iter().collect();
         self.values.collect(&defaults, None, &context, &mut options);
-        get(&options, option).cloned()
+        options
     }
 
     /// Timeout of an operation in milliseconds, as configured or by default.
@@ -107,13 +102,11 @@ impl<'a> World<'a> {
                     .min_by_key(|op| op.interval_ms)
             });
         }
-        let configured = match op {
-            Some(op) => get(&op.options, "timeout").and_then(|t| limit_millis(t)),
-            None => {
-                self.op_default(rid, name, interval_ms, "timeout").and_then(|t| limit_millis(&t))
-            }
+        let timeout = match op {
+            Some(op) => TIMEOUT.of(&op.options),
+            None => TIMEOUT.of(&self.op_defaults(rid, name, interval_ms)),
         };
-        configured.unwrap_or(20_000).min(u64::from(u32::MAX)) as u32
+        whole_millis(timeout).min(u64::from(u32::MAX)) as u32
     }
 
     /// The parameters an operation is run with: the resource's, the operation's own, and for

@@ -1,9 +1,9 @@
 //! Cluster properties, read once.
 
-use rota_cib::Cib;
+use rota_cib::{Cib, Text, options};
 
 use crate::score;
-use crate::values::{Context, Pairs, Values, boolean, get, limit_millis, millis};
+use crate::values::{Values, boolean, get, whole_millis};
 
 /// What to do without quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,6 +69,18 @@ pub(crate) enum Health {
     Progressive,
     /// The colours have scores, and constraints do the rest.
     Custom,
+}
+
+impl Health {
+    fn read(word: &str) -> Self {
+        match word {
+            "migrate-on-red" => Self::MigrateOnRed,
+            "only-green" => Self::OnlyGreen,
+            "progressive" => Self::Progressive,
+            "custom" => Self::Custom,
+            _ => Self::None,
+        }
+    }
 }
 
 /// Cluster properties with their defaults.
@@ -143,67 +155,48 @@ pub(crate) struct Properties {
 impl Properties {
     /// Reads the properties of a Cib.
     pub fn read<'a>(cib: &'a Cib, values: &Values<'a>) -> Self {
-        let mut pairs = Pairs::new();
-        let sets: Vec<_> = cib.config.properties.iter().collect();
-        values.collect(&sets, Some("cib-bootstrap-options"), &Context::default(), &mut pairs);
-        let one = |names: &[&str]| names.iter().find_map(|name| get(&pairs, name));
-        let flag =
-            |names: &[&str], default: bool| one(names).and_then(|v| boolean(v)).unwrap_or(default);
-        let time =
-            |names: &[&str], default: u64| one(names).and_then(|v| millis(v)).unwrap_or(default);
-        let points = |name: &str, default: i32| {
-            one(&[name]).and_then(|v| score::parse(v)).unwrap_or(default)
-        };
-        let fencing = flag(&["fencing-enabled", "stonith-enabled"], true);
-        let word = |names: &[&str]| one(names).map_or("", |v| v.as_str());
+        let given = &values.properties(cib);
+        let fencing = options::FENCING_ENABLED.of(given);
+        let short = |length| u32::try_from(whole_millis(length)).unwrap_or(u32::MAX);
+        // What no table has: options of other versions, which documents may bring along.
+        let foreign = |name: &str| get(given, name).map(Text::as_str);
         Self {
-            no_quorum: NoQuorum::read(word(&["no-quorum-policy"]), fencing),
+            no_quorum: NoQuorum::read(options::NO_QUORUM_POLICY.of(given), fencing),
             fencing,
-            watchdog: flag(&["have-watchdog"], false),
-            fencing_action_off: matches!(
-                word(&["fencing-action", "stonith-action"]),
-                "off" | "poweroff"
-            ),
-            fencing_timeout_ms: one(&["fencing-timeout", "stonith-timeout"])
-                .and_then(|v| limit_millis(v))
-                .map_or(60_000, |ms| u32::try_from(ms).unwrap_or(u32::MAX)),
-            startup_fencing: flag(&["startup-fencing"], true),
-            symmetric: flag(&["symmetric-cluster"], true),
-            maintenance: flag(&["maintenance-mode"], false),
-            startup_probes: flag(&["enable-startup-probes"], true),
-            stop_orphans: flag(&["stop-removed-resources", "stop-orphan-resources"], true),
-            stop_orphan_actions: flag(&["cancel-removed-actions", "stop-orphan-actions"], true),
-            remove_after_stop: flag(&["remove-after-stop"], false),
-            start_failure_fatal: flag(&["start-failure-is-fatal"], true),
-            stop_all: flag(&["stop-all-resources"], false),
-            placement: Placement::read(word(&["placement-strategy"])),
-            health: match word(&["node-health-strategy"]) {
-                "migrate-on-red" => Health::MigrateOnRed,
-                "only-green" => Health::OnlyGreen,
-                "progressive" => Health::Progressive,
-                "custom" => Health::Custom,
-                _ => Health::None,
-            },
-            health_base: points("node-health-base", 0),
-            health_green: points("node-health-green", 0),
-            health_yellow: points("node-health-yellow", 0),
-            health_red: points("node-health-red", -score::INF),
-            shutdown_lock: flag(&["shutdown-lock"], false),
-            shutdown_lock_limit_ms: time(&["shutdown-lock-limit"], 0),
-            batch_limit: one(&["batch-limit"])
-                .and_then(|v| score::leading_number(v))
-                .map_or(0, |n| n.max(0) as u32),
-            migration_limit: one(&["migration-limit"])
-                .and_then(|v| score::leading_number(v))
-                // With none at all a node could never be emptied.
-                .and_then(|n| u32::try_from(n).ok().filter(|n| *n > 0)),
-            cluster_delay_ms: time(&["cluster-delay"], 60_000) as u32,
-            default_stickiness: one(&["default-resource-stickiness"]).and_then(|v| score::parse(v)),
-            managed_default: flag(&["is-managed-default"], true),
-            node_pending_timeout_s: (time(&["node-pending-timeout"], 0) / 1000) as i64,
-            fence_remote_without_quorum: flag(&["fence-remote-without-quorum"], false),
-            concurrent_fencing: flag(&["concurrent-fencing"], true),
-            priority_fencing_delay_s: (time(&["priority-fencing-delay"], 0) / 1000) as u32,
+            watchdog: options::HAVE_WATCHDOG.of(given),
+            fencing_action_off: options::FENCING_ACTION.of(given) != "reboot",
+            fencing_timeout_ms: short(options::FENCING_TIMEOUT.of(given)),
+            startup_fencing: options::STARTUP_FENCING.of(given),
+            symmetric: options::SYMMETRIC_CLUSTER.of(given),
+            maintenance: options::MAINTENANCE_MODE.of(given),
+            startup_probes: options::ENABLE_STARTUP_PROBES.of(given),
+            stop_orphans: options::STOP_REMOVED_RESOURCES.of(given),
+            stop_orphan_actions: options::CANCEL_REMOVED_ACTIONS.of(given),
+            remove_after_stop: options::REMOVE_AFTER_STOP.of(given),
+            start_failure_fatal: options::START_FAILURE_IS_FATAL.of(given),
+            stop_all: options::STOP_ALL_RESOURCES.of(given),
+            placement: Placement::read(options::PLACEMENT_STRATEGY.of(given)),
+            health: Health::read(options::NODE_HEALTH_STRATEGY.of(given)),
+            health_base: options::NODE_HEALTH_BASE.of(given).value(),
+            health_green: options::NODE_HEALTH_GREEN.of(given).value(),
+            health_yellow: options::NODE_HEALTH_YELLOW.of(given).value(),
+            health_red: options::NODE_HEALTH_RED.of(given).value(),
+            shutdown_lock: options::SHUTDOWN_LOCK.of(given),
+            shutdown_lock_limit_ms: whole_millis(options::SHUTDOWN_LOCK_LIMIT.of(given)),
+            batch_limit: options::BATCH_LIMIT.of(given).max(0) as u32,
+            // With none at all a node could never be emptied.
+            migration_limit: u32::try_from(options::MIGRATION_LIMIT.of(given))
+                .ok()
+                .filter(|n| *n > 0),
+            cluster_delay_ms: short(options::CLUSTER_DELAY.of(given)),
+            default_stickiness: foreign("default-resource-stickiness").and_then(score::parse),
+            managed_default: foreign("is-managed-default").and_then(boolean) != Some(false),
+            node_pending_timeout_s: (whole_millis(options::NODE_PENDING_TIMEOUT.of(given)) / 1000)
+                as i64,
+            fence_remote_without_quorum: foreign("fence-remote-without-quorum").and_then(boolean)
+                == Some(true),
+            concurrent_fencing: options::CONCURRENT_FENCING.of(given),
+            priority_fencing_delay_s: short(options::PRIORITY_FENCING_DELAY.of(given)) / 1000,
             unfencing: provides_unfencing(cib),
         }
     }

@@ -1,13 +1,13 @@
 //! All tables together, and what is asked of them.
 
-use rota_cib::{Cib, Text};
+use rota_cib::{Cib, Text, options};
 use rustc_hash::FxHashMap;
 
 use super::{
     Condition, Constraints, Kind, Nid, NoQuorum, Node, NodeSort, Presence, PrimConf, Properties,
     Rid, Rsc, Table,
 };
-use crate::values::{Values, boolean, get};
+use crate::values::Values;
 
 /// All that is read. It is written to until the history has been gone through, and then no more.
 pub(crate) struct World<'a> {
@@ -117,8 +117,8 @@ impl<'a> World<'a> {
 
     /// Whether the instances of a clone or bundle each go with one of another.
     pub fn interleaves(&self, rid: Rid) -> bool {
-        let meta = || get(&self.rscs[rid].meta.pairs, "interleave").and_then(|v| boolean(v));
-        self.rscs[rid].clone_conf().map_or_else(|| meta() == Some(true), |c| c.interleave)
+        let meta = || options::INTERLEAVE.of(&self.rscs[rid].meta.pairs);
+        self.rscs[rid].clone_conf().map_or_else(meta, |c| c.interleave)
     }
 
     /// The configuration of a primitive.

@@ -3,7 +3,6 @@
 use crate::act::actions::{Actions, Aid, Verb, edge};
 use crate::assign::Assignment;
 use crate::model::{Nid, Requires, Rid};
-use crate::values::{boolean, get};
 
 /// Ends on a fenced node are done by the fencing.
 pub(super) fn implied(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, fence: Aid) {
@@ -34,8 +33,7 @@ pub(super) fn implied(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, fenc
                 for stop in whole.map(|r| acts.all(r, Verb::Stop)).into_iter().flatten() {
                     acts.order(fence, stop, edge::ORDER);
                 }
-                let own = get(&world.rscs[rid].meta.pairs, "notify");
-                let asks = own.is_some_and(|v| boolean(v) == Some(true));
+                let asks = rota_cib::options::NOTIFY.of(&world.rscs[rid].meta.pairs);
                 if stops && (asks || world.rscs[rid].notify) {
                     crate::act::notify::fenced(world, acts, rid, fence);
                 }

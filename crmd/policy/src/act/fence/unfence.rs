@@ -19,7 +19,7 @@ pub(super) fn unfence(world: &Assignment<'_>, acts: &mut Actions) {
         let done = node
             .attributes
             .get("#node-unfenced")
-            .is_some_and(|v| crate::score::leading_number(v).unwrap_or(0) > 0);
+            .is_some_and(|v| rota_cib::value::lenient_integer(v).unwrap_or(0) > 0);
         let again = acts.compared.unfence.iter().find(|(n, _)| *n == nid).map(|(_, why)| *why);
         let wanted = world.presence[nid].is_sound()
             && !node.pending

@@ -2,9 +2,9 @@
 
 use rota_cib::Text;
 use rota_cib::resource::Bundle;
+use rota_cib::value::lenient_integer;
 
 use crate::read::resources::INSTANCES_MAX;
-use crate::score::leading_number;
 use crate::values::{Pairs, boolean, get};
 
 /// The port at which the inside of a container listens.
@@ -131,7 +131,7 @@ fn hosts(bundle: &Bundle, addresses: &[Option<Text>], opts: &mut String) {
 }
 
 fn count(bundle: &Bundle, name: &str) -> Option<usize> {
-    get(&bundle.container, name).and_then(|v| leading_number(v)).map(|n| n.max(0) as usize)
+    get(&bundle.container, name).and_then(|v| lenient_integer(v)).map(|n| n.max(0) as usize)
 }
 
 /// How many replicas may have a promoted instance, as far as the container says.

@@ -3,8 +3,9 @@
 
 use std::sync::Arc;
 
-use rota_cib::Text;
 use rota_cib::resource::{Bundle, Primitive};
+use rota_cib::value::lenient_integer;
+use rota_cib::{Text, options};
 
 use super::engine::{container_params, control_port, promoted_count, replica_count};
 use crate::model::{
@@ -13,7 +14,6 @@ use crate::model::{
 };
 use crate::read::connection::{Connection, add_node, connection};
 use crate::read::resources::{self, Inherited, Instance, Maker, New};
-use crate::score::leading_number;
 use crate::values::{Pairs, boolean, get};
 
 /// What all replicas of a bundle have in common.
@@ -35,16 +35,15 @@ struct Shape<'a> {
 pub(crate) fn unpack<'a>(maker: &mut Maker<'_, 'a>, bundle: &'a Bundle) -> Rid {
     let value = |name: &str| get(&bundle.container, name);
     let number =
-        |name: &str| value(name).and_then(|v| leading_number(v)).map(|n| n.max(0) as usize);
+        |name: &str| value(name).and_then(|v| lenient_integer(v)).map(|n| n.max(0) as usize);
     let said = maker.said(&bundle.meta, None, &Vec::new(), None);
     let pairs = maker.with_defaults(said.clone(), None);
     let promoted_max = promoted_count(bundle);
     let max = replica_count(bundle);
     let per_host = number("replicas-per-host").unwrap_or(1).max(1);
-    let promotable = get(&pairs, "promotable").is_some_and(|v| boolean(v) == Some(true));
+    let promotable = options::PROMOTABLE.of(&pairs);
     let promoted_max = if promotable {
-        let given = get(&pairs, "promoted-max").or_else(|| get(&pairs, "master-max"));
-        given.and_then(|v| leading_number(v)).unwrap_or(1).max(promoted_max as i64) as usize
+        promoted_max.max(options::PROMOTED_MAX.of(&pairs).value().max(0) as usize)
     } else {
         promoted_max
     };
@@ -129,7 +128,7 @@ fn inner_clone<'a>(
         said.push((n.into(), v.into()));
     }
     let inner = maker.with_defaults(said.clone(), None);
-    let flag = |n: &str| get(&inner, n).and_then(|v| boolean(v)).unwrap_or(false);
+
     let conf = CloneConf {
         max,
         node_max: per_host,
@@ -139,12 +138,12 @@ fn inner_clone<'a>(
         unique,
         wants_unique: false,
         ordered: true,
-        interleave: flag("interleave"),
-        min: get(&inner, "clone-min").and_then(|v| leading_number(v)).unwrap_or(0).max(0) as usize,
+        interleave: options::INTERLEAVE.of(&inner),
+        min: options::CLONE_MIN.of(&inner).value().max(0) as usize,
     };
     // A service inside that wants to be told says so itself.
     let own = p.meta.iter().find_map(|s| s.get("notify")).and_then(|v| boolean(v));
-    let notify = flag("notify") || own.unwrap_or(false);
+    let notify = options::NOTIFY.of(&inner) || own.unwrap_or(false);
     let meta = Arc::new(resources::meta(inner, &maker.world.opts, false, false, true));
     let new = New {
         id: &name,

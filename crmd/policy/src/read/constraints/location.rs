@@ -9,7 +9,7 @@ use super::names::{expand, resolve};
 use crate::model::{Discover, LocationC, Nid, Rid, World};
 use crate::read::resources;
 use crate::score;
-use crate::values::{Context, holds};
+use crate::values::Context;
 
 pub(super) fn location(world: &mut World<'_>, c: &Location) {
     if let Some(id) = &c.rsc {
@@ -165,7 +165,7 @@ fn rule_nodes(
             matches,
             ..Context::default()
         };
-        if !holds(rule, &world.values, &context) {
+        if !world.values.holds(rule, &context) {
             continue;
         }
         let mut attribute = rule.score_attribute.clone();

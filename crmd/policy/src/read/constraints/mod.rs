@@ -11,7 +11,7 @@ use rota_cib::constraint::{Constraint, LossPolicy, Role, Ticket};
 use self::names::{expand, spelled};
 use crate::model::{Rid, TicketC, World};
 
-use crate::values::{Context, holds};
+use crate::values::Context;
 
 /// Reads all constraints.
 pub(crate) fn unpack(world: &mut World<'_>) {
@@ -24,7 +24,7 @@ pub(crate) fn unpack(world: &mut World<'_>) {
             Constraint::Ticket(_) => &Vec::new(),
         };
         let context = Context::default();
-        if !lifetime.is_empty() && !lifetime.iter().any(|r| holds(r, &world.values, &context)) {
+        if !lifetime.is_empty() && !lifetime.iter().any(|r| world.values.holds(r, &context)) {
             continue;
         }
         match constraint {

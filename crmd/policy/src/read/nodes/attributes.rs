@@ -1,10 +1,10 @@
 //! Attributes of nodes, permanent and transient, and capacity.
 
 use rota_cib::status::NodeState;
+use rota_cib::value::lenient_integer;
 use rota_cib::{Cib, Text};
 
 use crate::model::{Node, NodeSort};
-use crate::score::leading_number;
 use crate::values::{Context, Pairs, Values};
 
 /// Attributes, permanent and transient, and capacity.
@@ -25,7 +25,7 @@ pub(crate) fn attributes<'a>(
         values.collect(&sets, None, &context, &mut capacity);
         node.capacity = capacity
             .into_iter()
-            .map(|(name, value)| (name, leading_number(&value).unwrap_or(0)))
+            .map(|(name, value)| (name, lenient_integer(&value).unwrap_or(0)))
             .collect();
     }
     if let Some(state) = state {
@@ -33,7 +33,7 @@ pub(crate) fn attributes<'a>(
         let sets: Vec<_> = state.utilization.iter().collect();
         values.collect(&sets, None, &context, &mut more);
         for (name, value) in more {
-            let value = leading_number(&value).unwrap_or(0);
+            let value = lenient_integer(&value).unwrap_or(0);
             match node.capacity.iter_mut().find(|(n, _)| *n == name) {
                 Some(slot) => slot.1 = value,
                 None => node.capacity.push((name, value)),

@@ -2,10 +2,11 @@
 
 use rota_cib::Text;
 use rota_cib::status::NodeState;
+use rota_cib::value::lenient_integer;
 
 use crate::model::{Health, Node, NodeSort, Properties};
 use crate::score;
-use crate::score::{INF, leading_number};
+use crate::score::INF;
 use crate::values::{Values, boolean};
 
 pub(super) fn truth(node: &Node, name: &str) -> bool {
@@ -21,7 +22,7 @@ pub(super) fn since(text: Option<&Text>, yes: &str) -> Option<i64> {
     match boolean(text) {
         Some(true) => Some(1),
         Some(false) => Some(0),
-        None => Some(leading_number(text).unwrap_or(0).max(0)),
+        None => Some(lenient_integer(text).unwrap_or(0).max(0)),
     }
 }
 
@@ -49,8 +50,9 @@ pub(super) fn settle(
             let other =
                 |name: &str| state.other.iter().find(|(n, _)| n == name).map(|(_, v)| v.as_str());
             node.remote_was_fenced = other("node_fenced")
-                .is_some_and(|v| boolean(v).unwrap_or(leading_number(v).unwrap_or(0) > 0));
-            if node.transient.get("shutdown").is_some_and(|v| leading_number(v).unwrap_or(0) != 0) {
+                .is_some_and(|v| boolean(v).unwrap_or(lenient_integer(v).unwrap_or(0) > 0));
+            if node.transient.get("shutdown").is_some_and(|v| lenient_integer(v).unwrap_or(0) != 0)
+            {
                 node.found.shutdown = true;
             }
         } else {
@@ -73,7 +75,7 @@ pub(super) fn member_state(
     let expected_up = state.expected.as_deref() == Some("member");
     node.expected_up = expected_up;
     if let Some(value) = node.transient.get("shutdown") {
-        let at = leading_number(value).unwrap_or(0);
+        let at = lenient_integer(value).unwrap_or(0);
         node.found.shutdown = at != 0;
         node.shutdown_at = (at > 0).then_some(at);
     }
@@ -122,7 +124,7 @@ fn complaint(
     peer: i64,
 ) -> Option<&'static str> {
     let terminate = node.attributes.get("terminate").is_some_and(|value| {
-        boolean(value).unwrap_or_else(|| leading_number(value).unwrap_or(0) > 0)
+        boolean(value).unwrap_or_else(|| lenient_integer(value).unwrap_or(0) > 0)
     });
     let in_cluster = member.unwrap_or(0) > 0;
     if node.found.shutdown {

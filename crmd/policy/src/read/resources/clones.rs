@@ -3,14 +3,13 @@
 use std::iter::once;
 use std::sync::Arc;
 
-use rota_cib::Text;
 use rota_cib::resource::{AgentClass, CloneChild, Primitive};
+use rota_cib::{Score, Text, options};
 
 use super::{Inherited, Instance, Maker};
 use super::{New, add, mark_orphan, meta};
 use crate::model::{CloneConf, Kind, Node, NodeSort, Rid};
-use crate::score;
-use crate::values::{Pairs, boolean, get};
+use crate::values::Pairs;
 
 /// How many instances a clone can have, and replicas a bundle. Any number may be written, and for
 /// each a resource is made.
@@ -30,7 +29,7 @@ impl<'a> Maker<'_, 'a> {
         let pairs = self.with_defaults(said.clone(), None);
         let conf = self.clone_conf(c, &pairs);
         let CloneConf { max, unique, promotable, .. } = conf;
-        let notify = get(&pairs, "notify").and_then(|v| boolean(v)).unwrap_or(false);
+        let notify = options::NOTIFY.of(&pairs);
         let inherited = Inherited { meta: said, params: vec![c.parameters.iter().collect()] };
         let meta = Arc::new(meta(pairs, &self.world.opts, false, false, true));
         let whole = Instance { number: None, unique, notify, promotable };
@@ -70,42 +69,31 @@ impl<'a> Maker<'_, 'a> {
 
     /// The options of a clone, from its meta attributes.
     fn clone_conf(&self, c: &rota_cib::resource::Clone_, pairs: &Pairs) -> CloneConf {
-        let flag = |name: &str| get(pairs, name).and_then(|v| boolean(v));
-        let number = |names: &[&str]| {
-            names
-                .iter()
-                .find_map(|n| get(pairs, n))
-                .and_then(|v| score::parse(v))
-                .map(|n| n.max(0) as usize)
-        };
-        let promotable = c.written_as_master || flag("promotable").unwrap_or(false);
-        let per_node = number(&["clone-node-max"]).unwrap_or(1);
+        let count = |score: Score| score.value().max(0) as usize;
+        let promotable = c.written_as_master || options::PROMOTABLE.of(pairs);
+        let per_node = count(options::CLONE_NODE_MAX.of(pairs));
         // "Pacemaker Explained", "Clone Options": by default true where a node may have several.
-        let wants_unique = flag("globally-unique").unwrap_or(per_node > 1);
+        let wants_unique = options::GLOBALLY_UNIQUE.said(pairs).unwrap_or(per_node > 1);
         let unique = wants_unique && !self.has_plain_service(&c.child);
         let members = self.known_nodes().max(1);
         // Those that cannot be told apart after all are one a node at most.
         let most = if wants_unique && !unique { members } else { INSTANCES_MAX };
-        let max = number(&["clone-max"]).unwrap_or(members).min(most);
+        let max = options::CLONE_MAX.said(pairs).map_or(members, count).min(most);
         CloneConf {
             max,
             node_max: if unique { per_node } else { per_node.min(1) },
-            promoted_max: if promotable {
-                number(&["promoted-max", "master-max"]).unwrap_or(1)
-            } else {
-                0
-            },
+            promoted_max: if promotable { count(options::PROMOTED_MAX.of(pairs)) } else { 0 },
             promoted_node_max: if promotable {
-                number(&["promoted-node-max", "master-node-max"]).unwrap_or(1)
+                count(options::PROMOTED_NODE_MAX.of(pairs))
             } else {
                 0
             },
             promotable,
             unique,
             wants_unique,
-            ordered: flag("ordered").unwrap_or(false),
-            interleave: flag("interleave").unwrap_or(false),
-            min: number(&["clone-min"]).unwrap_or(0),
+            ordered: options::ORDERED.of(pairs),
+            interleave: options::INTERLEAVE.of(pairs),
+            min: count(options::CLONE_MIN.of(pairs)),
         }
     }
 

@@ -4,12 +4,13 @@ use std::iter::once;
 
 use rota_cib::constraint::Role;
 use rota_cib::nvset::NvSet;
+use rota_cib::options::{ENABLED, ROLE};
 use rota_cib::resource::{AgentClass, CloneChild, Operation, Primitive, Resource};
 use rota_cib::{Cib, Text};
 
 use super::{Inherited, Maker};
 use crate::model::{OpConf, PrimConf};
-use crate::values::{Context, Pairs, boolean, depends_on_node, get, millis};
+use crate::values::{Context, Pairs, depends_on_node, millis};
 
 impl<'a> Maker<'_, 'a> {
     /// The configuration of a primitive, template and parents' parameters included.
@@ -105,8 +106,8 @@ impl<'a> Maker<'_, 'a> {
         OpConf {
             name: source.name.clone(),
             interval_ms,
-            role: get(&options, "role").and_then(|r| Role::parse(r)),
-            enabled: get(&options, "enabled").and_then(|e| boolean(e)).unwrap_or(true),
+            role: ROLE.said(&options),
+            enabled: ENABLED.of(&options),
             options,
             source: Some(source),
             ambiguous: false,

@@ -1,11 +1,11 @@
 //! Meta attributes: what they mean.
 
-use rota_cib::Text;
 use rota_cib::constraint::Role;
+use rota_cib::{Score, options};
 
 use crate::model::{Discover, Meta, Multiple, Properties, Requires};
 use crate::score;
-use crate::values::{Pairs, boolean, get, millis};
+use crate::values::{Pairs, whole_millis};
 
 /// Reads the meta attributes that count.
 pub(crate) fn meta(
@@ -15,10 +15,8 @@ pub(crate) fn meta(
     connection: bool,
     in_clone: bool,
 ) -> Meta {
-    let value = |name: &str| get(&pairs, name).map(Text::as_str);
-    let flag = |name: &str| value(name).and_then(boolean);
-    let points = |name: &str| value(name).and_then(score::parse);
-    let requires = match value("requires") {
+    let given = &pairs;
+    let requires = match options::REQUIRES.said(given) {
         Some("nothing") => Requires::Nothing,
         Some("quorum") => Requires::Quorum,
         Some("unfencing") if fencing || !opts.fencing => Requires::Quorum,
@@ -30,32 +28,34 @@ pub(crate) fn meta(
         _ if opts.fencing => Requires::Fencing,
         _ => Requires::Quorum,
     };
-    let default_stickiness = opts.default_stickiness.unwrap_or(0);
+    let stickiness = opts.default_stickiness.filter(|s| *s != 0).unwrap_or(i32::from(in_clone));
+    let threshold = options::MIGRATION_THRESHOLD.of(given).value();
     Meta {
-        priority: points("priority").unwrap_or(0),
-        target_role: value("target-role").and_then(Role::parse).filter(|r| *r != Role::Started),
+        priority: options::PRIORITY.of(given).value(),
+        target_role: options::TARGET_ROLE.said(given).filter(|r| *r != Role::Started),
         // Only what is said to be managed is: a typo must not start or stop anything.
-        managed: value("is-managed").map_or(opts.managed_default, |v| boolean(v) == Some(true)),
-        maintenance: flag("maintenance").unwrap_or(false),
+        managed: match options::IS_MANAGED.text(given) {
+            Some(_) => options::IS_MANAGED.said(given) == Some(true),
+            None => opts.managed_default,
+        },
+        maintenance: options::MAINTENANCE.of(given),
         // Below 0 it would move with every plan.
-        stickiness: points("resource-stickiness")
-            .unwrap_or(if in_clone && default_stickiness == 0 { 1 } else { default_stickiness })
+        stickiness: options::RESOURCE_STICKINESS
+            .said(given)
+            .map_or(stickiness, Score::value)
             .max(0),
-        migration_threshold: points("migration-threshold")
-            .map_or(score::INF, |t| if t < 0 { score::INF } else { t }),
-        failure_timeout_s: value("failure-timeout")
-            .and_then(millis)
-            .map_or(0, |ms| (ms / 1000) as i64),
-        multiple: match value("multiple-active") {
+        migration_threshold: if threshold < 0 { score::INF } else { threshold },
+        failure_timeout_s: (whole_millis(options::FAILURE_TIMEOUT.of(given)) / 1000) as i64,
+        multiple: match options::MULTIPLE_ACTIVE.said(given) {
             Some("stop_only") => Multiple::StopOnly,
             Some("block") => Multiple::Block,
             Some("stop_unexpected") => Multiple::StopUnexpected,
             _ => Multiple::StopStart,
         },
-        allow_migrate: flag("allow-migrate").unwrap_or(connection),
+        allow_migrate: options::ALLOW_MIGRATE.said(given).unwrap_or(connection),
         requires,
-        critical: flag("critical").unwrap_or(true),
-        allow_unhealthy: flag("allow-unhealthy-nodes").unwrap_or(false),
+        critical: options::CRITICAL.of(given),
+        allow_unhealthy: options::ALLOW_UNHEALTHY_NODES.of(given),
         remove_after_stop: opts.remove_after_stop,
         pairs,
     }
