@@ -172,7 +172,8 @@ pub(super) fn judge(
         }
         7 => {
             let looked = task == "monitor" || task == "start";
-            if probe || wanted == Some(7) || task == "stop" || (unmanaged && looked) {
+            // Of a stop only 0 says that it is done ("Pacemaker Administration", "Actions").
+            if probe || wanted == Some(7) || (unmanaged && looked) {
                 (status::DONE, Some(Role::Stopped))
             } else {
                 (status::ERROR, None)
