@@ -1,5 +1,5 @@
 <cib crm_feature_set="3.16.1" validate-with="pacemaker-3.7" admin_epoch="0" epoch="1" num_updates="1" have-quorum="1" dc-uuid="1" execution-date="1700000000">
-  <!-- A remote node whose connection is in maintenance is so itself, also while nobody is connected to it. -->
+  <!-- A remote node whose connection is in maintenance is so itself; while it is down, only where nodes are fenced. -->
   <configuration>
     <crm_config>
       <cluster_property_set id="o">

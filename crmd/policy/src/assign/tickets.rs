@@ -28,9 +28,7 @@ fn missing(world: &mut Assignment<'_>, rid: Rid, need: &crate::model::TicketC, g
 
     if granted || world.rscs[rid].running_on.is_empty() {
         // What is inside of a replica keeps its place there, and is shown to wait for it.
-        let rsc = &world.rscs[rid];
-        let inside = world.in_bundle(rid) && rsc.container.is_some() && rsc.serves.is_none();
-        if inside {
+        if world.is_inside_of_replica(rid) {
             return;
         }
         if !promoted_only || need.loss == LossPolicy::Stop {

@@ -113,6 +113,10 @@ fn settle_remote(world: &mut World<'_>, nid: Nid) {
         let hosts = rsc.running_on.clone();
         let maintained = (rsc.maintenance && !world.in_bundle(connection))
             || (role == Role::Started && !managed);
+        // It is kept with the state of the node, which without fencing is not read of one that is down.
+        let maintained = maintained
+            && (role == Role::Started || world.opts.fencing)
+            && migrated::state_of(world, nid).is_some();
         let container_failed = container.is_some_and(|c| world.rscs[c].has_failed());
         let node = &mut world.nodes[nid];
         node.found.online = role == Role::Started;

@@ -102,20 +102,26 @@ fn configured(world: &World<'_>, rid: Rid, op: &OperationRecord) -> OnFail {
     if task == "stop" && value == Some(OnFail::Stop) {
         return if fencing { OnFail::Fence } else { OnFail::Block };
     }
-    value.unwrap_or_else(|| by_default(world, rid, task))
+    value.unwrap_or_else(|| by_default(world, rid, op))
 }
 
 /// What a failure calls for of which nothing is said.
-fn by_default(world: &World<'_>, rid: Rid, task: &str) -> OnFail {
-    let rsc = &world.rscs[rid];
+fn by_default(world: &World<'_>, rid: Rid, op: &OperationRecord) -> OnFail {
+    let (rsc, task) = (&world.rscs[rid], op.operation.as_str());
     let is_connection = rsc.serves.is_some() && world.conf(rid).is_some_and(|c| c.is_connection());
+    // A look for a connection loses none, and says nothing of a node that is known otherwise.
+    let only_looked = op.is_probe() && rsc.serves.is_some_and(|nid| !world.nodes[nid].unseen);
     match task {
+        // What a bundle runs is started anew in the container that it has.
+        _ if world.is_inside_of_replica(rid) && task != "stop" => OnFail::Recover,
         _ if rsc.container.is_some() && !is_connection => OnFail::RestartContainer,
         "stop" if world.opts.fencing => OnFail::Fence,
         "stop" => OnFail::Block,
         _ if rsc.container.is_some() => OnFail::RestartContainer,
         // The connection is lost: the remote node is in an unknown state.
-        _ if is_connection && task != "start" && world.opts.fencing => OnFail::ResetRemote,
+        _ if is_connection && task != "start" && !only_looked && world.opts.fencing => {
+            OnFail::ResetRemote
+        }
         _ => OnFail::Recover,
     }
 }

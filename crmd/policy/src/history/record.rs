@@ -115,7 +115,8 @@ fn conclude(
                 for n in world.nodes.ids() {
                     world.ban(target, n, Banned::HardError);
                 }
-            } else {
+            } else if !world.is_inside_of_replica(rid) {
+                // (That has no other node to go to: its fail count says when to give up.)
                 world.ban(target, nid, Banned::HardError);
             }
         }

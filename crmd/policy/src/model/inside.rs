@@ -14,6 +14,12 @@ impl World<'_> {
         false
     }
 
+    /// Whether a resource is what a bundle runs in one of its containers.
+    pub(crate) fn is_inside_of_replica(&self, rid: Rid) -> bool {
+        let rsc = &self.rscs[rid];
+        rsc.container.is_some() && rsc.serves.is_none() && self.in_bundle(rid)
+    }
+
     /// Whether a node is what runs inside of a bundle's replica.
     pub(crate) fn is_replica(&self, nid: Nid) -> bool {
         self.nodes[nid].connection.is_some_and(|connection| self.in_bundle(connection))
