@@ -106,10 +106,16 @@ fn push(
     }
 }
 
+/// What the members of a set do: by default what the constraint says, not what the set before it does
+/// ("Pacemaker Explained", "Resource Sets").
+fn action_of(c: &Order, set: &Set) -> &'static str {
+    set.action.or_else(|| action(c.first_action.as_deref()?)).unwrap_or("start")
+}
+
 /// Within a set each comes after the one before it. What is serialized is so with everything
 /// listed before it, whether the set says that it is a sequence or not.
 fn inside_set(world: &mut World<'_>, c: &Order, set: &Set, kind: OrderKind, symmetrical: bool) {
-    let act = set.action.unwrap_or("start");
+    let act = action_of(c, set);
     let how = Strictness { kind, symmetrical, require_all: true };
     let serial = kind == OrderKind::Serialize;
     if !set.sequential && !serial {
@@ -133,8 +139,7 @@ fn between_sets(
     kind: OrderKind,
     symmetrical: bool,
 ) {
-    let first_action = before.action.unwrap_or("start");
-    let then_action = after.action.unwrap_or(first_action);
+    let (first_action, then_action) = (action_of(c, before), action_of(c, after));
     if before.require_all {
         let how = Strictness { kind, symmetrical, require_all: true };
         for &f in &before.rids {
@@ -157,8 +162,7 @@ fn between_sets(
 }
 
 fn undo_sets(world: &mut World<'_>, c: &Order, before: &Set, after: &Set, kind: OrderKind) {
-    let first_action = before.action.unwrap_or("start");
-    let then_action = after.action.unwrap_or(first_action);
+    let (first_action, then_action) = (action_of(c, before), action_of(c, after));
     let (Some(undo_first), Some(undo_then)) =
         (opposite_action(first_action), opposite_action(then_action))
     else {
