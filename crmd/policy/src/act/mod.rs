@@ -44,6 +44,7 @@ pub(crate) fn run(world: Assignment<'_>) -> (Assignment<'_>, Actions) {
     acts.settle(&world);
     create::down_in_part(&mut acts);
     create::least_points(&world, &mut acts);
+    create::under_way(&mut acts);
     create::one_after_other(&world, &mut acts);
     notify::settle(&world, &mut acts);
     migrate::decide(&mut acts);

@@ -106,6 +106,8 @@ pub(crate) struct OrderC {
     pub inverse: bool,
     /// For clones: whether all instances that will start must have.
     pub require_all: bool,
+    /// How many instances of the first are enough (`clone-min`); 0: that is not what it goes by.
+    pub least: usize,
 }
 
 /// An order in which one of several is enough.

@@ -50,7 +50,7 @@ pub const ONEWAY: Effects = Effects(1 << 6);
 pub const QUIET: Effects = Effects(1 << 7);
 /// The first is the start of what the second must be together with.
 pub const TOGETHER: Effects = Effects(1 << 8);
-/// When the first must happen and cannot, the second cannot.
+/// When both must happen and the first cannot, the second cannot.
 pub const IF_ABLE: Effects = Effects(1 << 9);
 /// What keeps the first from happening, or calls for it, does so for the second: between a
 /// guest's connection and what is behind it.

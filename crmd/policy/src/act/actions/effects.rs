@@ -38,6 +38,7 @@ impl Actions {
             && !ends.first_optional
             && !ends.first_runnable
             && ends.then_runnable
+            && !ends.then_optional
         {
             let why = self.words(world, edge.first, "unrunnable");
             return self.forbid(edge.then, Some(why));
@@ -69,10 +70,8 @@ impl Actions {
 
     fn ends(&self, world: &Assignment<'_>, edge: Edge) -> Ends {
         let (first, then) = (&self.acts[edge.first], &self.acts[edge.then]);
-        // That all were told is no matter of the place where a group starts.
-        let asked = if first.verb == Verb::Notice { then.node } else { place(world, then) };
         Ends {
-            first_optional: self.optional_on(edge.first, asked),
+            first_optional: self.optional_on(edge.first, place(world, then)),
             first_runnable: first.runnable || self.nothing_to_undo(edge.first),
             then_optional: self.optional_on(edge.then, place(world, first)),
             then_runnable: self.could_some(edge.then),
@@ -152,6 +151,7 @@ impl Actions {
             !world.rscs[r].is_primitive()
                 || !world.rscs[r].running_on.is_empty()
                 || (group.is_some() && member)
+                || then.rid.and_then(|t| world.rscs[t].container) == Some(r)
         });
         if builds && anew && then.verb == Verb::Start && first.rid != then.rid {
             let is_told = first.verb == Verb::Notice;

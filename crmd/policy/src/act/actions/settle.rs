@@ -83,6 +83,13 @@ impl Actions {
         self.enqueue(aid);
         for owner in self.acts[aid].owners.clone() {
             self.collect(owner);
+            // Of a clone only what is on the other's node counts: one more instance is news for those there.
+            if matches!(self.acts[owner].collect, Collect::Least(_)) && !self.acts[owner].optional {
+                let ends = self.acts[owner].mirrored.iter().filter(|&&m| self.acts[m].pseudo);
+                for point in ends.copied().chain([owner]).collect::<Vec<_>>() {
+                    self.enqueue(point);
+                }
+            }
         }
         for mirror in self.acts[aid].mirrored.clone() {
             self.mirror(mirror);

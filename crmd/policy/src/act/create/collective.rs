@@ -1,6 +1,8 @@
 //! Groups and clones: the points that stand for what their members or instances do.
 
-use crate::act::actions::{Actions, Aid, Collect, Verb, blank, edge};
+use rustc_hash::FxHashSet;
+
+use crate::act::actions::{Act, Actions, Aid, Collect, Edge, Verb, blank, edge};
 use crate::assign::Assignment;
 use crate::model::Rid;
 
@@ -202,9 +204,9 @@ pub(crate) fn least_points(world: &Assignment<'_>, acts: &mut Actions) {
     taken_back(world, acts);
     for order in &world.constraints.orders {
         let rid = order.first;
-        let least = world.rscs[rid].clone_conf().is_some_and(|c| c.min > 0);
+
         let counts = order.kind == rota_cib::constraint::OrderKind::Mandatory;
-        if !least || !counts || order.first_action != "start" {
+        if order.least == 0 || !counts || order.first_action != "start" {
             continue;
         }
         let stops = acts.all(rid, Verb::Stop).iter().any(|&a| !acts.acts[a].optional);
@@ -217,6 +219,37 @@ pub(crate) fn least_points(world: &Assignment<'_>, acts: &mut Actions) {
                 acts.acts[aid].always = true;
                 acts.acts[aid].runnable = true;
             }
+        }
+    }
+}
+
+/// A start that is under way is ordered again, and calls for nothing. What comes after its group or clone
+/// waits for it all the same.
+pub(crate) fn under_way(acts: &mut Actions) {
+    let is_again = |act: &Act| act.verb == Verb::Start && act.always && act.optional && !act.pseudo;
+    let again: Vec<Aid> =
+        acts.acts.ids().filter(|&a| is_again(&acts.acts[a]) && acts.happens(a)).collect();
+    if again.is_empty() {
+        return;
+    }
+    let waits = |e: &&Edge| {
+        // (What is migrated would wait for stops that wait for it.)
+        let then = &acts.acts[e.then];
+        !then.migratable
+            && e.kind.has(edge::USER)
+            && matches!(then.verb, Verb::Start | Verb::Promote)
+            && acts.happens(e.then)
+    };
+    let awaited: FxHashSet<Aid> = acts.edges.iter().filter(waits).map(|e| e.first).collect();
+    for start in again {
+        let (mut points, mut owners) = (Vec::new(), acts.acts[start].owners.clone());
+        while let Some(owner) = owners.pop() {
+            points.push(owner);
+            points.extend(acts.acts[owner].mirrored.iter().filter(|&&m| acts.acts[m].pseudo));
+            owners.extend(&acts.acts[owner].owners);
+        }
+        if points.iter().any(|&point| awaited.contains(&point) && !acts.happens(point)) {
+            points.into_iter().for_each(|point| acts.acts[point].always = true);
         }
     }
 }

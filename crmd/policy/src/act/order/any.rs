@@ -20,11 +20,13 @@ pub(super) fn enough(
     first: Verb,
     then: Verb,
 ) -> Option<usize> {
-    let conf = world.rscs[order.first].clone_conf()?;
-    if order.inverse || !matches!(then, Verb::Start | Verb::Promote) {
+    if !world.rscs[order.first].is_clone()
+        || order.inverse
+        || !matches!(then, Verb::Start | Verb::Promote)
+    {
         return None;
     }
-    match (order.require_all, conf.min) {
+    match (order.require_all, order.least) {
         (false, _) => Some(1),
         (true, min) => (min > 0 && first == Verb::Start).then_some(min),
     }

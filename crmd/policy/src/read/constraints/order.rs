@@ -61,6 +61,12 @@ struct Strictness {
     require_all: bool,
 }
 
+/// See [`OrderC::least`]. That one instance is needed every order says; in a set `clone-min=1` says no more.
+fn least(world: &World<'_>, c: &Order, first: Rid) -> usize {
+    let min = world.rscs[first].clone_conf().map_or(0, |conf| conf.min);
+    if min == 1 && !c.sets.is_empty() { 0 } else { min }
+}
+
 fn push(
     world: &mut World<'_>,
     c: &Order,
@@ -82,6 +88,7 @@ fn push(
         symmetrical,
         inverse: false,
         require_all,
+        least: least(world, c, first),
     });
     if !symmetrical {
         return;
@@ -102,6 +109,7 @@ fn push(
             symmetrical: true,
             inverse: true,
             require_all: true,
+            least: 0,
         });
     }
 }
@@ -180,6 +188,7 @@ fn undo_sets(world: &mut World<'_>, c: &Order, before: &Set, after: &Set, kind: 
                 symmetrical: true,
                 inverse: true,
                 require_all: true,
+                least: 0,
             });
         }
     }
