@@ -83,6 +83,9 @@ pub(crate) struct Coloc {
     pub attribute: Option<Text>,
     /// Whether the primary moves for the dependent's sake while it runs.
     pub influence: bool,
+    /// Whether the dependent cannot start where the primary cannot, if they must be together. Else it is
+    /// about places only.
+    pub holds_back: bool,
 }
 
 /// An order of two actions.

@@ -54,9 +54,7 @@ pub(super) fn relieve(world: &Assignment<'_>, acts: &mut Actions) {
 /// What must be with another cannot start when that cannot.
 pub(super) fn together(world: &Assignment<'_>, acts: &mut Actions) {
     for coloc in &world.constraints.colocations {
-        // The address of a replica may wait for its container.
-        let inner = coloc.id == "#group-members" || coloc.id == "#ip-with-container";
-        if coloc.score < crate::score::INF || inner {
+        if coloc.score < crate::score::INF || !coloc.holds_back {
             continue;
         }
         let verb = |role: Option<Role>| match role {

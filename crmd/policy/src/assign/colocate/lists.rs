@@ -23,7 +23,7 @@ pub(crate) fn colocs_as_dependent(world: &Assignment<'_>, rid: Rid) -> Vec<usize
         let Some(parent) = world.rscs[at].parent else { break };
         match &world.rscs[parent].kind {
             Kind::Group { colocated: true, .. } => {
-                if world.rscs[parent].children.first() != Some(&at) {
+                if !speaks_for(world, parent, at) {
                     break;
                 }
                 members_wishes(world, parent, at, &mut list);
@@ -39,6 +39,18 @@ pub(crate) fn colocs_as_dependent(world: &Assignment<'_>, rid: Rid) -> Vec<usize
         at = parent;
     }
     list
+}
+
+/// Whether a member takes the colocations of its group. One that is not managed stays whatever they say:
+/// where the group must be with something, the first that is managed takes them, too.
+fn speaks_for(world: &Assignment<'_>, group: Rid, member: Rid) -> bool {
+    let members = &world.rscs[group].children;
+    let must = || {
+        let own = world.constraints.depends.get(&group).into_iter().flatten();
+        own.copied().any(|i| world.constraints.colocations[i].score >= INF)
+    };
+    members.first() == Some(&member)
+        || (members.iter().find(|&&m| world.rscs[m].is_managed()) == Some(&member) && must())
 }
 
 /// The mandatory colocations of a group's members, except one, with what is not in the group.

@@ -105,6 +105,8 @@ fn pair(
             c.id, world.rscs[primary].id
         ));
     }
+    // Nobody waits for a promotion that is none.
+    let holds_back = primary_role != Some(Role::Promoted) || has_roles(primary);
     let dependent_role = dependent_role.filter(|_| has_roles(dependent));
     let primary_role = primary_role.filter(|_| has_roles(primary));
     world.constraints.colocate(Coloc {
@@ -116,5 +118,6 @@ fn pair(
         primary_role: primary_role.filter(|r| *r != Role::Started),
         attribute: c.node_attribute.clone().filter(|a| a != "#uname"),
         influence,
+        holds_back,
     });
 }

@@ -16,6 +16,8 @@ pub(super) fn add(world: &mut World<'_>) {
         primary_role: None,
         attribute: None,
         influence: true,
+        // Members have their order, and the address of a replica may wait for its container.
+        holds_back: false,
     };
     for &(dependent, primary) in &world.implied {
         world.constraints.colocate(tie("#ip-with-container", dependent, primary));
@@ -26,7 +28,7 @@ pub(super) fn add(world: &mut World<'_>) {
         if let (Some(dependent), Some(primary)) = (node.connection, node.container) {
             let score = if world.in_bundle(dependent) { 10_000 } else { INF };
             let coloc = tie("#resource-with-container", dependent, primary);
-            world.constraints.colocate(Coloc { score, ..coloc });
+            world.constraints.colocate(Coloc { score, holds_back: true, ..coloc });
         }
     }
     for group in world.rscs.iter().filter(|r| matches!(r.kind, Kind::Group { colocated: true, .. }))
