@@ -2,6 +2,7 @@
 
 mod assignment;
 mod bundle;
+mod circle;
 mod clone;
 mod colocate;
 mod group;
@@ -17,8 +18,10 @@ mod utilization;
 
 use rota_cib::constraint::Role;
 
+use self::scratch::Unheard;
 use crate::facts::Facts;
 use crate::model::{Kind, Nid, NoQuorum, Placement, Rid};
+use crate::score::INF;
 
 pub(crate) use assignment::{Assignment, available, settle, usable};
 pub(crate) use ledger::{Entry, Source};
@@ -27,13 +30,28 @@ pub(crate) use scratch::Assign;
 
 /// Assigns everything. Gives the table of scores as well, if it was asked for.
 pub(crate) fn run<'a>(facts: &'a Facts<'a>) -> (Assignment<'a>, Vec<String>) {
-    let mut assignment = Assignment::open(facts);
-    limits::prepare(&mut assignment);
-    tickets::apply(&mut assignment);
-    limits::stick(&mut assignment);
-    let scores = choose(&mut assignment);
-    freeze(&mut assignment);
-    (assignment, scores)
+    let mut barred: Vec<(Unheard, Nid)> = Vec::new();
+    // Each round closes another node; what is wrong after all of them the checker tells.
+    let mut rounds_left = facts.nodes.iter().len();
+    loop {
+        let mut assignment = Assignment::open(facts);
+        limits::prepare(&mut assignment);
+        tickets::apply(&mut assignment);
+        limits::stick(&mut assignment);
+        for &(Unheard { dependent, coloc }, nid) in &barred {
+            assignment.add_score(dependent, nid, -INF);
+            assignment.mark(dependent, Source::Colocation(coloc));
+        }
+        let state = choose(&mut assignment);
+        let known = barred.len();
+        let wrong = |&one: &Unheard| Some((one, circle::wrong_node(&assignment, one)?));
+        barred.extend(state.unheard.iter().filter_map(wrong));
+        if barred.len() == known || rounds_left == 0 {
+            freeze(&mut assignment);
+            return (assignment, state.trace.unwrap_or_default());
+        }
+        rounds_left -= 1;
+    }
 }
 
 /// Nothing is begun without quorum where that freezes (`no-quorum-policy=freeze`): who is unpromoted
@@ -51,7 +69,7 @@ fn freeze(world: &mut Assignment<'_>) {
 }
 
 /// Lets each resource choose in its turn.
-fn choose(world: &mut Assignment<'_>) -> Vec<String> {
+fn choose(world: &mut Assignment<'_>) -> Assign {
     let mut state = Assign {
         trace: world.asked.scores.then(Vec::new),
         merging: world.rscs.map(|_| false),
@@ -83,7 +101,7 @@ fn choose(world: &mut Assignment<'_>) -> Vec<String> {
             resource(world, &mut state, rid, None);
         }
     }
-    state.trace.unwrap_or_default()
+    state
 }
 
 /// Assigns one resource of any kind.

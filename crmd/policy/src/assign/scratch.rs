@@ -32,6 +32,8 @@ pub(crate) struct Assign {
     pub counts: rustc_hash::FxHashMap<(Rid, Nid), usize>,
     /// Guard against circles among colocations.
     pub merging: Table<Rid, bool>,
+    /// Mandatory colocations that were passed over in a circle.
+    pub unheard: Vec<Unheard>,
     /// What is left of the bounds within which wishes are followed.
     pub walk: Walk,
     /// Resources to which others are tied in more ways than can be followed.
@@ -70,4 +72,13 @@ impl Assign {
             trace.push(text());
         }
     }
+}
+
+/// A mandatory colocation that a primitive could not follow, since its primary had no node yet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Unheard {
+    /// The primitive.
+    pub dependent: Rid,
+    /// The colocation, by index.
+    pub coloc: usize,
 }

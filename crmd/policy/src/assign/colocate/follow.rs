@@ -3,6 +3,7 @@
 use rota_cib::constraint::Role;
 
 use super::{Affects, affects, same_place};
+use crate::assign::scratch::Unheard;
 use crate::assign::{Assign, Assignment, settle, usable};
 use crate::model::{Coloc, Kind, Nid, Rid, Scores};
 use crate::score::{INF, sum};
@@ -16,6 +17,9 @@ pub(crate) fn follow(world: &mut Assignment<'_>, state: &mut Assign, dependent: 
         || (coloc.score < 0 && coloc.score > -INF);
     let before = revocable.then(|| world.choice[dependent].allowed.clone());
     crate::assign::resource(world, state, coloc.primary, None);
+    if coloc.score.abs() >= INF && world.choice[coloc.primary].is_provisional() {
+        state.unheard.push(Unheard { dependent, coloc: index });
+    }
     apply(world, dependent, coloc.primary, &coloc);
     if let Some(before) = before
         && !any_usable(world, &world.choice[dependent].allowed)
