@@ -119,8 +119,7 @@ fn recurring(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, op:
         if is_memory(op) {
             return;
         }
-        let stays = world.choice[rid].assigned == Some(nid) && world.choice[rid].is_to_run();
-        if !stays {
+        if world.choice[rid].assigned.is_none() || !world.choice[rid].is_to_run() {
             // It ends with the resource.
             return;
         }

@@ -212,7 +212,10 @@ fn hears(
     verb: Verb,
 ) -> bool {
     let rsc = &world.rscs[leaf];
-    let now = rsc.role > Role::Stopped && rsc.running_on.contains(&nid);
+    // What is in a guest that is reset is beyond reach until it has started anew.
+    let now = rsc.role > Role::Stopped
+        && rsc.running_on.contains(&nid)
+        && !world.presence[nid].remote_reset;
     // One whose stop is blocked goes on.
     let stops = acts.find(leaf, Verb::Stop, Some(nid)).is_some_and(|s| acts.happens(s));
     let starts = acts.find(leaf, Verb::Start, Some(nid)).is_some_and(|s| acts.happens(s));

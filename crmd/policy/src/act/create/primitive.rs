@@ -32,7 +32,9 @@ pub(super) fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
         || several == Several::StopAll
         || moving
         || rsc.is_blocked()
-        || anew;
+        || anew
+// What has no roles any more has no other way out of that one.
+|| (rsc.role == Role::Promoted && !rsc.promotable && rsc.is_managed() && stays_up);
     let role = world.rscs[rid].role;
     // A start that is under way is not stopped for that alone.
     let under_way = world.rscs[rid].start_pending
