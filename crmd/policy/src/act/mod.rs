@@ -14,6 +14,7 @@ pub(crate) mod migrate;
 pub(crate) mod notify;
 pub(crate) mod order;
 mod places;
+mod points;
 pub(crate) mod probe;
 pub(crate) mod recurring;
 pub(crate) mod remote;
@@ -49,5 +50,6 @@ pub(crate) fn run(world: Assignment<'_>) -> (Assignment<'_>, Actions) {
     notify::settle(&world, &mut acts);
     migrate::decide(&mut acts);
     order::points(&mut acts);
+    points::run(&world, &mut acts);
     (world, acts)
 }

@@ -5,7 +5,7 @@ use rota_cib::constraint::Role;
 use rustc_hash::{FxHashMap, FxHashSet};
 use smol_str::format_smolstr;
 
-use crate::act::actions::{Actions, Aid, Collect, Extra, Verb, blank, edge};
+use crate::act::actions::{Act, Actions, Aid, Collect, Extra, Verb, blank, edge};
 use crate::assign::Assignment;
 use crate::model::{Nid, Rid};
 
@@ -120,10 +120,11 @@ pub(crate) fn fenced(world: &Assignment<'_>, acts: &mut Actions, instance: Rid, 
     let owner = world.instance_owner(instance);
     let Some(clone) = owner.filter(|&o| world.rscs[o].is_clone()) else { return };
     let name = &world.rscs[instance].history_id;
-    let gone = acts.point(format_smolstr!("{name}_post_notify_stop_0"), None);
-    let told = acts.point(format_smolstr!("{name}_notified_0"), None);
-    acts.acts[gone].optional = false;
-    acts.acts[told].optional = false;
+    // Each instance has its own, though those that are alike have one name.
+    let [gone, told] = ["post_notify_stop", "notified"].map(|what| {
+        let name = format_smolstr!("{name}_{what}_0");
+        acts.add(Act { name, pseudo: true, optional: false, ..blank(None, Verb::Point, None) })
+    });
     acts.order(fence, gone, edge::ORDER);
     acts.order(gone, told, edge::ORDER);
     for leaf in world.leaves(clone) {

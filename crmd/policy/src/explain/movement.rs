@@ -6,6 +6,7 @@ use smol_str::format_smolstr;
 
 use super::cause::Causes;
 use crate::act::actions::Verb;
+use crate::act::notify::any_happens;
 use crate::assign::usable;
 use crate::model::{Nid, Rid};
 
@@ -15,7 +16,8 @@ impl Causes<'_, '_> {
         let (world, rsc) = (self.world, &self.world.rscs[rid]);
         let id = &rsc.id;
         if !rsc.is_primitive() {
-            let does = |verb| self.acts.all(rid, verb).iter().any(|&a| self.acts.happens(a));
+            // A point says nothing: it may be there though nobody does what it stands for.
+            let does = |verb| self.acts.all(rid, verb).iter().any(|&a| any_happens(self.acts, a));
             return match (does(Verb::Stop), does(Verb::Start)) {
                 (true, true) => format_smolstr!("{id} is stopped and started"),
                 (true, false) => format_smolstr!("{id} is stopped"),
