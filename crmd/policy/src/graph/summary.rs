@@ -292,7 +292,10 @@ impl Leaf<'_, '_> {
         }
         let word = if self.rsc.has_failed() { "Recover" } else { "Restart" };
         let mut line = self.line(word, self.turns(t), start);
-        line.reason = line.reason.filter(|_| !self.rsc.has_failed());
+        // A failure is reason enough, save for what was promoted with other parameters.
+        let is_news =
+            |why: &String| self.rsc.role == Role::Promoted && why == "resource definition change";
+        line.reason = line.reason.filter(|why| !self.rsc.has_failed() || is_news(why));
         Some(line)
     }
 

@@ -50,7 +50,7 @@ impl Actions {
             return;
         }
         if kind.has(edge::NEEDS) && !ends.first_runnable && ends.then_runnable {
-            let why = (!kind.has(edge::QUIET)).then(|| self.reason_of(world, edge, "unrunnable"));
+            let why = (!kind.has(edge::QUIET)).then(|| self.why_not(world, edge));
             self.forbid(edge.then, why);
         }
         if kind.has(edge::FORCES | edge::NEEDS) && !ends.first_optional {
@@ -154,16 +154,22 @@ impl Actions {
                 || then.rid.and_then(|t| world.rscs[t].container) == Some(r)
         });
         if builds && anew && then.verb == Verb::Start && first.rid != then.rid {
+            let is_inside =
+                first.rid.is_some() && then.rid.and_then(|t| world.rscs[t].container) == first.rid;
             let is_told = first.verb == Verb::Notice;
-            let why = (!is_told).then(|| self.unmigrateable(world, edge.first));
+            let why = (!is_told && !is_inside).then(|| self.unmigrateable(world, edge.first));
             self.give_up_migration(edge.then, why);
+            if is_inside {
+                let why = self.words(world, edge.first, "required");
+                self.acts[edge.then].reason.get_or_insert(why);
+            }
         }
     }
 
     /// The first happens: so must the second.
     fn forces(&mut self, world: &Assignment<'_>, edge: Edge) {
         if self.spares_some(edge.then) && !self.acts[edge.first].migratable {
-            let quiet = edge.kind.has(edge::QUIET);
+            let quiet = edge.kind.has(edge::QUIET) || self.acts[edge.then].verb == Verb::Stop;
             let why = (!quiet).then(|| self.reason_of(world, edge, "required"));
             self.require(edge.then, why);
         }
@@ -215,7 +221,7 @@ impl Actions {
     }
 
     /// Whether an action, or one that it stands for, is still optional.
-    fn spares_some(&self, aid: Aid) -> bool {
+    pub(super) fn spares_some(&self, aid: Aid) -> bool {
         let act = &self.acts[aid];
         act.optional || act.members.iter().any(|&m| self.spares_some(m))
     }

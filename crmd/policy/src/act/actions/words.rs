@@ -1,14 +1,64 @@
 //! What an action says of the one that it follows from.
 
-use super::{Actions, Aid, Edge, Verb, edge};
+use super::{Act, Actions, Aid, Edge, Verb, edge};
 use crate::assign::Assignment;
+use crate::model::Kind;
 
 impl Actions {
-    /// "unmigrateable web stop": what keeps others from being migrated is that it goes down first.
+    /// "unmigrateable web stop": what keeps others from being migrated is that it goes down first, or has yet to come up.
     pub(super) fn unmigrateable(&self, world: &Assignment<'_>, first: Aid) -> String {
         match self.acts[first].rid {
-            Some(rid) => format!("unmigrateable {} stop", world.rscs[rid].id),
+            Some(rid) => {
+                let rsc = &world.rscs[rid];
+                let what = if rsc.running_on.is_empty() { "start" } else { "stop" };
+                format!("unmigrateable {} {what}", rsc.id)
+            }
             None => self.words(world, first, "unmigrateable"),
+        }
+    }
+
+    /// Why the second of an edge cannot be, since the first cannot. Of two that run, a user's order first
+    /// calls for a restart, and that is what is said.
+    pub(super) fn why_not(&self, world: &Assignment<'_>, edge: Edge) -> String {
+        let running = |aid: Aid| {
+            self.acts[aid].rid.map(|r| &world.rscs[r]).filter(|r| !r.running_on.is_empty())
+        };
+        let is_plain = running(edge.first).is_some_and(|rsc| {
+            rsc.is_primitive() && rsc.is_managed() && rsc.fillers.is_empty() && rsc.serves.is_none()
+        });
+        let restarts = edge.kind.has(edge::USER)
+            && edge.kind.has(edge::FORCES)
+            && is_plain
+            && running(edge.then).is_some()
+            && self.spares_some(edge.then);
+        self.reason_of(world, edge, if restarts { "required" } else { "unrunnable" })
+    }
+
+    /// Of several things that call for a start the nearest is named: the member before it in its group, and
+    /// before all that its node is let in.
+    pub fn name_the_nearest(&mut self, world: &Assignment<'_>) {
+        let is_called = |act: &Act| act.reason.as_ref().is_some_and(|r| r.starts_with("required"));
+        for group in
+            world.rscs.iter().filter(|r| matches!(r.kind, Kind::Group { ordered: true, .. }))
+        {
+            for two in
+                group.children.windows(2).filter(|two| !world.rscs[two[1]].running_on.is_empty())
+            {
+                let start = |member| self.all(member, Verb::Start).first().copied();
+                let (Some(first), Some(then)) = (start(two[0]), start(two[1])) else { continue };
+                let for_a_stop =
+                    self.acts[then].reason.as_ref().is_some_and(|r| r.ends_with(" stop"));
+                if !self.acts[first].optional && is_called(&self.acts[then]) && !for_a_stop {
+                    self.acts[then].reason = Some(self.words(world, first, "required"));
+                }
+            }
+        }
+        for e in self.edges.iter().filter(|e| e.kind.has(edge::FORCES)) {
+            let (first, then) = (&self.acts[e.first], &self.acts[e.then]);
+            let lets_in = first.verb == Verb::Fence && !first.optional && !first.pseudo;
+            if lets_in && then.verb == Verb::Start && is_called(then) {
+                self.acts[e.then].reason = Some(self.words(world, e.first, "required"));
+            }
         }
     }
 
