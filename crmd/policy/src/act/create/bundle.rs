@@ -39,6 +39,7 @@ pub(super) fn actions(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, conf
     for (first, then) in [
         (Verb::Stopped, Verb::Start),
         (Verb::Demoted, Verb::Stop),
+        (Verb::Demoted, Verb::Start),
         (Verb::Running, Verb::Promote),
         (Verb::Demoted, Verb::Promote),
     ] {
