@@ -1,0 +1,37 @@
+//! For `tests/bench/policy`: `big_cib NODES INSTANCES start|failed` writes a big cluster as a document,
+//! `big_cib plan FILE` says how many seconds reading and planning one take.
+
+#[path = "../benches/big/mod.rs"]
+mod big;
+
+use std::error::Error;
+use std::hint::black_box;
+use std::time::Instant;
+
+use big::{Known, NOW, cluster};
+use rota_policy::{Options, plan};
+
+fn main() -> Result<(), Box<dyn Error>> {
+    let args: Vec<String> = std::env::args().skip(1).collect();
+    match args.as_slice() {
+        [verb, file] if verb == "plan" => {
+            let bytes = std::fs::read(file)?;
+            let began = Instant::now();
+            let cib = rota_cib::xml::read(&bytes)?;
+            let read = began.elapsed().as_secs_f64();
+            let once = |_| {
+                let began = Instant::now();
+                black_box(plan(&cib, NOW, &Options::default()));
+                began.elapsed().as_secs_f64()
+            };
+            let least = (0..5).map(once).fold(f64::MAX, f64::min);
+            println!("read {read:.4} planned {least:.4}");
+        }
+        [nodes, instances, known] => {
+            let known = if known == "failed" { Known::Failed } else { Known::Start };
+            print!("{}", rota_cib::xml::write(&cluster(nodes.parse()?, instances.parse()?, known)));
+        }
+        _ => return Err("usage: big_cib NODES INSTANCES start|failed, or big_cib plan FILE".into()),
+    }
+    Ok(())
+}
