@@ -83,9 +83,19 @@ pub(crate) struct Coloc {
     pub attribute: Option<Text>,
     /// Whether the primary moves for the dependent's sake while it runs.
     pub influence: bool,
-    /// Whether the dependent cannot start where the primary cannot, if they must be together. Else it is
-    /// about places only.
-    pub holds_back: bool,
+    /// What it means for the dependent that the primary cannot start, if they must be together.
+    pub holds_back: HoldsBack,
+}
+
+/// What a primary that cannot start keeps its dependent from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum HoldsBack {
+    /// From nothing: the colocation is about places only.
+    Nothing,
+    /// From starting; what runs goes on.
+    Starts,
+    /// From running.
+    All,
 }
 
 /// An order of two actions.

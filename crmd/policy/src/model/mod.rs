@@ -11,7 +11,9 @@ mod table;
 mod verdict;
 mod world;
 
-pub(crate) use self::constraints::{AnyOf, Ban, Coloc, Constraints, LocationC, OrderC, TicketC};
+pub(crate) use self::constraints::{
+    AnyOf, Ban, Coloc, Constraints, HoldsBack, LocationC, OrderC, TicketC,
+};
 pub(crate) use self::definition::{Meta, Multiple, OpConf, PrimConf, Requires};
 pub(crate) use self::node::{Cand, Discover, Node, NodeSort, Presence, Scores};
 pub(crate) use self::parameters::Call;

@@ -7,7 +7,7 @@ use smol_str::format_smolstr;
 
 use crate::act::actions::{Actions, Aid, Verb, blank, edge};
 use crate::assign::Assignment;
-use crate::model::{Coloc, Nid, Rid};
+use crate::model::{Coloc, HoldsBack, Nid, Rid};
 
 /// Where capacity counts, a node is relieved of what leaves it before anything new starts.
 pub(super) fn relieve(world: &Assignment<'_>, acts: &mut Actions) {
@@ -54,9 +54,12 @@ pub(super) fn relieve(world: &Assignment<'_>, acts: &mut Actions) {
 /// What must be with another cannot start when that cannot.
 pub(super) fn together(world: &Assignment<'_>, acts: &mut Actions) {
     for coloc in &world.constraints.colocations {
-        if coloc.score < crate::score::INF || !coloc.holds_back {
-            continue;
-        }
+        let kind = match coloc.holds_back {
+            _ if coloc.score < crate::score::INF => continue,
+            HoldsBack::Nothing => continue,
+            HoldsBack::Starts => edge::TOGETHER | edge::ONEWAY | edge::NEEDS,
+            HoldsBack::All => edge::TOGETHER,
+        };
         let verb = |role: Option<Role>| match role {
             Some(Role::Promoted) => Verb::Promote,
             _ => Verb::Start,
@@ -75,7 +78,7 @@ pub(super) fn together(world: &Assignment<'_>, acts: &mut Actions) {
         }
         for a in firsts {
             for b in acts.all(coloc.dependent, verb(coloc.dependent_role)) {
-                acts.order(a, b, edge::TOGETHER);
+                acts.order(a, b, kind);
             }
         }
     }

@@ -3,7 +3,7 @@
 use rota_cib::constraint::{Colocation, Role};
 
 use super::names::{expand, find, spelled};
-use crate::model::{Coloc, Kind, Rid, World};
+use crate::model::{Coloc, HoldsBack, Kind, Rid, World};
 
 pub(super) fn colocation(world: &mut World<'_>, c: &Colocation) {
     let score = c.score.map_or(0, rota_cib::Score::value);
@@ -105,8 +105,9 @@ fn pair(
             c.id, world.rscs[primary].id
         ));
     }
-    // Nobody waits for a promotion that is none.
-    let holds_back = primary_role != Some(Role::Promoted) || has_roles(primary);
+    // Nobody is stopped for a promotion that is none.
+    let is_none = primary_role == Some(Role::Promoted) && !has_roles(primary);
+    let holds_back = if is_none { HoldsBack::Starts } else { HoldsBack::All };
     let dependent_role = dependent_role.filter(|_| has_roles(dependent));
     let primary_role = primary_role.filter(|_| has_roles(primary));
     world.constraints.colocate(Coloc {

@@ -2,7 +2,7 @@
 
 use rota_cib::Text;
 
-use crate::model::{Coloc, Kind, World};
+use crate::model::{Coloc, HoldsBack, Kind, World};
 use crate::score::INF;
 
 /// Members of a group stay together, and so do the parts of a replica.
@@ -17,7 +17,7 @@ pub(super) fn add(world: &mut World<'_>) {
         attribute: None,
         influence: true,
         // Members have their order, and the address of a replica may wait for its container.
-        holds_back: false,
+        holds_back: HoldsBack::Nothing,
     };
     for &(dependent, primary) in &world.implied {
         world.constraints.colocate(tie("#ip-with-container", dependent, primary));
@@ -28,7 +28,7 @@ pub(super) fn add(world: &mut World<'_>) {
         if let (Some(dependent), Some(primary)) = (node.connection, node.container) {
             let score = if world.in_bundle(dependent) { 10_000 } else { INF };
             let coloc = tie("#resource-with-container", dependent, primary);
-            world.constraints.colocate(Coloc { score, holds_back: true, ..coloc });
+            world.constraints.colocate(Coloc { score, holds_back: HoldsBack::All, ..coloc });
         }
     }
     for group in world.rscs.iter().filter(|r| matches!(r.kind, Kind::Group { colocated: true, .. }))
