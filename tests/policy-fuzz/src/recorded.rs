@@ -31,11 +31,11 @@ pub fn difference(suite: &Path, name: &str) -> anyhow::Result<Option<(String, St
     Ok(kind(&ours, &theirs).map(|kind| (kind, side_by_side(&ours, &theirs))))
 }
 
-/// Compares all cases of a suite whose name begins with `prefix`, on two threads.
+/// The cases of a suite whose name begins with `prefix`, by name.
 ///
 /// # Errors
-/// When a file cannot be read.
-pub fn all(suite: &Path, prefix: &str) -> anyhow::Result<(usize, Kinds)> {
+/// When its folder cannot be read.
+pub fn names(suite: &Path, prefix: &str) -> anyhow::Result<Vec<String>> {
     let mut names = Vec::new();
     for entry in std::fs::read_dir(suite.join("xml"))? {
         let path = entry?.path();
@@ -43,6 +43,15 @@ pub fn all(suite: &Path, prefix: &str) -> anyhow::Result<(usize, Kinds)> {
     }
     names.retain(|name| name.starts_with(prefix));
     names.sort();
+    Ok(names)
+}
+
+/// Compares all cases of a suite whose name begins with `prefix`, on two threads.
+///
+/// # Errors
+/// When a file cannot be read.
+pub fn all(suite: &Path, prefix: &str) -> anyhow::Result<(usize, Kinds)> {
+    let names = names(suite, prefix)?;
     let (count, left) = (names.len(), Mutex::new(names));
     let run = || -> anyhow::Result<Kinds> {
         let mut kinds = Kinds::new();

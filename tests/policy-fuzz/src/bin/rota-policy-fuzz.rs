@@ -43,6 +43,9 @@ struct Args {
     /// Of --suite only cases whose name begins so; one whole name shows its difference.
     #[arg(long, default_value = "")]
     case: String,
+    /// Of --suite: do not compare, but hold each case to what must hold for every plan.
+    #[arg(long)]
+    trial: bool,
     /// Make the document of --file small.
     #[arg(long)]
     reduce_file: bool,
@@ -129,9 +132,23 @@ fn recorded(suite: &std::path::Path, case: &str) -> anyhow::Result<bool> {
     Ok(differ == 0)
 }
 
+fn tried(suite: &std::path::Path, prefix: &str) -> anyhow::Result<bool> {
+    let names = recorded::names(suite, prefix)?;
+    let mut failed = 0;
+    for name in &names {
+        let text = std::fs::read_to_string(suite.join("xml").join(format!("{name}.xml")))?;
+        if let Err(problem) = trial(&text) {
+            println!("{name}: {}", problem.kind());
+            failed += 1;
+        }
+    }
+    println!("{failed} of {} cases fail", names.len());
+    Ok(failed == 0)
+}
+
 fn run(args: &Args) -> anyhow::Result<bool> {
     if let Some(suite) = &args.suite {
-        return recorded(suite, &args.case);
+        return if args.trial { tried(suite, &args.case) } else { recorded(suite, &args.case) };
     }
     if let Some(seed) = args.print {
         print!("{}", document(seed).text());
