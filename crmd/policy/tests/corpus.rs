@@ -45,7 +45,7 @@ fn own_cases_give_what_is_written() {
         }
         text.push_str(&status);
         let expected = path.with_extension("expected");
-        if std::env::var_os("BLESS").is_some() {
+        if std::env::var_os("ROTA_BLESS").is_some() {
             std::fs::write(&expected, &text).unwrap();
         }
         let wanted = std::fs::read_to_string(&expected).unwrap();
@@ -97,7 +97,7 @@ fn real(lines: &[String]) -> Vec<String> {
 #[test]
 fn recorded_results_are_reached_as_often_as_before() {
     /// Raise these when more cases pass; they never fall.
-    const FLOOR: [(&str, usize); 3] = [("summary", 614), ("real", 633), ("sequence", 565)];
+    const FLOOR: [(&str, usize); 3] = [("summary", 626), ("real", 634), ("sequence", 570)];
     let Some(dir) = shared() else { return };
     let mut passes: BTreeMap<&str, usize> = BTreeMap::new();
     let mut names: Vec<_> =
