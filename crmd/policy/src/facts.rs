@@ -55,6 +55,5 @@ pub(crate) fn state<'a>(cib: &'a Cib, now: WallTime, options: &Options) -> World
     let mut top = std::mem::take(&mut world.top);
     top.sort_by_key(|&rid| -world.rscs[rid].meta.priority);
     world.top = top;
-
     world
 }

@@ -3,7 +3,8 @@
 //! The rooms, in the order in which data flows through them: `read` (the Cib becomes dense tables),
 //! `history` (what runs where, what failed), `assign` (scores become nodes and roles), `act`
 //! (actions, orderings and their consequences), `graph` (what the executor and people get).
-//! `plan` walks through them. Plans are checked by `rota-check`, which shares no code with any.
+//! `plan` walks through them; each makes a type of its own and changes none before it: `Facts`,
+//! `Assignment`, `Actions`, the graph. Plans are checked by `rota-check`, which shares no code with any.
 
 mod act;
 mod asked;
@@ -22,7 +23,6 @@ mod reads;
 mod running;
 mod score;
 pub mod simulate;
-
 mod values;
 
 pub use act::fence::{PriorityFencing, priority_fencing};

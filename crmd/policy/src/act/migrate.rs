@@ -16,7 +16,6 @@ pub(crate) fn consider(
     partial: bool,
 ) {
     let (Some(source), Some(target)) = (current, chosen) else { return };
-
     if !may(world, acts, rid, (source, target), partial) {
         return;
     }

@@ -5,7 +5,6 @@
 //! those of different resources together.
 
 pub(crate) mod actions;
-
 pub(crate) mod changes;
 pub(crate) mod chores;
 pub(crate) mod create;

@@ -1,4 +1,4 @@
-//! Stage 3: what must be looked at before anything else.
+//! What must be looked at before anything else.
 
 use rota_cib::constraint::Role;
 use rustc_hash::{FxHashMap, FxHashSet};

@@ -40,7 +40,6 @@ pub(super) fn assign(
         }
     }
     let choice = &mut world.choice[rid];
-
     choice.progress = Progress::Done;
     choice.assigned = first;
     if choice.next_role.is_none() {

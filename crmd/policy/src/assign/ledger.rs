@@ -86,7 +86,6 @@ impl Ledger {
         Self {
             seen: world.rscs.iter().map(|r| r.candidates.clone()).collect(),
             entries: world.rscs.map(|_| Vec::new()),
-
             locations,
             promotion: FxHashMap::default(),
         }
@@ -115,7 +114,6 @@ impl Ledger {
     /// Writes down what has changed since the last look.
     pub(super) fn compare(&mut self, rid: Rid, now: &Scores, source: Source) {
         let (seen, entries) = (&mut self.seen[rid], &mut self.entries[rid]);
-
         for ((nid, before), &after) in seen.each_mut().zip(now.iter()) {
             if same(*before, after) {
                 continue;

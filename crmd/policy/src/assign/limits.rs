@@ -20,7 +20,6 @@ pub(crate) fn prepare(world: &mut Assignment<'_>) {
             world.mark_tree(location.rid, Source::Location(i));
         }
     }
-
     connections_anywhere(world);
     for ban in &world.facts.constraints.bans {
         apply(world, ban.rid, &[(ban.nid, -INF)], Discover::Always, true);

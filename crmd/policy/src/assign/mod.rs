@@ -1,4 +1,4 @@
-//! Stage 4: scores become nodes and roles.
+//! Scores become nodes and roles.
 
 mod assignment;
 mod bundle;

@@ -35,14 +35,12 @@ pub(super) fn assign(
         world.ban_all(rid);
     } else if !world.rscs[rid].orphan && target_stopped(world, rid) {
         world.choice[rid].next_role = Some(Role::Stopped);
-
         world.ban_all(rid);
     }
     world.mark(rid, Source::Stopped);
     state.show(world, "pcmk__primitive_assign", rid);
     if !world.choice[rid].is_provisional() {
         // What it must be with is nowhere.
-
         return world.choice[rid].assigned;
     }
     let prefer = utilization::limit(world, state, rid).or(prefer);
@@ -62,7 +60,6 @@ pub(super) fn assign(
             choose(world, state, rid, prefer)
         };
     finish(world, state, rid, chosen);
-
     chosen
 }
 

@@ -25,7 +25,6 @@ pub(crate) fn apply(world: &mut Assignment<'_>) {
 /// One resource without its ticket (or with one that is about to be given up).
 fn missing(world: &mut Assignment<'_>, rid: Rid, need: &crate::model::TicketC, granted: bool) {
     let promoted_only = need.role == Some(Role::Promoted);
-
     if granted || world.rscs[rid].running_on.is_empty() {
         // What is inside of a replica keeps its place there, and is shown to wait for it.
         if world.is_inside_of_replica(rid) {

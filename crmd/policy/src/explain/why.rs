@@ -122,7 +122,6 @@ pub fn why(
             Error::NoNode(name.into(), world.nodes.iter().map(|n| n.name.clone()).collect())
         })?),
     };
-
     let causes = Causes { world: &world, acts: &acts, before: None };
     let explained = causes.graph(&emit::graph(&world, &acts));
     let subjects = targets.iter().map(|t| subject(&causes, t, only, &explained)).collect();
@@ -134,7 +133,6 @@ pub fn why_all(cib: &Cib, now: WallTime) -> Vec<Why> {
     let options = Options { explain: true, ..Options::default() };
     let facts = Facts::gather(cib, now, &options);
     let (world, acts) = act::run(assign::run(&facts).0);
-
     let causes = Causes { world: &world, acts: &acts, before: None };
     let explained = causes.graph(&emit::graph(&world, &acts));
     let of = |id: &Text| {

@@ -1,4 +1,4 @@
-//! Stage 7: what will happen, as a graph for the executor.
+//! What will happen, as a graph for the executor.
 
 use rota_cib::Text;
 use rota_cib::options::START_DELAY;

@@ -203,7 +203,6 @@ pub(super) fn bind_containers(world: &mut World<'_>, state: &NodeState) {
         if !world.rscs[rid].orphan || world.rscs[rid].container.is_some() || c == rid {
             continue;
         }
-
         world.rscs[rid].container = Some(c);
         world.rscs[c].fillers.push(rid);
         if let Some(nid) = world.rscs[rid].serves {

@@ -1,4 +1,4 @@
-//! Stage 2: operation history becomes what runs where, what failed, what is unknown.
+//! Operation history becomes what runs where, what failed, what is unknown.
 
 mod failure;
 mod locate;

@@ -17,7 +17,6 @@ pub(super) fn place(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading
         limit(world, rid, next, Limit::Failure);
     }
     consequences(world, nid, rid, on_fail, role, reading);
-
     if role > Role::Stopped {
         if reading.promotion_failed {
             world.rscs[rid].promotion_failed = true;

@@ -151,7 +151,6 @@ fn known(world: &mut World<'_>, nid: Nid, rid: Rid) {
 /// Exit code against expectation: the status that counts, and a role if the code tells one.
 pub(super) fn judge(
     world: &World<'_>,
-
     rid: Rid,
     op: &OperationRecord,
     rc: i32,

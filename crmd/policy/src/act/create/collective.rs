@@ -204,7 +204,6 @@ pub(crate) fn least_points(world: &Assignment<'_>, acts: &mut Actions) {
     taken_back(world, acts);
     for order in &world.constraints.orders {
         let rid = order.first;
-
         let counts = order.kind == rota_cib::constraint::OrderKind::Mandatory;
         if order.least == 0 || !counts || order.first_action != "start" {
             continue;

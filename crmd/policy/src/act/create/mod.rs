@@ -1,4 +1,4 @@
-//! Stage 6a: for each resource the actions that bring it from where it is to where it should be.
+//! For each resource the actions that bring it from where it is to where it should be.
 
 mod bundle;
 mod collective;

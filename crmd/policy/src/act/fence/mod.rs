@@ -1,4 +1,4 @@
-//! Stage 5: who must be fenced, and what waits for the proof; nodes that may leave.
+//! Who must be fenced, and what waits for the proof; nodes that may leave.
 
 mod delay;
 mod implied;

@@ -1,4 +1,4 @@
-//! Stage 6b: the user's orders become orderings of actions.
+//! The user's orders become orderings of actions.
 
 mod any;
 mod ends;

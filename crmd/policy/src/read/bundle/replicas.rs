@@ -47,7 +47,6 @@ pub(crate) fn unpack<'a>(maker: &mut Maker<'_, 'a>, bundle: &'a Bundle) -> Rid {
     } else {
         promoted_max
     };
-
     let meta = Arc::new(resources::meta(pairs.clone(), &maker.world.opts, false, false, false));
     let conf = BundleConf {
         replicas: Vec::new(),
@@ -128,7 +127,6 @@ fn inner_clone<'a>(
         said.push((n.into(), v.into()));
     }
     let inner = maker.with_defaults(said.clone(), None);
-
     let conf = CloneConf {
         max,
         node_max: per_host,

@@ -1,4 +1,4 @@
-//! Stage 1c: constraints by index; sets, tags and templates spelled out.
+//! Constraints by index; sets, tags and templates spelled out.
 
 mod colocation;
 mod implied;

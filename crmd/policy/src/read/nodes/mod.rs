@@ -1,4 +1,4 @@
-//! Stage 1a: configured nodes and their states become [`Node`]s.
+//! Configured nodes and their states become [`Node`]s.
 
 mod attributes;
 mod state;

@@ -79,7 +79,6 @@ pub(super) fn member_state(
         node.found.shutdown = at != 0;
         node.shutdown_at = (at > 0).then_some(at);
     }
-
     let in_cluster = member.unwrap_or(0) > 0;
     if !opts.fencing {
         if in_cluster && peer > 0 {

@@ -1,4 +1,4 @@
-//! Stage 1b: configured resources become [`Rsc`]s; templates, defaults and parents filled in.
+//! Configured resources become [`Rsc`]s; templates, defaults and parents filled in.
 
 mod clones;
 mod definition;

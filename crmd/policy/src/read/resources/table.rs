@@ -48,7 +48,6 @@ pub(crate) fn add(world: &mut World<'_>, new: New<'_>, instance: Instance) -> Ri
         || parent.is_some_and(|p| world.rscs[p].maintenance);
     let is_open = |node: &Node| world.opts.symmetric && node.sort != NodeSort::Ping;
     let candidates = world.nodes.map(|n| if is_open(n) { Cand::OPEN } else { Cand::ABSENT });
-
     world.rscs.push(Rsc {
         id: name.clone(),
         conf_id: id.clone(),
@@ -68,7 +67,6 @@ pub(crate) fn add(world: &mut World<'_>, new: New<'_>, instance: Instance) -> Ri
         failure_ignored: false,
         probe_error: None,
         start_pending: false,
-
         stops_for_failure: Vec::new(),
         just_started: false,
         role: Role::Stopped,
