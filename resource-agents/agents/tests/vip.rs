@@ -189,7 +189,9 @@ fn what_could_never_start_can_be_stopped() {
 
 #[test]
 fn what_is_tracked_fails_the_monitor_or_lowers_the_score() {
-    let Some([host, _peer]) = hosts() else { return };
+    let Some([host, peer]) = hosts() else { return };
+    peer.ip("address add fe80::2/64 dev eth0 nodad");
+    host.ip("address add fe80::1/64 dev eth0 nodad");
     let directory = tempfile::tempdir().unwrap();
     let path = |name: &str| directory.path().join(name).display().to_string();
     let (complaints, told) = (path("complaints"), path("told"));
@@ -219,7 +221,7 @@ fn what_is_tracked_fails_the_monitor_or_lowers_the_score() {
     check(("track_interface", "eth0 eth7"), "there is no interface eth7", "80");
     check(("track_route", "10.0.0.0/24 10.0.0.77"), "", "100");
     check(("track_route", "10.0.0.0/28"), "there is no route to 10.0.0.0/28", "80");
-    check(("track_peer", "10.0.0.2 2001:db8::2"), "", "100");
+    check(("track_peer", "10.0.0.2 2001:db8::2 fe80::2%eth0"), "", "100");
     check(("track_peer", "10.0.0.2 10.0.0.9"), "10.0.0.9 has answered none of 3 requests", "80");
     check(("track_peer", "2001:db8::9"), "2001:db8::9 has answered none of 3 requests", "80");
     let no_way = "192.0.2.1 cannot be asked: Network is unreachable (os error 101)";
@@ -262,7 +264,8 @@ fn a_host_that_is_back_has_its_priority_only_after_the_delay() {
     // Who has the address keeps it against those that are worse.
     assert_eq!(score("start", "3600"), "150");
     assert_eq!(score("monitor", "3600"), "150");
-    for wrong in [("priority", "150"), ("preempt_delay", "5"), ("track_peer", "router")] {
+    let peers = ["router", "fe80::1", "10.0.0.0/24", "224.0.0.1", V4].map(|ip| ("track_peer", ip));
+    for wrong in [("priority", "150"), ("preempt_delay", "5")].into_iter().chain(peers) {
         assert_eq!(vip(&host, "validate-all", &[("ip", V4), wrong]), 6, "{wrong:?}");
     }
 }

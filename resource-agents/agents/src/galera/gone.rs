@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use super::server::Server;
 use crate::ocf::{Call, Failure};
+use crate::peers;
 
 /// Rows of an id and a name: all members but this one.
 const OTHERS: &str = "SELECT node_uuid, node_name FROM mysql.wsrep_cluster_members \
@@ -18,29 +19,49 @@ const OTHERS: &str = "SELECT node_uuid, node_name FROM mysql.wsrep_cluster_membe
 /// How soon members that do not agree yet on who is left tell each other again; a second, as a rule.
 const REPETITION: &str = "evs.join_retrans_period";
 
-/// How long the members may take to agree. It is no use after Galera's own patience has ended.
-const AGREEMENT: Duration = Duration::from_secs(3);
+/// How long the members may take to agree. They need a tenth of it, unless no majority is left.
+const AGREEMENT: Duration = Duration::from_secs(2);
 
 /// How often it is looked whether they have.
 const LOOK: Duration = Duration::from_millis(100);
+
+/// Tells the others which member this node's server is, so that nobody takes it for a namesake.
+///
+/// # Errors
+/// When the server or the cluster manager does not answer.
+pub fn introduce(call: &Call, server: &Server<'_>) -> Result<(), Failure> {
+    let row = server.query("SHOW GLOBAL STATUS LIKE 'wsrep_gcomm_uuid'")?;
+    row.split_once('\t').map_or(Ok(()), |(_, id)| peers::say(&attribute(call), id))
+}
+
+fn attribute(call: &Call) -> String {
+    format!("{}-galera-member", call.resource())
+}
 
 /// Has this server stop waiting for those of whose stop this notification tells.
 ///
 /// # Errors
 /// When it does not take the word. It finds out by itself then.
 pub fn evict(call: &Call, server: &Server<'_>) -> Result<(), Failure> {
-    let nodes = call.meta_attribute("notify_stop_uname").unwrap_or_default();
-    let members = server.query(OTHERS)?;
-    let ids: Vec<&str> =
-        nodes.split_whitespace().filter_map(|node| member_on(node, &members)).collect();
-    let evicted = if ids.is_empty() { Ok(()) } else { evict_members(server, &ids) };
+    let evicted = stopped(call, server)
+        .and_then(|ids| if ids.is_empty() { Ok(()) } else { evict_members(server, &ids) });
     // Who stays in the list is waited for at each later change, for 5 s. Another server may have put
     // him there before this one was notified.
-    server.query(&set("evs.evict="))?;
-    evicted
+    evicted.and(server.query(&set("evs.evict=")).map(drop))
 }
 
-fn evict_members(server: &Server<'_>, ids: &[&str]) -> Result<(), Failure> {
+/// The members that are called as a stopped node is, and that no other node says it is.
+fn stopped(call: &Call, server: &Server<'_>) -> Result<Vec<String>, Failure> {
+    let nodes = call.meta_attribute("notify_stop_uname").unwrap_or_default();
+    let nodes: Vec<&str> = nodes.split_whitespace().collect();
+    let members = server.query(OTHERS)?;
+    let mut living = peers::words(&attribute(call))?;
+    living.retain(|node, _| !nodes.contains(&node.as_str()));
+    let ids = nodes.iter().filter_map(|node| member_on(node, &members));
+    Ok(ids.filter(|id| living.values().all(|own| own != id)).map(str::to_owned).collect())
+}
+
+fn evict_members(server: &Server<'_>, ids: &[String]) -> Result<(), Failure> {
     let mut statements = set(&format!("{REPETITION}=PT0.1S"));
     ids.iter().for_each(|id| statements += &set(&format!("evs.evict={id}")));
     let options = server.query(&format!("SELECT @@wsrep_provider_options; {statements}"))?;

@@ -20,6 +20,7 @@ use std::time::Duration;
 use crate::ocf::{Agent, Call, Code, Failure, Meta, State};
 use crate::peers;
 use node::Node;
+use status::Status;
 pub use status::progress;
 use word::Word;
 
@@ -115,7 +116,13 @@ impl Agent for Galera {
         let node = Node::of(call)?;
         match (node.word(), node.server.runs()?) {
             (Some(Word::Waits(_)), false) => node.look_around(VOTES),
-            (_, true) if call.is_after("stop") => gone::evict(call, &node.server),
+            (word, true) if call.is_after("stop") => {
+                peers::not_needed(gone::evict(call, &node.server));
+                // Left without a majority, it is no cluster that those who come back could join.
+                let is_apart = matches!(node.server.status(), Ok(Status::Apart(_)));
+                if is_apart && word == Some(Word::Serves) { node.serves_no_more() } else { Ok(()) }
+            }
+            (_, true) if call.is_after("promote") => gone::introduce(call, &node.server),
             _ => Ok(()),
         }
     }

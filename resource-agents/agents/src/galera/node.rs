@@ -236,7 +236,7 @@ impl<'a> Node<'a> {
         peers::not_needed(self.say_it_serves());
     }
 
-    /// Nobody has to wait for a founder, or for a turn to connect, when the server has ended.
+    /// Nobody has to wait for a founder whose server has ended.
     fn or_take_back(&self, done: Result<(), Failure>) -> Result<(), Failure> {
         if done.is_err() && self.server.has_ended() {
             peers::not_needed(peers::unsay(&self.attribute));
@@ -258,7 +258,9 @@ impl<'a> Node<'a> {
         let own = self.own_wait()?;
         self.take_turn(&own)?;
         let started = self.server.start(Part::Member, &own.position);
-        self.or_take_back(started.and_then(|server| self.become_member(server)))?;
+        let joined = started.and_then(|server| self.become_member(server));
+        // Nobody has to wait for the turn of one that has given up.
+        joined.inspect_err(|_| peers::not_needed(peers::unsay(&self.attribute)))?;
         self.settle();
         Ok(())
     }
@@ -292,6 +294,9 @@ impl<'a> Node<'a> {
             words.into_iter().find(|(node, word)| *node != me && *word == Word::Connects)
         };
         while begun.elapsed() < TURN {
+            if !self.has_cluster()? {
+                return Err(Failure::generic("the cluster that it was to join has ended"));
+            }
             if connecting(self.words()?).is_none() {
                 self.say(&Word::Connects)?;
                 // Of those who have said so together the first by name goes on.

@@ -16,6 +16,8 @@ const PATIENCE: Duration = Duration::from_secs(1);
 const PAUSE: Duration = Duration::from_millis(100);
 /// How long an answer holds: many balancers do not make for many questions to the database.
 const FRESH: Duration = Duration::from_millis(500);
+/// The same for a fault: a balancer that asks again to be sure is to get a second opinion.
+const FRESH_FAULT: Duration = Duration::from_millis(50);
 /// More than the request of any check.
 const REQUEST_BYTES_MAX: usize = 8 * 1024;
 
@@ -26,8 +28,12 @@ pub fn serve(listener: &TcpListener, ask: impl Fn() -> Result<(), Failure> + Syn
         // Whoever comes while the database is asked waits for the same answer.
         let mut last = last.lock().unwrap_or_else(PoisonError::into_inner);
         match &*last {
-            Some((when, text)) if when.elapsed() < FRESH => text.clone(),
-            _ => last.insert((Instant::now(), response(ask()))).1.clone(),
+            Some((until, text)) if Instant::now() < *until => text.clone(),
+            _ => {
+                let health = ask();
+                let holds = if health.is_ok() { FRESH } else { FRESH_FAULT };
+                last.insert((Instant::now() + holds, response(health))).1.clone()
+            }
         }
     };
     thread::scope(|scope| {

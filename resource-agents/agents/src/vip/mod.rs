@@ -40,9 +40,8 @@ impl Agent for Vip {
     }
 
     fn validate(&self, call: &Call) -> Result<(), Failure> {
-        Settings::read(call)?;
         Scoring::read(call)?;
-        track::check(call)
+        track::check(call, &Settings::read(call)?.ips())
     }
 
     fn monitor(&self, call: &Call) -> Result<State, Failure> {

@@ -2,26 +2,46 @@
 //! judges its own packets (RFC 5880 §6.8.4): it is down when several in a row are not answered.
 
 use std::io::{self, ErrorKind, Read as _};
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::{Duration, Instant};
 
 use socket2::{Domain, Protocol, Socket, Type};
 
 use super::frame::{echo_request, is_echo_reply};
+use crate::ocf::Failure;
 
 /// How many have to be lost.
 pub const REQUESTS: u32 = 3;
+
+/// A peer as it is written: an address, behind one of a link `%eth0`.
+///
+/// # Errors
+/// When it is nothing that one host could answer for.
+pub fn read(word: &str) -> Result<(IpAddr, Option<&str>), Failure> {
+    let (ip, nic) = word.split_once('%').map_or((word, None), |(ip, nic)| (ip, Some(nic)));
+    let wrong = |why: &str| Failure::configured(format!("the peer '{word}' {why}"));
+    let ip: IpAddr = ip.parse().map_err(|_| wrong("is to be one IP address"))?;
+    let is_of_link = matches!(ip, IpAddr::V6(ip) if ip.is_unicast_link_local());
+    if ip.is_unspecified() || ip.is_multicast() || ip == Ipv4Addr::BROADCAST {
+        Err(wrong("is no single host"))
+    } else if is_of_link != nic.is_some() {
+        Err(wrong("needs its interface if it is link-local, and only then: fe80::1%eth0"))
+    } else {
+        Ok((ip, nic))
+    }
+}
 
 /// Whether it answers one of [`REQUESTS`], each within `wait`.
 ///
 /// # Errors
 /// When this host cannot ask, as it has no route there for example.
-pub fn answers(peer: IpAddr, wait: Duration) -> io::Result<bool> {
+pub fn answers(peer: IpAddr, nic: Option<&str>, wait: Duration) -> io::Result<bool> {
     let (domain, protocol) = match peer {
         IpAddr::V4(_) => (Domain::IPV4, Protocol::ICMPV4),
         IpAddr::V6(_) => (Domain::IPV6, Protocol::ICMPV6),
     };
     let socket = Socket::new(domain, Type::RAW, Some(protocol))?;
+    socket.bind_device(nic.map(str::as_bytes))?;
     // From now on it hears this peer alone.
     socket.connect(&SocketAddr::new(peer, 0).into())?;
     let mark = std::process::id().to_be_bytes();

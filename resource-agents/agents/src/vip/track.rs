@@ -5,6 +5,7 @@
 //! the address elsewhere. With it, it lowers the [score](super::score), and the cluster's rules decide.
 
 use std::fs;
+use std::net::IpAddr;
 use std::process::Command;
 use std::time::Duration;
 
@@ -39,7 +40,11 @@ pub fn faults(call: &Call, links: &[Link]) -> Result<Vec<Fault>, Failure> {
         find(route_fault(word)?, 1);
     }
     let wait = Duration::from_millis(call.integer("track_peer_wait")?.unwrap_or(0));
-    for word in words(call.text("track_peer").unwrap_or_default()) {
+    let peers: Vec<&str> = words(call.text("track_peer").unwrap_or_default()).collect();
+    // Should all be silent, half of the time is left: a monitor that is late would restart the address.
+    let requests = peer::REQUESTS.saturating_mul(peers.len().try_into().unwrap_or(u32::MAX));
+    let wait = wait.min(call.time_left() / 2 / requests.max(1));
+    for word in peers {
         find(peer_fault(word, wait)?, 1);
     }
     for path in words(call.text("track_file").unwrap_or_default()) {
@@ -63,14 +68,24 @@ pub fn faults(call: &Call, links: &[Link]) -> Result<Vec<Fault>, Failure> {
 /// Whether all that is to be tracked can be.
 ///
 /// # Errors
-/// With the first word that is no address.
-pub fn check(call: &Call) -> Result<(), Failure> {
-    let lists = ["track_route", "track_peer"].map(|name| call.text(name).unwrap_or_default());
-    lists.into_iter().flat_map(words).try_for_each(|word| address(word).map(drop))
+/// With the first that could never be well.
+pub fn check(call: &Call, own: &[IpAddr]) -> Result<(), Failure> {
+    let list = |name| words(call.text(name).unwrap_or_default());
+    list("track_route").try_for_each(|word| address(word).map(drop))?;
+    for word in list("track_peer") {
+        if own.contains(&peer::read(word)?.0) {
+            return Err(Failure::configured(format!("the peer '{word}' is the address itself")));
+        }
+    }
+    if call.integer("track_peer_wait")? == Some(0) {
+        return Err(Failure::configured("'track_peer_wait' leaves no time for an answer"));
+    }
+    Ok(())
 }
 
 fn peer_fault(word: &str, wait: Duration) -> Result<Option<String>, Failure> {
-    Ok(match peer::answers(address(word)?.0, wait) {
+    let (ip, nic) = peer::read(word)?;
+    Ok(match peer::answers(ip, nic, wait) {
         Ok(true) => None,
         Ok(false) => Some(format!("{word} has answered none of {} requests", peer::REQUESTS)),
         Err(error) => Some(format!("{word} cannot be asked: {error}")),
