@@ -230,3 +230,26 @@ fn a_base_stops_behind_its_group_though_what_follows_the_group_is_blocked() {
     };
     assert!(stop("gb") < stop("ga") && stop("ga") < stop("vip"), "{lines:#?}");
 }
+
+#[test]
+fn a_monitor_of_the_stopped_role_takes_up_new_parameters() {
+    let is_begun_anew = |parameters: &str| {
+        let resource = format!(
+            r#"<primitive id="a" class="ocf" provider="pacemaker" type="Dummy">
+            <meta_attributes id="m"><nvpair id="m1" name="target-role" value="Stopped"/></meta_attributes>
+            <instance_attributes id="i">{parameters}</instance_attributes><operations>
+            <op id="w" name="monitor" interval="20s" role="Stopped"/></operations></primitive>"#
+        );
+        let watch = op("monitor_20000", "monitor", 2, [7, 0, 7], "")
+            .replace(r#"interval="0""#, r#"interval="20000""#)
+            .replace("f2317cad3d54cec5d7d7aa7d0bf35cf8", "4811cef7f7f94e3a35a70be7916cb2fd");
+        let cib = cluster(&resource, &(op("last_0", "monitor", 1, [7, 0, 7], "") + &watch));
+        let actions = plan(&cib, NOW, &Options::default()).graph.actions;
+        actions.iter().any(|action| {
+            action.node.as_ref().is_some_and(|node| node.0 == "n1")
+                && matches!(&action.task, Task::Resource(op) if op.interval == 20_000)
+        })
+    };
+    assert!(!is_begun_anew(""));
+    assert!(is_begun_anew(r#"<nvpair id="i1" name="fake" value="new"/>"#));
+}

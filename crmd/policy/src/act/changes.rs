@@ -4,6 +4,7 @@ use rota_cib::Text;
 use rota_cib::status::{OperationRecord, ResourceHistory};
 
 use crate::act::actions::{Actions, Outdated, Verb};
+use crate::act::records::{hidden_only, is_memory};
 use crate::assign::Assignment;
 use crate::model::{Chore, Nid, Rid};
 
@@ -97,12 +98,6 @@ fn active(history: &ResourceHistory) -> Vec<&OperationRecord> {
     }
     let from = start.unwrap_or(0);
     ops.split_off(from.min(ops.len()))
-}
-
-/// Whether a record only remembers a failure: that of the operation itself stands beside it, and
-/// goes when the operation is cancelled.
-fn is_memory(op: &OperationRecord) -> bool {
-    op.id.ends_with("_last_failure_0")
 }
 
 fn class_changed(world: &Assignment<'_>, rid: Rid, history: &ResourceHistory) -> bool {
@@ -210,26 +205,6 @@ fn forget_failures(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Ni
         let why = "resource parameters have changed";
         acts.compared.chores.push(Chore::ClearFailures { rid, nid, why });
     }
-}
-
-/// Whether the configuration hides its secrets (`****`) and all else is as recorded.
-///
-/// Parameters of fence devices that are for the fencer (`pcmk_*`) are no part of that digest.
-fn hidden_only(world: &Assignment<'_>, rid: Rid, nid: Nid, op: &OperationRecord) -> bool {
-    let (Some(recorded), Some(names)) = (&op.secure_digest, &op.secure_params) else {
-        return false;
-    };
-    let secret: Vec<&str> = names.split_whitespace().collect();
-    let params = world.op_params(world.planned(rid, Some(nid), &op.operation, op.interval_ms));
-    let hidden = params.iter().any(|(n, v)| secret.contains(&n.as_str()) && v == "****");
-    let device = world.is_fencing(rid);
-    let open: Vec<(Text, Text)> = params
-        .iter()
-        .filter(|(n, _)| !secret.contains(&n.as_str()) && !n.starts_with("CRM_meta_"))
-        .filter(|(n, _)| !(device && n.starts_with("pcmk_")))
-        .cloned()
-        .collect();
-    hidden && crate::digest::of(&open) == *recorded
 }
 
 /// Whether only parameters changed that the agent can take up without a restart.

@@ -15,6 +15,7 @@ pub(crate) mod order;
 mod places;
 mod points;
 pub(crate) mod probe;
+mod records;
 pub(crate) mod recurring;
 pub(crate) mod remote;
 

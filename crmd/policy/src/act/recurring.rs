@@ -5,6 +5,7 @@ use rota_cib::constraint::Role;
 use rota_cib::status::OperationRecord;
 
 use crate::act::actions::{Actions, Aid, Extra, Verb, blank, edge};
+use crate::act::records::{hidden_only, is_memory};
 use crate::assign::Assignment;
 use crate::model::{Nid, NoQuorum, OpConf, Requires, Rid};
 
@@ -73,7 +74,7 @@ fn recorded(world: &Assignment<'_>, rid: Rid, nid: Nid, name: &str, interval: u3
 /// its end. (The DC ended it again and again.)
 fn goes_on(world: &Assignment<'_>, rid: Rid, nid: Nid, name: &str, interval: u32) -> bool {
     let mut records = records_of(world, rid, nid, name, interval);
-    records.any(|record| !record.id.ends_with("_last_failure_0"))
+    records.any(|record| !is_memory(record))
 }
 
 fn records_of<'w>(
@@ -195,7 +196,7 @@ fn inactive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, name: &Text, i
         let mut act = blank(Some(rid), Verb::Monitor, Some(nid));
         act.name = name.clone();
         act.interval = interval;
-        act.optional = known && stopping.is_none();
+        act.optional = known && stopping.is_none() && !outdated(world, rid, nid, name, interval);
         act.extra = Some(Box::new(Extra { expected_rc: 7, ..Extra::default() }));
         let aid = acts.add(act);
         acts.of_node.entry(nid).or_default().push(aid);
@@ -210,6 +211,16 @@ fn inactive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, name: &Text, i
             }
         }
     }
+}
+
+/// Whether an operation goes on with other parameters than it would be given now: it would look for the old
+/// address, say, until somebody refreshes the resource. (Pacemaker compares only where a resource runs.)
+fn outdated(world: &Assignment<'_>, rid: Rid, nid: Nid, name: &Text, interval: u32) -> bool {
+    let digest = || world.digest(world.planned(rid, Some(nid), name, interval));
+    world.rscs[rid].is_managed()
+        && records_of(world, rid, nid, name, interval)
+            .filter(|record| !is_memory(record) && !hidden_only(world, rid, nid, record))
+            .any(|record| record.digest.as_ref().is_some_and(|recorded| *recorded != digest()))
 }
 
 /// Makes an action that ends a recurring operation.

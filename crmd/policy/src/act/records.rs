@@ -1,0 +1,38 @@
+//! Records that seem to say something about a definition, and do not.
+
+use rota_cib::Text;
+use rota_cib::status::OperationRecord;
+
+use crate::assign::Assignment;
+use crate::model::{Nid, Rid};
+
+/// Whether a record only remembers a failure: that of the operation itself stands beside it, and
+/// goes when the operation is cancelled.
+pub(super) fn is_memory(op: &OperationRecord) -> bool {
+    op.id.ends_with("_last_failure_0")
+}
+
+/// Whether the configuration hides its secrets (`****`) and all else is as recorded.
+///
+/// Parameters of fence devices that are for the fencer (`pcmk_*`) are no part of that digest.
+pub(super) fn hidden_only(
+    world: &Assignment<'_>,
+    rid: Rid,
+    nid: Nid,
+    op: &OperationRecord,
+) -> bool {
+    let (Some(recorded), Some(names)) = (&op.secure_digest, &op.secure_params) else {
+        return false;
+    };
+    let secret: Vec<&str> = names.split_whitespace().collect();
+    let params = world.op_params(world.planned(rid, Some(nid), &op.operation, op.interval_ms));
+    let hidden = params.iter().any(|(n, v)| secret.contains(&n.as_str()) && v == "****");
+    let device = world.is_fencing(rid);
+    let open: Vec<(Text, Text)> = params
+        .iter()
+        .filter(|(n, _)| !secret.contains(&n.as_str()) && !n.starts_with("CRM_meta_"))
+        .filter(|(n, _)| !(device && n.starts_with("pcmk_")))
+        .cloned()
+        .collect();
+    hidden && crate::digest::of(&open) == *recorded
+}
