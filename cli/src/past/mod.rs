@@ -47,12 +47,14 @@ impl<'w> Filter<'w> {
 /// A time that people give: how long ago, or a date.
 fn since(text: &str) -> Result<i64, Error> {
     let now = crate::edit::now().0;
-    let ago = rota_cib::value::parse_duration(text);
+    // Timeouts are not written in days, so that only ISO 8601 has them: P30D, P2W.
+    let parse = rota_cib::value::parse_duration;
+    let ago = parse(text).or_else(|| parse(&format!("P{}", text.to_uppercase())));
     let ago = ago.and_then(|ago| i64::try_from(ago.as_secs()).ok()).map(|ago| now - ago);
     let zone = crate::clock::zone();
     let moment = ago.or_else(|| rota_cib::date::parse(text, zone));
     moment.map(|moment| moment.saturating_mul(1_000)).ok_or_else(|| {
-        Error::Usage(format!("'{text}' is no time; give how long ago (2h, 30min) or a date"))
+        Error::Usage(format!("'{text}' is no time; give how long ago (30min, 2h, 7d) or a date"))
     })
 }
 

@@ -38,7 +38,11 @@ fn back_to(client: &mut Client, wanted: Place, now: &Cib) -> Result<Way, Error> 
     let mut later = Vec::new();
     let version = now.header.version;
     let (mut config, mut at) = (now.config.clone(), (version.admin_epoch, version.epoch));
-    for (place, record) in read(client, wanted)?.into_iter().rev() {
+    let records = read(client, wanted)?;
+    if records.is_empty() {
+        return Err(Error::Refused(format!("this node's history has no {wanted} yet")));
+    }
+    for (place, record) in records.into_iter().rev() {
         let What::Configured(change) = record.what else { continue };
         if change.to != at {
             return Err(Error::Refused(format!(

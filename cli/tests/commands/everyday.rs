@@ -227,6 +227,8 @@ fn tried(line: &str) -> Result<bool, String> {
     match run(&words, &Context { cib: &cib, agents: &ByHeart, local_node, now, restraint: None }) {
         // Nothing runs in the shop: what is to be restarted or moved is missed.
         Err(UserError::Refused { what, .. }) if what.contains("runs nowhere") => Ok(true),
+        // Nor is anything promotable in it; pcs refuses that, too.
+        Err(UserError::Refused { what, .. }) if what.contains("not promotable") => Ok(true),
         done => done.map(|_| true).map_err(|error| error.to_string()),
     }
 }

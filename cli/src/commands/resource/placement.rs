@@ -2,6 +2,7 @@
 //! which they are found again.
 
 use rota_cib::constraint::{Constraint, Location, Role};
+use rota_cib::resource::Resource;
 use rota_cib::rule::{AttributeTest, BooleanOp, Comparison, Condition, DateTest, Rule, ValueKind};
 use rota_cib::value::parse_duration;
 use rota_cib::{Score, Text, date};
@@ -58,6 +59,13 @@ pub(super) fn asked<'a>(work: &Work<'_>, given: &[&'a str]) -> Result<Asked<'a>,
     };
     words::nothing_left(&options, &["lifetime"])?;
     let role = if work.has("--promoted") { Role::Promoted } else { Role::Started };
+    let is_plain = |top: &Resource| matches!(top, Resource::Primitive(_) | Resource::Group(_));
+    if role == Role::Promoted && work.config.resource_holding(resource).is_some_and(is_plain) {
+        return Err(UserError::refused(
+            format!("'{resource}' is not promotable"),
+            "leave --promoted out",
+        ));
+    }
     Ok(Asked { resource, node, until, role })
 }
 
@@ -157,7 +165,6 @@ fn check_alone(work: &Work<'_>, resource: &str) -> Result<(), UserError> {
 
 /// Instances of a clone have no single place.
 fn check_movable(work: &Work<'_>, id: &str) -> Result<(), UserError> {
-    use rota_cib::resource::Resource;
     match work.config.resource_holding(id) {
         Some(Resource::Clone(clone)) if !work.has("--promoted") => Err(UserError::refused(
             format!("'{id}' runs in several places, there is nothing to move"),
@@ -305,8 +312,9 @@ pub(super) fn clear(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError
     if work.config.constraints.len() == before {
         let around =
             original.resource_holding(asked.resource).filter(|top| top.id() != asked.resource);
-        let around =
-            around.map(|top| format!("; it is a part of '{}'", top.id())).unwrap_or_default();
+        let around = around
+            .map(|top| format!("; it is a part of '{0}': rota resource clear {0}", top.id()))
+            .unwrap_or_default();
         work.remark(format!("there was nothing to clear for '{}'{around}", asked.resource));
     }
     Ok(())
