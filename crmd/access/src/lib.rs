@@ -6,7 +6,6 @@
 //! rule allows. Root and `hacluster` have no [`Rights`], for they need none.
 
 mod change;
-mod lent;
 mod marks;
 pub mod veil;
 mod whole;

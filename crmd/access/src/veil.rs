@@ -7,9 +7,6 @@ use rota_cib::resource::{AgentClass, Primitive, Resource};
 use rota_cib::secret::{VEIL, is_secret};
 use rota_cib::{Config, Text};
 
-pub use crate::lent::Lent;
-use crate::lent::{sets_of_config, sets_of_edit};
-
 /// A password that nobody knows any more.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unknown {
@@ -33,13 +30,11 @@ impl std::error::Error for Unknown {}
 
 /// Veils the passwords of a configuration.
 pub fn hide(config: &mut Config) {
-    Lent::of(config).hide(sets_of_config(config));
     of_config(config).into_iter().for_each(hide_those_of);
 }
 
-/// The same in edits, which do not show themselves what is `lent`.
-pub fn hide_in_edits(edits: &mut [Edit], lent: &Lent) {
-    lent.hide(edits.iter_mut().flat_map(sets_of_edit).collect());
+/// The same in edits.
+pub fn hide_in_edits(edits: &mut [Edit]) {
     edits.iter_mut().flat_map(of_edit).for_each(hide_those_of);
 }
 
@@ -49,14 +44,8 @@ pub fn hide_in_edits(edits: &mut [Edit], lent: &Lent) {
 /// When it has none: a veil is no password.
 pub fn lift(change: &mut Change, present: &Config) -> Result<(), Unknown> {
     let devices = match change {
-        Change::Configure(asked) => {
-            Lent::of(present).lift(asked.edits.iter_mut().flat_map(sets_of_edit).collect());
-            asked.edits.iter_mut().flat_map(of_edit).collect()
-        }
-        Change::ReplaceConfig(asked) => {
-            Lent::of(present).lift(sets_of_config(&mut asked.config));
-            of_config(&mut asked.config)
-        }
+        Change::Configure(asked) => asked.edits.iter_mut().flat_map(of_edit).collect(),
+        Change::ReplaceConfig(asked) => of_config(&mut asked.config),
         _ => return Ok(()),
     };
     for device in devices {

@@ -1,9 +1,9 @@
 //! Passwords of fence devices are shown to root alone, and survive whoever does not see them.
 
-use rota_access::veil::{Lent, hide, hide_in_edits, lift};
+use rota_access::veil::{hide, lift};
 use rota_cib::change::{Change, Configure, apply, diff};
 use rota_cib::secret::VEIL;
-use rota_cib::{Cib, Config, xml};
+use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
 
 fn cib() -> Cib {
@@ -16,12 +16,7 @@ fn cib() -> Cib {
         </instance_attributes></primitive>
         <primitive id="db" class="ocf" provider="heartbeat" type="pgsql"><instance_attributes id="db-i">
           <nvpair id="db-pw" name="password" value="agents read it"/>
-          <nvpair id="db-key" name="key" value="lent alone"/>
         </instance_attributes></primitive>
-        <group id="g"><instance_attributes id="g-i"><nvpair id="g-pw" name="passwd" value="lent in a set"/>
-          </instance_attributes><primitive id="m" class="lsb" type="m"/></group>
-        <primitive id="borrower" class="stonith" type="fence_x"><instance_attributes id-ref="g-i"/>
-          <instance_attributes id="b-i"><nvpair id-ref="db-key" name="password"/></instance_attributes></primitive>
         </resources><constraints/></configuration><status/></cib>"#;
     xml::read(text.as_bytes()).expect("a good document")
 }
@@ -61,18 +56,4 @@ fn whoever_changes_something_else_leaves_the_password_as_it_is() {
 fn a_veil_is_no_password() {
     let refused = edited(|seen| seen.replace("id=\"f1\"", "id=\"f2\"")).expect_err("a copy");
     assert!(refused.starts_with("f2: "), "{refused}");
-}
-
-#[test]
-fn a_password_that_a_device_takes_from_elsewhere_is_hidden_there_and_stays() {
-    let (mut seen, lent) = (cib(), Lent::of(&cib().config));
-    let mut edits = diff(&Config::default(), &seen.config);
-    hide(&mut seen.config);
-    hide_in_edits(&mut edits, &lent);
-    for shown in [xml::write(&seen), format!("{edits:?}")] {
-        assert!(!shown.contains("lent ") && shown.contains("agents read it"), "{shown}");
-    }
-    let after = edited(|seen| seen.replace("pgsql", "mysql").replace("lsb", "service"));
-    let after = after.expect("it is allowed");
-    assert!(after.contains("lent alone") && after.contains("lent in a set"), "{after}");
 }

@@ -377,9 +377,7 @@ impl Admin for Desk {
         request: Request<HistoryRequest>,
     ) -> Result<Response<Self::HistoryStream>, Status> {
         let (_, access) = self.admit(&request, Need::SeeAll).await?;
-        history::read(&self.past, request.into_inner(), &access, &self.inputs)
-            .await
-            .map(Response::new)
+        history::read(&self.past, request.into_inner(), &access).await.map(Response::new)
     }
 
     async fn plan_input(

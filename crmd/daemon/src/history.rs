@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use rota_access::veil::{self, Lent};
+use rota_access::veil;
 use rota_eyes::history::{Place, Record, What};
 use rota_lookout::{Past, Wanted};
 use rota_wire::admin::{HistoryRecord, HistoryRequest};
@@ -12,8 +12,6 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
 use crate::access::Access;
-use crate::admin::ending;
-use crate::node_loop::Inputs;
 
 /// What a client is given, one by one.
 pub type Records = ReceiverStream<Result<HistoryRecord, Status>>;
@@ -29,7 +27,6 @@ pub async fn read(
     past: &OnceLock<Past>,
     request: HistoryRequest,
     access: &Access,
-    inputs: &Inputs,
 ) -> Result<Records, Status> {
     let past = past.get().cloned();
     let past = past.ok_or_else(|| Status::unavailable("the history is still being opened"))?;
@@ -43,14 +40,7 @@ pub async fn read(
     let found =
         read.map_err(|error| Status::internal(error.to_string()))?.map_err(Status::unavailable)?;
     let (records, reader) = channel(AHEAD);
-    let hidden = match access.sees_passwords() {
-        true => None,
-        false => {
-            let lent = inputs.look(|node, _| Lent::of(&node.state().cib.config)).await;
-            Some(lent.ok_or_else(ending)?)
-        }
-    };
-    let records = Client { records, hidden };
+    let records = Client { records, sees_passwords: access.sees_passwords() };
     tokio::spawn(async move {
         let mut last = None;
         for (place, record) in found {
@@ -80,18 +70,14 @@ pub async fn read(
 /// Whoever reads.
 struct Client {
     records: Sender<Result<HistoryRecord, Status>>,
-    /// What is hidden from them beside the passwords in fence devices; none if they see all.
-    hidden: Option<Lent>,
+    sees_passwords: bool,
 }
 
 impl Client {
     /// Whether the client is still there.
     async fn give(&self, at: Place, record: Vec<u8>) -> bool {
         let Place { entry, part } = at;
-        let record = match &self.hidden {
-            None => Some(record),
-            Some(lent) => veiled(&record, lent),
-        };
+        let record = if self.sees_passwords { Some(record) } else { veiled(&record) };
         // What cannot be read may hold a password.
         let Some(record) = record else { return true };
         self.records.send(Ok(HistoryRecord { entry, part, record })).await.is_ok()
@@ -99,11 +85,11 @@ impl Client {
 }
 
 /// The record without passwords of fence devices.
-fn veiled(record: &[u8], lent: &Lent) -> Option<Vec<u8>> {
+fn veiled(record: &[u8]) -> Option<Vec<u8>> {
     let mut record = Record::decode(record)?;
     if let What::Configured(configured) = &mut record.what {
-        veil::hide_in_edits(&mut configured.edits, lent);
-        veil::hide_in_edits(&mut configured.back, lent);
+        veil::hide_in_edits(&mut configured.edits);
+        veil::hide_in_edits(&mut configured.back);
     }
     record.encode()
 }
