@@ -140,6 +140,9 @@ pub fn prepared(
 ) -> Result<(Cib, WallTime), String> {
     let words = |failure: Failure| failure.words;
     let request = Request::parse(args).map_err(words)?;
+    if ["output", "graph", "dot"].iter().any(|option| request.args.has(option)) {
+        return Err("-O, -G and -D do not go with --explain, --plan or --output-format".to_owned());
+    }
     let mut cib = match input(&request.args).map_err(words)? {
         Some(text) => read(&text).map_err(words)?,
         None => live()?,
