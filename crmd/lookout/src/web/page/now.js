@@ -21,13 +21,15 @@ export function showVerdict(report, silence) {
   const troubles = [...(age ? [{ what: age }] : []), ...report.troubles];
   const busy = report.pending.length > 0 || report.fencing_now.length > 0;
   const idle = report.resources.filter((one) => one.why || !one.managed).length;
-  const calm = busy ? "Nothing is wrong; something is going on."
+  const away = report.nodes.filter((node) => node.state === "offline").map((node) => node.name);
+  const calm = away.length ? `Not in the cluster: ${away.join(", ")}. Nothing else is wrong.`
+    : busy ? "Nothing is wrong; something is going on."
     : idle ? `Nothing is wrong; ${count(idle, "service")} off or left alone, see below.` : "All is well.";
   const lines = troubles.slice(0, TROUBLES_MAX).map(({ what, command }) =>
     make("p", "", ...inOurTime(what, report.failures), command ? make("code", "", command) : null));
   if (troubles.length > lines.length) lines.push(make("p", "", `and ${troubles.length - lines.length} more`));
   const verdict = byId("verdict");
-  verdict.className = troubles.length ? "bad" : busy ? "busy" : "good";
+  verdict.className = troubles.length ? "bad" : busy || away.length ? "busy" : "good";
   verdict.replaceChildren(...(lines.length ? lines : [make("p", "", calm)]));
 }
 
