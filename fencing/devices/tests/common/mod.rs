@@ -95,9 +95,16 @@ pub fn agents_in(directory: &Path) -> Registry {
     Registry::with_directory(directory)
 }
 
-/// A UDP port of loopback that was free a moment ago.
+/// A UDP port of loopback that is free, and below those that the kernel hands out: one of these may go to
+/// another test before it is used, and two tests would switch the same board.
 pub fn free_port() -> u16 {
-    std::net::UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
+    static TAKEN: std::sync::atomic::AtomicU32 = std::sync::atomic::AtomicU32::new(0);
+    let next = || {
+        let number = TAKEN.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
+        u16::try_from(20_000 + (std::process::id() % 100 * 100 + number) % 10_000).unwrap()
+    };
+    let is_free = |port: &u16| std::net::UdpSocket::bind(("127.0.0.1", *port)).is_ok();
+    std::iter::repeat_with(next).find(is_free).unwrap()
 }
 
 /// A program that ends with the test.
