@@ -2,6 +2,11 @@
 
 #![expect(clippy::unwrap_used, reason = "a test may fail")]
 
+#[path = "live/mistakes.rs"]
+mod mistakes;
+#[path = "live/past.rs"]
+mod past;
+
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::process::CommandExt as _;
@@ -567,29 +572,6 @@ fn access_rules_bind_whoever_is_not_root() {
     assert_eq!(cluster.good("resource group list"), "g: a b c\n");
 }
 
-#[test]
-fn a_plan_of_the_past_is_made_again() {
-    let Some(cluster) = Cluster::start() else { return };
-    cluster.good("resource create gone ocf:test:None --force --disabled --wait=60");
-    cluster.good("resource delete gone --force");
-    let deadline = Instant::now() + Duration::from_secs(30);
-    // Nobody waits for the history, nor for what is kept beside it.
-    let (plan, again) = loop {
-        let told = cluster.good("history plan gone_monitor_0");
-        let plan = told.split([' ', ',']).find(|word| word.contains('/')).unwrap_or_default();
-        if let (0, again) = cluster.run(&format!("simulate --plan {plan} -I then.xml")) {
-            break (plan.to_owned(), again);
-        }
-        assert!(Instant::now() < deadline, "no plan is made again: {told}");
-        std::thread::sleep(Duration::from_millis(50));
-    };
-    assert!(again.contains("probe gone on n1"), "{again}");
-    assert!(cluster.good("simulate --explain -x then.xml").contains("probe gone on n1"));
-    cluster.bad(&format!("simulate --plan {plan} -x then.xml"), "one of both");
-    cluster.bad("simulate --plan 99/1", "does not have what plan 99/1");
-    cluster.bad("simulate --plan 7", "[usage] '7' names no plan");
-}
-
 /// A cluster of one node that runs `a`, `b` and a group; none without the agent for that.
 fn shop() -> Option<Cluster> {
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
@@ -606,132 +588,4 @@ fn shop() -> Option<Cluster> {
     }
     cluster.good("constraint order a then b id=first --wait=60");
     Some(cluster)
-}
-
-/// A change of each kind.
-const CHANGES: &str = "\
-resource create new ocf:test:None --force --disabled
-resource delete b --force
-resource update a fake=other
-resource disable a
-resource unmanage g
-resource meta a priority=3
-resource op add a monitor interval=77s
-resource utilization a cpu=1
-resource group add g b
-resource ungroup g
-resource clone b
-resource ban b n1
-resource defaults update migration-threshold=3
-resource op defaults update timeout=50s
-constraint location a avoids n1
-constraint location b rule score=-INFINITY not_defined rack
-constraint colocation add b with a -INFINITY
-constraint order g then a
-constraint ticket add t a
-constraint delete first
-node standby n1
-node maintenance n1
-node attribute n1 rack=a
-node utilization n1 cpu=2
-property set stop-all-resources=true
-stonith create f fence_none password=s3cret --force --disabled
-tag create both a b
-alert create path=/bin/true
-acl role create reader read xpath /cib";
-
-#[test]
-fn slow_a_change_of_each_kind_is_taken_back() {
-    let Some(cluster) = shop() else { return };
-    let state = || cluster.good("config --show-secrets") + &cluster.good("resource status");
-    let newest = || cluster.good("history --changes --limit 1 --output-format json");
-    let before = state();
-    for change in CHANGES.lines() {
-        cluster.good(change);
-        cluster.good("wait 60");
-        assert_ne!(state(), before, "{change}");
-        // The history is written beside everything else.
-        let epoch = cluster.good("cluster cib").split(" epoch=\"").nth(1).unwrap().to_owned();
-        let epoch: u64 = epoch.split('"').next().unwrap().parse().unwrap();
-        let deadline = Instant::now() + Duration::from_secs(30);
-        let record = loop {
-            let record: serde_json::Value = serde_json::from_str(&newest()).unwrap();
-            if record["what"]["Configured"]["to"][1] == epoch {
-                break record;
-            }
-            assert!(Instant::now() < deadline, "{change} is not in the history");
-            std::thread::sleep(Duration::from_millis(20));
-        };
-        let number = record["number"].as_str().unwrap();
-        let said = cluster.good(&format!("history undo {number} --yes --wait=60"));
-        assert!(said.contains("This would be changed:") && !said.contains("s3cret"), "{said}");
-        assert_eq!(state(), before, "{change}: {said}");
-    }
-}
-
-/// What people get wrong: the command, the code of its refusal, and a piece of the way out.
-const MISTAKES: &str = "\
-resurce | unknown-command | did you mean 'resource'
-resource creat x | unknown-command | did you mean 'create'
-property batch-limit=5 | unknown-command | set batch-limit=5
-resource disable a --wiat | unknown-option | did you mean '--wait'
-resource create x ocf:pacemaker:Dummy --clone | refused | write clone
-resource stop a | not-here | rota resource disable a
-cluster standby n1 | not-here | rota node standby n1
-configure edit | not-here | rota cluster cib FILE
-stonith sbd enable | not-here | stonith-watchdog-timeout
-quorum device add | not-here | --witness
-crm_mon -1 | usage | rota compat crm_mon -1
-resource create x | usage | rota resource create ID
-resource unclone a b | usage | rota resource unclone ID
-status nonsense | refused | rota
-man resource | usage | rota help AREA
-resource disable g11 | not-found | did you mean 'g1'
-node standby n11 | not-found | did you mean 'n1'
-constraint location a prefers m1 | not-found | n1
-constraint delete firts | not-found | did you mean 'first'
-resource create a ocf:pacemaker:Dummy | taken | choose another id
-resource create x ocf:pacemaker:Dumy | doubted | did you mean 'Dummy'
-resource update a fak=1 | doubted | did you mean 'fake'
-resource update a fake = 1 | refused | without blanks
-resource op add a moniter | doubted | did you mean 'monitor'
-resource op add a monitor interval=onesecond | doubted | give
-resource meta a target-role=Stoped | doubted | Stopped
-resource meta a resource-stickyness=1 | doubted | resource-stickiness
-property set no-quorum-policy=ignor | doubted | ignore
-property set stonith-enable=true | doubted | stonith-enabled
-constraint location a prefers n1=many | refused | INFINITY
-constraint location a rule rack equals 1 | refused | eq
-constraint location a rule date gt tomorrow | refused | 2030-01-31
-resource move a | refused | rota
-resource disable a --wait=soon | refused | --wait=30
-resource config --output-format yaml | refused | json
-stonith fence n2 | refused | rota status
-cluster node remove n2 | refused | rota status
-cluster cib-push nothing.xml | file | nothing.xml
-cluster cib-push broken.xml | document | line 1
-cluster cib-push old.xml | stale | diff-against=
--f old.xml stonith fence n1 | only-live | without -f
-history undo first | usage | rota history
-history --since yesterdy | usage | 2h
-cluster token --valid soon | usage | 30min";
-
-#[test]
-fn mistakes_are_answered_with_a_code_and_the_way_out() {
-    let Some(cluster) = shop() else { return };
-    std::fs::write(cluster.path("broken.xml"), "<cib><configuration>").unwrap();
-    cluster.good("cluster cib old.xml");
-    cluster.good("property set batch-limit=9");
-    let before = cluster.good("config");
-    let unanswered = MISTAKES.lines().filter_map(|line| {
-        let [words, code, way_out] = line.split(" | ").collect::<Vec<_>>()[..] else {
-            panic!("{line}")
-        };
-        let (exit, said) = cluster.run(words);
-        let is_answered = said.starts_with(&format!("rota: [{code}] ")) && said.contains(way_out);
-        (exit == 0 || !is_answered).then(|| format!("{line}\n    {exit}: {said}"))
-    });
-    let unanswered: String = unanswered.collect();
-    assert!(unanswered.is_empty(), "{unanswered}");
-    assert_eq!(cluster.good("config"), before);
 }

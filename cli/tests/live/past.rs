@@ -1,0 +1,87 @@
+//! The history: plans are made again, changes taken back.
+
+use super::*;
+
+#[test]
+fn a_plan_of_the_past_is_made_again() {
+    let Some(cluster) = Cluster::start() else { return };
+    cluster.good("resource create gone ocf:test:None --force --disabled --wait=60");
+    cluster.good("resource delete gone --force");
+    let deadline = Instant::now() + Duration::from_secs(30);
+    // Nobody waits for the history, nor for what is kept beside it.
+    let (plan, again) = loop {
+        let told = cluster.good("history plan gone_monitor_0");
+        let plan = told.split([' ', ',']).find(|word| word.contains('/')).unwrap_or_default();
+        if let (0, again) = cluster.run(&format!("simulate --plan {plan} -I then.xml")) {
+            break (plan.to_owned(), again);
+        }
+        assert!(Instant::now() < deadline, "no plan is made again: {told}");
+        std::thread::sleep(Duration::from_millis(50));
+    };
+    assert!(again.contains("probe gone on n1"), "{again}");
+    assert!(cluster.good("simulate --explain -x then.xml").contains("probe gone on n1"));
+    cluster.bad(&format!("simulate --plan {plan} -x then.xml"), "one of both");
+    cluster.bad("simulate --plan 99/1", "does not have what plan 99/1");
+    cluster.bad("simulate --plan 7", "[usage] '7' names no plan");
+}
+
+/// A change of each kind.
+const CHANGES: &str = "\
+resource create new ocf:test:None --force --disabled
+resource delete b --force
+resource update a fake=other
+resource disable a
+resource unmanage g
+resource meta a priority=3
+resource op add a monitor interval=77s
+resource utilization a cpu=1
+resource group add g b
+resource ungroup g
+resource clone b
+resource ban b n1
+resource defaults update migration-threshold=3
+resource op defaults update timeout=50s
+constraint location a avoids n1
+constraint location b rule score=-INFINITY not_defined rack
+constraint colocation add b with a -INFINITY
+constraint order g then a
+constraint ticket add t a
+constraint delete first
+node standby n1
+node maintenance n1
+node attribute n1 rack=a
+node utilization n1 cpu=2
+property set stop-all-resources=true
+stonith create f fence_none password=s3cret --force --disabled
+tag create both a b
+alert create path=/bin/true
+acl role create reader read xpath /cib";
+
+#[test]
+fn slow_a_change_of_each_kind_is_taken_back() {
+    let Some(cluster) = shop() else { return };
+    let state = || cluster.good("config --show-secrets") + &cluster.good("resource status");
+    let newest = || cluster.good("history --changes --limit 1 --output-format json");
+    let before = state();
+    for change in CHANGES.lines() {
+        cluster.good(change);
+        cluster.good("wait 60");
+        assert_ne!(state(), before, "{change}");
+        // The history is written beside everything else.
+        let epoch = cluster.good("cluster cib").split(" epoch=\"").nth(1).unwrap().to_owned();
+        let epoch: u64 = epoch.split('"').next().unwrap().parse().unwrap();
+        let deadline = Instant::now() + Duration::from_secs(30);
+        let record = loop {
+            let record: serde_json::Value = serde_json::from_str(&newest()).unwrap();
+            if record["what"]["Configured"]["to"][1] == epoch {
+                break record;
+            }
+            assert!(Instant::now() < deadline, "{change} is not in the history");
+            std::thread::sleep(Duration::from_millis(20));
+        };
+        let number = record["number"].as_str().unwrap();
+        let said = cluster.good(&format!("history undo {number} --yes --wait=60"));
+        assert!(said.contains("This would be changed:") && !said.contains("s3cret"), "{said}");
+        assert_eq!(state(), before, "{change}: {said}");
+    }
+}
