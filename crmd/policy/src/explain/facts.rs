@@ -23,7 +23,27 @@ pub(super) fn of(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Vec<Fact> {
 
 /// That another node has the higher score, and what makes the difference.
 pub(super) fn better(world: &Assignment<'_>, rid: Rid, from: Nid, to: Nid) -> Option<Fact> {
-    compare::better(world, rid, from, to, |nid| with_depth(world, rid, nid, 0))
+    compare::better(world, rid, from, to, |nid| {
+        let mut facts = with_depth(world, rid, nid, 0);
+        for fact in &mut facts {
+            if let Some(root) = root_of_wish(world, fact, nid, DEPTH) {
+                fact.text = format!("{}, for {}", fact.text, root.text);
+            }
+        }
+        facts
+    })
+}
+
+/// What draws the one to a node that draws another there. Without it each was said to move because of the other.
+fn root_of_wish(world: &Assignment<'_>, wish: &Fact, nid: Nid, depth: usize) -> Option<Fact> {
+    let is_for = |fact: &Fact| fact.score.is_some_and(|score| score > 0);
+    let Reason::WantedBy { by, .. } = &wish.reason else { return None };
+    let depth = depth.checked_sub(1).filter(|_| is_for(wish))?;
+    let first = *world.leaves(*world.by_id.get(by)?).first()?;
+    with_depth(world, first, nid, 0).into_iter().filter(is_for).find_map(|fact| match fact.reason {
+        Reason::Location { .. } => Some(fact),
+        _ => root_of_wish(world, &fact, nid, depth),
+    })
 }
 
 fn with_depth(world: &Assignment<'_>, rid: Rid, nid: Nid, depth: usize) -> Vec<Fact> {
