@@ -1,11 +1,13 @@
 //! Passwords of fence devices are for root. Others who administer the cluster see a veil in their
 //! place, and may hand the configuration back with it: what is behind stays.
 
-use rota_cib::change::{Change, Edit, Item};
+use rota_cib::change::{Change, Edit, Item, apply};
+use rota_cib::index::Index;
 use rota_cib::nvset::NvPair;
 use rota_cib::resource::{AgentClass, Primitive, Resource};
 use rota_cib::secret::{VEIL, is_secret};
-use rota_cib::{Config, Text};
+use rota_cib::{Cib, Config, Text};
+use rota_ids::WallTime;
 
 /// A password that nobody knows any more.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,6 +30,79 @@ impl std::fmt::Display for Unknown {
 
 impl std::error::Error for Unknown {}
 
+/// A password that a fence device takes by `id-ref` from a place where no veil is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Exposed {
+    /// The fence device.
+    pub device: Text,
+    /// The parameter.
+    pub parameter: Text,
+}
+
+impl std::fmt::Display for Exposed {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { device, parameter } = self;
+        write!(
+            f,
+            "{device} takes its {parameter} by id-ref from where others than root can read it: give it one of \
+             its own, or refer to the {parameter} of another fence device"
+        )
+    }
+}
+
+/// The passwords that no veil would hide. Veiling them where they stand is no way out: agents there read them, and
+/// whoever may lift a veil could have any value handed to him as a password.
+pub fn exposed(config: &Config) -> Vec<Exposed> {
+    if !config.all_primitives().chain(&config.templates).any(|one| is_device(one) && borrows(one)) {
+        return Vec::new();
+    }
+    let mut seen = config.clone();
+    hide(&mut seen);
+    let (index, mut found) = (Index::new(&seen), Vec::new());
+    let is_of_service = |one: &Primitive| {
+        seen.templates
+            .iter()
+            .any(|template| Some(&template.id) == one.template.as_ref() && !is_device(template))
+    };
+    for device in seen
+        .all_primitives()
+        .chain(&seen.templates)
+        .filter(|one| is_device(one) && !is_of_service(one))
+    {
+        let sets = device.parameters.iter().filter_map(|set| index.set(set));
+        for pair in sets.flat_map(|set| &set.pairs) {
+            let Some(lent) = index.pair(pair) else { continue };
+            let name = pair.name.as_ref().or(lent.name.as_ref()).filter(|name| is_secret(name));
+            if let Some(name) =
+                name.filter(|_| lent.value.as_ref().is_some_and(|value| value != VEIL))
+            {
+                found.push(Exposed { device: device.id.clone(), parameter: name.clone() });
+            }
+        }
+    }
+    found
+}
+
+/// The first password that a change would expose. Those that are exposed already keep nobody from other changes.
+pub fn exposed_by(change: &mut Change, present: &Cib) -> Option<Exposed> {
+    let config = &present.config;
+    let mut there = config.all_primitives().chain(&config.templates);
+    // Most configurations have no reference, and the change need not be tried.
+    if !there.any(|one| is_device(one) && borrows(one))
+        && !of_change(change).iter().any(|one| borrows(one))
+    {
+        return None;
+    }
+    let (before, mut after) = (exposed(config), present.clone());
+    apply(&mut after, change, WallTime::default()).ok()?;
+    exposed(&after.config).into_iter().find(|one| !before.contains(one))
+}
+
+fn borrows(device: &Primitive) -> bool {
+    let mut sets = device.parameters.iter();
+    sets.any(|set| set.id_ref.is_some() || set.pairs.iter().any(|pair| pair.id_ref.is_some()))
+}
+
 /// Veils the passwords of a configuration.
 pub fn hide(config: &mut Config) {
     of_config(config).into_iter().for_each(hide_those_of);
@@ -43,12 +118,7 @@ pub fn hide_in_edits(edits: &mut [Edit]) {
 /// # Errors
 /// When it has none: a veil is no password.
 pub fn lift(change: &mut Change, present: &Config) -> Result<(), Unknown> {
-    let devices = match change {
-        Change::Configure(asked) => asked.edits.iter_mut().flat_map(of_edit).collect(),
-        Change::ReplaceConfig(asked) => of_config(&mut asked.config),
-        _ => return Ok(()),
-    };
-    for device in devices {
+    for device in of_change(change) {
         let id = device.id.clone();
         let known = present.all_primitives().find(|known| known.id == id);
         let sets = known.map_or(&[][..], |known| &known.parameters);
@@ -60,6 +130,14 @@ pub fn lift(change: &mut Change, present: &Config) -> Result<(), Unknown> {
         }
     }
     Ok(())
+}
+
+fn of_change(change: &mut Change) -> Vec<&mut Primitive> {
+    match change {
+        Change::Configure(asked) => asked.edits.iter_mut().flat_map(of_edit).collect(),
+        Change::ReplaceConfig(asked) => of_config(&mut asked.config),
+        _ => Vec::new(),
+    }
 }
 
 fn of_edit(edit: &mut Edit) -> Vec<&mut Primitive> {
@@ -80,8 +158,12 @@ fn of_config(config: &mut Config) -> Vec<&mut Primitive> {
 }
 
 /// Without a class of its own it may be one by its template.
+const fn is_device(primitive: &Primitive) -> bool {
+    matches!(primitive.class, None | Some(AgentClass::Stonith))
+}
+
 fn devices(mut primitives: Vec<&mut Primitive>) -> Vec<&mut Primitive> {
-    primitives.retain(|one| matches!(one.class, None | Some(AgentClass::Stonith)));
+    primitives.retain(|one| is_device(one));
     primitives
 }
 

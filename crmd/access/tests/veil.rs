@@ -1,6 +1,6 @@
 //! Passwords of fence devices are shown to root alone, and survive whoever does not see them.
 
-use rota_access::veil::{hide, lift};
+use rota_access::veil::{exposed_by, hide, lift};
 use rota_cib::change::{Change, Configure, apply, diff};
 use rota_cib::secret::VEIL;
 use rota_cib::{Cib, xml};
@@ -56,4 +56,27 @@ fn whoever_changes_something_else_leaves_the_password_as_it_is() {
 fn a_veil_is_no_password() {
     let refused = edited(|seen| seen.replace("id=\"f1\"", "id=\"f2\"")).expect_err("a copy");
     assert!(refused.starts_with("f2: "), "{refused}");
+}
+
+#[test]
+fn a_password_is_lent_only_from_behind_a_veil() {
+    let exposes = |parameters: &str| {
+        let present = cib();
+        let device = format!(
+            "<primitive id='f2' class='stonith' type='fence_x'>{parameters}</primitive></resources>"
+        );
+        let after = xml::read(xml::write(&present).replace("</resources>", &device).as_bytes());
+        let edits = diff(&present.config, &after.expect("a good document").config);
+        let mut change = Change::Configure(Configure { edits, ..Configure::default() });
+        exposed_by(&mut change, &present).is_some()
+    };
+    let of_pair = |pair: &str| {
+        exposes(&format!("<instance_attributes id='f2-i'><nvpair {pair}/></instance_attributes>"))
+    };
+    assert!(exposes("<instance_attributes id-ref='db-i'/>"));
+    assert!(of_pair("id-ref='db-pw'"));
+    assert!(of_pair("id-ref='f1-ip' name='passwd'"));
+    assert!(!exposes("<instance_attributes id-ref='f1-i'/>"));
+    assert!(!of_pair("id-ref='f1-pw'"));
+    assert!(!of_pair("id-ref='f1-ip'"));
 }

@@ -111,6 +111,9 @@ impl Access {
             if !doubled.is_empty() {
                 return Err(Status::failed_precondition(Refused::Invalid(doubled).to_string()));
             }
+            if let Some(exposed) = veil::exposed_by(&mut asked, &cib) {
+                return Err(Status::failed_precondition(exposed.to_string()));
+            }
             let Some((rights, before)) = bound else { return Ok(asked) };
             let mut after = Cib::clone(&cib);
             apply_live(&mut after, &asked, now().wall)

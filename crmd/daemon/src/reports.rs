@@ -96,6 +96,8 @@ pub fn make(seen: &Seen, name: &NodeName) -> StatusReport {
     room.add_to(&mut report);
     settings::add_to(&mut report, directory);
     relink::add_to(&mut report, addresses);
+    let exposed = rota_access::veil::exposed(&sight.state.cib.config);
+    report.warnings.extend(exposed.iter().map(|one| one.to_string().into()));
     if report.fencing {
         report.warnings.extend(reach::warnings(sight, looks.clone(), now));
     }
