@@ -31,6 +31,9 @@ use crate::knock::knock;
 
 const MESSAGE_MAX: usize = 256 << 20;
 
+/// Of HTTP/2. With the usual 16 kB a large CIB takes hundreds of calls of the kernel on each side.
+const FRAME_BYTES: u32 = 256 << 10;
+
 const SHADOW: &str = "CIB_shadow is set, and this would act on the cluster itself. Unset it, or work \
                       on the shadow copy: rota -f \"$(crm_shadow --file)\"";
 
@@ -96,7 +99,8 @@ impl Client {
         let channel = runtime
             .block_on(async {
                 // The name is not looked up: the connector knows its socket.
-                Endpoint::from_static("http://rotad").connect_with_connector(connect).await
+                let daemon = Endpoint::from_static("http://rotad").max_frame_size(FRAME_BYTES);
+                daemon.connect_with_connector(connect).await
             })
             .map_err(|error| no_daemon(&shown, &error))?;
         let admin = AdminClient::new(channel)
@@ -110,8 +114,7 @@ impl Client {
     /// # Errors
     /// When the daemon cannot answer.
     pub fn status(&mut self) -> Result<StatusReport, Error> {
-        serde_json::from_str(&self.status_json()?)
-            .map_err(|error| Error::Refused(format!("the daemon's answer is odd: {error}")))
+        report(&self.status_json()?)
     }
 
     /// The same, with the links as all members see them.
@@ -121,8 +124,7 @@ impl Client {
     pub fn status_with_all_links(&mut self) -> Result<StatusReport, Error> {
         let request = StatusRequest { all_links: true };
         let reply = self.runtime.block_on(soon(self.admin.status(request)))?;
-        serde_json::from_str(&reply.into_inner().json)
-            .map_err(|error| Error::Refused(format!("the daemon's answer is odd: {error}")))
+        report(&reply.into_inner().json)
     }
 
     /// The same as the daemon writes it.
@@ -308,6 +310,11 @@ impl Client {
         let reply = self.runtime.block_on(self.admin.alter(request)).map_err(answer)?.into_inner();
         if reply.done { Ok(()) } else { Err(Error::Refused(reply.message)) }
     }
+}
+
+fn report(json: &str) -> Result<StatusReport, Error> {
+    serde_json::from_str(json)
+        .map_err(|error| Error::Refused(format!("the daemon's answer is odd: {error}")))
 }
 
 fn version(reply: ChangeReply) -> Result<Version, Error> {

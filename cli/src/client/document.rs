@@ -3,11 +3,11 @@
 use rota_cib::change::{Change, Configure};
 use rota_cib::{Cib, xml};
 use rota_eyes::history::PlanId;
-use rota_node::report::Restraint;
-use rota_wire::admin::{CibRequest, PlanInputRequest};
+use rota_node::report::{Restraint, StatusReport};
+use rota_wire::admin::{CibReply, CibRequest, PlanInputRequest, StatusRequest};
 
 use super::soon::soon;
-use super::{Client, Histories};
+use super::{Client, Histories, report};
 use crate::error::Error;
 
 impl Client {
@@ -46,8 +46,21 @@ impl Client {
     /// # Errors
     /// When the daemon cannot answer.
     pub fn cib_and_name(&mut self, histories: Histories) -> Result<(Cib, String), Error> {
-        let without_history = histories == Histories::LeftOut;
-        self.cib_as_asked(CibRequest { without_history, about: Vec::new() })
+        self.cib_as_asked(request(histories))
+    }
+
+    /// The CIB, and what the cluster looks like from here; the daemon works on both at once.
+    ///
+    /// # Errors
+    /// When the daemon cannot answer.
+    pub fn cib_and_status(&mut self) -> Result<(Cib, StatusReport), Error> {
+        let mut second = self.admin.clone();
+        let status = second.status(StatusRequest::default());
+        // The one that is ready first is read while the other one is made.
+        let cib =
+            async { read(&soon(self.admin.cib(request(Histories::Wanted))).await?.into_inner()) };
+        let status = async { report(&soon(status).await?.into_inner().json) };
+        self.runtime.block_on(async { tokio::try_join!(cib, status) })
     }
 
     /// The same without histories, and perhaps no more than [`rota_cib::Config::excerpt`] of these resources.
@@ -55,7 +68,7 @@ impl Client {
     /// # Errors
     /// When the daemon cannot answer.
     pub fn cib_about(&mut self, about: Vec<String>) -> Result<(Cib, String), Error> {
-        self.cib_as_asked(CibRequest { without_history: true, about })
+        self.cib_as_asked(CibRequest { about, ..request(Histories::LeftOut) })
     }
 
     /// What a plan of this node was made from.
@@ -76,10 +89,24 @@ impl Client {
     }
 
     fn cib_as_asked(&mut self, request: CibRequest) -> Result<(Cib, String), Error> {
-        let reply = self.runtime.block_on(soon(self.admin.cib(request)))?;
-        let reply = reply.into_inner();
-        let cib = xml::read_known(&reply.xml)
-            .map_err(|error| Error::Refused(format!("the daemon's CIB cannot be read: {error}")))?;
-        Ok((cib, reply.via))
+        let reply = self.runtime.block_on(soon(self.admin.cib(request)))?.into_inner();
+        Ok((read(&reply)?, reply.via))
     }
+}
+
+fn request(histories: Histories) -> CibRequest {
+    let without_history = histories == Histories::LeftOut;
+    CibRequest { without_history, about: Vec::new(), packed_status: !without_history }
+}
+
+fn read(reply: &CibReply) -> Result<Cib, Error> {
+    let unreadable = |error: &dyn std::error::Error| {
+        Error::Refused(format!("the daemon's CIB cannot be read: {error}"))
+    };
+    let mut cib = xml::read_known(&reply.xml).map_err(|error| unreadable(&error))?;
+    // An older daemon leaves it in the document.
+    if !reply.status.is_empty() {
+        cib.status = rmp_serde::from_slice(&reply.status).map_err(|error| unreadable(&error))?;
+    }
+    Ok(cib)
 }

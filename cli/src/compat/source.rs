@@ -123,6 +123,17 @@ impl Source {
         }
     }
 
+    /// The Cib, and what the daemon reports; none of that for a file.
+    ///
+    /// # Errors
+    /// As [`Source::cib`].
+    pub fn cib_and_report(&mut self) -> Result<(Cib, Option<StatusReport>), Failure> {
+        let Self::Cluster { client, seen, .. } = self else { return Ok((self.cib()?, None)) };
+        let (cib, report) = client.cib_and_status()?;
+        *seen = Some(cib.header.version);
+        Ok((cib, Some(report)))
+    }
+
     /// The Cib without what agents did, where that does not matter: it is much smaller. (A file is
     /// given whole.)
     ///

@@ -1,6 +1,8 @@
 //! The cluster as `crm_mon` and `crm_resource` show it: the picture that its CIB gives, and what
 //! the daemon knows better.
 
+use std::collections::HashMap;
+
 use rota_cib::evaluate::{RuleContext, resolve};
 use rota_cib::index::Index;
 use rota_cib::options::{CLUSTER, find};
@@ -35,6 +37,8 @@ pub struct View {
     pub report: Option<StatusReport>,
     /// The node that decides, whatever is shown of the others.
     pub dc: Option<Node>,
+    /// Where the resource stands that an id is in: a search for each of thousands took longer than all else.
+    holders: HashMap<Text, usize>,
 }
 
 impl View {
@@ -43,8 +47,8 @@ impl View {
     /// # Errors
     /// When it cannot be had.
     pub fn of(source: &mut Source) -> Result<Self, Failure> {
-        let report = source.report()?;
-        Ok(Self::new(source.cib()?, report))
+        let (cib, report) = source.cib_and_report()?;
+        Ok(Self::new(cib, report))
     }
 
     /// What a document shows, and what the daemon says, if it was asked.
@@ -65,7 +69,20 @@ impl View {
         }
         let dc = picture.nodes.iter().find(|node| Some(&node.id) == dc.as_ref()).cloned();
         let (live, node_count) = (report.is_some(), picture.nodes.len());
-        Self { live, quorum, now, zone, picture, node_count, report, dc, cib }
+        let resources = cib.config.resources.iter().enumerate();
+        let ids =
+            resources.flat_map(|(at, one)| one.ids().into_iter().map(move |id| (id.into(), at)));
+        let holders = ids.collect();
+        Self { live, quorum, now, zone, picture, node_count, report, dc, holders, cib }
+    }
+
+    /// A meta attribute of a resource, of what it stands in, or the default for all.
+    pub fn meta(&self, resource: &str, name: &str) -> Option<&Text> {
+        let (config, id) = (&self.cib.config, without_number(resource));
+        let own = self.holders.get(id).and_then(|at| config.resources.get(*at));
+        let inner = own.and_then(|r| r.primitives().into_iter().find(|p| p.id == id));
+        let sets = inner.map(|p| &p.meta).into_iter().chain(own.map(|r| r.meta()));
+        sets.chain([&config.rsc_defaults]).flatten().find_map(|set| set.get(name))
     }
 
     /// An option of the cluster, or its default.

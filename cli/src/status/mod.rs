@@ -68,13 +68,13 @@ pub fn page(words: &Words<'_>) -> Result<String, Error> {
 pub fn seen(client: &mut Client) -> Result<StatusReport, Error> {
     let mut report = client.status()?;
     let wants_none = |one: &ResourceReport| one.role != "Stopped" && one.managed && !one.blocked;
-    if report.dc.as_ref() != Some(&report.via) && !report.resources.iter().all(wants_none) {
+    if !report.quorum && !report.resources.iter().all(wants_none) {
         work_out_reasons(&mut report, &client.cib()?);
     }
     Ok(report)
 }
 
-/// Only the DC knows its plan; seen from another node it is worked out from the same state.
+/// A daemon without a quorum gives none: they are worked out from its state.
 fn work_out_reasons(report: &mut StatusReport, cib: &rota_cib::Cib) {
     let reasons = crate::settled::reasons(cib, report);
     for resource in report.resources.iter_mut().filter(|resource| resource.why.is_none()) {

@@ -31,7 +31,7 @@ use crate::page::Page;
 use crate::plan_inputs::PlanInputs;
 use crate::reach::Reach;
 use crate::who::{self, ADMINISTRATORS, Who};
-use crate::{alter, history, matrix, reports, socket};
+use crate::{alter, document, history, matrix, reports, socket};
 
 /// A CIB may be large.
 const MESSAGE_MAX: usize = 256 << 20;
@@ -162,26 +162,9 @@ impl Admin for Desk {
 
     async fn cib(&self, request: Request<CibRequest>) -> Result<Response<CibReply>, Status> {
         let (_, access) = self.admit(&request, Need::Part).await?;
-        let CibRequest { without_history, about } = request.into_inner();
+        let (asked, via) = (request.into_inner(), self.settings.node.clone());
         let sight = self.inputs.look(|node, _| Sight::of(node)).await.ok_or_else(ending)?;
-        let xml = aside(move || {
-            let mut cib = if without_history {
-                sight.state.cib.without_history()
-            } else {
-                Arc::unwrap_or_clone(sight.cib())
-            };
-            cib.header.have_quorum = Some(sight.quorum);
-            cib.header.dc_uuid = sight.leader.map(|id| id.to_string().into());
-            let mut seen = access.visible(Arc::new(cib))?;
-            let about: Vec<_> = about.iter().map(Into::into).collect();
-            if !about.is_empty()
-                && let Some(excerpt) = seen.config.excerpt(&about)
-            {
-                Arc::make_mut(&mut seen).config = excerpt;
-            }
-            Ok(rota_cib::xml::write(&seen).into())
-        });
-        Ok(Response::new(CibReply { xml: xml.await?, via: self.settings.node.clone() }))
+        aside(move || document::answer(&sight, &asked, &access, via)).await.map(Response::new)
     }
 
     async fn change(

@@ -11,6 +11,7 @@ mod alter;
 mod call;
 mod clock;
 mod devices;
+mod document;
 mod ears;
 mod effects;
 mod fenced;

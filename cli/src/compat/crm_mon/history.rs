@@ -3,7 +3,7 @@
 use rota_cib::failures::parse_name;
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 use rota_cib::value::{parse_duration, parse_score};
-use rota_cib::{Cib, Score, Text};
+use rota_cib::{Score, Text};
 use rota_node::report::{FencingReport, NodeCondition};
 
 pub use rota_cib::status_words::{rc_text, status_text};
@@ -72,8 +72,8 @@ pub struct Failed<'c> {
 /// What is forgotten by now (`failure-timeout`) is none.
 pub fn failed(view: &View) -> Vec<Failed<'_>> {
     let is_over = |resource: &str, op: &OperationRecord| {
-        let timeout = meta(&view.cib, resource, "failure-timeout");
-        let timeout = timeout.and_then(|text| parse_duration(&text)).filter(|t| !t.is_zero());
+        let timeout = view.meta(resource, "failure-timeout");
+        let timeout = timeout.and_then(|text| parse_duration(text)).filter(|t| !t.is_zero());
         let since = op.last_rc_change.map(|at| view.now.0.saturating_sub(at));
         timeout.zip(since).is_some_and(|(timeout, since)| {
             u64::try_from(since).is_ok_and(|since| since > timeout.as_secs())
@@ -105,16 +105,6 @@ pub fn failed(view: &View) -> Vec<Failed<'_>> {
         }
     }
     found
-}
-
-/// A meta attribute of a resource, of what it stands in, or the default for all.
-pub fn meta(cib: &Cib, resource: &str, name: &str) -> Option<Text> {
-    let id = without_number(resource);
-    let own = cib.config.resource_holding(id);
-    let inner = own.and_then(|r| r.primitives().into_iter().find(|p| p.id == id));
-    let sets = inner.map(|p| &p.meta).into_iter().chain(own.map(|r| r.meta()));
-    let all = sets.chain([&cib.config.rsc_defaults]);
-    all.flatten().find_map(|set| set.get(name)).cloned()
 }
 
 /// The name of a history's resource: instances that are all alike have no numbers.

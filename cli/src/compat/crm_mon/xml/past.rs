@@ -1,8 +1,6 @@
 //! What was done: histories of operations, failures, fencing.
 
-use super::super::history::{
-    count, failed, known_as, meta, operations, pending, rc_text, status_text,
-};
+use super::super::history::{count, failed, known_as, operations, pending, rc_text, status_text};
 use super::super::iso;
 use crate::clock::ctime;
 use crate::compat::tree::{Element, element};
@@ -10,7 +8,7 @@ use crate::compat::view::View;
 
 /// The number of failures after which a resource leaves a node.
 pub fn threshold(view: &View, resource: &str) -> String {
-    let found = meta(&view.cib, resource, "migration-threshold");
+    let found = view.meta(resource, "migration-threshold");
     found.map_or_else(
         || "1000000".to_owned(),
         |value| match value.as_str() {
