@@ -4,14 +4,18 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
+use rota_cib::change::NewValue;
 use rota_cib::secret::is_secret;
 use rota_eyes::Me;
-use rota_ids::Incarnation;
+use rota_ids::{Incarnation, NodeName, Text};
+use rota_lookout::health::Health;
 use rota_lookout::metrics::Counters;
 use rota_lookout::{Config, Lookout};
-use rota_node::Logged;
+use rota_node::report::alert_attribute;
+use rota_node::{Ask, Logged};
 use rota_settings::Settings;
 use tokio::runtime::Handle;
+use tokio::sync::watch;
 
 use crate::node_loop::Inputs;
 
@@ -27,6 +31,7 @@ pub fn start(
     counters: Arc<Counters>,
 ) -> Result<Lookout> {
     let runtime = Handle::current();
+    let health = health(settings.node.as_str().into(), inputs.clone());
     let asks = runtime.clone();
     let state = move || {
         asks.block_on(inputs.look(|node, _| Logged::Restored {
@@ -42,10 +47,31 @@ pub fn start(
         zone: rota_settings::system_zone(),
         state: Box::new(state),
         counters,
+        health,
         history: settings.state_dir.join("history"),
         key: directory.store_key()?.map(Into::into),
     };
     Lookout::start(config).context("starting the lookout")
+}
+
+/// Alerts that fail on this node are told to all, so that each status shows them.
+fn health(node: NodeName, inputs: Inputs) -> Health {
+    // Only the newest word on each alert waits for the log: without a quorum that may take long.
+    let (tell, mut told) = watch::channel(BTreeMap::<Text, Option<Text>>::new());
+    tokio::spawn(async move {
+        while told.changed().await.is_ok() {
+            let all = told.borrow_and_update().clone();
+            for (alert, how) in all {
+                let value = how.map_or(NewValue::Unset, NewValue::Set);
+                inputs
+                    .ask(Ask::Private { node: node.clone(), name: alert_attribute(&alert), value })
+                    .await;
+            }
+        }
+    });
+    Health::new(Box::new(move |alert, how| {
+        tell.send_modify(|all| drop(all.insert(alert.clone(), how.map(Text::from))));
+    }))
 }
 
 /// What alert agents find beside the words of their event, and what is run for the page: our own tools

@@ -33,6 +33,8 @@ pub struct Target {
     pub path: Text,
     /// To whom it is to tell; empty if nobody is configured.
     pub recipient: Text,
+    /// All whom the alert tells.
+    pub recipients: Vec<Text>,
     /// How long it may take.
     pub timeout: Duration,
     /// How it wants the time.
@@ -49,6 +51,7 @@ impl Target {
             alert,
             path,
             recipient: Text::default(),
+            recipients: Vec::new(),
             timeout: TIMEOUT,
             timestamp_format: TIMESTAMP_FORMAT.into(),
             settings: Vec::new(),
@@ -97,11 +100,15 @@ fn read(config: &Config, now: WallTime, zone: &Zone) -> (Vec<Target>, Option<Wal
             [] => vec![None],
             some => some.iter().map(Some).collect(),
         };
+        let first = all.len();
         for recipient in recipients {
             let (target, change) = target(alert, recipient, &context);
             all.extend(target);
             until = until.into_iter().chain(change).min();
         }
+        let own: &mut [Target] = &mut all[first..];
+        let told: Vec<Text> = own.iter().map(|target| target.recipient.clone()).collect();
+        own.iter_mut().for_each(|target| target.recipients.clone_from(&told));
     }
     (all, until)
 }

@@ -20,6 +20,7 @@ use tokio::process::{Child, ChildStderr, Command};
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 
+use crate::health::Health;
 use crate::limits::{CALLS_AT_ONCE, CALLS_WAITING_MAX, LAST_WORDS, WORDS_BYTES_MAX};
 use crate::metrics::Counters;
 use crate::timestamp;
@@ -30,6 +31,7 @@ const USERS: [&str; 2] = ["hacluster", "nobody"];
 
 /// Calls alert agents.
 pub struct Caller {
+    health: Arc<Health>,
     runtime: Handle,
     /// What all of them find in their environment.
     environment: BTreeMap<String, String>,
@@ -68,11 +70,12 @@ impl Caller {
         environment: BTreeMap<String, String>,
         version: &'static str,
         counters: Arc<Counters>,
+        health: Health,
     ) -> Self {
         let find = |name| User::from_name(name).ok().flatten();
         let user = if geteuid().is_root() { USERS.into_iter().find_map(find) } else { None };
-        let lanes = BTreeMap::new();
-        Self { runtime, environment, version, user, sequence: 0, lanes, counters }
+        let (lanes, health) = (BTreeMap::new(), Arc::new(health));
+        Self { health, runtime, environment, version, user, sequence: 0, lanes, counters }
     }
 
     /// Has an agent called, when it is its turn. It is not waited for.
@@ -92,7 +95,8 @@ impl Caller {
         };
         let command = self.command(target, happening, at);
         let (alert, timeout) = (target.alert.clone(), target.timeout);
-        let counters = Arc::clone(&self.counters);
+        let (counters, health) = (Arc::clone(&self.counters), Arc::clone(&self.health));
+        let target = target.clone();
         self.runtime.spawn(async move {
             // Never closed.
             let _turn = lane.running.acquire().await;
@@ -103,8 +107,10 @@ impl Caller {
                 tracing::warn!(%alert, left_out, "calls were left out");
             }
             counters.alert(&alert, if ended.is_ok() { "ok" } else { "failed" });
-            if let Err(why) = ended {
-                tracing::warn!(%alert, "its agent failed: {why}");
+            health.ended(&target, ended.as_ref().err().map(|failed| failed.how.as_str()));
+            if let Err(Failed { how, said }) = ended {
+                let colon = if said.is_empty() { "" } else { ": " };
+                tracing::warn!(%alert, "its agent failed: {how}{colon}{said}");
             }
         });
     }
@@ -139,9 +145,17 @@ impl Caller {
     }
 }
 
+/// An agent that has failed.
+struct Failed {
+    how: String,
+    /// For the log alone: it may name a recipient that is a secret, as the address of a webhook is.
+    said: String,
+}
+
 /// Runs an agent, and ends it with all its children if it takes too long.
-async fn run(mut command: Command, timeout: Duration) -> Result<(), String> {
-    let mut child = command.spawn().map_err(|error| format!("it cannot be run: {error}"))?;
+async fn run(mut command: Command, timeout: Duration) -> Result<(), Failed> {
+    let unrun = |error| Failed { how: format!("it cannot be run: {error}"), said: String::new() };
+    let mut child = command.spawn().map_err(unrun)?;
     let group = child.id().and_then(|id| i32::try_from(id).ok()).map(Pid::from_raw);
     let (mut stderr, mut words) = (child.stderr.take(), Vec::new());
     let ended = tokio::select! {
@@ -150,7 +164,7 @@ async fn run(mut command: Command, timeout: Duration) -> Result<(), String> {
             match never {}
         }
     };
-    let what = match ended {
+    let how = match ended {
         Ok(Ok(status)) if status.success() => return Ok(()),
         Ok(Ok(status)) => match status.signal() {
             Some(signal) => format!("signal {signal}"),
@@ -165,7 +179,7 @@ async fn run(mut command: Command, timeout: Duration) -> Result<(), String> {
     // Children of it may hold its output open for ever.
     let _ = tokio::time::timeout(LAST_WORDS, listen(&mut stderr, &mut words)).await;
     let said = String::from_utf8_lossy(&words).trim().replace('\n', "; ");
-    Err(if said.is_empty() { what } else { format!("{what}: {said}") })
+    Err(Failed { how, said })
 }
 
 async fn end(child: &mut Child, group: Option<Pid>) {

@@ -5,6 +5,7 @@
 //! counted is counted for [`metrics`]. What happened is kept in the [`Past`]. People and Prometheus read it by [`web`].
 
 pub mod alerts;
+pub mod health;
 pub mod limits;
 mod lookout;
 pub mod metrics;

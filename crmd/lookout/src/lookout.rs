@@ -17,6 +17,7 @@ use rota_node::Logged;
 use tokio::runtime::Handle;
 
 use crate::alerts::Caller;
+use crate::health::Health;
 use crate::limits::BEHIND_MAX;
 use crate::metrics::Counters;
 use crate::past::{Past, now_ms};
@@ -40,6 +41,8 @@ pub struct Config {
     pub state: State,
     /// What is counted.
     pub counters: Arc<Counters>,
+    /// Who is told of alerts that fail.
+    pub health: Health,
     /// Where the history is kept.
     pub history: PathBuf,
     /// What it is sealed with.
@@ -100,11 +103,12 @@ struct Watch {
 
 impl Watch {
     fn new(config: Config, past: Past) -> Self {
-        let Config { me, runtime, environment, version, counters, zone, state, .. } = config;
+        let Config { me, runtime, environment, version, counters, health, zone, state, .. } =
+            config;
         Self {
             watcher: Watcher::new(me),
             targets: Targets::default(),
-            caller: Caller::new(runtime, environment, version, Arc::clone(&counters)),
+            caller: Caller::new(runtime, environment, version, Arc::clone(&counters), health),
             counters,
             keeper: Keeper::new(me),
             last: past.known().unwrap_or_default(),

@@ -12,6 +12,7 @@ use rota_eyes::Happening;
 use rota_eyes::alert::Target;
 use rota_ids::NodeId;
 use rota_lookout::alerts::Caller;
+use rota_lookout::health::Health;
 use rota_lookout::limits::{CALLS_AT_ONCE, CALLS_WAITING_MAX};
 use rota_test_programs::write_program;
 use tempfile::TempDir;
@@ -27,8 +28,13 @@ impl Bench {
     fn new() -> Self {
         let runtime = Runtime::new().unwrap();
         let path = ("PATH".to_owned(), "/usr/bin:/bin".to_owned());
-        let caller =
-            Caller::new(runtime.handle().clone(), BTreeMap::from([path]), "2.1.5", Arc::default());
+        let caller = Caller::new(
+            runtime.handle().clone(),
+            BTreeMap::from([path]),
+            "2.1.5",
+            Arc::default(),
+            Health::new(Box::new(|_, _| ())),
+        );
         let dir = TempDir::new().unwrap();
         // Agents are somebody else when the test runs as root.
         std::fs::set_permissions(dir.path(), PermissionsExt::from_mode(0o777)).unwrap();

@@ -118,6 +118,7 @@ fn nodes_that_went_with_the_quorum_are_counted_too() {
         zone: Zone::default(),
         state: Box::new(|| None),
         counters: Arc::clone(&counters),
+        health: rota_lookout::health::Health::new(Box::new(|_, _| ())),
         history: dir.path().join("history"),
         key: None,
     };

@@ -3,6 +3,7 @@
 use rota_ids::{NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
+mod ailing;
 mod fences;
 mod keys;
 mod level;
@@ -14,6 +15,7 @@ pub mod votes;
 mod warnings;
 mod watchdogs;
 
+pub use ailing::alert_attribute;
 pub use keys::KeysReport;
 pub use made::{fencing, status};
 pub use restraint::Restraint;

@@ -4,6 +4,9 @@ use rota_ids::Text;
 
 use super::record::{Record, What};
 
+/// Stands for the cause of the time before something was first wanted.
+const BEFORE: &str = "before";
+
 /// A time in which something did not serve.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Outage {
@@ -57,7 +60,7 @@ impl Account {
             let before = || Outage {
                 from_ms: since_ms.min(at_ms),
                 to_ms: Some(at_ms),
-                why: "before".into(),
+                why: BEFORE.into(),
                 wanted: true,
             };
             let begun =
@@ -109,6 +112,16 @@ impl Account {
         outages.extend(failures);
         outages.sort_by_key(|outage| outage.from_ms);
         Self { outages, ..self }
+    }
+
+    /// Leaves out the time before it was first wanted: nobody has stopped what was not there yet.
+    #[must_use]
+    pub fn since_first_wanted(mut self) -> Self {
+        let first = self.outages.first().filter(|one| one.wanted && one.why == BEFORE);
+        if let Some(to_ms) = first.and_then(|one| one.to_ms) {
+            self.since_ms = to_ms;
+        }
+        self.within()
     }
 
     /// The whole time, in milliseconds.
@@ -236,6 +249,8 @@ mod tests {
         // Begun an hour ago: before that nobody wanted it.
         let new = account("new", &[turn(DAY - 3_600_000, "new", true, false)]);
         assert_eq!((new.down_ms(true), new.failures()), (DAY - 3_600_000, 0));
+        let new = new.since_first_wanted();
+        assert_eq!((new.down_ms(true), new.total_ms()), (0, 3_600_000));
     }
 
     /// `port=bad` stopped it on request, and for the hours in which it did not start again it had 100 %.

@@ -125,7 +125,7 @@ impl Keeper {
         }
         match entry {
             Entry::FencingNote(note) if step.is_done && !step.is_repeated => {
-                all.push(fencing(note))
+                all.push(fencing(note, state))
             }
             Entry::FenceAsked { target, by, .. } if step.is_done => {
                 all.push(What::FenceAsked { target: target.clone(), by: by.clone() });
@@ -291,9 +291,9 @@ fn plan_of(entry: &Entry) -> Option<PlanId> {
     Some(PlanId { term, number })
 }
 
-fn fencing(note: &HistoryEntry) -> What {
+fn fencing(note: &HistoryEntry, state: &ClusterState) -> What {
     let outcome = match &note.outcome {
-        Outcome::Proven(proof) => format!("proven off: {proof}"),
+        Outcome::Proven(proof) => format!("proven off: {}", state.proof_in_words(proof)),
         Outcome::TurnedOn => "switched on".to_owned(),
         Outcome::OnFailed { why } => format!("could not be switched on: {why}"),
         Outcome::Exhausted { why } => format!("no device could prove it off: {why}"),

@@ -10,7 +10,7 @@ use rota_ids::{NodeId, NodeName, Text, WallTime};
 use super::warnings::{NO_LOG, warnings};
 use super::{
     DatagramReport, FailureReport, FencingNow, FencingReport, KeysReport, NodeCondition,
-    NodeReport, ResourceReport, Restraint, StatusReport, fences, keys, level, watchdogs,
+    NodeReport, ResourceReport, Restraint, StatusReport, ailing, fences, keys, level, watchdogs,
 };
 use crate::book;
 use crate::sight::Sight;
@@ -63,6 +63,8 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     report.warnings.extend(fences::unprotected(sight, report.fencing, now));
     report.warnings.extend(watchdogs::warnings(sight, now));
     report.warnings.extend(fences::mistaken(sight, now));
+    report.warnings.extend(ailing::degraded(cib, &report.resources));
+    report.warnings.extend(ailing::alerts(state));
     report.warnings.extend(state.left_behind.iter().map(|(node, left)| {
         let ids: Vec<&str> = left.iter().map(|one| one.id.as_str()).collect();
         Text::from(format!(
@@ -192,7 +194,9 @@ fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
         .iter()
         .map(|recorded| {
             let outcome: Text = match &recorded.entry.outcome {
-                Outcome::Proven(proof) => format!("proven off: {}", in_words(state, proof)).into(),
+                Outcome::Proven(proof) => {
+                    format!("proven off: {}", state.proof_in_words(proof)).into()
+                }
                 Outcome::TurnedOn => "switched on again".into(),
                 Outcome::OnFailed { why } => format!("could not be switched on: {why}").into(),
                 Outcome::Exhausted { why } => format!("no device could do it: {why}").into(),
@@ -214,15 +218,17 @@ fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
         .collect()
 }
 
-/// A proof as people read it: nodes have names.
-fn in_words(state: &ClusterState, proof: &Proof) -> String {
-    let Proof::PoweredOff { devices } = proof else { return proof.to_string() };
-    let words = devices.iter().map(|DeviceProof { device, agent, executor, how }| {
-        let by = state.name_of(*executor);
-        let by = by.map_or_else(|| format!("node {executor}"), ToString::to_string);
-        format!("{device} ({agent}) by {by}: {how}")
-    });
-    words.collect::<Vec<_>>().join("; ")
+impl ClusterState {
+    /// A proof as people read it: nodes have names.
+    pub fn proof_in_words(&self, proof: &Proof) -> String {
+        let Proof::PoweredOff { devices } = proof else { return proof.to_string() };
+        let words = devices.iter().map(|DeviceProof { device, agent, executor, how }| {
+            let by = self.name_of(*executor);
+            let by = by.map_or_else(|| format!("node {executor}"), ToString::to_string);
+            format!("{device} ({agent}) by {by}: {how}")
+        });
+        words.collect::<Vec<_>>().join("; ")
+    }
 }
 
 /// How far the fencing of a node is.

@@ -1,0 +1,62 @@
+//! What is unwell and has not failed, so that nothing else would tell of it.
+
+use rota_cib::Cib;
+use rota_cib::status::{OperationRecord, ResourceHistory, state_of_exit};
+use rota_ids::{Text, leaf};
+
+use super::ResourceReport;
+use crate::state::ClusterState;
+
+/// The private attribute by which a node tells that the agent of an alert fails there. Its value is the agent's
+/// path, a colon, and how it ended.
+pub fn alert_attribute(alert: &str) -> Text {
+    format!("#rota-alert-{alert}").into()
+}
+
+/// Alerts whose agents have failed when they were last called: whoever relies on them hears of nothing.
+pub(super) fn alerts(state: &ClusterState) -> Vec<Text> {
+    let mut found = Vec::new();
+    for alert in &state.cib.config.alerts {
+        let (name, agent) = (alert_attribute(&alert.id), format!("{}:", alert.path));
+        // What another agent did says nothing of this one.
+        let failed = state.private.iter().filter_map(|(node, said)| {
+            Some((node.as_str(), said.get(&name).filter(|how| how.starts_with(&agent))?))
+        });
+        let (nodes, ends): (Vec<&str>, Vec<&Text>) = failed.unzip();
+        found.extend(ends.first().map(|how| {
+            Text::from(format!(
+                "alert {} has told nobody when it was last called on {} ({how}); the daemon's log there has \
+                 its words",
+                alert.id,
+                nodes.join(", ")
+            ))
+        }));
+    }
+    found
+}
+
+/// Services that run, and say that they are more likely to fail soon (OCF 1.1, exit codes 190 and 191).
+pub(super) fn degraded(cib: &Cib, resources: &[ResourceReport]) -> Vec<Text> {
+    let mut found = Vec::new();
+    for state in &cib.status.nodes {
+        for history in &state.history {
+            let Some(look) = latest(history).filter(|op| state_of_exit(op.rc) != op.rc) else {
+                continue;
+            };
+            let id = leaf(&history.id);
+            let runs = |one: &ResourceReport| {
+                leaf(&one.id) == id && one.nodes.contains(&state.uname.as_str().into())
+            };
+            if resources.iter().any(runs) {
+                let reason = look.exit_reason.as_deref().filter(|reason| !reason.is_empty());
+                let (node, reason) = (&state.uname, reason.unwrap_or("no reason given"));
+                found.push(format!("{id} is degraded on {node}, says its agent: {reason}").into());
+            }
+        }
+    }
+    found
+}
+
+fn latest(history: &ResourceHistory) -> Option<&OperationRecord> {
+    history.operations.iter().filter(|op| op.operation != "notify").max_by_key(|op| op.call_id)
+}
