@@ -29,6 +29,10 @@ pub fn ocf_root() -> PathBuf {
 }
 
 impl AgentMetadata for HostAgents {
+    fn is_program(&self, path: &str) -> bool {
+        is_program(Path::new(path))
+    }
+
     fn all(&self, class: &str) -> Vec<AgentSpec> {
         let spec = |provider: Option<&str>, agent: String| AgentSpec {
             class: class.to_owned(),

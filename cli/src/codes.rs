@@ -69,6 +69,9 @@ codes! {
     UNSETTLED = "unsettled", 1,
         "The change was made, and the cluster has not come to what was wanted.",
         "'rota resource why ID' says what holds it; 'rota history undo' takes the change back.";
+    MISSED = "missed", 1,
+        "A service was away for longer than the target of availability allows.",
+        "'rota availability ID' lists its outages with their causes.";
     FILE = "file", 74,
         "A file cannot be read or written, or a program cannot be run.",
         "The message has its name and the reason of the system.";

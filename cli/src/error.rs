@@ -34,6 +34,9 @@ pub enum Error {
     /// The change was made and the cluster has settled, but not as it was wanted.
     #[error("{0}")]
     Unsettled(String),
+    /// What was measured falls short of its target.
+    #[error("{0}")]
+    Missed(String),
     /// The daemon cannot be reached.
     #[error("{0}")]
     NoDaemon(String),
@@ -57,6 +60,7 @@ impl Error {
             Self::Document(_) => codes::DOCUMENT,
             Self::Stale(_) => codes::STALE,
             Self::Unsettled(_) => codes::UNSETTLED,
+            Self::Missed(_) => codes::MISSED,
             Self::Alone(_) => codes::NO_QUORUM,
             Self::NoDaemon(_) => codes::NO_ANSWER,
             Self::TimedOut(_) => codes::TIMED_OUT,

@@ -9,11 +9,32 @@ use rota_cib::{Cib, Config, Text};
 
 use crate::error::Error;
 
+/// Why two changes make no whole.
+#[derive(Debug)]
+pub enum Unmerged {
+    /// Both have changed what has these ids.
+    Both(String),
+    /// One does not fit what the other has left.
+    Refused(String),
+}
+
+impl From<Unmerged> for Error {
+    fn from(why: Unmerged) -> Self {
+        Self::Refused(match why {
+            Unmerged::Both(ids) => format!(
+                "others have changed the same meanwhile: {ids}. Nothing was changed; read the configuration \
+                 again and repeat your change"
+            ),
+            Unmerged::Refused(why) => why,
+        })
+    }
+}
+
 /// `current` with the changes that lead from `original` to `mine`.
 ///
 /// # Errors
 /// When both changed the same item in different ways.
-pub fn merge(original: &Config, mine: &Config, current: &Cib) -> Result<Config, Error> {
+pub fn merge(original: &Config, mine: &Config, current: &Cib) -> Result<Config, Unmerged> {
     let (mut original, mut mine) = (original.clone(), mine.clone());
     // Properties that have nothing to do with each other stand in one set.
     let properties = sets(&original.properties, &mine.properties, &current.config.properties)?;
@@ -32,16 +53,12 @@ pub fn merge(original: &Config, mine: &Config, current: &Cib) -> Result<Config, 
     // Whether the result is valid is for the cluster to say.
     let change = Configure { base: None, edits, force: true, author: Author::default() };
     apply(&mut merged, &Change::Configure(change), crate::edit::now())
-        .map_err(|refused| Error::Refused(refused.to_string()))?;
+        .map_err(|refused| Unmerged::Refused(refused.to_string()))?;
     Ok(merged.config)
 }
 
-fn conflict(ids: &[&str]) -> Error {
-    Error::Refused(format!(
-        "others have changed the same meanwhile: {}. Nothing was changed; read the configuration \
-         again and repeat your change",
-        ids.join(", ")
-    ))
+fn conflict(ids: &[&str]) -> Unmerged {
+    Unmerged::Both(ids.join(", "))
 }
 
 /// What edits are about, with what they make of it: nothing, if it goes.
@@ -79,7 +96,7 @@ fn is_done(edit: &Edit, by_others: &Touched) -> bool {
 }
 
 /// Sets of properties, value by value.
-fn sets(original: &[NvSet], mine: &[NvSet], theirs: &[NvSet]) -> Result<Vec<NvSet>, Error> {
+fn sets(original: &[NvSet], mine: &[NvSet], theirs: &[NvSet]) -> Result<Vec<NvSet>, Unmerged> {
     if mine == original || mine == theirs {
         return Ok(theirs.to_vec());
     }
@@ -101,7 +118,7 @@ fn sets(original: &[NvSet], mine: &[NvSet], theirs: &[NvSet]) -> Result<Vec<NvSe
     Ok(merged)
 }
 
-fn pairs(original: &NvSet, mine: &NvSet, theirs: &NvSet) -> Result<NvSet, Error> {
+fn pairs(original: &NvSet, mine: &NvSet, theirs: &NvSet) -> Result<NvSet, Unmerged> {
     let mut merged = theirs.clone();
     let names = original.pairs.iter().chain(&mine.pairs).filter_map(|pair| pair.name.as_deref());
     for name in names {

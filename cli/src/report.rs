@@ -52,9 +52,11 @@ pub fn write(
     from: Option<&str>,
     to: Option<&str>,
 ) -> Result<(), Error> {
-    let time = |(option, time): (&str, Option<&str>)| Some(format!("{option}={}", time?));
-    let span: Vec<String> =
-        [("--since", from), ("--until", to)].into_iter().filter_map(time).collect();
+    let time = |(option, time): (&str, Option<&str>)| {
+        Some(crate::past::since(time?).map(|ms| format!("{option}=@{}", ms / 1_000)))
+    };
+    let span = [("--since", from), ("--until", to)].into_iter().filter_map(time);
+    let span: Vec<String> = span.collect::<Result<_, _>>()?;
     let explain = |error: std::io::Error| Error::File(format!("{archive}: {error}"));
     let folder = std::env::temp_dir().join(format!("rota-report-{}", std::process::id()));
     make_private(&folder).map_err(explain)?;
@@ -116,7 +118,6 @@ fn journal(span: &[String]) -> Option<Vec<u8>> {
     let args = ["--unit=rotad", "--no-pager", "--output=short-iso-precise", &lines];
     let done = Command::new("journalctl").args(args).args(span).output().ok()?;
     if !done.status.success() && !span.is_empty() {
-        // It may not understand the time.
         eprintln!("no journal: {}", String::from_utf8_lossy(&done.stderr).trim());
     }
     (done.status.success() && !done.stdout.is_empty()).then_some(done.stdout)

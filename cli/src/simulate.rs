@@ -26,6 +26,10 @@ pub fn run(args: &[String]) -> Option<Result<(), Error>> {
     let (mut rest, mut format, mut explain) = (Vec::new(), None, false);
     let (mut words, mut past) = (args.iter(), None);
     while let Some(word) = words.next() {
+        let name = word.split('=').next().unwrap_or_default();
+        if (name == "--plan" && past.is_some()) || (name == "--output-format" && format.is_some()) {
+            return Some(Err(Error::Usage(format!("'{name}' is given twice; give it once"))));
+        }
         match word.split_once('=') {
             _ if word == "--explain" => explain = true,
             _ if word == "--output-format" => format = Some(words.next().cloned()),

@@ -2,10 +2,18 @@
 
 #![expect(clippy::unwrap_used, reason = "a test may fail")]
 
+#[path = "live/access.rs"]
+mod access;
+#[path = "live/ailing.rs"]
+mod ailing;
+#[path = "live/import.rs"]
+mod import;
 #[path = "live/mistakes.rs"]
 mod mistakes;
 #[path = "live/past.rs"]
 mod past;
+#[path = "live/waits.rs"]
+mod waits;
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
@@ -34,6 +42,11 @@ impl Drop for Cluster {
 impl Cluster {
     /// Starts one, if the daemon has been built; in CI it has been.
     fn start() -> Option<Self> {
+        Self::with_settings("")
+    }
+
+    /// The same with these lines at the head of `rotad.toml`.
+    fn with_settings(lines: &str) -> Option<Self> {
         let rotad = rota_test_programs::rotad_beside(ROTA)?;
         let directory = tempfile::tempdir().unwrap();
         let config = directory.path().join("etc");
@@ -48,6 +61,9 @@ impl Cluster {
             .output()
             .unwrap();
         assert!(init.status.success(), "{}", String::from_utf8_lossy(&init.stderr));
+        let settings = config.join("rotad.toml");
+        std::fs::write(&settings, lines.to_owned() + &std::fs::read_to_string(&settings).unwrap())
+            .unwrap();
         let daemon = Command::new(rotad)
             .arg("--config")
             .arg(&config)
@@ -209,110 +225,6 @@ fn what_pcs_asks_a_cluster_is_answered() {
     assert!(listed.contains("cib.xml") && listed.contains("status.json"), "{listed}");
 }
 
-/// A restart that takes longer than somebody wants to wait for leaves nothing behind that keeps the service
-/// from starting, and where nobody manages it, it is refused.
-#[test]
-fn a_restart_that_is_not_waited_for_bans_nothing() {
-    if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
-        eprintln!("skipped: there is no ocf:pacemaker:Dummy");
-        return;
-    }
-    let Some(cluster) = Cluster::start() else { return };
-    cluster.good("property set stonith-enabled=false --force");
-    let state = cluster.path("d.state");
-    cluster.good(&format!(
-        "resource create d ocf:pacemaker:Dummy op_sleep=3 state={} --wait=60",
-        state.display()
-    ));
-    cluster.bad("resource restart d --wait=1", "It starts again once it has stopped");
-    assert!(!cluster.good("constraint --full").contains("cli-restart"));
-    cluster.good("wait --timeout=60");
-    assert!(cluster.good("resource status d").contains("Started n1"));
-
-    cluster.good("property set maintenance-mode=true");
-    cluster.bad("resource restart d", "nobody manages 'd'");
-    cluster.good("property set maintenance-mode=false");
-    cluster.good("history d");
-
-    assert!(state.exists(), "d runs");
-    cluster.good("resource delete d");
-    assert!(!state.exists(), "what was deleted runs no more when the command has ended");
-}
-
-/// A volume and its filesystem were deleted as one group, and stopped at once: the volume was in use, did not stop,
-/// and its host was fenced for that.
-#[test]
-fn what_is_deleted_together_stops_in_its_order() {
-    if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
-        eprintln!("skipped: there is no ocf:pacemaker:Dummy");
-        return;
-    }
-    let Some(cluster) = Cluster::start() else { return };
-    cluster.good("property set stonith-enabled=false --force");
-    let state = |id: &str| cluster.path(id);
-    let create = |id: &str, more: &str| {
-        let state = state(id);
-        format!(
-            "resource create {id} ocf:pacemaker:Dummy state={} {more} --wait=60",
-            state.display()
-        )
-    };
-    cluster.good(&create("volume", "--group storage"));
-    cluster.good(&create("mount", "op_sleep=1 --group storage"));
-    cluster.good(&create("web", ""));
-    cluster.good("constraint order storage then web");
-    std::thread::scope(|scope| {
-        let deleted = scope.spawn(|| cluster.good("resource delete storage"));
-        while !deleted.is_finished() {
-            let is_mounted = state("mount").exists();
-            assert!(state("volume").exists() || !is_mounted, "the volume went first");
-            assert!(state("web").exists(), "it stays, and has nothing to wait for");
-        }
-    });
-    assert!(!state("mount").exists() && !state("volume").exists());
-    cluster.good("resource unmanage web");
-    cluster.bad("resource delete web", "nothing has changed");
-    let left = cluster.good("resource config");
-    assert!(!left.contains("storage") && !left.contains("volume"), "{left}");
-}
-
-/// The daemon had died, and its database ran on when nobody knew of it any more.
-#[test]
-fn a_cluster_is_not_forgotten_over_what_still_runs() {
-    if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
-        eprintln!("skipped: there is no ocf:pacemaker:Dummy");
-        return;
-    }
-    let Some(mut cluster) = Cluster::start() else { return };
-    cluster.good("property set stonith-enabled=false --force");
-    let state = cluster.path("db.state").display().to_string();
-    cluster.good(&format!("resource create db ocf:pacemaker:Dummy state={state} --wait=60"));
-    cluster.daemon.kill().unwrap();
-    cluster.daemon.wait().unwrap();
-    cluster.bad("cluster destroy --yes --config etc", "may run on: db. ");
-    assert!(cluster.path("etc/rotad.toml").exists(), "its daemon can be started again");
-    cluster.good("cluster destroy --force --config etc");
-}
-
-/// Something else takes long to start, or a host is being fenced: the service was down for all of that time.
-#[test]
-fn a_restart_waits_for_its_own_service_alone() {
-    if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
-        eprintln!("skipped: there is no ocf:pacemaker:Dummy");
-        return;
-    }
-    let Some(cluster) = Cluster::start() else { return };
-    cluster.good("property set stonith-enabled=false --force");
-    let make = |id: &str, more: &str| {
-        let state = cluster.path(id);
-        format!("resource create {id} ocf:pacemaker:Dummy state={} {more}", state.display())
-    };
-    cluster.good(&make("d", "--wait=60"));
-    cluster.good(&make("slow", "op_sleep=15 op start timeout=120 op monitor timeout=60"));
-    assert!(cluster.good("resource restart d").contains("d runs on n1."));
-    cluster.bad("wait --timeout=1", "still going on");
-}
-
 /// What older programs let in can be seen, and nobody is let in any more.
 #[test]
 fn a_document_with_two_equal_ids_does_not_get_in() {
@@ -353,7 +265,7 @@ fn a_report_has_the_end_of_the_journal_beside_an_old_log() {
     std::fs::write(directory.path().join("etc/rotad.log"), "all was well\n").unwrap();
     let (tools, archive) = (directory.path().join("bin"), directory.path().join("all"));
     std::fs::create_dir(&tools).unwrap();
-    let journal = "#!/bin/sh\n[ \"$1 $5\" = '--unit=rotad --since=2026-1-5 10:00:00' ] && echo 'it was the \
+    let journal = "#!/bin/sh\n[ \"$1 $5\" = '--unit=rotad --since=@1767607200' ] && echo 'it was the \
                    cable'\n";
     rota_test_programs::write_program(&tools.join("journalctl"), journal);
     let done = Command::new(ROTA)
@@ -362,6 +274,7 @@ fn a_report_has_the_end_of_the_journal_beside_an_old_log() {
         .arg("--config")
         .arg(directory.path().join("etc"))
         .env("PATH", format!("{}:/usr/bin:/bin", tools.display()))
+        .env("TZ", "UTC")
         .env("ROTA_SOCKET", directory.path().join("no-such-socket"))
         .output()
         .unwrap();
@@ -406,22 +319,6 @@ fn agents_find_our_tools_though_no_setting_names_them() {
     }
 }
 
-/// A configuration from elsewhere, before all hosts have joined: services that ask for what was said of a
-/// host started there nowhere, and nobody knew why.
-#[test]
-fn what_a_document_says_of_strangers_is_not_lost_without_a_word() {
-    let Some(cluster) = Cluster::start() else { return };
-    cluster.good("cluster cib all.xml");
-    let all = std::fs::read_to_string(cluster.path("all.xml")).unwrap();
-    let n2 = "<node id=\"2\" uname=\"n2\"><instance_attributes id=\"a\"><nvpair id=\"b\" name=\"host-role\" \
-              value=\"control\"/></instance_attributes></node></nodes>";
-    // It is of another cluster, whose hosts are all lost; this one has nothing to lose.
-    let all = all.replace("</nodes>", n2).replace(" epoch=\"", " epoch=\"9");
-    std::fs::write(cluster.path("all.xml"), all).unwrap();
-    let told = cluster.good("cluster cib-push all.xml");
-    assert!(told.contains("no nodes of this cluster: n2"), "{told}");
-}
-
 /// Its disk hangs, say: just then somebody wants to know what happens.
 #[test]
 fn slow_a_daemon_that_stands_still_is_not_waited_for_for_ever() {
@@ -436,59 +333,6 @@ fn slow_a_daemon_that_stands_still_is_not_waited_for_for_ever() {
         .unwrap();
     let said = String::from_utf8_lossy(&done.stderr);
     assert!(said.contains("has stood still for 10 s"), "{:?}: {said}", done.status);
-}
-
-/// A Pacemaker cluster of n1, n2 and a remote node, whose `web` runs on one of the two.
-fn pacemakers(runs_on: &str, maintenance: bool) -> String {
-    format!(
-        "<cib validate-with='pacemaker-3.9' epoch='7' have-quorum='1'><configuration><crm_config>
-           <cluster_property_set id='p'><nvpair id='p1' name='maintenance-mode' value='{maintenance}'/>
-             <nvpair id='p2' name='dc-deadtime' value='60s'/></cluster_property_set></crm_config>
-           <nodes><node id='n1' uname='n1'/><node id='n2' uname='n2'/></nodes>
-           <resources><primitive id='web' class='ocf' provider='shop' type='Web'/>
-             <primitive id='far' class='ocf' provider='pacemaker' type='remote'/></resources>
-           <constraints><rsc_order id='far-web' first='far' then='web' kind='Optional'/>
-             <rsc_location id='web-n2' rsc='web' node='n2' score='5'/></constraints></configuration>
-         <status><node_state id='{runs_on}' uname='{runs_on}' in_ccm='true' crmd='online' join='member'
-           expected='member'><lrm id='l'><lrm_resources><lrm_resource id='web' class='ocf' provider='shop' type='Web'>
-           <lrm_rsc_op id='web_last_0' operation_key='web_start_0' operation='start' call-id='1' rc-code='0'
-             op-status='0' interval='0' transition-magic='0:0;1:1:0:x'/>
-         </lrm_resource></lrm_resources></lrm></node_state></status></cib>"
-    )
-}
-
-#[test]
-fn an_import_says_what_does_not_hold_and_lets_nothing_run_twice() {
-    let Some(cluster) = Cluster::start() else { return };
-    let import = "cluster import --cib old.xml";
-    let write = |text: String| std::fs::write(cluster.path("old.xml"), text).unwrap();
-    write(pacemakers("n2", true));
-    cluster.bad(import, "web runs on n2, which is no node here");
-    write(pacemakers("n1", false));
-    cluster.bad(import, "maintenance-mode=true");
-    cluster.good(&format!("{import} --dry-run"));
-    assert!(!cluster.good("cluster cib").contains("web"));
-
-    write(pacemakers("n1", true));
-    let said = cluster.good(import);
-    for line in [
-        "left out: 'far'",
-        "far-web",
-        "no effect: dc-deadtime",
-        "ocf:shop:Web",
-        "n2 has not joined",
-    ] {
-        assert!(said.contains(line), "{line}: {said}");
-    }
-    let kept = cluster.good("cluster cib");
-    assert!(
-        kept.contains("web-n2") && !kept.contains("far") && !kept.contains("uname=\"n2\""),
-        "{kept}"
-    );
-
-    cluster.good(import);
-    cluster.good("property set batch-limit=7");
-    cluster.bad(import, "has a configuration already");
 }
 
 /// clients.md 5: they stayed listed, and no command took them away.
@@ -508,68 +352,6 @@ fn failures_go_with_their_resource() {
     for shown in [cluster.good("status"), cluster.good("compat crm_mon -1 -f")] {
         assert!(!shown.contains("doomed") && !shown.contains("absent"), "{shown}");
     }
-}
-
-#[test]
-fn an_alert_hears_what_an_agent_did() {
-    let Some(cluster) = Cluster::start() else { return };
-    // Alert agents do not run as root.
-    let (agent, heard) = (cluster.path("alert"), cluster.path("heard"));
-    std::fs::write(&heard, "").unwrap();
-    std::fs::set_permissions(&heard, Permissions::from_mode(0o666)).unwrap();
-    std::fs::set_permissions(cluster.path(""), Permissions::from_mode(0o755)).unwrap();
-    let script = "#!/bin/sh\necho $CRM_alert_task $CRM_alert_rsc >>\"$CRM_alert_recipient\"\n";
-    rota_test_programs::write_program(&agent, script);
-    cluster.good(&format!("alert create id=ear path={}", agent.display()));
-    cluster.good(&format!("alert recipient add ear value={}", heard.display()));
-    cluster.good("resource create web ocf:test:None --force");
-    let deadline = Instant::now() + Duration::from_secs(30);
-    while !std::fs::read_to_string(&heard).unwrap().contains(" web") {
-        assert!(Instant::now() < deadline, "no alert: {}", cluster.good("status"));
-        std::thread::sleep(Duration::from_millis(20));
-    }
-}
-
-#[test]
-fn access_rules_bind_whoever_is_not_root() {
-    let group = Group::from_name("haclient").unwrap().filter(|_| geteuid().is_root());
-    let Some((user, group)) = User::from_name("nobody").unwrap().zip(group) else {
-        assert!(std::env::var_os("CI").is_none(), "CI has root and the group haclient");
-        return eprintln!("skipped: it takes root and the group haclient");
-    };
-    let Some(cluster) = Cluster::start() else { return };
-    for directory in ["", "etc"] {
-        std::fs::set_permissions(cluster.path(directory), Permissions::from_mode(0o755)).unwrap();
-    }
-    let may = |words: &str| {
-        // The program may lie where only root can go.
-        let mut command = Command::new("/proc/self/fd/0");
-        command.arg0("rota").stdin(std::fs::File::open(ROTA).unwrap()).args(words.split(' '));
-        command.uid(user.uid.as_raw()).gid(group.gid.as_raw()).current_dir("/");
-        let done = command.env("ROTA_SOCKET", cluster.path("etc/run/rota.sock")).output().unwrap();
-        done.status.success().then_some(()).ok_or_else(|| String::from_utf8(done.stderr).unwrap())
-    };
-    cluster.good("resource create web ocf:test:None --force --disabled");
-    assert_eq!(may("property set batch-limit=7"), Ok(()));
-    cluster.good("acl role create reader read xpath /cib");
-    cluster.good("acl role create operator write id web");
-    cluster.good("acl user create nobody reader");
-    cluster.good("acl enable");
-    for words in ["property set batch-limit=8", "stonith fence n1", "resource unmanage web"] {
-        assert!(may(words).is_err_and(|why| why.contains("roles")), "{words}: {:?}", may(words));
-    }
-    cluster.good("acl role assign operator to nobody");
-    assert_eq!(may("resource unmanage web"), Ok(()));
-    // What is hidden from somebody is neither in their way nor lost by them.
-    for made in ["a --group g", "b --group g", "c --group g", "d clone"] {
-        let (id, place) = made.split_once(' ').unwrap();
-        cluster.good(&format!("resource create {id} ocf:test:None {place} --force --disabled"));
-    }
-    cluster.good("acl permission add operator write id g deny id b deny id d");
-    cluster.good("acl permission add operator read xpath //nvpair[@name='target-role']");
-    assert_eq!(may("status"), Ok(()));
-    assert_eq!(may("resource meta c priority=1"), Ok(()));
-    assert_eq!(cluster.good("resource group list"), "g: a b c\n");
 }
 
 /// A cluster of one node that runs `a`, `b` and a group; none without the agent for that.

@@ -128,7 +128,13 @@ fn ask_at(
     }
     let done = asked.wait_with_output().map_err(explain)?;
     let text = |said: &[u8]| String::from_utf8_lossy(said).trim().to_owned();
-    if done.status.success() { Ok(text(&done.stdout)) } else { Err(text(&done.stderr)) }
+    if done.status.success() {
+        return Ok(text(&done.stdout));
+    }
+    // It is told behind our own name and code.
+    let said = text(&done.stderr);
+    let coded = said.strip_prefix("rota: [").and_then(|rest| rest.split_once("] "));
+    Err(coded.map_or(said.as_str(), |(_, words)| words).to_owned())
 }
 
 /// Prints what hosts answered.

@@ -17,6 +17,11 @@ pub trait AgentMetadata {
 
     /// What an agent says of itself; none if it is not installed here.
     fn describe(&self, agent: &AgentSpec) -> Option<AgentInfo>;
+
+    /// Whether a file may be a program, as the agent of an alert has to.
+    fn is_program(&self, _path: &str) -> bool {
+        true
+    }
 }
 
 /// The full name of an agent.

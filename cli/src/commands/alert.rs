@@ -107,6 +107,9 @@ impl<'a> Given<'a> {
 
 fn check_path(work: &mut Work<'_>, path: &str) -> Result<(), UserError> {
     if path.starts_with('/') {
+        if work.context.local_node.is_some() && !work.context.agents.is_program(path) {
+            work.remark(format!("warning: {path} is no program on this host; each node needs it to tell of what happens there"));
+        }
         return Ok(());
     }
     Err(UserError::refused(

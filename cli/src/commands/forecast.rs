@@ -198,3 +198,19 @@ pub(super) fn try_move(
     simulate::execute(&mut cib, &plan.graph, &Vec::new(), now);
     if places_in(&cib, now, id, role) == moved { Move::Stays } else { Move::ComesBack }
 }
+
+/// What keeps a resource off a node under a configuration, with the command that ends it.
+pub(super) fn kept_off(
+    context: &Context<'_>,
+    config: &Config,
+    id: &str,
+    node: &str,
+) -> Option<String> {
+    let cib = Cib { config: config.clone(), ..context.cib.clone() };
+    let why = rota_policy::explain::why(&cib, moment(context), context.planning(), id, Some(node))
+        .ok()?;
+    let places = why.subjects.iter().flat_map(|subject| &subject.nodes);
+    let fact = places.flat_map(|place| &place.facts).find(|fact| fact.decisive)?;
+    let command = fact.command.as_ref().map(|command| format!("   -> {command}"));
+    Some(format!("{}{}", fact.text, command.unwrap_or_default()))
+}

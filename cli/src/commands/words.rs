@@ -157,8 +157,12 @@ impl<'a> Words<'a> {
                     return Err(UserError::refused(format!("'{name}' takes no value"), advice));
                 }
                 Some(Takes::Nothing | Takes::Perhaps) => value,
-                None => return Err(no_option(name, &known)),
+                None => return Err(no_option(name, verb, &known)),
             };
+            let differs = |(earlier, given): &(&str, _)| *earlier == name && *given != value;
+            if options.iter().any(differs) && !may_repeat(verb, name) {
+                return Err(UserError::refused(format!("'{name}' is given twice"), "give it once"));
+            }
             options.push((name, value));
         }
         Ok(Self { words, options, asked: RefCell::default() })
@@ -201,6 +205,13 @@ impl<'a> Words<'a> {
     }
 }
 
+/// Whether an option stands in the forms of a command as `[--name VALUE]…`.
+fn may_repeat(verb: &Verb, name: &str) -> bool {
+    let forms = verb.forms();
+    let behind = forms.split_once(&format!("[{name} ")).and_then(|(_, rest)| rest.split_once(']'));
+    behind.is_some_and(|(_, rest)| rest.starts_with('…'))
+}
+
 /// Options of older `pcs` that have another name now, where a command has that.
 const OLD_NAMES: [(&str, &str); 1] = [("--master", "--promoted")];
 
@@ -208,7 +219,16 @@ const OLD_NAMES: [(&str, &str); 1] = [("--master", "--promoted")];
 const NOW_WORDS: [(&str, &str); 3] =
     [("--clone", "clone"), ("--master", "promotable"), ("--promotable", "promotable")];
 
-fn no_option(name: &str, known: &[OptionSpec]) -> UserError {
+fn no_option(name: &str, verb: &Verb, known: &[OptionSpec]) -> UserError {
+    let forms = verb.forms();
+    // As `crm_resource` has them: --node, --operation, --interval.
+    let word = format!("{}=", name.trim_start_matches('-'));
+    if forms.split([' ', '[']).any(|part| part.starts_with(&word)) {
+        return UserError::refused(format!("'{name}' is no option here"), format!("write {word}…"));
+    }
+    if name == "--all" && forms.contains(" [ID] ") {
+        return UserError::refused("'--all' is no option here", "without a resource all are meant");
+    }
     if let Some((_, word)) = NOW_WORDS.iter().find(|(old, _)| *old == name) {
         return UserError::refused(format!("'{name}' is no option here"), format!("write {word}"));
     }

@@ -54,7 +54,7 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
             false => show(name, &account, target),
         }
     }
-    if missed { Err(Error::Unsettled("the target is missed".to_owned())) } else { Ok(()) }
+    if missed { Err(Error::Missed("the target is missed".to_owned())) } else { Ok(()) }
 }
 
 fn is_device(resource: &rota_cib::resource::Resource) -> bool {
@@ -77,7 +77,7 @@ fn account(
         all.into_iter().any(|one| !one.nodes.is_empty() && !one.failed)
     };
     let accounts = members.iter().map(|id| Account::of(id, records.iter(), time, serves(id)));
-    accounts.reduce(Account::together)
+    accounts.reduce(Account::together).map(Account::since_first_wanted)
 }
 
 fn percent(text: &str) -> Result<f64, Error> {

@@ -45,17 +45,27 @@ impl<'w> Filter<'w> {
 }
 
 /// A time that people give: how long ago, or a date.
-fn since(text: &str) -> Result<i64, Error> {
+pub fn since(text: &str) -> Result<i64, Error> {
     let now = crate::edit::now().0;
     // Timeouts are not written in days, so that only ISO 8601 has them: P30D, P2W.
     let parse = rota_cib::value::parse_duration;
     let ago = parse(text).or_else(|| parse(&format!("P{}", text.to_uppercase())));
     let ago = ago.and_then(|ago| i64::try_from(ago.as_secs()).ok()).map(|ago| now - ago);
     let zone = crate::clock::zone();
-    let moment = ago.or_else(|| rota_cib::date::parse(text, zone));
+    let moment = ago.or_else(|| rota_cib::date::parse(&padded(text), zone));
     moment.map(|moment| moment.saturating_mul(1_000)).ok_or_else(|| {
         Error::Usage(format!("'{text}' is no time; give how long ago (30min, 2h, 7d) or a date"))
     })
+}
+
+/// People, and the examples of `crm_report`, write 2026-1-5 9:00.
+fn padded(text: &str) -> String {
+    let is_gap = |c: char| !c.is_ascii_digit();
+    let pad = |piece: &str| {
+        let is_short = piece.trim_end_matches(is_gap).len() == 1;
+        format!("{}{piece}", if is_short { "0" } else { "" })
+    };
+    text.split_inclusive(is_gap).map(pad).collect()
 }
 
 fn limit(words: &Words<'_>) -> Result<usize, Error> {

@@ -14,7 +14,7 @@ use crate::cib::keeps_fencing;
 use crate::client::{Client, Histories};
 use crate::commands::{Words, consequences};
 use crate::error::Error;
-use crate::merge::merge;
+use crate::merge::{Unmerged, merge};
 
 /// The way from the present configuration back to a record.
 struct Way {
@@ -88,8 +88,12 @@ pub fn undo(words: &Words<'_>) -> Result<(), Error> {
     };
     needs_no_hidden_password(&change, &later)?;
     let before = edited(after.clone(), &change.back)?;
-    let config = merge(&after, &before, &now).map_err(|error| {
-        Error::Refused(format!("{number} cannot be taken back without the later ones: {error}"))
+    let config = merge(&after, &before, &now).map_err(|error| match error {
+        Unmerged::Both(ids) => Error::Refused(format!(
+            "{number} cannot be taken back alone: later changes are about {ids}, too. Take those back first, the \
+             newest first; 'rota history --changes' lists them"
+        )),
+        Unmerged::Refused(why) => Error::Refused(format!("{number} cannot be taken back: {why}")),
     })?;
     if config == now.config {
         out!("Nothing of {number} is left to take back.");

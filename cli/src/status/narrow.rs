@@ -39,6 +39,11 @@ pub fn narrow(report: &mut StatusReport, what: &str) -> Result<(), Error> {
 }
 
 fn unknown(report: &StatusReport, what: &str) -> Error {
+    if what.starts_with('-') {
+        return Error::Usage(format!(
+            "'{what}' is no option here; 'rota status' looks once, and crm_mon's are had by: rota compat crm_mon {what}"
+        ));
+    }
     let parts = ["resources", "nodes", "cluster", "quorum", "xml", "wait", "query", FAILURES];
     let nodes = report.nodes.iter().map(|node| node.name.as_str());
     let resources = report.resources.iter().flat_map(|one| {

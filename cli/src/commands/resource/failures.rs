@@ -57,6 +57,14 @@ pub(in super::super) fn history_words<'a>(
     if let Some(resource) = resource.filter(|id| !is_remembered(work, id)) {
         find::check(&work.config, resource)?;
     }
+    if let Some(node) =
+        options.iter().find(|word| work.config.nodes.iter().any(|node| node.uname == **word))
+    {
+        return Err(UserError::refused(
+            format!("'{node}' is no option"),
+            format!("write node={node}"),
+        ));
+    }
     let mut options = words::pairs(options)?;
     let node = words::take(&mut options, "node");
     if let Some(node) = node {

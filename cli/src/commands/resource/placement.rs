@@ -124,7 +124,8 @@ fn check_move(work: &Work<'_>, asked: &Asked<'_>, id: &Text) -> Result<(), UserE
         Move::Stays => Ok(()),
         Move::Nowhere(why) => Err(UserError::refused(
             format!("'{resource}' would stay on {}", places.join(", ")),
-            why.unwrap_or_else(|| format!("see: rota resource why {resource}")),
+            why.or_else(|| forecast::kept_off(&work.context, &work.config, resource, asked.node?))
+                .unwrap_or_else(|| format!("see: rota resource why {resource}")),
         )),
         Move::Nobody => Err(UserError::refused(
             format!("nobody would take the role over: no other instance of '{resource}' offers it"),

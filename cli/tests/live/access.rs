@@ -1,0 +1,56 @@
+//! What others than root may see and do.
+
+use super::*;
+
+#[test]
+fn access_rules_bind_whoever_is_not_root() {
+    let group = Group::from_name("haclient").unwrap().filter(|_| geteuid().is_root());
+    let Some((user, group)) = User::from_name("nobody").unwrap().zip(group) else {
+        assert!(std::env::var_os("CI").is_none(), "CI has root and the group haclient");
+        return eprintln!("skipped: it takes root and the group haclient");
+    };
+    let Some(cluster) = Cluster::start() else { return };
+    for directory in ["", "etc"] {
+        std::fs::set_permissions(cluster.path(directory), Permissions::from_mode(0o755)).unwrap();
+    }
+    let may = |words: &str| {
+        // The program may lie where only root can go.
+        let mut command = Command::new("/proc/self/fd/0");
+        command.arg0("rota").stdin(std::fs::File::open(ROTA).unwrap()).args(words.split(' '));
+        command.uid(user.uid.as_raw()).gid(group.gid.as_raw()).current_dir("/");
+        let done = command.env("ROTA_SOCKET", cluster.path("etc/run/rota.sock")).output().unwrap();
+        done.status.success().then_some(()).ok_or_else(|| String::from_utf8(done.stderr).unwrap())
+    };
+    cluster.good("resource create web ocf:test:None --force --disabled");
+    assert_eq!(may("property set batch-limit=7"), Ok(()));
+    cluster.good("acl role create reader read xpath /cib");
+    cluster.good("acl role create operator write id web");
+    cluster.good("acl user create nobody reader");
+    cluster.good("acl enable");
+    for words in ["property set batch-limit=8", "stonith fence n1", "resource unmanage web"] {
+        assert!(may(words).is_err_and(|why| why.contains("roles")), "{words}: {:?}", may(words));
+    }
+    cluster.good("acl role assign operator to nobody");
+    assert_eq!(may("resource unmanage web"), Ok(()));
+    // What is hidden from somebody is neither in their way nor lost by them.
+    for made in ["a --group g", "b --group g", "c --group g", "d clone"] {
+        let (id, place) = made.split_once(' ').unwrap();
+        cluster.good(&format!("resource create {id} ocf:test:None {place} --force --disabled"));
+    }
+    cluster.good("acl permission add operator write id g deny id b deny id d");
+    cluster.good("acl permission add operator read xpath //nvpair[@name='target-role']");
+    assert_eq!(may("status"), Ok(()));
+    assert_eq!(may("resource meta c priority=1"), Ok(()));
+    assert_eq!(cluster.good("resource group list"), "g: a b c\n");
+}
+
+#[test]
+fn no_device_takes_its_password_from_where_others_can_read_it() {
+    let Some(cluster) = Cluster::start() else { return };
+    cluster.good("resource create db ocf:test:None password=s3cret --force --disabled");
+    let device = "<primitive id='f' class='stonith' type='fence_x'><instance_attributes \
+                  id-ref='db-instance_attributes'/></primitive></resources>";
+    let document = cluster.good("cluster cib").replace("</resources>", device);
+    std::fs::write(cluster.path("lent.xml"), document).unwrap();
+    cluster.bad("cluster cib-push lent.xml --force", "f takes its password by id-ref");
+}

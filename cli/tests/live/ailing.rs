@@ -1,0 +1,71 @@
+//! Alerts, and what is unwell without having failed.
+
+use super::*;
+
+#[test]
+fn an_alert_hears_what_an_agent_did() {
+    let Some(cluster) = Cluster::start() else { return };
+    // Alert agents do not run as root.
+    let (agent, heard) = (cluster.path("alert"), cluster.path("heard"));
+    std::fs::write(&heard, "").unwrap();
+    std::fs::set_permissions(&heard, Permissions::from_mode(0o666)).unwrap();
+    std::fs::set_permissions(cluster.path(""), Permissions::from_mode(0o755)).unwrap();
+    let script = "#!/bin/sh\necho $CRM_alert_task $CRM_alert_rsc >>\"$CRM_alert_recipient\"\n";
+    rota_test_programs::write_program(&agent, script);
+    cluster.good(&format!("alert create id=ear path={}", agent.display()));
+    cluster.good(&format!("alert recipient add ear value={}", heard.display()));
+    cluster.good("resource create web ocf:test:None --force");
+    let deadline = Instant::now() + Duration::from_secs(30);
+    while !std::fs::read_to_string(&heard).unwrap().contains(" web") {
+        assert!(Instant::now() < deadline, "no alert: {}", cluster.good("status"));
+        std::thread::sleep(Duration::from_millis(20));
+    }
+}
+
+/// Waits until `rota status` has these words, or has them no more.
+#[track_caller]
+fn until_status(cluster: &Cluster, words: &str, is_said: bool) {
+    let deadline = Instant::now() + Duration::from_secs(30);
+    while cluster.good("status").contains(words) != is_said {
+        assert!(Instant::now() < deadline, "'{words}': {}", cluster.good("status"));
+        std::thread::sleep(Duration::from_millis(20));
+    }
+}
+
+#[test]
+fn an_alert_that_tells_nobody_is_told_of_until_it_works() {
+    let Some(cluster) = Cluster::start() else { return };
+    std::fs::set_permissions(cluster.path(""), Permissions::from_mode(0o755)).unwrap();
+    let agent = cluster.path("alert");
+    let said = cluster.good(&format!("alert create id=ear path={}", agent.display()));
+    assert!(said.contains("is no program on this host"), "{said}");
+    cluster.good("resource create web ocf:test:None --force");
+    until_status(&cluster, "alert ear has told nobody when it was last called on n1", true);
+    rota_test_programs::write_program(&agent, "#!/bin/sh\n");
+    cluster.good("resource create db ocf:test:None --force");
+    until_status(&cluster, "alert ear", false);
+}
+
+#[test]
+fn a_degraded_service_is_told_of_as_long_as_it_is() {
+    let agents = tempfile::tempdir().unwrap();
+    let (root, folder) = (agents.path().display(), agents.path().join("resource.d/test"));
+    std::fs::create_dir_all(&folder).unwrap();
+    let script = format!(
+        "#!/bin/sh\ncd {root}\ncase $1 in\nstart) : >runs ;;\nstop) rm -f runs ;;\nmonitor) [ -e runs ] || exit \
+         7\n[ -e ill ] || exit 0\necho 'ocf-exit-reason:one disk of two' >&2; exit 190 ;;\nesac\n"
+    );
+    rota_test_programs::write_program(&folder.join("Disk"), &script);
+    let Some(cluster) = Cluster::with_settings(&format!("ocf_root = '{root}'\n")) else { return };
+    cluster.good("resource create disk ocf:test:Disk op monitor interval=1s --force --wait=30");
+    let (ill, told) =
+        (agents.path().join("ill"), "disk is degraded on n1, says its agent: one disk of two");
+    std::fs::write(&ill, "").unwrap();
+    until_status(&cluster, told, true);
+    std::fs::remove_file(&ill).unwrap();
+    until_status(&cluster, told, false);
+    std::fs::write(&ill, "").unwrap();
+    until_status(&cluster, told, true);
+    cluster.good("resource disable disk --wait=30");
+    until_status(&cluster, told, false);
+}

@@ -1,0 +1,72 @@
+//! Documents of other clusters.
+
+use super::*;
+
+/// A configuration from elsewhere, before all hosts have joined: services that ask for what was said of a
+/// host started there nowhere, and nobody knew why.
+#[test]
+fn what_a_document_says_of_strangers_is_not_lost_without_a_word() {
+    let Some(cluster) = Cluster::start() else { return };
+    cluster.good("cluster cib all.xml");
+    let all = std::fs::read_to_string(cluster.path("all.xml")).unwrap();
+    let n2 = "<node id=\"2\" uname=\"n2\"><instance_attributes id=\"a\"><nvpair id=\"b\" name=\"host-role\" \
+              value=\"control\"/></instance_attributes></node></nodes>";
+    // It is of another cluster, whose hosts are all lost; this one has nothing to lose.
+    let all = all.replace("</nodes>", n2).replace(" epoch=\"", " epoch=\"9");
+    std::fs::write(cluster.path("all.xml"), all).unwrap();
+    let told = cluster.good("cluster cib-push all.xml");
+    assert!(told.contains("no nodes of this cluster: n2"), "{told}");
+}
+
+/// A Pacemaker cluster of n1, n2 and a remote node, whose `web` runs on one of the two.
+fn pacemakers(runs_on: &str, maintenance: bool) -> String {
+    format!(
+        "<cib validate-with='pacemaker-3.9' epoch='7' have-quorum='1'><configuration><crm_config>
+           <cluster_property_set id='p'><nvpair id='p1' name='maintenance-mode' value='{maintenance}'/>
+             <nvpair id='p2' name='dc-deadtime' value='60s'/></cluster_property_set></crm_config>
+           <nodes><node id='n1' uname='n1'/><node id='n2' uname='n2'/></nodes>
+           <resources><primitive id='web' class='ocf' provider='shop' type='Web'/>
+             <primitive id='far' class='ocf' provider='pacemaker' type='remote'/></resources>
+           <constraints><rsc_order id='far-web' first='far' then='web' kind='Optional'/>
+             <rsc_location id='web-n2' rsc='web' node='n2' score='5'/></constraints></configuration>
+         <status><node_state id='{runs_on}' uname='{runs_on}' in_ccm='true' crmd='online' join='member'
+           expected='member'><lrm id='l'><lrm_resources><lrm_resource id='web' class='ocf' provider='shop' type='Web'>
+           <lrm_rsc_op id='web_last_0' operation_key='web_start_0' operation='start' call-id='1' rc-code='0'
+             op-status='0' interval='0' transition-magic='0:0;1:1:0:x'/>
+         </lrm_resource></lrm_resources></lrm></node_state></status></cib>"
+    )
+}
+
+#[test]
+fn an_import_says_what_does_not_hold_and_lets_nothing_run_twice() {
+    let Some(cluster) = Cluster::start() else { return };
+    let import = "cluster import --cib old.xml";
+    let write = |text: String| std::fs::write(cluster.path("old.xml"), text).unwrap();
+    write(pacemakers("n2", true));
+    cluster.bad(import, "web runs on n2, which is no node here");
+    write(pacemakers("n1", false));
+    cluster.bad(import, "maintenance-mode=true");
+    cluster.good(&format!("{import} --dry-run"));
+    assert!(!cluster.good("cluster cib").contains("web"));
+
+    write(pacemakers("n1", true));
+    let said = cluster.good(import);
+    for line in [
+        "left out: 'far'",
+        "far-web",
+        "no effect: dc-deadtime",
+        "ocf:shop:Web",
+        "n2 has not joined",
+    ] {
+        assert!(said.contains(line), "{line}: {said}");
+    }
+    let kept = cluster.good("cluster cib");
+    assert!(
+        kept.contains("web-n2") && !kept.contains("far") && !kept.contains("uname=\"n2\""),
+        "{kept}"
+    );
+
+    cluster.good(import);
+    cluster.good("property set batch-limit=7");
+    cluster.bad(import, "has a configuration already");
+}

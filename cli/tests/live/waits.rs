@@ -1,0 +1,107 @@
+//! Commands that wait for services.
+
+use super::*;
+
+/// A restart that takes longer than somebody wants to wait for leaves nothing behind that keeps the service
+/// from starting, and where nobody manages it, it is refused.
+#[test]
+fn a_restart_that_is_not_waited_for_bans_nothing() {
+    if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
+        eprintln!("skipped: there is no ocf:pacemaker:Dummy");
+        return;
+    }
+    let Some(cluster) = Cluster::start() else { return };
+    cluster.good("property set stonith-enabled=false --force");
+    let state = cluster.path("d.state");
+    cluster.good(&format!(
+        "resource create d ocf:pacemaker:Dummy op_sleep=3 state={} --wait=60",
+        state.display()
+    ));
+    cluster.bad("resource restart d --wait=1", "It starts again once it has stopped");
+    assert!(!cluster.good("constraint --full").contains("cli-restart"));
+    cluster.good("wait --timeout=60");
+    assert!(cluster.good("resource status d").contains("Started n1"));
+
+    cluster.good("property set maintenance-mode=true");
+    cluster.bad("resource restart d", "nobody manages 'd'");
+    cluster.good("property set maintenance-mode=false");
+    cluster.good("history d");
+
+    assert!(state.exists(), "d runs");
+    cluster.good("resource delete d");
+    assert!(!state.exists(), "what was deleted runs no more when the command has ended");
+}
+
+/// A volume and its filesystem were deleted as one group, and stopped at once: the volume was in use, did not stop,
+/// and its host was fenced for that.
+#[test]
+fn what_is_deleted_together_stops_in_its_order() {
+    if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
+        eprintln!("skipped: there is no ocf:pacemaker:Dummy");
+        return;
+    }
+    let Some(cluster) = Cluster::start() else { return };
+    cluster.good("property set stonith-enabled=false --force");
+    let state = |id: &str| cluster.path(id);
+    let create = |id: &str, more: &str| {
+        let state = state(id);
+        format!(
+            "resource create {id} ocf:pacemaker:Dummy state={} {more} --wait=60",
+            state.display()
+        )
+    };
+    cluster.good(&create("volume", "--group storage"));
+    cluster.good(&create("mount", "op_sleep=1 --group storage"));
+    cluster.good(&create("web", ""));
+    cluster.good("constraint order storage then web");
+    std::thread::scope(|scope| {
+        let deleted = scope.spawn(|| cluster.good("resource delete storage"));
+        while !deleted.is_finished() {
+            let is_mounted = state("mount").exists();
+            assert!(state("volume").exists() || !is_mounted, "the volume went first");
+            assert!(state("web").exists(), "it stays, and has nothing to wait for");
+        }
+    });
+    assert!(!state("mount").exists() && !state("volume").exists());
+    cluster.good("resource unmanage web");
+    cluster.bad("resource delete web", "nothing has changed");
+    let left = cluster.good("resource config");
+    assert!(!left.contains("storage") && !left.contains("volume"), "{left}");
+}
+
+/// The daemon had died, and its database ran on when nobody knew of it any more.
+#[test]
+fn a_cluster_is_not_forgotten_over_what_still_runs() {
+    if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
+        eprintln!("skipped: there is no ocf:pacemaker:Dummy");
+        return;
+    }
+    let Some(mut cluster) = Cluster::start() else { return };
+    cluster.good("property set stonith-enabled=false --force");
+    let state = cluster.path("db.state").display().to_string();
+    cluster.good(&format!("resource create db ocf:pacemaker:Dummy state={state} --wait=60"));
+    cluster.daemon.kill().unwrap();
+    cluster.daemon.wait().unwrap();
+    cluster.bad("cluster destroy --yes --config etc", "may run on: db. ");
+    assert!(cluster.path("etc/rotad.toml").exists(), "its daemon can be started again");
+    cluster.good("cluster destroy --force --config etc");
+}
+
+/// Something else takes long to start, or a host is being fenced: the service was down for all of that time.
+#[test]
+fn a_restart_waits_for_its_own_service_alone() {
+    if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
+        eprintln!("skipped: there is no ocf:pacemaker:Dummy");
+        return;
+    }
+    let Some(cluster) = Cluster::start() else { return };
+    cluster.good("property set stonith-enabled=false --force");
+    let make = |id: &str, more: &str| {
+        let state = cluster.path(id);
+        format!("resource create {id} ocf:pacemaker:Dummy state={} {more}", state.display())
+    };
+    cluster.good(&make("d", "--wait=60"));
+    cluster.good(&make("slow", "op_sleep=15 op start timeout=120 op monitor timeout=60"));
+    assert!(cluster.good("resource restart d").contains("d runs on n1."));
+    cluster.bad("wait --timeout=1", "still going on");
+}
