@@ -675,3 +675,17 @@ fn a_wish_to_fence_is_not_forgotten_with_the_boot_before() {
     };
     fine(&rota_sim::run::run(&plan).world);
 }
+
+/// One daemon died again and again, and another host stood still. When that one woke, both took the third one for
+/// deaf, which was slow to trust either.
+#[test]
+fn who_has_outlived_the_others_is_given_the_time_to_trust_them() {
+    let seed = 94_000_060;
+    let setup = Setup { hosts: 3, ..Setup::rough(seed).with_habits(seed) }.tangled(seed);
+    let plan = rota_sim::run::Plan {
+        setup: Some(setup),
+        until: Some(200 * SECOND),
+        ..rota_sim::run::Plan::rough(seed, 10)
+    };
+    fine(&rota_sim::run::run(&plan).world);
+}

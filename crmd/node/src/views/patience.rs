@@ -71,8 +71,17 @@ impl Neighbours {
     ) -> Option<Duration> {
         let row = self.hearing.rows.get(node).filter(|row| row.incarnation == *life)?;
         let has_slept = self.woke.is_some_and(|at| now.since(at) < TRUSTS_WITHIN);
+        // Who has just woken, or come back, is a member still where there was no majority to give it up.
+        let came_late = |other: &NodeId| {
+            let both = self.heard_since.get(other).zip(self.heard_since.get(node));
+            both.is_some_and(|(at, known)| {
+                now.since(*at) < TRUSTS_WITHIN && at.since(*known) >= HEARS_AGAIN
+            })
+        };
         let is_new = |(node, life): &(&NodeId, &Incarnation)| {
-            state.view.members.get(*node) != Some(*life) || has_slept && **node == self.me
+            state.view.members.get(*node) != Some(*life)
+                || has_slept && **node == self.me
+                || came_late(node)
         };
         let hears = |member: &(&NodeId, &Incarnation)| row.hears.get(member.0) == Some(member.1);
         let is_heard = |(member, _): (&NodeId, &Incarnation)| {
