@@ -1,6 +1,7 @@
 //! What goes to standard output: a reader that has gone away (`| head`) is no error, and no text of
 //! an agent or a node steers the terminal.
 
+use std::borrow::Cow;
 use std::fmt::Arguments;
 use std::io::{IsTerminal as _, Write as _};
 
@@ -77,7 +78,12 @@ fn in_colour(line: &str, colour: Option<Colour>) -> String {
 }
 
 /// The text with its control characters written as escapes; lines and columns stay.
-fn shown(text: &str) -> String {
+fn shown(text: &str) -> Cow<'_, str> {
+    // Without an early end it looks at many bytes at once, and a view may have a million.
+    let is_plain = |byte: u8| matches!(byte, b' '..=b'~' | b'\n' | b'\t');
+    if text.bytes().fold(true, |all, byte| all & is_plain(byte)) {
+        return text.into();
+    }
     let is_odd = |c: &char| c.is_control() && !matches!(c, '\n' | '\t');
     let mut shown = String::with_capacity(text.len());
     for c in text.chars() {
@@ -86,7 +92,7 @@ fn shown(text: &str) -> String {
             None => shown.push(c),
         }
     }
-    shown
+    shown.into()
 }
 
 #[cfg(test)]

@@ -6,6 +6,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         println!("cargo:rerun-if-changed={file}");
     }
     let descriptors = protox::compile(files, ["proto"])?;
-    tonic_prost_build::configure().compile_fds(descriptors)?;
+    // Megabytes, which are not copied then.
+    tonic_prost_build::configure()
+        .bytes(".rota.admin.v1.CibReply.status")
+        .compile_fds(descriptors)?;
     Ok(())
 }

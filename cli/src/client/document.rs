@@ -103,10 +103,16 @@ fn read(reply: &CibReply) -> Result<Cib, Error> {
     let unreadable = |error: &dyn std::error::Error| {
         Error::Refused(format!("the daemon's CIB cannot be read: {error}"))
     };
-    let mut cib = xml::read_known(&reply.xml).map_err(|error| unreadable(&error))?;
+    let document = || xml::read_known(&reply.xml).map_err(|error| unreadable(&error));
     // An older daemon leaves it in the document.
-    if !reply.status.is_empty() {
-        cib.status = rmp_serde::from_slice(&reply.status).map_err(|error| unreadable(&error))?;
+    if reply.status.is_empty() {
+        return document();
     }
-    Ok(cib)
+    std::thread::scope(|both| {
+        // Agents ask as well, also on a host that has no thread left.
+        let aside = std::thread::Builder::new().spawn_scoped(both, document);
+        let status = rmp_serde::from_slice(&reply.status).map_err(|error| unreadable(&error))?;
+        let cib = aside.ok().and_then(|aside| aside.join().ok()).unwrap_or_else(document)?;
+        Ok(Cib { status, ..cib })
+    })
 }

@@ -38,5 +38,5 @@ pub fn answer(
             .map_err(|error| Status::internal(error.to_string()))?,
         false => Vec::new(),
     };
-    Ok(CibReply { xml: rota_cib::xml::write(&seen).into(), via, status })
+    Ok(CibReply { xml: rota_cib::xml::write(&seen).into(), via, status: status.into() })
 }

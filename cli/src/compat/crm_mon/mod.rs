@@ -148,13 +148,18 @@ fn shown(
     };
     narrow::to_bans(&mut view, args);
     Only { resource: args.value("resource"), node: args.value("node") }.narrow(&mut view);
-    Ok(match format {
+    let shown = match format {
         Format::Text => (text::write(&view, wanted), 0),
         Format::Html => (html::write(&text::write(&view, wanted), args), 0),
         Format::Xml => (xml::result(&view, wanted, words), 0),
         Format::OldXml => (xml::document(&view, wanted), 0),
         Format::Simple => simple::write(&view),
-    })
+    };
+    if !repeat::is_wanted(args, format) {
+        // The program ends now, and that frees tens of thousands of pieces faster.
+        std::mem::forget(view);
+    }
+    Ok(shown)
 }
 
 /// Writes the output where it is wanted.
