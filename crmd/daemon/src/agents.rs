@@ -99,6 +99,18 @@ impl Agents {
         }
     }
 
+    /// Tells the node of units that end, from now on.
+    pub fn watch_units(&self) {
+        let (runner, inputs) = (self.runner.clone(), self.inputs.clone());
+        tokio::spawn(async move {
+            loop {
+                for resource in runner.ended_units().await {
+                    inputs.deliver(Event::MayHaveEnded(resource)).await;
+                }
+            }
+        });
+    }
+
     /// Runs an agent; its end comes in as an event.
     pub fn run(&self, run: RunId, op: ResourceOp) {
         if op.class == "stonith" {

@@ -200,6 +200,7 @@ fn live_in_runtime(directory: Directory, settings: Settings, signals: Signals) -
     let mut node = node(&directory, &settings, life, replica)?;
     node.resume(node_loop::now(), &agents.known_runs());
     agents.adopt_what_still_runs();
+    agents.watch_units();
     let effects = Effects {
         agents,
         lookout,

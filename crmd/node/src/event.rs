@@ -68,6 +68,8 @@ pub enum Event {
         /// How.
         outcome: AgentOutcome,
     },
+    /// The host says that something of this resource has ended. Only a monitor can say what that means.
+    MayHaveEnded(Text),
     /// A fence device that this host was asked to run answered.
     DeviceEnded {
         /// Which run.

@@ -220,6 +220,7 @@ impl<S: LogStore> Node<S> {
                 self.local.ended(now, run, self.fresh(run, outcome), &mut entries, &mut self.todo);
                 self.propose_all(now, entries);
             }
+            Event::MayHaveEnded(resource) => self.local.look_now(now, &resource, &mut self.todo),
             Event::DeviceEnded { attempt, reply } => self.device_ended(now, attempt, reply),
             Event::DevicesLooked(shown) => self.devices_looked(now, shown),
             Event::Asked { request, ask } => self.asked(now, request, ask),

@@ -168,6 +168,27 @@ fn monitors_keep_their_pace_from_start_to_start() {
 }
 
 #[test]
+fn what_may_have_ended_is_looked_at_before_its_time() {
+    let mut host = Host::new();
+    host.take(at(0), order(1, token(5, 1), op("monitor", 60_000)));
+    let first = host.begun()[0].0;
+    host.local.look_now(at(5), "vip", &mut host.todo);
+    assert!(host.begun().is_empty(), "one runs");
+    host.ended(at(10), first, ended(0, ExecStatus::Done));
+    host.local.wake(at(10), &mut host.todo);
+    let second = host.begun()[0].0;
+    host.ended(at(20), second, ended(0, ExecStatus::Done));
+    host.local.look_now(at(30), "other", &mut host.todo);
+    assert!(host.begun().is_empty());
+    host.local.look_now(at(40), "vip", &mut host.todo);
+    let third = host.begun()[0].0;
+    host.ended(at(50), third, ended(7, ExecStatus::Done));
+    assert_eq!(host.told(), [0, 7]);
+    host.local.look_now(at(60), "vip", &mut host.todo);
+    assert!(host.begun().is_empty(), "that is known");
+}
+
+#[test]
 fn a_stop_ends_the_monitors_of_its_resource() {
     let mut host = Host::new();
     host.take(at(0), order(1, token(5, 1), op("monitor", 1000)));

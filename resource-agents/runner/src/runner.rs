@@ -145,6 +145,11 @@ impl Runner {
         outcome
     }
 
+    /// Waits for resources that are monitored, and of which systemd tells that a unit has ended. For one caller.
+    pub async fn ended_units(&self) -> std::collections::BTreeSet<rota_ids::Text> {
+        self.0.systemd.signals().ended().await
+    }
+
     /// Cancels an operation: takes it out of its line, or kills it when it runs. Its `run` then ends
     /// with [`Status::Cancelled`]. Meant for monitors; unknown operations are fine.
     pub fn cancel(&self, op: OpId) {

@@ -21,11 +21,13 @@ mod members;
 mod name;
 mod parts;
 mod reason;
+mod signals;
 mod state;
 
 pub(crate) use host::Host;
 use members::Members;
 use parts::Leaving;
+use signals::Signals;
 use state::{PROPERTIES, answer, value};
 
 /// One request, and how systemd is asked for its sake.
@@ -93,6 +95,12 @@ pub(crate) async fn run(
         let code = if is_stop { OcfCode::Ok } else { OcfCode::NotInstalled };
         return Outcome::unstarted(code, Status::Done, why);
     }
+    if is_booted(config) {
+        host.signals().listen();
+    }
+    if request.action == Action::Stop {
+        host.signals().forget(&request.resource);
+    }
     let started = wall_now();
     let call = Call { config, request, stop, begun: Instant::now() };
     let leaving = match request.action {
@@ -115,9 +123,12 @@ pub(crate) async fn run(
             _ => return outcome(started, ended, |_| unanswered(config, request.action)),
         }
     }
-    let (code, ended, why) = settle(&call, &units, &said).await;
+    let (code, ended, why) = settle(&call, host.signals(), &units, &said).await;
     if code == Some(OcfCode::Ok) {
         host.mark(config, request, units[0]);
+        if request.is_recurring() {
+            host.signals().watch(&request.resource, &ended.stdout);
+        }
         leaving.members.note_survivor(&ended.stdout, request, stuck).await;
     }
     host.complain_of_boot(request, units[0], &ended.stdout);
@@ -131,7 +142,12 @@ pub(crate) async fn run(
 
 /// Waits until the units have done what they were told, and says how that came out, and why. Without a
 /// code systemd has not answered in time.
-async fn settle(call: &Call<'_>, units: &[&str], said: &str) -> (Option<OcfCode>, Ended, String) {
+async fn settle(
+    call: &Call<'_>,
+    signals: &Signals,
+    units: &[&str],
+    said: &str,
+) -> (Option<OcfCode>, Ended, String) {
     let action = call.request.action;
     loop {
         let mut ended = call.show(PROPERTIES, units).await;
@@ -161,7 +177,7 @@ async fn settle(call: &Call<'_>, units: &[&str], said: &str) -> (Option<OcfCode>
             };
             return (None, Ended { end: End::TimedOut, ..ended }, why);
         }
-        sleep(UNIT_POLL).await;
+        signals.pause(UNIT_POLL).await;
     }
 }
 

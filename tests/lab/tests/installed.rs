@@ -83,6 +83,27 @@ fn a_slip_is_told_to_who_reloads(host: &Host) {
         .expect("it is mended");
 }
 
+/// With a monitor once an hour only a signal can tell, also when bus and systemd were restarted meanwhile.
+fn a_unit_that_dies_is_seen_at_once(host: &Host) {
+    let unit = "printf '[Service]\\nExecStart=/bin/sleep 1d\\n' >/etc/systemd/system/nap@.service";
+    let create = format!(
+        "rota resource create nap systemd:nap@a-1 op monitor interval=1h --disabled && rota constraint location \
+         nap prefers {} && rota resource enable nap --wait",
+        host.name()
+    );
+    host.sh(&format!("{unit} && systemctl daemon-reload && {create}")).expect("a unit");
+    let pid = || host.sh("systemctl show -P MainPID nap@a-1").expect("systemd").trim().to_owned();
+    for before in ["true", "systemctl daemon-reexec", "systemctl restart dbus && sleep 7"] {
+        host.sh(&format!("{before} && rota wait")).expect(before);
+        let (old, from) = (pid(), Instant::now());
+        host.sh(&format!("kill -9 {old}")).expect("it ran");
+        let is_back = || Ok(![old.as_str(), "0"].contains(&pid().as_str()));
+        wait_until("the unit", Duration::from_secs(30), is_back).expect(before);
+        println!("a killed unit runs again after {:?}", from.elapsed());
+    }
+    host.sh("rota resource delete nap --wait").expect("it goes");
+}
+
 #[test]
 fn hosts_are_rebooted_upgraded_stopped_and_lose_their_power() {
     if skipped() {
@@ -112,6 +133,7 @@ fn hosts_are_rebooted_upgraded_stopped_and_lose_their_power() {
         host.sh(&format!("dpkg -i {package}")).expect("it is installed again");
     });
     costs("a slip", UNTOUCHED, &a_slip_is_told_to_who_reloads);
+    a_unit_that_dies_is_seen_at_once(&lab.hosts()[0]);
     costs("a reboot", MOVES_WITHIN, &|host| {
         host.reboot(Duration::from_secs(60)).expect("it boots again");
     });

@@ -157,6 +157,18 @@ impl Local {
         }
     }
 
+    /// Has the monitors of a resource run now, or once more where one runs: it may have looked too early. What
+    /// has yet to come up keeps its time for that, and what has failed is known to.
+    pub fn look_now(&mut self, now: Now, resource: &str, todo: &mut Vec<Effect>) {
+        let seems_well =
+            |r: &Recurring| r.told.map_or(r.running.is_some(), |rc| rc == r.op.expected_rc);
+        let is_meant = |r: &&mut Recurring| r.op.resource == resource && seems_well(r);
+        for recurring in self.recurring.values_mut().filter(is_meant) {
+            recurring.next = recurring.next.min(now.moment);
+        }
+        self.wake(now, todo);
+    }
+
     /// When [`Self::wake`] is wanted next.
     pub fn next_wake(&self) -> Option<Moment> {
         let waits = |r: &&Recurring| r.running.is_none() && !self.is_held(r);

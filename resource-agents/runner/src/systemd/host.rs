@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use tokio::sync::{Mutex as Turn, Notify};
 
+use super::signals::Signals;
 use super::state::value;
 use super::systemctl;
 use crate::drop_in;
@@ -28,9 +29,15 @@ struct Inner {
     is_reload_due: AtomicBool,
     /// Units that were complained of.
     at_boot: Mutex<BTreeSet<String>>,
+    signals: Signals,
 }
 
 impl Host {
+    /// What systemd tells by itself.
+    pub(crate) fn signals(&self) -> &Signals {
+        &self.0.signals
+    }
+
     /// Tells systemd whose unit this is from now on. Nobody waits for that.
     pub(super) fn mark(&self, config: &Config, request: &Request, unit: &str) {
         let is_left_alone = request.meta.get("is_managed").is_some_and(|value| value == "false");

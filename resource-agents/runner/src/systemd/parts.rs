@@ -35,7 +35,7 @@ impl Leaving {
     }
 }
 
-fn names(properties: &str) -> impl Iterator<Item = &str> {
+pub(super) fn names(properties: &str) -> impl Iterator<Item = &str> {
     value(properties, "ConsistsOf").unwrap_or_default().split_whitespace()
 }
 

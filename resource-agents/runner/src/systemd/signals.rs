@@ -1,0 +1,160 @@
+//! What systemd tells by itself, on the system's D-Bus (org.freedesktop.systemd1(5)).
+//!
+//! A signal is a reason to look at once, and never a result: that is what `systemctl` says. So a bus that is
+//! missing, restarted, or stopped early when the host goes down costs time and nothing else.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
+use std::time::Duration;
+
+use rota_ids::Text;
+use tokio::sync::Notify;
+use tokio::time::sleep;
+use tokio_stream::StreamExt as _;
+use zbus::OwnedVariant;
+use zbus::{Connection, MessageStream};
+
+use super::parts::names;
+use super::state::value;
+
+const SYSTEMD: &str = "org.freedesktop.systemd1";
+
+/// Changes of units. Anybody on the host may send signals; the bus vouches for the sender.
+const RULE: &str = "type='signal',sender='org.freedesktop.systemd1',member='PropertiesChanged',\
+                    interface='org.freedesktop.DBus.Properties',arg0='org.freedesktop.systemd1.Unit'";
+
+/// The pause before the bus is tried again.
+const RETRY: Duration = Duration::from_secs(5);
+
+/// Who waits for signals. Clones share it.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Signals(Arc<Inner>);
+
+#[derive(Debug)]
+struct Inner {
+    listening: Once,
+    /// The objects of the units that each resource consists of.
+    watched: Mutex<BTreeMap<Text, BTreeSet<String>>>,
+    /// Resources of which a unit has ended, until somebody asks.
+    ended: Mutex<BTreeSet<Text>>,
+    has_ended: Notify,
+    has_changed: Notify,
+}
+
+impl Default for Inner {
+    fn default() -> Self {
+        let (watched, ended) = Default::default();
+        let (has_ended, has_changed) = Default::default();
+        Self { listening: Once::new(), watched, ended, has_ended, has_changed }
+    }
+}
+
+impl Signals {
+    /// Begins to listen, unless that has begun: a host without units in the cluster needs no bus.
+    pub(super) fn listen(&self) {
+        self.0.listening.call_once(|| drop(tokio::spawn(self.clone().for_ever())));
+    }
+
+    /// From now on the end of this unit, or of a part of it, is news of the resource.
+    pub(super) fn watch(&self, resource: &Text, properties: &str) {
+        let units = value(properties, "Id").into_iter().chain(names(properties));
+        locked(&self.0.watched).insert(resource.clone(), units.map(object).collect());
+    }
+
+    /// It is no more.
+    pub(super) fn forget(&self, resource: &Text) {
+        locked(&self.0.watched).remove(resource);
+    }
+
+    /// Waits until any unit comes to rest, or for so long.
+    pub(super) async fn pause(&self, at_most: Duration) {
+        let _ = tokio::time::timeout(at_most, self.0.has_changed.notified()).await;
+    }
+
+    /// Waits for resources of which a unit has ended.
+    pub(crate) async fn ended(&self) -> BTreeSet<Text> {
+        self.0.has_ended.notified().await;
+        std::mem::take(&mut locked(&self.0.ended))
+    }
+
+    async fn for_ever(self) {
+        let mut is_told = false;
+        loop {
+            if let Err(error) = self.until_hung_up().await
+                && !std::mem::replace(&mut is_told, true)
+            {
+                tracing::warn!(%error, "no D-Bus: that a unit has ended is seen only by its next monitor");
+            }
+            sleep(RETRY).await;
+        }
+    }
+
+    async fn until_hung_up(&self) -> zbus::Result<()> {
+        let bus = Connection::system().await?;
+        let mut signals = MessageStream::for_match_rule(RULE, &bus, None).await?;
+        // systemd says nothing as long as nobody has asked it to.
+        let manager = Some("org.freedesktop.systemd1.Manager");
+        bus.call_method(Some(SYSTEMD), "/org/freedesktop/systemd1", manager, "Subscribe", &())
+            .await?;
+        while let Some(signal) = signals.try_next().await? {
+            let (_, changed, _): (String, HashMap<String, OwnedVariant>, Vec<String>) =
+                signal.body().deserialize()?;
+            let state = changed.get("ActiveState").and_then(|state| <&str>::try_from(state).ok());
+            if let Some((object, state)) = signal.header().path().zip(state) {
+                self.take(object.as_str(), state);
+            }
+        }
+        Ok(())
+    }
+
+    fn take(&self, object: &str, state: &str) {
+        let has_ended = matches!(state, "inactive" | "failed");
+        if has_ended || state == "active" {
+            self.0.has_changed.notify_waiters();
+        }
+        let watched = locked(&self.0.watched);
+        for (resource, _) in watched.iter().filter(|(_, all)| has_ended && all.contains(object)) {
+            locked(&self.0.ended).insert(resource.clone());
+            self.0.has_ended.notify_one();
+        }
+    }
+}
+
+fn locked<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
+    shared.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The path of a unit on the bus (sd_bus_path_encode(3)).
+fn object(unit: &str) -> String {
+    let escaped = unit.bytes().enumerate().map(|(at, byte)| {
+        match byte.is_ascii_alphabetic() || (at > 0 && byte.is_ascii_digit()) {
+            true => char::from(byte).to_string(),
+            false => format!("_{byte:02x}"),
+        }
+    });
+    format!("/org/freedesktop/systemd1/unit/{}", escaped.collect::<String>())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_end_of_a_watched_unit_or_of_its_parts_is_news() {
+        let (signals, db) = (Signals::default(), Text::from("db"));
+        let news = |unit: &str, state| {
+            signals.take(&format!("/org/freedesktop/systemd1/unit/{unit}"), state);
+            std::mem::take(&mut *locked(&signals.0.ended)).contains(&db)
+        };
+        signals.watch(
+            &db,
+            "Id=postgresql.service\nConsistsOf=postgresql@15-main.service 3x.service\n",
+        );
+        assert!(news("postgresql_2eservice", "inactive"));
+        assert!(news("postgresql_4015_2dmain_2eservice", "failed"));
+        assert!(news("_33x_2eservice", "failed"));
+        assert!(!news("postgresql_2eservice", "reloading") && !news("cron_2eservice", "failed"));
+        signals.forget(&db);
+        assert!(!news("postgresql_2eservice", "inactive"));
+    }
+}
