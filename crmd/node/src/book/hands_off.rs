@@ -1,6 +1,6 @@
 //! Of whom people have changed their word that it is to be left alone.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::Cib;
 use rota_cib::nvset::{NvPair, NvSet};
@@ -39,8 +39,16 @@ pub fn hands_off<'c>(then: &'c Cib, now: &'c Cib) -> Option<HandsOff<'c>> {
     });
     let mut ids = BTreeSet::new();
     for (own, other, cib) in [(&before, &after, then), (&after, &before, now)] {
-        for word in own.iter().filter(|word| !other.contains(word)) {
-            match cib.config.resource_holding(word.owner) {
+        // No search for each: thousands may be left alone by one change, and the loop waits for this.
+        let mut others: BTreeMap<&str, Vec<&Word<'_>>> = BTreeMap::new();
+        other.iter().for_each(|word| others.entry(word.owner).or_default().push(word));
+        let tops = cib.config.resources.iter();
+        let tops: BTreeMap<&str, _> =
+            tops.flat_map(|top| top.ids().into_iter().map(move |id| (id, top))).collect();
+        let is_new =
+            |word: &&Word<'c>| others.get(word.owner).is_none_or(|known| !known.contains(word));
+        for word in own.iter().filter(is_new) {
+            match tops.get(word.owner) {
                 Some(top) if word.kind == SetKind::Meta && !refers => ids.extend(top.ids()),
                 _ => return Some(HandsOff::OfAll),
             }
