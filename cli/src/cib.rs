@@ -56,7 +56,7 @@ pub fn query(words: &Words<'_>) -> Result<(), Error> {
 }
 
 /// Whether passwords were hidden from whoever asked: another cluster cannot be made of it.
-fn holds_veils(text: &[u8]) -> bool {
+pub fn holds_veils(text: &[u8]) -> bool {
     let veil = format!("value=\"{VEIL}\"");
     text.windows(veil.len()).any(|part| part == veil.as_bytes())
 }

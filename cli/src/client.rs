@@ -1,5 +1,6 @@
 //! The daemon on this host, reached by its socket.
 
+mod agreed;
 mod document;
 mod doors;
 mod soon;

@@ -16,6 +16,8 @@ mod order;
 mod orphans;
 pub mod remote;
 mod stopped;
+pub mod timing;
+pub mod upgrade;
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};

@@ -8,6 +8,7 @@ mod output;
 
 mod agents;
 mod as_pcs;
+mod backup;
 mod cib;
 mod client;
 mod clock;

@@ -29,6 +29,31 @@ pub fn take_in(args: &mut [String]) -> Result<(), Error> {
     Ok(())
 }
 
+/// A passphrase: the first line of a file or of standard input, or what somebody types; twice if it `is_new`.
+///
+/// # Errors
+/// When there is none, or two different ones were typed.
+pub fn passphrase(file: Option<&str>, is_new: bool) -> Result<String, Error> {
+    let is_typed = file.is_none() && std::io::stdin().is_terminal();
+    let found = match file {
+        Some(path) => {
+            std::fs::File::open(path).and_then(|file| line(&mut std::io::BufReader::new(file)))
+        }
+        None if is_typed => typed("passphrase"),
+        None => line(&mut std::io::stdin().lock()),
+    };
+    let found =
+        found.map_err(|error| Error::File(format!("{}: {error}", file.unwrap_or("passphrase"))))?;
+    if found.is_empty() {
+        let why = "no passphrase was given: type one, or name a file with --passphrase-file";
+        return Err(Error::Usage(why.to_owned()));
+    }
+    if is_typed && is_new && typed("once more").ok().as_ref() != Some(&found) {
+        return Err(Error::Refused("the two passphrases differ; nothing was written".to_owned()));
+    }
+    Ok(found)
+}
+
 fn replace(
     args: &mut [String],
     mut ask: impl FnMut(&str) -> std::io::Result<String>,

@@ -2,6 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "a test may fail")]
 
+#[path = "live/backup.rs"]
+mod backup;
 #[path = "live/mistakes.rs"]
 mod mistakes;
 #[path = "live/past.rs"]

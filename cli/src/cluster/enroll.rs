@@ -41,7 +41,8 @@ fn newcomers<'a>(words: &[&'a str]) -> Result<Vec<Newcomer<'a>>, Error> {
             {
                 return Err(Error::Usage(format!(
                     "'{word}' has no options here: each network for which hosts have an addr= is used (one, \
-                     if none is given), sealed, and losses are noticed within half a second. Leave it out"
+                     if none is given), sealed, and losses are noticed within half a second. Leave it out; \
+                     'rota cluster timing' gives another time afterwards"
                 )));
             }
             all.push(Newcomer { name: word, links: Vec::new() });

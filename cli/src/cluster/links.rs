@@ -12,6 +12,11 @@ use crate::client::Client;
 use crate::commands::Words;
 use crate::error::Error;
 
+/// Why there are neither priorities nor modes.
+pub(super) const NO_OPTIONS: &str = "links have no options here, and no priorities: heartbeats go over all of them, \
+                                     sealed, and all else over the one with the lowest number until another one loses \
+                                     less. To keep the cluster off a network: rota cluster link remove LINK";
+
 /// `rota cluster link add NODE=ADDRESS…`
 ///
 /// # Errors
@@ -65,10 +70,7 @@ fn addresses(words: &[&str]) -> Result<std::collections::HashMap<String, String>
         .iter()
         .map(|word| {
             if *word == "options" {
-                return Err(Error::Usage(
-                    "links have no options here: all are sealed, and the best one is used"
-                        .to_owned(),
-                ));
+                return Err(Error::Usage(NO_OPTIONS.to_owned()));
             }
             let parsed = word.split_once('=').and_then(|(node, address)| {
                 let ip = address.parse::<IpAddr>().map(|ip| SocketAddr::new(ip, DEFAULT_PORT));

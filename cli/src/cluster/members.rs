@@ -18,7 +18,15 @@ pub fn show(words: &Words<'_>) -> Result<(), Error> {
     let place = directory(words.value("--config"));
     let (cluster, roster) = (place.settings()?.cluster, place.roster()?);
     match words.value("--output-format").unwrap_or("text") {
-        "text" => text(&cluster, &roster),
+        "text" => {
+            text(&cluster, &roster);
+            // The log knows that; the files do not.
+            let agreed = Client::connect_to(&place.settings()?.run_dir.join("rota.sock"));
+            let token = agreed.and_then(|mut client| client.agreed()).ok();
+            if let Some(token) = token.and_then(|agreed| agreed.lost_after_ms) {
+                out!("Totem Options:\n  token: {token}");
+            }
+        }
         "json" => out!("{:#}", json(&cluster, &roster)),
         "cmd" => out!("{}", command(&cluster, &roster, &witnesses(&cluster))),
         other => {
@@ -29,7 +37,7 @@ pub fn show(words: &Words<'_>) -> Result<(), Error> {
 }
 
 /// Its links with their numbers; some may have been given up.
-fn links(member: &Member) -> impl Iterator<Item = (usize, &SocketAddr)> {
+pub fn links(member: &Member) -> impl Iterator<Item = (usize, &SocketAddr)> {
     member.links.iter().enumerate().filter(|(_, address)| **address != NO_LINK)
 }
 
@@ -61,7 +69,7 @@ fn json(cluster: &str, roster: &Roster) -> serde_json::Value {
 }
 
 /// Who is here for a vote only. The daemon knows that; the files do not.
-fn witnesses(cluster: &str) -> Vec<String> {
+pub fn witnesses(cluster: &str) -> Vec<String> {
     let seen = Client::connect().and_then(|mut client| client.status());
     let Some(seen) = seen.ok().filter(|seen| seen.cluster.as_str() == cluster) else {
         eprintln!(
@@ -73,7 +81,7 @@ fn witnesses(cluster: &str) -> Vec<String> {
 }
 
 /// What founds such a cluster. Witnesses are let in as such.
-fn command(cluster: &str, roster: &Roster, witnesses: &[String]) -> String {
+pub fn command(cluster: &str, roster: &Roster, witnesses: &[String]) -> String {
     let host = |member: &Member| {
         let links = links(member).map(|(_, address)| format!(" addr={address}"));
         format!(" {}{}", member.name, links.collect::<String>())

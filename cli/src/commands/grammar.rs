@@ -75,6 +75,16 @@ pub enum Live {
     LinkRemove,
     /// Other addresses on a link.
     LinkUpdate,
+    /// How long a silent node is waited for.
+    Timing,
+    /// The same in the words of `pcs`.
+    ConfigUpdate,
+    /// Who understands what, while hosts are upgraded.
+    Upgrade,
+    /// All that people have said, into a sealed file.
+    Backup,
+    /// And out of it.
+    Restore,
     /// Names and addresses of the members.
     Members,
     /// An agent is run on this host, whatever the cluster thinks.

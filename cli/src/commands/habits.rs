@@ -47,8 +47,6 @@ pub(super) const OLD: &[Verb] = &[
     Verb::instead("resource op update", "write: rota resource update ID op ACTION NAME=VALUE"),
     Verb::renamed("resource rsc_defaults", "resource defaults"),
     Verb::instead("constraint rule", "write: rota constraint location ID rule EXPRESSION"),
-    Verb::renamed("config backup", "cluster cib"),
-    Verb::renamed("config restore", "cluster cib-push"),
     Verb::instead(
         "config checkpoint",
         "'rota history' has each change, 'rota history undo' takes it back",

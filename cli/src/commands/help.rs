@@ -4,7 +4,7 @@ use super::grammar::{Verb, find};
 use super::verbs;
 
 /// Areas of commands, with what they are about; in the order of help.
-pub(super) const AREAS: [(&str, &str); 26] = [
+pub(super) const AREAS: [(&str, &str); 27] = [
     ("cluster", "found, join, leave a cluster; its configuration as XML"),
     ("host", "whether other hosts can be commanded from here"),
     ("status", "what runs where, and what needs attention"),
@@ -15,9 +15,10 @@ pub(super) const AREAS: [(&str, &str); 26] = [
     ("stonith", "fence devices; fence, confirm, history"),
     ("node", "standby, maintenance, attributes"),
     ("property", "options of the cluster"),
-    ("config", "all that is configured"),
+    ("config", "all that is configured; backup and restore"),
     ("tag", "names for several things at once"),
     ("quorum", "votes"),
+    ("upgrade", "who holds the cluster back while hosts are upgraded"),
     ("acl", "who may see and change what"),
     ("alert", "programs that are told of events"),
     ("history", "what happened, who changed what; taking a change back"),

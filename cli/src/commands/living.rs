@@ -96,6 +96,12 @@ pub(super) const VERBS: &[Verb] = &[
         Live::LinkUpdate,
     ),
     Verb::live(
+        "cluster timing",
+        "[TIME | default]",
+        "after how much silence a node counts as lost, on all nodes: 200ms to 30s, while everything runs",
+        Live::Timing,
+    ),
+    Verb::live(
         "cluster keys rotate",
         "",
         "new keys for all nodes, while everything runs; old ones open nothing any more",
@@ -113,6 +119,30 @@ pub(super) const VERBS: &[Verb] = &[
         "[--output-format FORMAT] [--config DIR]",
         "names and addresses (FORMAT: text, json, cmd)",
         Live::Members,
+    ),
+    Verb::live(
+        "cluster config update",
+        "totem token=MILLISECONDS…",
+        "'cluster timing' in the words of pcs; without a value the default",
+        Live::ConfigUpdate,
+    ),
+    Verb::live(
+        "config backup",
+        "FILE [--passphrase-file FILE] [--force] [--config DIR]",
+        "configuration, nodes, links, timing and this host's settings, sealed with a passphrase that is asked for",
+        Live::Backup,
+    ),
+    Verb::live(
+        "config restore",
+        "FILE [--passphrase-file FILE] [--dry-run] [--force] [--wait[=TIME]] [--config DIR]",
+        "make a backup the cluster's; --dry-run needs no cluster, and says how to found it anew",
+        Live::Restore,
+    ),
+    Verb::live(
+        "upgrade [status]",
+        "[--output-format FORMAT]",
+        "what each node's program understands, and who holds the cluster back (FORMAT: text, json)",
+        Live::Upgrade,
     ),
     Verb::live(
         "cluster report",
@@ -231,6 +261,14 @@ const UNBLOCK: &str = "nobody goes on without a majority by a word alone. Start 
                        majority, what waits for one lost node goes on when you vouch that it is off: rota \
                        stonith confirm NODE";
 
+const NODE_NAME: &str = "a node keeps its name, by which fence devices, constraints and agents know it. Take it \
+                         out ('rota cluster node remove OLD'), 'rota cluster destroy' there, and let it join with \
+                         --node NEW; services run on meanwhile. Then name it anew where 'rota config' has the old name";
+
+const CLUSTER_NAME: &str = "a cluster keeps its name, which is in the keys of all hosts and on the disks of \
+                            cluster file systems. Found it anew: rota config backup FILE; rota cluster destroy \
+                            --all --force; rota cluster setup NEW HOST…; rota config restore FILE";
+
 const JOIN: &str = "hosts need no accounts here: 'rota cluster token' prints the line with which one \
                     joins, from itself";
 
@@ -258,9 +296,11 @@ pub(super) const ELSEWHERE: &[Verb] = &[
     Verb::instead("client", JOIN),
     Verb::instead("cluster node add-remote", REMOTE),
     Verb::instead("cluster node add-guest", REMOTE),
+    Verb::instead("cluster node rename|rename-corosync|rename-cib", NODE_NAME),
+    Verb::instead("cluster rename", CLUSTER_NAME),
     Verb::instead("quorum update", MAJORITY),
     Verb::instead("quorum device", MAJORITY),
-    Verb::instead("quorum expected-votes", MAJORITY),
+    Verb::instead("quorum expected-votes", UNBLOCK),
     Verb::instead("quorum unblock", UNBLOCK),
     Verb::instead("qdevice", MAJORITY),
     Verb::instead("booth", SITES),

@@ -1,5 +1,7 @@
 //! The socket for the command line on this host.
 
+mod private;
+
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -13,11 +15,12 @@ use rota_node::{Ask, Told};
 use rota_settings::{JoinLine, Settings, secret_digest};
 use rota_wire::admin::admin_server::{Admin, AdminServer};
 use rota_wire::admin::{
-    AlterReply, AlterRequest, ChangeReply, ChangeRequest, CibReply, CibRequest, FenceReply,
-    FenceRequest, HistoryRequest, PlanInputReply, PlanInputRequest, PrivateAttribute, PrivateReply,
-    PrivateRequest, RemoveNodeReply, RemoveNodeRequest, SetDelayedRequest, SetPrivateRequest,
-    StatusReply, StatusRequest, StopReply, StopRequest, TokenReply, TokenRequest, TryDevicesReply,
-    TryDevicesRequest, WaitReply, WaitRequest, WaitingAttribute, WebLinkReply, WebLinkRequest,
+    AgreedReply, AgreedRequest, AlterReply, AlterRequest, ChangeReply, ChangeRequest, CibReply,
+    CibRequest, FenceReply, FenceRequest, HistoryRequest, PlanInputReply, PlanInputRequest,
+    PrivateReply, PrivateRequest, RemoveNodeReply, RemoveNodeRequest, SetDelayedRequest,
+    SetPrivateRequest, StatusReply, StatusRequest, StopReply, StopRequest, TokenReply,
+    TokenRequest, TryDevicesReply, TryDevicesRequest, WaitReply, WaitRequest, WebLinkReply,
+    WebLinkRequest,
 };
 use tokio_stream::wrappers::UnixListenerStream;
 use tonic::transport::Server;
@@ -232,22 +235,7 @@ impl Admin for Desk {
     ) -> Result<Response<PrivateReply>, Status> {
         self.admit(&request, Need::SeeAll).await?;
         let state = self.inputs.look(|node, _| node.state().clone()).await.ok_or_else(ending)?;
-        let attributes = state.private.iter().flat_map(|(node, pairs)| {
-            pairs.iter().map(|(name, value)| PrivateAttribute {
-                node: node.to_string(),
-                name: name.to_string(),
-                value: value.to_string(),
-            })
-        });
-        let waiting = state.dampened.iter().flat_map(|(name, known)| {
-            known.waiting.iter().map(|(node, value)| WaitingAttribute {
-                node: state.name_of(*node).map(ToString::to_string).unwrap_or_default(),
-                name: name.to_string(),
-                value: value.as_ref().map(ToString::to_string),
-            })
-        });
-        let (attributes, waiting) = (attributes.collect(), waiting.collect());
-        Ok(Response::new(PrivateReply { attributes, waiting }))
+        Ok(Response::new(private::reply(&state)))
     }
 
     async fn wait_idle(
@@ -368,6 +356,14 @@ impl Admin for Desk {
             told => told,
         };
         Ok(Response::new(AlterReply { done, message }))
+    }
+
+    async fn agreed(
+        &self,
+        request: Request<AgreedRequest>,
+    ) -> Result<Response<AgreedReply>, Status> {
+        self.admit(&request, Need::SeeAll).await?;
+        self.inputs.look(alter::agreed).await.map(Response::new).ok_or_else(ending)
     }
 
     type HistoryStream = history::Records;

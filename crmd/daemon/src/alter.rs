@@ -9,8 +9,8 @@ use rota_node::level::KEYS;
 use rota_node::links::{LinkOutcome, LinkWish, NO_LINK};
 use rota_node::{Ask, Node, Told};
 use rota_store::Store;
-use rota_wire::admin::AlterRequest;
 use rota_wire::admin::alter_request::What;
+use rota_wire::admin::{AgreedReply, AlterRequest, NodeLevel};
 use tonic::Status;
 
 use crate::effects::Effects;
@@ -43,9 +43,30 @@ pub fn read(request: AlterRequest, cluster: &str) -> Result<Ask, Status> {
                 Some(link) => LinkWish::Update(link, addresses),
             }))
         }
+        Some(What::Timing(new)) => Ok(Ask::LostAfter(new.lost_after_ms.map(Duration::from_millis))),
         None => Err(Status::invalid_argument(
             "this daemon does not know what is to be changed; is it older than 'rota'?",
         )),
+    }
+}
+
+/// What the daemons go by now.
+pub fn agreed(node: &Node<Store>, effects: &Effects) -> AgreedReply {
+    let state = node.state();
+    let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+    let own = effects.settings.timing.lost_after();
+    let nodes = state.roster.values().map(|one| {
+        let member = state.view.members.contains_key(&one.id);
+        let level = Some(state.level_of(&one.name)).filter(|level| member && *level > 0);
+        NodeLevel { name: one.name.to_string(), level, member }
+    });
+    AgreedReply {
+        lost_after_ms: state.lost_after.map(millis),
+        own_lost_after_ms: millis(own.unwrap_or(rota_membership::Timing::default().silence)),
+        watchdog_s: state.watchdogs.armed.values().map(|armed| armed.timeout_s).min(),
+        level: state.level(),
+        nodes: nodes.collect(),
+        quorum: node.is_quorate(),
     }
 }
 

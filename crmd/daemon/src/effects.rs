@@ -95,7 +95,10 @@ impl Effects {
                     tracing::info!(%peer, %link, ?state, "link");
                 }
                 Report::Overslept { by } => tracing::warn!(?by, "was not scheduled in time"),
-                Report::StillTalking(_) | Report::HearingChanged(_) | Report::Departed => {}
+                Report::StillTalking(_)
+                | Report::Quiet(_)
+                | Report::HearingChanged(_)
+                | Report::Departed => {}
             }
         }
     }
@@ -133,6 +136,7 @@ impl Effects {
                 self.inputs.send(Input::Event(Event::Followed(followed)));
             }
             Effect::KeepLevel(level) => older::keep_level(&self.settings.state_dir, level),
+            Effect::LostAfter(time) => self.retime(time),
             Effect::Remember(memory) => self.remember(&memory),
             Effect::FeedWatchdog { timeout_s, until } => {
                 if let Some(shown) = self.watchdog.borrow_mut().feed(timeout_s, until) {

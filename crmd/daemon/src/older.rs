@@ -17,6 +17,16 @@ use crate::life;
 /// The exit code of a daemon that would fail the same way again: EX_CONFIG of sysexits.h.
 pub const NEEDS_PEOPLE: u8 = 78;
 
+/// What this program understands. For tests of upgrades it can be built to say less, and then goes by the rules of
+/// that level (`tests/lab/older`).
+pub const LEVEL: u32 = match option_env!("ROTA_BUILD_LEVEL") {
+    None => rota_node::level::LEVEL,
+    Some(level) => match u32::from_str_radix(level, 10) {
+        Ok(level) if level <= rota_node::level::LEVEL => level,
+        _ => panic!("ROTA_BUILD_LEVEL is no level that there has been"),
+    },
+};
+
 /// Has the next daemon read the log before anybody hears of it.
 ///
 /// # Errors

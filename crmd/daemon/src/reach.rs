@@ -261,7 +261,7 @@ impl Reach {
         let name = target.clone();
         let is_heard = self.inputs.look(move |node, _| {
             let member = node.state().node_named(&name).map(|member| member.id);
-            member.is_some_and(|id| node.hearing().rows.contains_key(&id))
+            member.is_some_and(|id| node.hearing().rows.contains_key(&id) && !node.is_quiet(id))
         });
         reach::judged(reply, target, is_heard.await == Some(true))
     }

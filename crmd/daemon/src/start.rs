@@ -14,7 +14,6 @@ use rota_ids::{Incarnation, NodeName};
 use rota_lookout::metrics::Counters;
 use rota_membership_net::{self as net, PeerAddresses};
 use rota_node::entry::{Entry, Member};
-use rota_node::level::LEVEL;
 use rota_node::links::on;
 use rota_node::{Config, Node};
 use rota_replica::{Replica, StoreId};
@@ -28,6 +27,7 @@ use crate::effects::Effects;
 use crate::gone_on::GoneOn;
 use crate::keys::Keys;
 use crate::node_loop::{Input, Inputs, NodeLoop};
+use crate::older::LEVEL;
 use crate::page::Page;
 use crate::peers::Peers;
 use crate::plan_inputs::PlanInputs;
@@ -237,6 +237,7 @@ fn node(
         cluster: directory.cluster_id()?.into(),
     };
     let mut node = Node::new(config, replica, node_loop::now());
+    node.set_level(LEVEL);
     node.set_zone(rota_settings::system_zone());
     Ok(node)
 }

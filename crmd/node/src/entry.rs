@@ -186,6 +186,8 @@ pub enum Entry {
         /// Why it cannot do it.
         refused: Option<Text>,
     },
+    /// All nodes wait so long for a silent one; none: as their own settings say.
+    LostAfter(Option<Duration>),
 }
 
 /// A write with a delay (`attrd_updater --delay`).
@@ -298,7 +300,8 @@ impl Entry {
             | Self::KeysMade(_)
             | Self::KeysFollowed { .. }
             | Self::LinksWanted(_)
-            | Self::LinksTried { .. } => None,
+            | Self::LinksTried { .. }
+            | Self::LostAfter(_) => None,
         }
     }
 
@@ -371,7 +374,8 @@ impl Proposal {
             | Entry::KeysMade(_)
             | Entry::KeysFollowed { .. }
             | Entry::LinksWanted(_)
-            | Entry::LinksTried { .. } => {}
+            | Entry::LinksTried { .. }
+            | Entry::LostAfter(_) => {}
         }
         true
     }

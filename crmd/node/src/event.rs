@@ -190,6 +190,8 @@ pub enum Ask {
     Rekey(Box<KeySet>),
     /// Other networks between the nodes.
     Links(LinkWish),
+    /// Another detection time for all nodes; none: that of each host's settings.
+    LostAfter(Option<std::time::Duration>),
     /// Say when there is nothing left to do.
     WaitIdle,
     /// Move everything away from here, then leave.
@@ -342,6 +344,8 @@ pub enum Effect {
     Remember(Vec<u8>),
     /// The cluster does what programs know since this level: an older one must not start here any more.
     KeepLevel(u32),
+    /// Heartbeats have this detection time from now on; none: that of the host's settings.
+    LostAfter(Option<std::time::Duration>),
     /// Arm the host's watchdog, or feed it; [`Event::Followed`] says when it does otherwise than before.
     FeedWatchdog {
         /// Seconds from now to the reset.

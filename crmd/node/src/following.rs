@@ -76,6 +76,8 @@ pub struct Log {
     pub last: LogIndex,
     /// The last entry that is committed.
     pub committed: LogIndex,
+    /// How much longer than usual a silent node is waited for: it answers nothing meanwhile.
+    pub more_patience: Duration,
 }
 
 /// Who follows this leader.
@@ -117,7 +119,7 @@ impl Following {
                 .unwrap_or_else(|| Peer { is_new, ..Peer::new(life, clock, follower) });
             peer.note(clock, follower, log);
             let falls = self.falls.get(&node).copied().unwrap_or(0);
-            if let Some(why) = peer.judge(clock, falls) {
+            if let Some(why) = peer.judge(clock, falls, log.more_patience) {
                 self.falls.insert(node, (falls + 1).min(FALLS_REMEMBERED));
                 fallen.push((node, why));
             }
@@ -222,10 +224,11 @@ impl Peer {
     }
 
     /// What it owes for too long.
-    fn owes(&self, clock: Duration) -> Option<&'static str> {
+    fn owes(&self, clock: Duration, more: Duration) -> Option<&'static str> {
         let opens = self.is_new && !self.has_answered;
-        let patience = if opens || self.takes_snapshot { LEARNS_STILL } else { STANDS_STILL };
-        let answers_within = if opens { LEARNS_STILL } else { STANDS_STILL };
+        let patience =
+            more + if opens || self.takes_snapshot { LEARNS_STILL } else { STANDS_STILL };
+        let answers_within = more + if opens { LEARNS_STILL } else { STANDS_STILL };
         let silent = clock.saturating_sub(self.answered_at) >= patience;
         let stands = clock.saturating_sub(self.moved_at) >= patience;
         let debt =
@@ -242,8 +245,8 @@ impl Peer {
     }
 
     /// Whether it has fallen behind just now, and why.
-    fn judge(&mut self, clock: Duration, falls: u32) -> Option<Text> {
-        let owes = self.owes(clock);
+    fn judge(&mut self, clock: Duration, falls: u32, more: Duration) -> Option<Text> {
+        let owes = self.owes(clock, more);
         match self.standing {
             Standing::Follows => {
                 let why = owes?;

@@ -8,7 +8,7 @@ use crate::state::ClusterState;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = WISHES;
+pub const LEVEL: u32 = TIMING;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -53,6 +53,9 @@ pub const WATCHDOGS: u32 = 12;
 /// Since then the end of one boot does not answer a wish to fence another.
 pub const WISHES: u32 = 13;
 
+/// Since then all nodes can be given another detection time.
+pub const TIMING: u32 = 14;
+
 /// The private attribute by which a member says its level. Programs from before there were levels keep it
 /// for the others, and have none.
 pub const ATTRIBUTE: &str = "#rota-level";
@@ -68,6 +71,7 @@ impl Entry {
             | Self::Removed { keys: Some(_), .. } => KEYS,
             Self::Admitted { witness: true, .. } => WITNESSES,
             Self::Watchdog { .. } | Self::FenceTakenBack { .. } => WATCHDOGS,
+            Self::LostAfter(_) => TIMING,
             Self::Found { .. }
             | Self::Change(_)
             | Self::Private { .. }

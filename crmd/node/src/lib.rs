@@ -36,6 +36,7 @@ mod retries;
 pub mod sight;
 pub mod state;
 mod story;
+pub mod timing;
 pub mod unreachable;
 mod views;
 pub mod watchdog;

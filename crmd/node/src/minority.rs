@@ -129,6 +129,8 @@ impl Minority {
         hands: &mut Hands<'_>,
     ) {
         let grace = if hands.is_among_many { SLOW_DISKS_GRACE } else { QUORUM_GRACE };
+        // The others have not given this node up before; and of two neither knows before that the other one is lost.
+        let grace = if hands.leaving { grace } else { grace + state.more_patience() };
         match &mut self.phase {
             Phase::Unarmed if quorate => self.phase = Phase::Quorate,
             // By an order of a leader that it has not counted as heard yet.

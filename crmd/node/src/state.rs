@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
+use std::time::Duration;
 
 use rota_cib::status::ResourceHistory;
 use rota_cib::{Cib, Version};
@@ -124,6 +125,9 @@ pub struct ClusterState {
     /// The newest change of the links.
     #[serde(default)]
     pub links: Option<LinkTrial>,
+    /// How long all nodes wait for a silent one, if somebody has said so (see [`crate::timing`]).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lost_after: Option<Duration>,
     /// What all nodes have understood together (see [`crate::level`]); 0 before that was said.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub reached: u32,
@@ -322,7 +326,8 @@ impl ClusterState {
             Entry::KeysMade(_)
             | Entry::KeysFollowed { .. }
             | Entry::LinksWanted(_)
-            | Entry::LinksTried { .. } => self.together(entry, news).map(|()| None),
+            | Entry::LinksTried { .. }
+            | Entry::LostAfter(_) => self.together(entry, news).map(|()| None),
         }
     }
 }

@@ -138,7 +138,13 @@ impl Peer {
     /// The life of a peer that is lost, or not trusted yet, and goes on talking.
     pub(crate) fn still_talks(&self, now: Moment, options: &Options) -> Option<Incarnation> {
         let Life::Lost { vitals, .. } = &self.life else { return None };
-        (now.since(vitals.counted_from) < options.timing().silence).then_some(vitals.incarnation)
+        (now.since(vitals.counted_from) < options.quiet()).then_some(vitals.incarnation)
+    }
+
+    /// Whether the peer counts as heard only because the detection time is long.
+    pub(crate) fn is_quiet(&self, now: Moment, options: &Options) -> bool {
+        let is_long = options.quiet() < options.timing().silence;
+        is_long && self.expected_since().is_some_and(|at| now.since(at) >= options.quiet())
     }
 
     /// Whether `incarnation` was followed by another one and can only be a recording.

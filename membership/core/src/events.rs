@@ -8,6 +8,7 @@ use rota_ids::{Incarnation, LinkId, Moment, NodeId};
 use crate::hearing::Hearing;
 use crate::links::LinkState;
 use crate::message::Heartbeat;
+use crate::options::Options;
 
 /// A peer and the links on which it has an address.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,6 +44,8 @@ pub enum Input {
     Leave,
     /// Say that our daemon is about to be replaced, and is back soon; or that it is not after all.
     Replaced(bool),
+    /// These are the times from now on, also for a silence that has begun.
+    Retime(Options),
 }
 
 /// What the shell is to do, in order.
@@ -89,6 +92,8 @@ pub enum Report {
     /// Peers that count as lost or are not trusted yet, and whose heartbeats arrive: all of them, each time that
     /// this has changed. They are not off, whoever says so.
     StillTalking(BTreeMap<NodeId, Incarnation>),
+    /// These peers count as heard and have fallen silent: a long detection time runs for them. They may be off.
+    Quiet(BTreeSet<NodeId>),
     /// A peer said goodbye.
     PeerLeft {
         /// Who.

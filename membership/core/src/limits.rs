@@ -9,8 +9,8 @@ pub const NODES_MAX: usize = 64;
 /// Most networks between the nodes (issue 2: one to eight).
 pub const LINKS_MAX: usize = 8;
 
-/// Heartbeats whose time of sending is remembered on each link: more than the detection time
-/// holds at the default interval, prompt answers included.
+/// Heartbeats whose time of sending is remembered on each link: more than those whose echo is
+/// fresh, prompt answers included.
 pub(crate) const SENT_REMEMBERED: usize = 64;
 
 /// Boots of a peer's host that were replaced by a newer one and are never believed again.
@@ -65,8 +65,11 @@ pub(crate) const INTERVAL_MIN: Duration = Duration::from_millis(5);
 pub(crate) const INTERVAL_MAX: Duration = Duration::from_secs(5);
 /// Fewest heartbeats in a detection time: fewer would make one lost packet and one late timer a death.
 pub(crate) const BEATS_IN_SILENCE_MIN: u32 = 4;
-/// Most heartbeats in a detection time: the echo of any of them must still be remembered.
-pub(crate) const BEATS_IN_SILENCE_MAX: u32 = 30;
+/// Most heartbeats within which an echo is fresh: any of them must still be remembered.
+pub(crate) const BEATS_FRESH_MAX: u32 = 30;
+/// Silence after which a link is given up and a peer is quiet, however long the peer is waited for: letters
+/// must take another link before a leader's lease runs out.
+pub(crate) const QUIET_AFTER: Duration = Duration::from_millis(400);
 /// Longest detection time: beyond it an operator is faster.
 pub(crate) const SILENCE_MAX: Duration = Duration::from_secs(60);
 /// Longest of the other waits.

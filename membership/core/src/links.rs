@@ -17,9 +17,9 @@ pub enum LinkState {
     Untried,
     /// Heartbeats go both ways.
     Heard,
-    /// Silent for half the detection time.
+    /// Silent for half as long as one that is lost.
     Late,
-    /// Silent for the detection time, or open in one direction only.
+    /// Silent for the detection time (0.4 s where that is longer), or open in one direction only.
     Lost,
 }
 
@@ -103,7 +103,7 @@ impl Link {
     }
 
     /// The echo in `heartbeat` that proves it fresh: of a heartbeat which this life of ours sent
-    /// on this link within the detection time.
+    /// on this link a moment ago.
     pub(crate) fn proof(
         &self,
         now: Moment,
@@ -113,7 +113,7 @@ impl Link {
     ) -> Option<Echo> {
         let fresh = |echo: &&Echo| {
             echo.incarnation == ours
-                && self.sent(echo.seq).is_some_and(|at| now.since(at) < options.timing().silence)
+                && self.sent(echo.seq).is_some_and(|at| now.since(at) < options.fresh())
         };
         heartbeat.echoes.iter().flatten().find(fresh).copied()
     }
@@ -163,9 +163,7 @@ impl Link {
     /// Whether the link has just become lost.
     pub(crate) fn check(&mut self, now: Moment, options: &Options) -> bool {
         match self.pulse {
-            Pulse::Heard { at, counted_from }
-                if now.since(counted_from) >= options.timing().silence =>
-            {
+            Pulse::Heard { at, counted_from } if now.since(counted_from) >= options.quiet() => {
                 self.pulse = Pulse::Lost { heard_at: at };
                 true
             }

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use crate::limits;
 
-/// The times of the protocol as people may set them. All nodes of a cluster should use the same.
+/// The times of the protocol as people may set them. Nodes with different detection times get on with each
+/// other as long as each hears four heartbeats of the others within its own.
 ///
 /// Defaults: 50 ms between heartbeats and 400 ms of silence until a peer is lost. Eight heartbeats
 /// on a link must then be missing in a row: with a tenth of all packets lost on the *only* link
@@ -41,6 +42,18 @@ impl Default for Timing {
     }
 }
 
+impl Timing {
+    /// The same with another detection time. Whoever is silent makes no progress either, so that the waits for
+    /// that grow by as much.
+    #[must_use]
+    pub fn lost_after(self, silence: Duration) -> Self {
+        let more = silence.saturating_sub(self.silence);
+        let (stall, starting, absent) =
+            (self.stall + more, self.starting + more, self.absent + more);
+        Self { silence, stall, starting, absent, ..self }
+    }
+}
+
 /// A [`Timing`] whose bounds and proportions have been checked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Options {
@@ -54,7 +67,7 @@ pub enum OptionsError {
     #[error("heartbeat interval {0:?} is not between 5 ms and 5 s")]
     Interval(Duration),
     /// The detection time is too short or too long for the interval.
-    #[error("detection time {silence:?} is not 4 to 30 intervals of {interval:?}, at most 60 s")]
+    #[error("detection time {silence:?} is not between 4 intervals of {interval:?} and 60 s")]
     Silence {
         /// The refused detection time.
         silence: Duration,
@@ -79,18 +92,17 @@ impl Options {
             return Err(OptionsError::Interval(interval));
         }
         let shortest = interval * limits::BEATS_IN_SILENCE_MIN;
-        let longest = (interval * limits::BEATS_IN_SILENCE_MAX).min(limits::SILENCE_MAX);
-        if !(shortest..=longest).contains(&silence) {
+        if !(shortest..=limits::SILENCE_MAX).contains(&silence) {
             return Err(OptionsError::Silence { silence, interval });
         }
         let waits = [
-            ("steady", timing.steady),
-            ("stall", timing.stall),
-            ("starting", timing.starting),
-            ("absent", timing.absent),
+            ("steady", timing.steady, Self { timing }.quiet()),
+            ("stall", timing.stall, silence),
+            ("starting", timing.starting, silence),
+            ("absent", timing.absent, silence),
         ];
-        for (name, value) in waits {
-            if !(silence..=limits::WAIT_MAX).contains(&value) {
+        for (name, value, least) in waits {
+            if !(least..=limits::WAIT_MAX).contains(&value) {
                 return Err(OptionsError::Wait { name, value });
             }
         }
@@ -102,10 +114,22 @@ impl Options {
         &self.timing
     }
 
-    /// A gap after which a link is shown as late and a returning peer is not steady: half the
-    /// detection time, so that a lossy link is not late all the time.
+    /// The silence after which a link is lost and a peer does not talk: the detection time, unless that is long.
+    pub(crate) fn quiet(&self) -> Duration {
+        let beats = self.timing.interval * limits::BEATS_IN_SILENCE_MIN;
+        self.timing.silence.min(limits::QUIET_AFTER.max(beats))
+    }
+
+    /// How old a heartbeat of ours may be whose echo proves a peer alive. Of two that are cut in one direction
+    /// one notices it by so much later.
+    pub(crate) fn fresh(&self) -> Duration {
+        self.timing.silence.min(self.timing.interval * limits::BEATS_FRESH_MAX)
+    }
+
+    /// A gap after which a link is shown as late and a returning peer is not steady: half of
+    /// [`Self::quiet`], so that a lossy link is not late all the time.
     pub(crate) fn late(&self) -> Duration {
-        self.timing.silence / 2
+        self.quiet() / 2
     }
 
     /// How late our own timer may be before the gap counts as our own pause: one heartbeat.

@@ -1,6 +1,6 @@
 //! The machine and its only entry.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use rota_ids::{Incarnation, LinkId, Moment, NodeId};
@@ -30,6 +30,8 @@ pub struct Membership {
     progressed_at: Option<Moment>,
     /// As last told ([`Report::StillTalking`]).
     talking: BTreeMap<NodeId, Incarnation>,
+    /// As last told ([`Report::Quiet`]).
+    quiet: BTreeSet<NodeId>,
     hears: Arc<[(NodeId, Incarnation)]>,
     wary: Arc<[(NodeId, Incarnation)]>,
     hears_version: u64,
@@ -69,6 +71,7 @@ impl Membership {
             progress: 0,
             progressed_at: None,
             talking: BTreeMap::new(),
+            quiet: BTreeSet::new(),
             hears: Arc::from([]),
             wary: Arc::from([]),
             hears_version: 0,
@@ -96,6 +99,10 @@ impl Membership {
             Input::Replaced(back_soon) => {
                 self.back_soon = back_soon;
                 self.beat_now(now, todo);
+            }
+            Input::Retime(options) => {
+                self.options = options;
+                self.sleep(now, todo);
             }
         }
     }

@@ -22,10 +22,10 @@ pub(crate) struct Twins {
 }
 
 impl Twins {
-    /// The life that we know is heard. A proven heartbeat answers one of ours that is younger than the detection
-    /// time: whoever had spoken before that runs beside it.
+    /// The life that we know is heard. A proven heartbeat answers one of ours that is
+    /// fresh: whoever had spoken before that runs beside it.
     pub(crate) fn hear_known(&mut self, now: Moment, options: &Options) {
-        let is_decided = |(_, at): &mut (_, Moment)| now.since(*at) >= options.timing().silence;
+        let is_decided = |(_, at): &mut (_, Moment)| now.since(*at) >= options.fresh();
         if let Some((boot, _)) = self.suspect.take_if(is_decided) {
             self.copies.push_front(boot);
             self.copies.truncate(RETIRED_BOOTS_MAX);

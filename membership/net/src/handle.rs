@@ -80,6 +80,7 @@ pub(crate) enum Command {
     Status(SyncSender<NetStatus>),
     Leave,
     Replaced(bool),
+    Retime(Options),
     Stop,
 }
 
@@ -205,6 +206,11 @@ impl Handle {
     /// key among the older ones, then make it current, then drop the old one.
     pub fn rekey(&self, keys: Keys) -> Result<(), Error> {
         self.send(Command::Rekey(keys))
+    }
+
+    /// Keeps to other times from now on.
+    pub fn retime(&self, options: Options) -> Result<(), Error> {
+        self.send(Command::Retime(options))
     }
 
     /// Listens on another address of a link from now on; port 0 gives the link up.

@@ -143,6 +143,7 @@ impl Beater {
                 }
                 Ok(Command::Leave) => self.step(Input::Leave),
                 Ok(Command::Replaced(back_soon)) => self.step(Input::Replaced(back_soon)),
+                Ok(Command::Retime(options)) => self.step(Input::Retime(options)),
                 Ok(Command::Stop) | Err(TryRecvError::Disconnected) => return Next::Stop,
                 Err(TryRecvError::Empty) => return Next::Continue,
             }

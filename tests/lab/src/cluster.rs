@@ -19,7 +19,7 @@ mkdir -p -m 1755 /run/resource-agents
 mkdir -p /var/log/rota
 while :; do
     began=$SECONDS
-    BIN/rotad >>/var/log/rota/rotad.log 2>&1 &
+    /etc/rota-lab/rotad >>/var/log/rota/rotad.log 2>&1 &
     echo $! > /run/rotad-supervised.pid
     wait $!
     code=$?
@@ -28,6 +28,15 @@ while :; do
     [ $((SECONDS - began)) -lt 2 ] && sleep 0.2
 done
 "#;
+
+/// How a cluster differs from the usual one.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Founding<'a> {
+    /// The daemon that all hosts begin with, in place of the one under test.
+    pub daemon: Option<&'a Path>,
+    /// Whether the last host joins as a witness.
+    pub witness: bool,
+}
 
 /// Rota on every host of a lab.
 #[derive(Debug)]
@@ -49,8 +58,19 @@ impl<'a> Cluster<'a> {
     /// # Errors
     /// A command fails, or the nodes do not come together.
     pub fn form(lab: &'a Lab) -> Result<Self> {
+        Self::form_as(lab, Founding::default())
+    }
+
+    /// The same with another daemon, or a witness.
+    ///
+    /// # Errors
+    /// As [`Cluster::form`].
+    pub fn form_as(lab: &'a Lab, founding: Founding<'_>) -> Result<Self> {
         let cluster = Self { lab, bin: bin_dir()? };
         cluster.install_tools()?;
+        for host in lab.hosts() {
+            cluster.install(host, founding.daemon)?;
+        }
         let (first, others) = lab.hosts().split_first().context("no hosts")?;
         let mut init = words(&["cluster", "init", "lab", "--no-start", "--node", first.name()]);
         init.extend(links(first));
@@ -62,6 +82,9 @@ impl<'a> Cluster<'a> {
             let token = line.split_whitespace().last().context("no token")?.to_owned();
             let mut join = words(&["cluster", "join", &token, "--no-start", "--node", host.name()]);
             join.extend(links(host));
+            if founding.witness && count == lab.hosts().len() {
+                join.push("--witness".to_owned());
+            }
             cluster.rota(host, &join)?;
             cluster.boot(host)?;
             cluster.wait_online(first, count)?;
@@ -94,6 +117,24 @@ impl<'a> Cluster<'a> {
             bail!("{}: {line:?}: {}\n{said}{errors}", host.name(), output.status);
         }
         Ok(said)
+    }
+
+    /// The same for words that blanks keep apart.
+    ///
+    /// # Errors
+    /// As [`Cluster::rota`].
+    pub fn run(&self, host: &Host, line: &str) -> Result<String> {
+        self.rota(host, &words(&line.split_whitespace().collect::<Vec<_>>()))
+    }
+
+    /// Puts a daemon on a host's disk; none: the one under test. What runs there goes on.
+    ///
+    /// # Errors
+    /// The host is off.
+    pub fn install(&self, host: &Host, daemon: Option<&Path>) -> Result<()> {
+        let daemon = daemon.map_or_else(|| self.bin.join("rotad"), Path::to_owned);
+        let link = format!("ln -sfn {} /etc/rota-lab/rotad", daemon.display());
+        host.sh(&format!("mkdir -p /etc/rota-lab && {link}")).map(drop)
     }
 
     /// `rota status` as one host sees it.
@@ -178,12 +219,14 @@ impl<'a> Cluster<'a> {
         self.rota(self.first()?, &words(&["compat", "install", &directory])).map(drop)
     }
 
-    fn boot(&self, host: &Host) -> Result<()> {
+    /// Starts the daemon of a host below its supervisor, now and at each boot.
+    ///
+    /// # Errors
+    /// The host is off.
+    pub fn boot(&self, host: &Host) -> Result<()> {
         // Written from inside: an overlay's upper directory must not be changed from outside.
-        host.sh("mkdir -p /etc/rota-lab")?;
-        let text = BOOT.replace("BIN", &self.bin.display().to_string());
         host.sh(&format!(
-            "cat > /etc/rota-lab/boot <<'END'\n{text}END\nchmod 755 /etc/rota-lab/boot\n\
+            "cat > /etc/rota-lab/boot <<'END'\n{BOOT}END\nchmod 755 /etc/rota-lab/boot\n\
              setsid /etc/rota-lab/boot </dev/null >>/var/log/boot.log 2>&1 &"
         ))
         .map(drop)

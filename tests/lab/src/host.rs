@@ -160,6 +160,8 @@ impl Host {
         let mut place = self.machine();
         let Some(mut machine) = place.take() else { return Ok(()) };
         let callers = callers(machine.init);
+        // A kernel that lives on would close the connections of what is killed. A host without power says nothing.
+        self.for_each_port(|port| format!("link set {port} nomaster\n"));
         // ESRCH: pid 1 ended by itself, and everything with it.
         let _ = kill(machine.init, Signal::SIGKILL);
         wake(&callers);
@@ -199,8 +201,12 @@ impl Host {
             command.args(["--mount", "bash", "-c", NO_GROUP]).env("DIR", &self.dir);
             let _ = run(command.env("GROUP", self.group()));
         }
-        let ports = ["ring0", "ring1", "bmc"].map(|link| format!("link del {}\n", self.port(link)));
-        let batch = ports.concat();
+        self.for_each_port(|port| format!("link del {port}\n"));
+    }
+
+    /// Has `ip` do something with each of its ports at the switch, as far as they are there.
+    fn for_each_port(&self, line: impl Fn(String) -> String) {
+        let batch = ["ring0", "ring1", "bmc"].map(|link| line(self.port(link))).concat();
         let _ = run_with_input(in_net(self.switch, "ip").args(["-force", "-batch", "-"]), &batch);
     }
 

@@ -128,6 +128,17 @@ impl Lab {
         self.client.path()
     }
 
+    /// Does something in the client's network, on a thread of its own.
+    ///
+    /// # Errors
+    /// The client's namespace cannot be entered, or what is done panics.
+    pub fn as_client<T: Send>(&self, act: impl FnOnce() -> T + Send) -> Result<T> {
+        let net = std::fs::File::open(self.client.path()).context("the client's namespace")?;
+        let enter = || nix::sched::setns(net, nix::sched::CloneFlags::CLONE_NEWNET);
+        let done = std::thread::scope(|scope| scope.spawn(|| enter().map(|()| act())).join());
+        Ok(done.ok().context("the client has panicked")??)
+    }
+
     /// Asks an address all the time, from the client.
     ///
     /// # Errors

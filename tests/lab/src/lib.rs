@@ -26,7 +26,7 @@ mod probe;
 mod process;
 mod watch;
 
-pub use cluster::Cluster;
+pub use cluster::{Cluster, Founding};
 pub use faults::Link;
 pub use host::{Host, Init};
 pub use lab::{Lab, skip_reason};

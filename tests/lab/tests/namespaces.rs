@@ -265,3 +265,21 @@ fn nothing_is_left_when_the_test_panics_or_is_killed() {
         std::fs::remove_dir_all(&dir).unwrap();
     }
 }
+
+#[test]
+fn a_host_that_loses_its_power_closes_no_connection() {
+    use std::io::Read as _;
+    if skipped() {
+        return;
+    }
+    let lab = Lab::up(1).unwrap();
+    let listener = lab.as_client(|| std::net::TcpListener::bind("10.10.0.200:7000")).unwrap();
+    let host = &lab.hosts()[0];
+    host.sh("bash -c 'exec 3<>/dev/tcp/10.10.0.200/7000; setsid sleep 100 >/dev/null 2>&1 &'")
+        .unwrap();
+    let (mut line, _) = listener.unwrap().accept().unwrap();
+    host.power_off().unwrap();
+    line.set_read_timeout(Some(Duration::from_millis(300))).unwrap();
+    let heard = line.read(&mut [0]).map_err(|error| error.kind());
+    assert_eq!(heard, Err(std::io::ErrorKind::WouldBlock));
+}

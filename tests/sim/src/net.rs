@@ -44,6 +44,17 @@ impl Post {
     pub const GOOD: Self = Self { cut: false, longest: usize::MAX };
 }
 
+/// What was sent so far.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Traffic {
+    /// Heartbeats.
+    pub datagrams: usize,
+    /// Letters of raft and of nodes.
+    pub letters: usize,
+    /// Their bytes.
+    pub bytes: usize,
+}
+
 /// All networks.
 #[derive(Debug)]
 pub struct Net {
@@ -51,6 +62,8 @@ pub struct Net {
     links: usize,
     paths: Vec<Path>,
     post: Vec<Post>,
+    /// What all hosts have sent.
+    pub sent: Traffic,
     /// Which hosts cannot reach the BMCs.
     pub no_bmc: Vec<bool>,
     /// Letters overtake each other, come twice, get lost, and some come very late. (In truth they
@@ -69,6 +82,7 @@ impl Net {
             links,
             paths: vec![Path::GOOD; hosts * hosts * links],
             post: vec![Post::GOOD; hosts * hosts],
+            sent: Traffic::default(),
             no_bmc: vec![false; hosts],
             rough: false,
             dressed: BTreeSet::new(),

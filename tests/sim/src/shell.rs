@@ -29,6 +29,12 @@ pub mod watchdog;
 /// As the daemon's: how long a member is waited for after a cold start.
 const COLD_START_PATIENCE: std::time::Duration = std::time::Duration::from_secs(20);
 
+/// The times of heartbeats with this detection time.
+fn options(lost_after: Option<std::time::Duration>) -> Options {
+    let usual = Timing { absent: COLD_START_PATIENCE, ..Timing::default() };
+    Options::new(usual.lost_after(lost_after.unwrap_or(usual.silence))).unwrap_or_default()
+}
+
 impl World {
     pub(crate) fn local_now(&self, place: usize) -> Now {
         self.local_time(place, 0)
@@ -74,13 +80,11 @@ impl World {
                     memory: host.run.memory.clone(),
                     cluster: "sim".into(),
                 };
-                let timing = Timing { absent: COLD_START_PATIENCE, ..Timing::default() };
-                let options = Options::new(timing).unwrap_or_default();
                 let daemon = Daemon {
                     serial,
                     life,
                     node: Node::new(config, replica, now),
-                    membership: Membership::new(host.id, life, options),
+                    membership: Membership::new(host.id, life, options(None)),
                     progress: 0,
                     member_wake: 0,
                     node_wake: None,
@@ -227,6 +231,7 @@ impl World {
 
     fn send_heartbeat(&mut self, from: usize, to: NodeId, link: LinkId, heartbeat: Heartbeat) {
         let Some(to) = self.place_of(to) else { return };
+        self.net.sent.datagrams += 1;
         let Some(travels) = self.net.datagram(&mut self.rng, usize::from(link.0), from, to) else {
             return;
         };
@@ -364,6 +369,7 @@ impl World {
             Effect::TryLinks(trial) => self.try_links(place, &trial),
             // No host here goes back to an older program.
             Effect::KeepLevel(_) => {}
+            Effect::LostAfter(time) => self.member_step(place, MemberInput::Retime(options(time))),
             Effect::Remember(memory) => self.hosts[place].run.memory = Some(memory),
             Effect::FeedWatchdog { timeout_s, until } => {
                 self.feed_watchdog(place, serial, timeout_s, until)
@@ -399,6 +405,8 @@ impl World {
         let bytes = match letter {
             Letter::Raft(bytes) | Letter::Peer(bytes) => bytes.len(),
         };
+        self.net.sent.letters += 1;
+        self.net.sent.bytes += bytes;
         let way = (from, peer);
         let arrivals = self.net.letter(&mut self.rng, self.now, link, way, bytes);
         if arrivals.is_empty() && self.rng.chance(200) {

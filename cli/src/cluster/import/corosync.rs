@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use crate::error::Error;
 
-const TIMING: &str = "a host is lost after 0.4 s; 'lost_after_ms' in rotad.toml changes that";
+const TIMING: &str = "a host is lost after 0.4 s; 'rota cluster timing TIME' changes that";
 const MAJORITY: &str = "a majority of all nodes decides, always";
 const ONE_VOTE: &str = "each node has one vote";
 

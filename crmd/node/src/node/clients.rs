@@ -71,6 +71,10 @@ impl<S: LogStore> Node<S> {
                 Some(why) => return self.refuse(request, why),
                 None => Entry::LinksWanted(wish),
             },
+            Ask::LostAfter(time) => match self.state.why_no_timing() {
+                Some(why) => return self.refuse(request, why),
+                None => Entry::LostAfter(time),
+            },
             Ask::Remove { node, keys } => match self.removal(&node) {
                 // It may follow the log until it is removed: it must not read the new keys there.
                 Ok(node) => {
@@ -79,18 +83,7 @@ impl<S: LogStore> Node<S> {
                 }
                 Err(why) => return self.refuse(request, why),
             },
-            Ask::WaitIdle => {
-                if self.waiting_for_idle.len() >= CLIENTS_MAX {
-                    // The one that has waited longest is the one that has probably gone.
-                    let oldest = self.waiting_for_idle.remove(0);
-                    self.refuse(oldest, "too many wait for the cluster to be idle".into());
-                }
-                self.waiting_for_idle.push(request);
-                if let Some(leader) = self.replica.leader() {
-                    self.ask_for_idle(request, leader);
-                }
-                return;
-            }
+            Ask::WaitIdle => return self.wait_for_idle(request),
             Ask::Leave => {
                 self.leaving = true;
                 // It stops all that runs here, and goes: there is nobody to be told.
@@ -102,6 +95,18 @@ impl<S: LogStore> Node<S> {
             }
         };
         self.submit_of_client(now, request, entry);
+    }
+
+    fn wait_for_idle(&mut self, request: RequestId) {
+        if self.waiting_for_idle.len() >= CLIENTS_MAX {
+            // The one that has waited longest is the one that has probably gone.
+            let oldest = self.waiting_for_idle.remove(0);
+            self.refuse(oldest, "too many wait for the cluster to be idle".into());
+        }
+        self.waiting_for_idle.push(request);
+        if let Some(leader) = self.replica.leader() {
+            self.ask_for_idle(request, leader);
+        }
     }
 
     fn why_nobody_is_let_in(&self) -> Option<Text> {

@@ -55,6 +55,11 @@ impl<S: LogStore> Node<S> {
         self.local.next_wake()
     }
 
+    /// Whether a node that counts as heard has fallen silent.
+    pub fn is_quiet(&self, node: rota_ids::NodeId) -> bool {
+        self.neighbours.is_quiet(node)
+    }
+
     /// Who hears whom, as last told by the membership layer.
     pub fn hearing(&self) -> &Hearing {
         self.neighbours.hearing()

@@ -133,6 +133,7 @@ impl<S: LogStore> Node<S> {
             }
             Report::Departed
             | Report::StillTalking(_)
+            | Report::Quiet(_)
             | Report::HearingChanged(_)
             | Report::LinkChanged { .. }
             | Report::BestLinkChanged { .. }
@@ -157,7 +158,8 @@ impl<S: LogStore> Node<S> {
         if !matches!(self.replica.role(), Role::Leader | Role::Elected) {
             return;
         }
-        let log = Log { last: self.replica.last_index(), committed: self.replica.commit_index() };
+        let (last, committed) = (self.replica.last_index(), self.replica.commit_index());
+        let log = Log { last, committed, more_patience: self.state.more_patience() };
         let heard = self.neighbours.lives();
         let fallen = self.following.observe(now, heard, &self.replica.followers(), log);
         if fallen.is_empty() {

@@ -1,6 +1,7 @@
 //! What all nodes do together, while they run: this one has its host do its part.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use rota_cib::change::NewValue;
 use rota_ids::{Moment, NodeId};
@@ -26,6 +27,8 @@ pub(super) struct Asked {
     links: Option<(u64, Moment)>,
     /// The level of the cluster that the host keeps.
     kept_level: u32,
+    /// The detection time that its heartbeats were given.
+    lost_after: Option<Duration>,
     /// New keys for all but one who is being removed, for each, and since when that could be done.
     pub(super) keys_without: Vec<(NodeId, Box<KeySet>, Moment)>,
 }
@@ -61,6 +64,10 @@ impl<S: LogStore> Node<S> {
     pub(super) fn go_together(&mut self, now: Now) {
         self.tell_level(now);
         self.change_keys_without(now);
+        if self.host_asked.lost_after != self.state.lost_after {
+            self.host_asked.lost_after = self.state.lost_after;
+            self.todo.push(Effect::LostAfter(self.state.lost_after));
+        }
         if let Some(change) = self.state.keys.as_ref().filter(|change| self.is_due(now, change)) {
             self.host_asked.keys = Some((change.number, change.step, now.moment));
             self.todo.push(Effect::Keys(Box::new(change.clone())));

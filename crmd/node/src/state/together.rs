@@ -1,4 +1,4 @@
-//! What all nodes do together, while they run: other keys, other links.
+//! What all nodes do together, while they run: other keys, other links, other times.
 
 use rota_ids::{NodeId, Text, WallTime};
 use rota_membership::View;
@@ -18,6 +18,7 @@ impl ClusterState {
             Entry::LinksTried { node, number, refused } => {
                 self.links_tried(*node, *number, refused.as_ref(), news);
             }
+            Entry::LostAfter(time) => self.retime(*time)?,
             _ => {}
         }
         Ok(())

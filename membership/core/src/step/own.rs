@@ -39,7 +39,7 @@ impl Membership {
         self.progressed_at.is_some_and(|at| now.since(at) >= limit)
     }
 
-    /// Says who is lost and goes on talking, when that has changed.
+    /// Says who is lost and goes on talking, and who is not lost and does not, when that has changed.
     pub(super) fn tell_who_talks(&mut self, now: Moment, todo: &mut Vec<Effect>) {
         let talks =
             |(&id, peer): (&NodeId, &Peer)| Some((id, peer.still_talks(now, &self.options)?));
@@ -47,6 +47,12 @@ impl Membership {
         if talking != self.talking {
             self.talking = talking;
             todo.push(Effect::Report(Report::StillTalking(self.talking.clone())));
+        }
+        let quiet = self.peers.iter().filter(|(_, peer)| peer.is_quiet(now, &self.options));
+        let quiet = quiet.map(|(id, _)| *id).collect();
+        if quiet != self.quiet {
+            self.quiet = quiet;
+            todo.push(Effect::Report(Report::Quiet(self.quiet.clone())));
         }
     }
 

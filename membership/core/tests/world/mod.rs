@@ -349,6 +349,7 @@ fn in_words(report: &Report) -> String {
             format!("overslept by {:?}", Duration::from_millis(by.as_millis() as u64))
         }
         Report::Departed => "departed".into(),
+        Report::Quiet(peers) => format!("quiet: {peers:?}"),
         Report::StillTalking(peers) => {
             let names: Vec<String> = peers.keys().map(|peer| format!("n{peer}")).collect();
             format!("still talking: {}", names.join(" "))

@@ -17,7 +17,7 @@ impl<S: LogStore> Node<S> {
         let first = AttemptId(u64::from(self.config.life.start.0) << 32);
         let (state, neighbours, zone) = (&self.state, &self.neighbours, &self.zone);
         let look = |target: &NodeName| Seen {
-            is_heard: state.node_named(target).is_some_and(|member| neighbours.hears(member.id)),
+            is_heard: state.node_named(target).is_some_and(|member| neighbours.talks(member.id)),
             is_to_be_off: state.is_to_be_off(target, book::plans_fence(&state.cib, now.wall, zone)),
         };
         let is_led = self.replica.leader().is_some();
@@ -34,7 +34,7 @@ impl<S: LogStore> Node<S> {
         let owed: Vec<(NodeName, bool)> = owed.chain(done).collect();
         for (target, was_done) in owed {
             let is_heard =
-                self.state.node_named(&target).is_some_and(|m| self.neighbours.hears(m.id));
+                self.state.node_named(&target).is_some_and(|m| self.neighbours.talks(m.id));
             let is_at_it = self.fencer.jobs().any(|job| *job.target == target);
             if is_heard || is_at_it || !self.owed.is_due(&target, was_done, now.moment) {
                 continue;

@@ -1,0 +1,188 @@
+//! `rota config backup` and `restore`: all that people have said of a cluster, in one sealed file.
+//!
+//! Keys and the log are not in it: hosts that have lost them join anew.
+
+mod seal;
+
+use std::collections::{BTreeMap, HashMap};
+use std::path::Path;
+
+use rota_settings::Roster;
+use rota_wire::admin::alter_request::What;
+use rota_wire::admin::{LinkChange, NewTiming};
+use serde::{Deserialize, Serialize};
+
+use crate::client::Client;
+use crate::cluster::members;
+use crate::commands::Words;
+use crate::error::Error;
+use crate::live::directory;
+use crate::{cib, secrets};
+use seal::Sealed;
+
+/// What is sealed, as JSON.
+#[derive(Serialize, Deserialize)]
+struct Backup {
+    cluster: String,
+    roster: Roster,
+    witnesses: Vec<String>,
+    lost_after_ms: Option<u64>,
+    /// The host on which it was made, and its `rotad.toml`.
+    node: String,
+    settings: String,
+    cib: String,
+}
+
+/// `rota config backup FILE`
+///
+/// # Errors
+/// When there is no quorum, passwords are hidden from who asks, or the file cannot be written.
+pub fn write(words: &Words<'_>) -> Result<(), Error> {
+    let [path] = words.words() else {
+        return Err(Error::Usage("rota config backup FILE".to_owned()));
+    };
+    if Path::new(path).exists() && !words.has("--force") {
+        return Err(Error::Doubted(format!("{path} is there already; --force replaces it")));
+    }
+    let backup = gather(words)?;
+    let passphrase = secrets::passphrase(words.value("--passphrase-file"), true)?;
+    let content = serde_json::to_vec(&backup).map_err(|error| of_file(path, &error))?;
+    let sealed = seal::seal(content, &passphrase).map_err(|error| of_file(path, &error))?;
+    keep(Path::new(path), &sealed).map_err(|error| of_file(path, &error))?;
+    out!("{path} holds cluster {}. Without the passphrase nobody can read it.", backup.cluster);
+    Ok(())
+}
+
+fn gather(words: &Words<'_>) -> Result<Backup, Error> {
+    let place = directory(words.value("--config"));
+    let (settings, mut client) = (place.settings()?, Client::connect()?);
+    if !client.agreed()?.quorum {
+        return Err(Error::Alone(
+            "there is no quorum here, and others may know more: ask on a node that has one. What this one knows \
+             writes 'rota cluster cib FILE'"
+                .to_owned(),
+        ));
+    }
+    client.catch_up()?;
+    let cib = client.cib_xml()?;
+    if cib::holds_veils(&cib) {
+        let why = "passwords of fence devices are shown to root alone: make the backup as root";
+        return Err(Error::Forbidden(why.to_owned()));
+    }
+    let file = place.settings_path().display().to_string();
+    Ok(Backup {
+        roster: place.roster()?,
+        witnesses: members::witnesses(&settings.cluster),
+        lost_after_ms: client.agreed()?.lost_after_ms,
+        settings: String::from_utf8_lossy(&cib::read(&file)?).into_owned(),
+        cib: String::from_utf8_lossy(&cib).into_owned(),
+        cluster: settings.cluster,
+        node: settings.node,
+    })
+}
+
+/// The backup of yesterday stays until that of today is whole.
+fn keep(path: &Path, sealed: &[u8]) -> std::io::Result<()> {
+    use std::io::Write as _;
+    use std::os::unix::fs::OpenOptionsExt as _;
+    if path.symlink_metadata().is_ok_and(|found| !found.is_file()) {
+        return cib::write_private(path, sealed);
+    }
+    let mut beside = path.as_os_str().to_owned();
+    beside.push(format!(".{}", std::process::id()));
+    let mut file =
+        std::fs::File::options().write(true).create_new(true).mode(0o600).open(&beside)?;
+    let written = file.write_all(sealed).and_then(|()| file.sync_all());
+    written.and_then(|()| std::fs::rename(&beside, path)).inspect_err(|_| {
+        // The first error is the one that matters.
+        let _ = std::fs::remove_file(&beside);
+    })
+}
+
+/// `rota config restore FILE`
+///
+/// # Errors
+/// When the file does not open, hosts of it are missing, or something would be lost and nobody said `--force`.
+pub fn restore(words: &Words<'_>) -> Result<(), Error> {
+    let [path] = words.words() else {
+        return Err(Error::Usage("rota config restore FILE".to_owned()));
+    };
+    let file = cib::read(path)?;
+    let sealed = Sealed::of(&file).map_err(|error| of_file(path, &error))?;
+    let passphrase = secrets::passphrase(words.value("--passphrase-file"), false)?;
+    let content = sealed.open(&passphrase).map_err(|error| of_file(path, &error))?;
+    let backup: Backup = serde_json::from_slice(&content).map_err(|error| of_file(path, &error))?;
+    let wanted = cib::parse(path, backup.cib.as_bytes())?;
+    let founding = members::command(&backup.cluster, &backup.roster, &backup.witnesses);
+    if words.has("--dry-run") {
+        out!("Cluster {}, configuration {}.", backup.cluster, cib::as_of(&wanted));
+        out!("\nThis founds it anew:\n{founding}\nrota config restore {path}");
+        out!("\nrotad.toml of {}, which is not put back:\n{}", backup.node, backup.settings);
+        return Ok(());
+    }
+    let (is_forced, mut client) = (words.has("--force"), Client::connect()?);
+    let roster = directory(words.value("--config")).roster()?;
+    let is_there = |name: &&str| roster.members.iter().any(|member| member.name == *name);
+    let names = backup.roster.members.iter().map(|member| member.name.as_str());
+    let missing: Vec<&str> = names.filter(|name| !is_there(name)).collect();
+    if !missing.is_empty() && !is_forced {
+        return Err(Error::Doubted(format!(
+            "no nodes of this cluster: {}. Nothing was changed; let them join first ('rota config restore \
+             --dry-run' says how it was founded), or go on without them with --force",
+            missing.join(", ")
+        )));
+    }
+    cib::push(&mut client, words, |now| {
+        if is_forced || now.config == wanted.config || cib::has_nothing_to_lose(&now.config) {
+            return Ok((wanted.config.clone(), now));
+        }
+        Err(Error::Doubted(format!(
+            "{path} is of {}, and the cluster has another configuration, of {}, which would be lost. Nothing was \
+             changed; to replace it, use --force",
+            cib::as_of(&wanted),
+            cib::as_of(now)
+        )))
+    })?;
+    out!("The configuration is that of {}.", cib::as_of(&wanted));
+    restore_the_rest(&mut client, &backup, &roster)?;
+    crate::edit::wait(&mut client, words.has("--wait").then(|| words.value("--wait")))
+}
+
+/// The detection time, and links that the cluster lacks.
+fn restore_the_rest(client: &mut Client, backup: &Backup, roster: &Roster) -> Result<(), Error> {
+    let lost_after_ms = backup.lost_after_ms;
+    if client.agreed()?.lost_after_ms != lost_after_ms {
+        client.alter(What::Timing(NewTiming { lost_after_ms })).map_err(|error| {
+            Error::Unsettled(format!("its timing and links are not put back: {error}"))
+        })?;
+    }
+    for (link, addresses) in missing_links(&backup.roster, roster) {
+        match client.alter(What::Link(LinkChange { link: None, addresses })) {
+            Ok(()) => out!("Link {link} of the backup is in use again."),
+            // Other hosts may well have other addresses.
+            Err(error) => eprintln!("link {link} of the backup is left out: {error}"),
+        }
+    }
+    Ok(())
+}
+
+/// Links of then of which no address is in use now, with the addresses of those who are still nodes.
+fn missing_links(then: &Roster, now: &Roster) -> BTreeMap<usize, HashMap<String, String>> {
+    let mut links: BTreeMap<usize, HashMap<String, String>> = BTreeMap::new();
+    let mut in_use = Vec::new();
+    for member in &then.members {
+        let Some(present) = now.members.iter().find(|one| one.name == member.name) else {
+            continue;
+        };
+        for (link, address) in members::links(member) {
+            in_use.extend(present.links.contains(address).then_some(link));
+            links.entry(link).or_default().insert(member.name.clone(), address.to_string());
+        }
+    }
+    links.retain(|link, _| !in_use.contains(link));
+    links
+}
+
+fn of_file(path: &str, error: &dyn std::error::Error) -> Error {
+    Error::File(format!("{path}: {error}"))
+}

@@ -1,0 +1,143 @@
+//! `rota cluster timing` and `cluster config update`: how long a silent node is waited for.
+
+use std::time::Duration;
+
+use rota_wire::admin::alter_request::What;
+use rota_wire::admin::{AgreedReply, NewTiming};
+
+use crate::client::Client;
+use crate::commands::Words;
+use crate::error::Error;
+
+const TOKEN_ALONE: &str = "one time is all there is here, and the others follow from it: rota cluster config \
+                           update totem token=MILLISECONDS";
+
+const SEALED: &str = "all that nodes say to each other is sealed, always in the same way, and nothing is \
+                      compressed. For new keys: rota cluster keys rotate";
+
+/// `rota cluster timing [TIME | default]`
+///
+/// # Errors
+/// When the time is none, or the cluster refuses it.
+pub fn run(words: &Words<'_>) -> Result<(), Error> {
+    let wanted = match words.words() {
+        [] => return show(&mut Client::connect()?),
+        ["default"] => None,
+        [word] => Some(time(word)?),
+        _ => return Err(Error::Usage("rota cluster timing [TIME | default]".to_owned())),
+    };
+    change(wanted)
+}
+
+/// `rota cluster config update totem token=MILLISECONDS`
+///
+/// # Errors
+/// For all other options, with why; nothing is changed then.
+pub fn update(words: &Words<'_>) -> Result<(), Error> {
+    change(token(words.words())?)
+}
+
+fn change(lost_after_ms: Option<u64>) -> Result<(), Error> {
+    let mut client = Client::connect()?;
+    client.alter(What::Timing(NewTiming { lost_after_ms }))?;
+    show(&mut client)
+}
+
+/// Milliseconds. A bare number is none: it would be seconds here, and milliseconds to who knows Corosync.
+fn time(word: &str) -> Result<u64, Error> {
+    let time = rota_cib::value::parse_duration(word).filter(|_| word.ends_with('s'));
+    let millis = time.and_then(|time| u64::try_from(time.as_millis()).ok());
+    millis.filter(|_| !word.contains('.')).ok_or_else(|| {
+        Error::Usage(format!(
+            "'{word}': give a whole number with its unit, as 1500ms or 5s; or 'default'"
+        ))
+    })
+}
+
+/// What the words of `pcs` want of the detection time.
+fn token(words: &[&str]) -> Result<Option<u64>, Error> {
+    let (mut section, mut wanted) = ("", None);
+    for word in words {
+        let why = match (section, word.split_once('=')) {
+            (_, None) if matches!(*word, "totem" | "transport" | "crypto" | "compression") => {
+                section = word;
+                continue;
+            }
+            ("totem", Some(("token", ""))) => {
+                wanted = Some(None);
+                continue;
+            }
+            ("totem", Some(("token", value))) if value.parse::<u64>().is_ok() => {
+                wanted = Some(value.parse().ok());
+                continue;
+            }
+            ("transport", Some(_)) => super::links::NO_OPTIONS,
+            ("crypto" | "compression", Some(_)) => SEALED,
+            _ => TOKEN_ALONE,
+        };
+        return Err(Error::Usage(format!("{word}: {why}. Nothing was changed")));
+    }
+    wanted.ok_or_else(|| Error::Usage(TOKEN_ALONE.to_owned()))
+}
+
+fn show(client: &mut Client) -> Result<(), Error> {
+    out!("{}", said(&client.agreed()?));
+    Ok(())
+}
+
+fn said(agreed: &AgreedReply) -> String {
+    let time = Duration::from_millis(agreed.lost_after_ms.unwrap_or(agreed.own_lost_after_ms));
+    let whose = match agreed.lost_after_ms {
+        Some(_) => "on all nodes",
+        None => {
+            "as this host's settings have it; 'rota cluster timing TIME' gives all nodes another time"
+        }
+    };
+    let mut text = format!("A node counts as lost after {time:?} of silence, {whose}.");
+    if let Some(seconds) = agreed.watchdog_s.filter(|seconds| time.as_secs() >= (*seconds).into()) {
+        text += &format!(
+            "\nA host that is cut off is reset by its watchdog after {seconds} s all the same; a longer \
+             stonith-watchdog-timeout gives it more."
+        );
+    }
+    if !agreed.quorum {
+        text += "\nThere is no quorum here: the others may have agreed on something else.";
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn of_the_words_of_pcs_the_token_is_taken_and_all_else_refused() {
+        let token = |line: &str| token(&line.split_whitespace().collect::<Vec<_>>());
+        assert_eq!(token("totem token=5000").ok(), Some(Some(5_000)));
+        assert_eq!(token("totem token=").ok(), Some(None));
+        for (line, way) in [
+            ("totem token=5000 consensus=6000", "totem token="),
+            ("totem token=5s", "MILLISECONDS"),
+            ("token=5000", "totem token="),
+            ("totem", "totem token="),
+            ("totem token=5000 transport link_mode=active", "link remove"),
+            ("crypto cipher=none", "keys rotate"),
+        ] {
+            assert!(token(line).is_err_and(|why| why.to_string().contains(way)), "{line}");
+        }
+    }
+
+    #[test]
+    fn a_time_has_its_unit() {
+        assert_eq!([time("1500ms").ok(), time("5s").ok()], [Some(1_500), Some(5_000)]);
+        assert!(["3000", "1.5s", "soon"].iter().all(|word| time(word).is_err()));
+    }
+
+    #[test]
+    fn a_watchdog_that_bites_sooner_is_told_of() {
+        let with = |lost_after_ms| {
+            said(&AgreedReply { lost_after_ms, watchdog_s: Some(4), ..AgreedReply::default() })
+        };
+        assert!(with(Some(5_000)).contains("watchdog") && !with(Some(3_000)).contains("watchdog"));
+    }
+}

@@ -1,0 +1,77 @@
+//! What the daemons themselves go by, and a backup of all of it.
+
+use std::os::unix::fs::PermissionsExt as _;
+
+use super::Cluster;
+
+const SECRET: &str = "S3cr3tXYZ42";
+
+#[test]
+fn the_detection_time_is_the_clusters_in_our_words_and_those_of_pcs() {
+    let Some(cluster) = Cluster::start() else { return };
+    assert!(cluster.good("cluster timing").contains("400ms of silence, as this host's"));
+    assert!(cluster.good("cluster timing 5s").contains("5s of silence, on all nodes"));
+    cluster.bad("cluster timing 31s", "30 s at the latest");
+    cluster.bad("cluster config update totem token=100", "200 ms at the soonest");
+    cluster.bad("cluster config update totem token=3000 join=50", "Nothing was changed");
+    assert!(cluster.good("cluster config --config etc").contains("token: 5000"));
+    assert!(cluster.good("cluster config update totem token=1500").contains("1.5s"));
+    assert!(cluster.good("cluster timing default").contains("400ms"));
+    let level = format!("works at level {}.", rota_node::level::LEVEL);
+    assert!(cluster.good("upgrade status").contains(&level));
+}
+
+#[test]
+fn what_is_not_built_is_refused_with_the_way() {
+    let Some(cluster) = Cluster::start() else { return };
+    for (line, way) in [
+        ("quorum update two_node=1", "--witness"),
+        ("quorum update wait_for_all=0 last_man_standing=1", "--witness"),
+        ("quorum expected-votes 1", "cluster recover"),
+        ("quorum device add model net host=q algorithm=ffsplit", "--witness"),
+        ("qdevice setup model net --enable --start", "--witness"),
+        ("quorum unblock --force", "cluster recover"),
+        ("cluster rename other", "config backup"),
+        ("cluster node rename n1 n9", "--node NEW"),
+        ("cluster link update 0 options link_priority=5", "link remove"),
+        ("cluster link add n1=127.0.0.2 options link_priority=5", "link remove"),
+        ("cluster config update transport link_mode=rr", "link remove"),
+    ] {
+        cluster.bad(line, way);
+    }
+}
+
+#[test]
+fn slow_a_backup_tells_nothing_without_its_passphrase_and_makes_another_cluster_the_same() {
+    let (Some(old), Some(new)) = (Cluster::start(), Cluster::start()) else { return };
+    let port = std::net::UdpSocket::bind("127.0.0.2:0").unwrap().local_addr().unwrap();
+    old.good(&format!("cluster link add n1={port}"));
+    old.good("cluster timing 3s");
+    old.good(&format!(
+        "stonith create f fence_rota_ipmi ip=127.0.0.1 username=u password={SECRET} pcmk_host_list=n1 --disabled"
+    ));
+    let words = "--passphrase-file words --config etc";
+    std::fs::write(old.path("words"), "right horse\n").unwrap();
+    old.bad("config backup all --config etc", "no passphrase");
+    old.good(&format!("config backup all {words}"));
+    old.bad(&format!("config backup all {words}"), "--force");
+    let file = std::fs::read(old.path("all")).unwrap();
+    assert!(!String::from_utf8_lossy(&file).contains(SECRET));
+    assert_eq!(old.path("all").metadata().unwrap().permissions().mode() & 0o077, 0);
+    let config = old.good("config --show-secrets --output-format cmd");
+    assert!(config.contains(SECRET), "{config}");
+    old.good("property set batch-limit=7");
+    old.bad(&format!("config restore all {words}"), "would be lost");
+    drop(old);
+
+    std::fs::write(new.path("all"), file).unwrap();
+    std::fs::write(new.path("words"), "wrong horse\n").unwrap();
+    new.bad(&format!("config restore all {words}"), "passphrase is wrong");
+    std::fs::write(new.path("words"), "right horse\n").unwrap();
+    assert!(new.good(&format!("config restore all --dry-run {words}")).contains("cluster setup"));
+    assert!(!new.good("config").contains("fence_rota_ipmi"));
+    new.good(&format!("config restore all {words}"));
+    assert_eq!(new.good("config --show-secrets --output-format cmd"), config);
+    let links = new.good("cluster config --config etc");
+    assert!(links.contains(&port.to_string()) && links.contains("token: 3000"), "{links}");
+}

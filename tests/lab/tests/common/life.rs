@@ -1,0 +1,120 @@
+//! What the tests of a cluster's whole life share.
+#![allow(dead_code, reason = "each test file uses its own part")]
+
+use std::path::Path;
+use std::time::Duration;
+
+use rota_lab::{Cluster, Founding, Host, Lab, NAME_PORT, Probe, VIP, Watch, wait_until};
+
+/// What has not happened by then does not happen.
+pub const SOON: Duration = Duration::from_secs(60);
+
+/// A cluster with fencing and the floating address, a client of it, and who looks for two holders.
+pub struct Life<'a> {
+    pub lab: &'a Lab,
+    pub cluster: Cluster<'a>,
+    pub probe: Probe,
+    watch: Watch,
+}
+
+fn has_address(process: &Path) -> bool {
+    let routes = std::fs::read_to_string(process.join("net/fib_trie")).unwrap_or_default();
+    routes.contains(&format!("-- {VIP}\n"))
+}
+
+impl<'a> Life<'a> {
+    pub fn begin(lab: &'a Lab, founding: Founding<'_>) -> Self {
+        let cluster = Cluster::form_as(lab, founding).expect("cluster");
+        cluster.configure().expect("configuration");
+        let probe = lab.probe(format!("{VIP}:{NAME_PORT}").parse().expect("address"));
+        let watch = Watch::over(lab.hosts(), &[("the address", has_address)]);
+        let life = Self { lab, cluster, probe: probe.expect("probe"), watch };
+        life.whole();
+        life
+    }
+
+    /// The host of this number.
+    pub fn host(&self, number: usize) -> &'a Host {
+        &self.lab.hosts()[number - 1]
+    }
+
+    /// `rota …` on a host; it has to end well.
+    #[track_caller]
+    pub fn run(&self, host: &Host, line: &str) -> String {
+        self.cluster.run(host, line).expect(line)
+    }
+
+    /// Who answers at the address.
+    #[track_caller]
+    pub fn holder(&self) -> &'a Host {
+        let name = self.probe.steady(SOON).expect("the address answers");
+        let host = self.lab.host(&name).expect("its host");
+        assert!(self.holds(host), "the watch is blind");
+        host
+    }
+
+    /// Whether a host has the address, whoever answers.
+    pub fn holds(&self, host: &Host) -> bool {
+        host.first_process().is_some_and(|process| has_address(&process))
+    }
+
+    /// All hosts are on and members, nothing is left to do, and no two have held the address so far.
+    #[track_caller]
+    pub fn whole(&self) {
+        self.lab.hosts().iter().for_each(|host| host.power_on().expect("power"));
+        for host in self.lab.hosts() {
+            let is_whole = || {
+                let status = self.cluster.status(host).unwrap_or_default();
+                let is_in = |node: &serde_json::Value| {
+                    node["state"] == "online"
+                        || node["witness"] == true && node["state"] == "standby"
+                };
+                let nodes = status["nodes"].as_array().into_iter().flatten();
+                let count = nodes.filter(|node| is_in(node)).count();
+                Ok(status["quorum"] == true && count == self.lab.hosts().len())
+            };
+            wait_until("all are members", SOON, is_whole).expect("all are back");
+        }
+        self.cluster.settle(self.host(1)).expect("idle");
+        self.holder();
+        self.never_two();
+    }
+
+    #[track_caller]
+    pub fn never_two(&self) {
+        assert_eq!(self.watch.found(), [""; 0]);
+    }
+
+    /// The mains fail: nobody has the time to do anything about the others.
+    pub fn blackout(&self) {
+        let on = || self.lab.hosts().iter().filter(|host| host.is_on());
+        std::thread::scope(|scope| {
+            on().for_each(|host| drop(scope.spawn(|| host.pause().expect("it stands still"))));
+        });
+        on().for_each(|host| host.power_off().expect("it is off"));
+    }
+
+    /// Writes something down that [`Life::has`] finds.
+    #[track_caller]
+    pub fn write(&self, host: &Host, number: u64) {
+        self.run(host, &format!("property set batch-limit={number}"));
+    }
+
+    pub fn has(&self, host: &Host, number: u64) -> bool {
+        self.run(host, "property config").contains(&format!("batch-limit={number}\n"))
+    }
+
+    /// A number of `/proc/PID/status` of a host's daemon.
+    pub fn of_daemon(&self, host: &Host, field: &str) -> u64 {
+        let line = format!(
+            "awk '/^{field}:/ {{ print $2 }}' /proc/$(cat /run/rotad-supervised.pid)/status"
+        );
+        number(host, &line)
+    }
+}
+
+/// What a line of the shell prints on a host.
+#[track_caller]
+pub fn number(host: &Host, line: &str) -> u64 {
+    host.sh(line).expect(line).trim().parse().expect(line)
+}

@@ -1,0 +1,144 @@
+//! Two hosts, and two with a witness, in the classical traps: never two holders, and no survivor stops without need.
+
+#[path = "common/life.rs"]
+mod life;
+#[path = "common/skip.rs"]
+mod skip;
+
+use std::time::{Duration, Instant};
+
+use life::{Life, SOON};
+use rota_lab::{Founding, Host, Lab};
+use skip::skipped;
+
+/// Longer than anybody is waited for after a cold start.
+const COLD_START: Duration = Duration::from_secs(25);
+
+fn begin(lab: &Lab) -> Life<'_> {
+    let life = Life::begin(lab, Founding { witness: lab.hosts().len() == 3, daemon: None });
+    // The test says who is on.
+    life.run(life.host(1), "property set stonith-action=off");
+    life
+}
+
+fn other<'a>(life: &Life<'a>, host: &Host) -> &'a Host {
+    life.host(3 - usize::from(host.number()))
+}
+
+/// Does something to the holder of the address; the other one has it then.
+fn moves<'a>(life: &Life<'a>, what: &str, act: impl FnOnce(&Host)) -> &'a Host {
+    let (old, from) = (life.holder(), Instant::now());
+    act(old);
+    let (new, outage) = life.probe.moved(old.name(), from, SOON).expect("another host answers");
+    println!("{} hosts, {what}: {} -> {new} after {outage:?}", life.lab.hosts().len(), old.name());
+    assert!(!old.is_on(), "it was not proven off");
+    other(life, old)
+}
+
+/// Does something to another host; the holder goes on with the very same process.
+fn stays(life: &Life<'_>, what: &str, victim: &Host, act: impl FnOnce(&Host)) {
+    let (holder, from) = (life.holder(), Instant::now());
+    let service = || holder.sh("pgrep -f '[r]ota-lab-tool names 7778'").expect("the service");
+    let before = service();
+    act(victim);
+    // Longer than a minority waits, and than the second of two does.
+    std::thread::sleep(Duration::from_secs(10));
+    assert_eq!(service(), before, "{what}: the service was restarted");
+    life.probe.only(holder.name(), from).expect(what);
+    println!("{} hosts, {what}: gap {:?}", life.lab.hosts().len(), life.probe.outage_since(from));
+}
+
+fn cuts(life: &Life<'_>) {
+    let cut_power = |host: &Host| host.power_off().expect("it is off");
+    let isolate = |host: &Host| life.lab.isolate(host).expect("a rule");
+    let mended = || {
+        life.lab.heal().expect("no rules");
+        life.whole();
+    };
+    for _ in 0..2 {
+        moves(life, "power-cut", cut_power);
+        mended();
+    }
+    moves(life, "isolation", isolate);
+    mended();
+    stays(life, "power-cut of the other one", other(life, life.holder()), cut_power);
+    mended();
+    stays(life, "isolation of the other one", other(life, life.holder()), isolate);
+    mended();
+}
+
+fn both_cold(life: &Life<'_>) {
+    life.write(life.host(1), 11);
+    life.blackout();
+    let boots: Vec<u32> = life.lab.boots().iter().map(|boots| boots + 1).collect();
+    life.whole();
+    assert!(life.has(life.host(2), 11));
+    assert_eq!(life.lab.boots(), boots, "somebody was fenced");
+}
+
+/// One goes on alone and writes; then all is off, and the other one is back first.
+fn alternates<'a>(life: &Life<'a>) -> &'a Host {
+    let last = moves(life, "power-cut", |host| host.power_off().expect("it is off"));
+    life.write(last, 12);
+    life.blackout();
+    let stale = other(life, last);
+    stale.power_on().expect("power");
+    stale
+}
+
+fn waits_alone(life: &Life<'_>, host: &Host) {
+    let from = Instant::now();
+    std::thread::sleep(COLD_START);
+    assert!(!life.holds(host) && life.probe.seen_since(from).is_empty(), "it went on alone");
+    assert_eq!(life.cluster.status(host).expect("its status")["quorum"], false);
+}
+
+#[test]
+fn two_hosts() {
+    if skipped() {
+        return;
+    }
+    let lab = Lab::up(2).unwrap();
+    let life = begin(&lab);
+    cuts(&life);
+    both_cold(&life);
+
+    // One cold: the other one may have gone on alone meanwhile.
+    life.blackout();
+    life.host(1).power_on().unwrap();
+    waits_alone(&life, life.host(1));
+    life.whole();
+
+    let stale = alternates(&life);
+    waits_alone(&life, stale);
+    life.whole();
+    assert!(life.has(stale, 12));
+}
+
+#[test]
+fn two_hosts_and_a_witness() {
+    if skipped() {
+        return;
+    }
+    let lab = Lab::up(3).unwrap();
+    let life = begin(&lab);
+    let witness = life.host(3);
+    cuts(&life);
+    stays(&life, "power-cut of the witness", witness, |host| host.power_off().unwrap());
+    life.whole();
+    both_cold(&life);
+
+    // One cold: with the witness it is a majority.
+    life.blackout();
+    let from = Instant::now();
+    [life.host(1), witness].iter().for_each(|host| host.power_on().unwrap());
+    rota_lab::wait_until("it goes on", SOON, || Ok(life.holds(life.host(1)))).unwrap();
+    println!("3 hosts, one cold: the address is there after {:?}", from.elapsed());
+    life.whole();
+
+    let stale = alternates(&life);
+    witness.power_on().unwrap();
+    rota_lab::wait_until("it goes on", SOON, || Ok(life.holds(stale))).unwrap();
+    assert!(life.has(stale, 12), "the witness had it");
+    life.whole();
+}

@@ -1,0 +1,192 @@
+//! Whoever has no good keys, on the network or on a host, costs the cluster no service, no entry and little memory.
+
+#[path = "common/life.rs"]
+mod life;
+#[path = "common/skip.rs"]
+mod skip;
+
+use std::net::{SocketAddr, TcpStream};
+use std::time::{Duration, Instant};
+
+use life::{Life, number};
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
+use rota_ids::NodeId;
+use rota_lab::{Founding, HEARTBEAT_PORT, Host, Lab};
+use rota_settings::{ANY_MEMBER, Authority, SECRET_LEN};
+use rota_wire::join::join_client::JoinClient;
+use rota_wire::join::{JoinReply, JoinRequest};
+use rota_wire::peer::envelope::Body;
+use rota_wire::peer::peer_client::PeerClient;
+use rota_wire::peer::{Envelope, LinksRequest};
+use skip::skipped;
+use tokio::task::JoinSet;
+use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};
+use tonic::{Code, Request};
+
+const CONNECTIONS: usize = 2_000;
+const JOINS: usize = 10_000;
+const BODIES: usize = 120;
+
+/// By so many kB the daemon's memory at its highest, its store, and its own log may grow.
+const GROWTH_MAX: [u64; 3] = [64 << 10, 256, 64];
+
+const SECRET: &str = "S3cr3tXYZ42";
+
+/// A daemon as an attacker knows it: the authority's certificate is no secret.
+#[derive(Clone)]
+struct Target {
+    address: SocketAddr,
+    authority: String,
+}
+
+impl Target {
+    async fn call(&self, identity: Option<Identity>) -> Option<Channel> {
+        let tls = ClientTlsConfig::new().ca_certificate(Certificate::from_pem(&self.authority));
+        let tls = identity.into_iter().fold(tls.domain_name(ANY_MEMBER), ClientTlsConfig::identity);
+        let endpoint = Endpoint::from_shared(format!("https://{}", self.address)).ok()?;
+        endpoint.tls_config(tls).ok()?.connect().await.ok()
+    }
+
+    fn connections(&self) {
+        let open = |_| TcpStream::connect(self.address).expect("a connection");
+        let held: Vec<TcpStream> = (0..CONNECTIONS).map(open).collect();
+        std::thread::sleep(Duration::from_secs(3));
+        drop(held);
+    }
+
+    /// Each is well-formed, and refused for its secret; every hundredth is of 4 MB.
+    async fn joins(self) {
+        let mut refused = 0;
+        for round in 0..JOINS / 100 {
+            let mut door = JoinClient::new(self.call(None).await.expect("the port answers"));
+            for name in (0..100).map(|n| if n < 99 { 8 } else { 4 << 20 }).map(|n| "n".repeat(n)) {
+                let secret = vec![round as u8; SECRET_LEN];
+                let request = JoinRequest { name, secret, ..JoinRequest::default() };
+                let answer = door.join(request).await.expect_err("it was let in");
+                refused += usize::from(answer.code() == Code::PermissionDenied);
+            }
+        }
+        assert_eq!(refused, JOINS - JOINS / 100, "they did not reach the door");
+    }
+
+    /// Requests that never end, at the door and where members talk. The daemon has to end each.
+    async fn bodies(self) {
+        let mut all = JoinSet::new();
+        for number in 0..BODIES {
+            let line = self.call(None).await.expect("the port answers");
+            all.spawn(async move {
+                if number % 2 == 0 {
+                    let letter = Envelope { from: 2, body: Some(Body::Raft(vec![0; 1 << 20])) };
+                    let letters = tokio_stream::iter(std::iter::repeat(letter));
+                    return PeerClient::new(line).deliver(letters).await.is_err();
+                }
+                let piece = JoinRequest { csr: vec![0; 60_000], ..JoinRequest::default() };
+                let pieces = Request::new(tokio_stream::iter(std::iter::repeat(piece)));
+                let mut door = tonic::client::Grpc::new(line);
+                let path = "/rota.join.v1.Join/Join".parse().expect("a path");
+                let codec = tonic_prost::ProstCodec::<JoinRequest, JoinReply>::default();
+                door.ready().await.is_err()
+                    || door.client_streaming(pieces, path, codec).await.is_err()
+            });
+        }
+        let ended = tokio::time::timeout(life::SOON, all.join_all()).await;
+        assert_eq!(ended.expect("they go on for ever"), [true; BODIES]);
+    }
+
+    /// Whether whoever shows this is told what members are told.
+    async fn answers(&self, identity: Identity) -> bool {
+        let Some(line) = self.call(Some(identity)).await else { return false };
+        PeerClient::new(line).links(LinksRequest {}).await.is_ok()
+    }
+}
+
+fn identity(host: &Host) -> Identity {
+    let file = |name: &str| host.sh(&format!("cat /etc/rota/{name}")).expect(name);
+    Identity::from_pem(file("node.pem"), file("node.key"))
+}
+
+fn sizes(life: &Life<'_>, host: &Host) -> [u64; 3] {
+    let size = |path: &str| number(host, &format!("du -sk --apparent-size {path} | cut -f1"));
+    [life.of_daemon(host, "VmHWM"), size("/var/lib/rota/log"), size("/var/log/rota/rotad.log")]
+}
+
+fn on_the_network(lab: &Lab, attack: impl Future<Output = ()> + Send) {
+    let runtime = || tokio::runtime::Builder::new_current_thread().enable_all().build();
+    lab.as_client(|| runtime().expect("a runtime").block_on(attack)).expect("the attack");
+}
+
+fn as_another_user(life: &Life<'_>, host: &Host) {
+    let nobody = "setpriv --reuid=65534 --regid=65534 --clear-groups";
+    let rota = "$(sed -n 's/^tools_dir = \"\\(.*\\)\"/\\1/p' /etc/rota/rotad.toml)/../rota";
+    for line in
+        ["status", "cluster cib", "cluster token", "stonith fence node2", "cluster timing 9s"]
+    {
+        let said = host.sh(&format!("{nobody} {rota} {line}")).expect_err(line).to_string();
+        assert!(said.contains("group haclient only"), "{said}");
+    }
+    assert!(life.run(host, "cluster cib").contains(SECRET));
+    let places = "/etc/rota /var/lib/rota /run/rota /var/log/rota /proc/[0-9]*/environ";
+    let search = format!("grep -rlsa -D skip -e {SECRET} -e 'PRIVATE KEY' {places} || true");
+    assert_ne!(host.sh(&search).expect("grep"), "", "there is nothing to be found");
+    assert_eq!(host.sh(&format!("{nobody} {search}")).expect("grep"), "");
+    let keys =
+        format!("{nobody} find /etc/rota /var/lib/rota -type f -readable 2>/dev/null || true");
+    let readable = host.sh(&keys).expect("find");
+    assert!(![".key", ".ring", ".redb"].iter().any(|kind| readable.contains(kind)), "{readable}");
+}
+
+#[test]
+fn a_siege_costs_no_service_no_entry_and_little_memory() {
+    if skipped() {
+        return;
+    }
+    let (_, most) = getrlimit(Resource::RLIMIT_NOFILE).unwrap();
+    setrlimit(Resource::RLIMIT_NOFILE, most, most).unwrap();
+    let lab = Lab::up(4).unwrap();
+    let life = Life::begin(&lab, Founding::default());
+    let (first, removed) = (life.host(1), identity(life.host(4)));
+    life.run(life.host(4), "cluster stop");
+    life.run(first, "stonith delete fence-node4");
+    life.run(first, "cluster node remove node4");
+    let device =
+        "stonith create spare fence_rota_ipmi ip=10.10.9.99 username=u pcmk_host_list=node3";
+    life.run(first, &format!("{device} password={SECRET} --disabled --force"));
+    life.cluster.settle(first).unwrap();
+
+    let host = life.holder();
+    let address = ([10, 10, 0, 10 + host.number()], HEARTBEAT_PORT).into();
+    let target = Target { address, authority: host.sh("cat /etc/rota/ca.pem").unwrap() };
+    let foreign = Authority::found("lab").unwrap().issue(NodeId(2)).unwrap();
+    let foreign = Identity::from_pem(foreign.certificate, foreign.key);
+    let member = identity(life.host(usize::from(host.number()) % 3 + 1));
+    let state = || {
+        let processes = "cat /run/rotad-supervised.pid; pgrep -f '[r]ota-lab-tool names 7778'";
+        let version = life.run(host, "cluster cib").lines().next().map(str::to_owned);
+        (life.cluster.view(host).unwrap(), version, host.sh(processes).unwrap(), lab.boots())
+    };
+    let (before, at_first, from) = (state(), sizes(&life, host), Instant::now());
+    println!("kB of memory at its highest, store, log: {at_first:?}");
+    let after = |what: &str| {
+        let now = sizes(&life, host);
+        println!("after {what}: {now:?}; the longest gap is {:?}", life.probe.outage_since(from));
+        assert_eq!(state(), before, "{what}");
+        assert!((0..3).all(|at| now[at] <= at_first[at] + GROWTH_MAX[at]), "{what}");
+    };
+    lab.as_client(|| target.connections()).unwrap();
+    after("connections");
+    on_the_network(&lab, target.clone().joins());
+    after("joins");
+    on_the_network(&lab, target.clone().bodies());
+    after("endless bodies");
+    on_the_network(&lab, async {
+        assert!(target.answers(member).await, "nobody at all is answered");
+        for _ in 0..100 {
+            assert!(!target.answers(foreign.clone()).await, "a foreign certificate");
+            assert!(!target.answers(removed.clone()).await, "that of a removed node");
+        }
+    });
+    after("certificates");
+    as_another_user(&life, host);
+    after("another user");
+    life.probe.only(host.name(), from).unwrap();
+}

@@ -1,0 +1,48 @@
+//! Another detection time, given to a cluster that runs.
+
+#[path = "common/life.rs"]
+mod life;
+#[path = "common/skip.rs"]
+mod skip;
+
+use std::time::{Duration, Instant};
+
+use life::{Life, SOON};
+use rota_lab::{Founding, Lab};
+use skip::skipped;
+
+#[test]
+fn hosts_that_stand_still_for_less_than_the_detection_time_are_waited_for() {
+    if skipped() {
+        return;
+    }
+    let lab = Lab::up(3).unwrap();
+    let life = Life::begin(&lab, Founding::default());
+    life.run(life.host(1), "cluster config update totem token=10000");
+    // A daemon that begins anew has it from its log.
+    life.cluster.kill_daemon(life.host(2)).unwrap();
+    std::thread::sleep(Duration::from_secs(1));
+    life.whole();
+    let (view, boots) = (life.cluster.view(life.host(1)).unwrap(), lab.boots());
+    let service = || life.holder().sh("pgrep -f '[r]ota-lab-tool names 7778'").unwrap();
+    let before = service();
+    for host in lab.hosts() {
+        host.pause().unwrap();
+        std::thread::sleep(Duration::from_secs(5));
+        host.resume().unwrap();
+        life.whole();
+    }
+    assert_eq!((life.cluster.view(life.host(1)).unwrap(), lab.boots()), (view, boots));
+    assert_eq!(service(), before);
+
+    for time in ["2s", "200ms"] {
+        let holder = life.holder();
+        life.run(holder, &format!("cluster timing {time}"));
+        life.whole();
+        let from = Instant::now();
+        holder.power_off().unwrap();
+        let (_, outage) = life.probe.moved(holder.name(), from, SOON).unwrap();
+        println!("lost after {time}: the address is back after {outage:?}");
+        life.whole();
+    }
+}

@@ -1,0 +1,175 @@
+//! Another detection time for a cluster that runs: what is silent for less costs nothing, and everything else works
+//! as before.
+
+mod common;
+
+use std::time::Duration;
+
+use rota_fencing::Wish;
+use rota_node::Ask;
+use rota_node::level::WISHES;
+use rota_sim::client::Step;
+use rota_sim::clock::{MS, SECOND, Time};
+use rota_sim::pieces::{Kind, Piece};
+use rota_sim::setup::Setup;
+use rota_sim::world::{What, World};
+
+use common::{peace, place, power_losses, stands, tail, until};
+
+fn cluster(hosts: usize, links: usize) -> World {
+    let pieces = ["vip", "db"].map(|id| Piece::plain(id, Kind::Single)).into();
+    stands(Setup { hosts, links, ..Setup::of_pieces(pieces, Vec::new()) })
+}
+
+fn ask(world: &mut World, time: Time) {
+    let by = world.leaders()[0].0;
+    world.ask(by, Step::Change, Ask::LostAfter(Some(Duration::from_nanos(time))));
+}
+
+fn lost_after(mut world: World, time: Time) -> World {
+    ask(&mut world, time);
+    world.run_for(SECOND);
+    world
+}
+
+fn isolate(world: &mut World, host: usize, cut: bool) {
+    for other in (0..world.hosts.len()).filter(|other| *other != host) {
+        world.net.cut(host, other, cut);
+        world.net.cut(other, host, cut);
+    }
+}
+
+/// Nobody was given up, and nothing was stopped.
+#[track_caller]
+fn untouched(world: &World, since: Time) {
+    peace(world);
+    let is_harm = |line: &str| {
+        ["_stop_0", "PeerLost", "loses its power"].iter().any(|harm| line.contains(harm))
+    };
+    let harm = world.story.iter().find(|(at, line)| *at > since && is_harm(line));
+    assert_eq!(harm, None, "{}", tail(world));
+}
+
+#[test]
+fn who_is_paused_or_cut_off_for_less_is_waited_for_and_stops_nothing() {
+    for hosts in [2, 3] {
+        let mut world = lost_after(cluster(hosts, 1), 30 * SECOND);
+        let since = world.now;
+        for host in 0..hosts {
+            world.pause(host, 25 * SECOND);
+            world.run_for(40 * SECOND);
+            untouched(&world, since);
+            isolate(&mut world, host, true);
+            world.run_for(25 * SECOND);
+            isolate(&mut world, host, false);
+            world.run_for(15 * SECOND);
+            untouched(&world, since);
+        }
+    }
+}
+
+#[test]
+fn who_loses_its_power_is_replaced_after_that_time_and_not_before() {
+    for (hosts, time) in [(3, 200 * MS), (3, 10 * SECOND), (2, 200 * MS), (2, 20 * SECOND)] {
+        let mut world = lost_after(cluster(hosts, 1), time);
+        for _ in 0..2 {
+            let (host, since) = (place(&world, "vip"), world.now);
+            world.power_off(host);
+            world.run_for(time - 100 * MS);
+            assert_eq!(world.active("vip"), [0; 0], "{}", tail(&world));
+            until(&mut world, SECOND, "nothing is recovered", |w| w.active("vip").len() == 1);
+            world.power_on(host, 5 * SECOND);
+            world.run_for(70 * SECOND);
+            peace(&world);
+            assert_eq!(power_losses(&world, since), 1, "{}", tail(&world));
+        }
+    }
+}
+
+#[test]
+fn of_two_that_lose_each_other_one_goes_on_and_stops_nothing() {
+    let mut world = lost_after(cluster(2, 1), 20 * SECOND);
+    let since = world.now;
+    isolate(&mut world, 0, true);
+    world.run_for(40 * SECOND);
+    assert_eq!(power_losses(&world, since), 1, "{}", tail(&world));
+    assert_eq!(place(&world, "vip"), place(&world, "db"));
+    assert!(!world.story.iter().any(|(at, line)| *at > since && line.contains("_stop_0")));
+}
+
+/// It counts as heard for long after its card has switched it off: the card would be held for that of another host.
+#[test]
+fn a_living_host_is_fenced_and_its_card_believed() {
+    let mut world = lost_after(cluster(3, 1), 30 * SECOND);
+    let by = world.leaders()[0].0;
+    let (host, since) = ((by + 1) % 3, world.now);
+    let fence = Ask::Fence { target: world.name(host), wish: Wish::Reboot, by: "test".into() };
+    world.ask(by, Step::Change, fence);
+    until(&mut world, 5 * SECOND, "no proof", |world| world.checks.fenced > 0);
+    world.run_for(120 * SECOND);
+    peace(&world);
+    assert_eq!(power_losses(&world, since), 1, "{}", tail(&world));
+}
+
+#[test]
+fn letters_take_another_link_as_soon_as_ever() {
+    let mut world = lost_after(cluster(3, 2), 30 * SECOND);
+    let (since, leaders) = (world.now, world.leaders());
+    for (from, to) in (0..3).flat_map(|from| (0..3).map(move |to| (from, to))) {
+        world.net.path(0, from, to).cut = true;
+    }
+    world.run_for(60 * SECOND);
+    untouched(&world, since);
+    assert_eq!(world.leaders(), leaders);
+}
+
+#[test]
+fn nodes_get_on_with_each_other_while_they_go_from_one_end_to_the_other() {
+    let mut world = cluster(3, 1);
+    let since = world.now;
+    for round in 0..40 {
+        // One of them hears of it late.
+        world.hang(round % 3, 700 * MS);
+        ask(&mut world, [30 * SECOND, 200 * MS][round % 2]);
+        world.run_for(2 * SECOND);
+    }
+    untouched(&world, since);
+}
+
+#[test]
+fn who_was_away_takes_the_time_when_it_is_back() {
+    let mut world = cluster(3, 1);
+    let away = (world.leaders()[0].0 + 1) % 3;
+    world.later(0, What::Client(Step::Leave(away)));
+    until(&mut world, 20 * SECOND, "it stays", |world| world.hosts[away].departed);
+    let mut world = lost_after(world, 10 * SECOND);
+    world.start_daemon(away);
+    world.run_for(30 * SECOND);
+    let since = world.now;
+    world.pause((away + 1) % 3, 8 * SECOND);
+    world.run_for(20 * SECOND);
+    untouched(&world, since);
+}
+
+#[test]
+fn an_older_node_meets_no_other_time_be_it_there_or_away() {
+    let mut world = World::new(7, Setup::SMALL);
+    world.profile = rota_sim::chaos::Profile::CALM;
+    world.hosts[2].level = WISHES;
+    world.found();
+    world.run_until(40 * SECOND);
+    let is_taken = |world: &mut World| {
+        ask(world, 5 * SECOND);
+        world.run_for(SECOND);
+        world.hosts[0].daemon.as_ref().is_some_and(|one| one.node.state().lost_after.is_some())
+    };
+    assert!(!is_taken(&mut world));
+    world.later(0, What::Client(Step::Leave(2)));
+    until(&mut world, 20 * SECOND, "it stays", |world| world.hosts[2].departed);
+    world.run_for(5 * SECOND);
+    assert!(!is_taken(&mut world));
+    world.hosts[2].level = rota_node::level::LEVEL;
+    world.start_daemon(2);
+    world.run_for(20 * SECOND);
+    assert!(is_taken(&mut world));
+}
