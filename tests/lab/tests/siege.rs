@@ -119,7 +119,7 @@ fn as_another_user(life: &Life<'_>, host: &Host) {
     let nobody = "setpriv --reuid=65534 --regid=65534 --clear-groups";
     let rota = "$(sed -n 's/^tools_dir = \"\\(.*\\)\"/\\1/p' /etc/rota/rotad.toml)/../rota";
     for line in
-        ["status", "cluster cib", "cluster token", "stonith fence node2", "cluster timing 9s"]
+        ["status", "cluster cib", "cluster token", "stonith fence node2", "cluster keys rotate"]
     {
         let said = host.sh(&format!("{nobody} {rota} {line}")).expect_err(line).to_string();
         assert!(said.contains("group haclient only"), "{said}");

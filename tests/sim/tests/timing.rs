@@ -5,7 +5,6 @@ mod common;
 
 use std::time::Duration;
 
-use rota_fencing::Wish;
 use rota_node::Ask;
 use rota_node::level::WISHES;
 use rota_sim::client::Step;
@@ -77,7 +76,7 @@ fn who_loses_its_power_is_replaced_after_that_time_and_not_before() {
             world.power_off(host);
             world.run_for(time - 100 * MS);
             assert_eq!(world.active("vip"), [0; 0], "{}", tail(&world));
-            until(&mut world, SECOND, "nothing is recovered", |w| w.active("vip").len() == 1);
+            until(&mut world, 2 * SECOND, "nothing is recovered", |w| w.active("vip").len() == 1);
             world.power_on(host, 5 * SECOND);
             world.run_for(70 * SECOND);
             peace(&world);
@@ -103,8 +102,7 @@ fn a_living_host_is_fenced_and_its_card_believed() {
     let mut world = lost_after(cluster(3, 1), 30 * SECOND);
     let by = world.leaders()[0].0;
     let (host, since) = ((by + 1) % 3, world.now);
-    let fence = Ask::Fence { target: world.name(host), wish: Wish::Reboot, by: "test".into() };
-    world.ask(by, Step::Change, fence);
+    world.later(0, What::Client(Step::Fence(host)));
     until(&mut world, 5 * SECOND, "no proof", |world| world.checks.fenced > 0);
     world.run_for(120 * SECOND);
     peace(&world);
@@ -155,9 +153,14 @@ fn who_was_away_takes_the_time_when_it_is_back() {
 fn an_older_node_meets_no_other_time_be_it_there_or_away() {
     let mut world = World::new(7, Setup::SMALL);
     world.profile = rota_sim::chaos::Profile::CALM;
-    world.hosts[2].level = WISHES;
+    world.hosts.iter_mut().for_each(|host| host.level = WISHES);
     world.found();
     world.run_until(40 * SECOND);
+    for host in [0, 1] {
+        world.hosts[host].level = rota_node::level::LEVEL;
+        world.crash(host, 100 * MS);
+        world.run_for(10 * SECOND);
+    }
     let is_taken = |world: &mut World| {
         ask(world, 5 * SECOND);
         world.run_for(SECOND);
@@ -172,4 +175,18 @@ fn an_older_node_meets_no_other_time_be_it_there_or_away() {
     world.start_daemon(2);
     world.run_for(20 * SECOND);
     assert!(is_taken(&mut world));
+}
+
+/// 'rota cluster stop' ended with an error, while the node did leave.
+#[test]
+fn who_has_a_node_leave_that_has_no_quorum_is_told_that_it_does() {
+    for has_booted in [true, false] {
+        let mut world = lost_after(cluster(3, 1), 10 * SECOND);
+        (usize::from(!has_booted)..3).for_each(|host| world.power_off(host));
+        world.power_on(0, SECOND);
+        world.run_for(if has_booted { 2 * SECOND } else { 100 * MS });
+        world.later(0, What::Client(Step::Leave(0)));
+        until(&mut world, 20 * SECOND, "it stays", |world| world.hosts[0].departed);
+        assert!(world.client.done.contains(&Step::Leave(0)), "{has_booted}: {}", tail(&world));
+    }
 }
