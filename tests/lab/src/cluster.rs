@@ -162,7 +162,11 @@ impl<'a> Cluster<'a> {
         let what = format!("{} sees {count} nodes online", via.name());
         wait_until(&what, Duration::from_secs(30), || {
             Ok(self.status(via).is_ok_and(|status| {
-                states(&status).iter().filter(|(_, state)| state == "online").count() >= count
+                let nodes = status["nodes"].as_array().into_iter().flatten();
+                // A witness is in standby for good.
+                let online =
+                    |node: &Value| if node["witness"] == true { "standby" } else { "online" };
+                nodes.filter(|node| node["state"] == online(node)).count() >= count
             }))
         })
         .map(drop)

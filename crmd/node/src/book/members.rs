@@ -94,6 +94,11 @@ pub fn wants_to_leave(node: NodeId, at: WallTime) -> Change {
     set_attribute(uuid(node), "shutdown".into(), NewValue::Set(at.0.to_string().into()))
 }
 
+/// Whether a change is [`wants_to_leave`] of this node.
+pub fn is_wish_to_leave(change: &Change, node: NodeId) -> bool {
+    matches!(change, Change::SetAttribute(asked) if asked.name == "shutdown" && asked.node == uuid(node))
+}
+
 /// Whether the log holds that a node shall leave, whoever asked.
 pub fn is_asked_to_leave(cib: &Cib, node: NodeId) -> bool {
     let id = uuid(node);

@@ -78,6 +78,7 @@ impl<S: LogStore> Node<S> {
             }
             // Nobody can let it go; the others find out when they are back.
             self.departing.get_or_insert(Departing { since: now.moment, gone: false });
+            self.answer_who_has_it_leave();
         }
         self.propose_all(now, entries);
     }

@@ -160,8 +160,20 @@ impl<S: LogStore> Node<S> {
         }
     }
 
+    /// This node goes without the log, or may: who has asked for that waits for no entry.
+    pub(super) fn answer_who_has_it_leave(&mut self) {
+        let me = self.config.me;
+        let is_it = |entry: &Entry, _| matches!(entry, Entry::Change(change) if crate::book::is_wish_to_leave(change, me));
+        for request in self.proposals.give_up(is_it) {
+            self.tell(request, Answer::Done(self.state.cib.header.version));
+        }
+    }
+
     /// From now on this node acts alone: who has asked a moment ago is not to wait longer than who asks now.
     pub(super) fn refuse_what_ends_with_this_boot(&mut self) {
+        if self.leaving && self.minority.is_alone() {
+            self.answer_who_has_it_leave();
+        }
         for request in self.proposals.give_up(|entry, _| entry.is_of_this_boot()) {
             self.refuse(request, NOT_WRITTEN_ALONE.into());
         }
