@@ -90,8 +90,11 @@ fn hosts_are_rebooted_upgraded_stopped_and_lose_their_power() {
     }
     let lab = Lab::up_with(3, Init::Systemd).expect("a lab");
     let package = package(lab.dir());
+    let began = Instant::now();
     found(&lab, &package);
     let probe = lab.probe(format!("{VIP}:{NAME_PORT}").parse().expect("address")).expect("probe");
+    let size = lab.hosts()[0].sh("stat -c %s /usr/lib/rota/rotad").expect("the daemon");
+    println!("from nothing to the address: {:?}; rotad has {} bytes", began.elapsed(), size.trim());
     let holder = || {
         let name = probe.steady(Duration::from_secs(20)).expect("the address answers");
         lab.host(&name).expect("its host")

@@ -131,6 +131,23 @@ fn links_are_added_removed_and_readdressed_and_nobody_notices() {
         Ok(!table.contains("Link 1") && !table.contains("down") && !table.contains('?'))
     })
     .unwrap();
+    // The network that was given up takes the place of the first one, and that one its place.
+    let ring1: String = (1..=3).map(|n| format!(" node{n}=10.10.1.{}", 10 + n)).collect();
+    rota(first, &format!("cluster link update 0{ring1}")).unwrap();
+    rota(second, "cluster link remove 2").unwrap();
+    let ring0 = ring1.replace("10.10.1.", "10.10.0.");
+    rota(third, &format!("cluster link add{ring0}")).unwrap();
+    wait_until("the links have changed places", Duration::from_secs(5), || {
+        let table = rota(first, "cluster link")?;
+        Ok(table.contains("Link 1") && !table.contains("down") && !table.contains('?'))
+    })
+    .unwrap();
+    lab.cut(first, Link::Ring1).unwrap();
+    rota(first, "cluster keys rotate").unwrap();
+    lab.heal().unwrap();
+    std::thread::sleep(Duration::from_secs(2));
+    assert_eq!(cluster.view(first).unwrap(), view, "the membership changed");
+
     // The new addresses outlive the daemon.
     cluster.replace_daemon(second).unwrap();
     std::thread::sleep(Duration::from_secs(2));
@@ -142,5 +159,5 @@ fn links_are_added_removed_and_readdressed_and_nobody_notices() {
     let outage = probe.outage_since(from);
     assert!(outage < GAP_MAX, "{outage:?}");
     probe.only(&holder, from).unwrap();
-    println!("view {view} -> {}", cluster.view(first).unwrap());
+    println!("the longest gap is {outage:?}");
 }

@@ -1,8 +1,13 @@
 //! One seed from its beginning to its end.
 
+use std::time::Duration;
+
+use rota_node::Ask;
+
 use crate::bugs::Bug;
 use crate::chaos::Profile;
 use crate::checks::Violation;
+use crate::client::Step;
 use crate::clock::{SECOND, Time};
 use crate::setup::Setup;
 use crate::world::{World, seconds};
@@ -33,6 +38,8 @@ pub struct Plan {
     pub setup: Option<Setup>,
     /// The moment at which it is left as it is, to be looked at.
     pub until: Option<Time>,
+    /// The detection time that the cluster is given before the faults begin.
+    pub lost_after: Option<Duration>,
 }
 
 impl Plan {
@@ -44,7 +51,8 @@ impl Plan {
 
     /// The plain run of a seed.
     pub fn of(seed: u64, minutes: u64) -> Self {
-        Self { seed, minutes, verbose: false, bug: None, profile: None, setup: None, until: None }
+        let (bug, profile, setup, until, lost_after) = (None, None, None, None, None);
+        Self { seed, minutes, verbose: false, bug, profile, setup, until, lost_after }
     }
 }
 
@@ -83,6 +91,10 @@ pub fn run(plan: &Plan) -> Outcome {
         world.violated("the cluster was not founded in time");
     } else if let Some(what) = world.unrest(0) {
         world.violated(format!("no peace after founding: {what}"));
+    }
+    if plan.lost_after.is_some() {
+        world.ask(0, Step::Change, Ask::LostAfter(plan.lost_after));
+        world.run_for(SECOND);
     }
     let end = plan.minutes * 60 * SECOND;
     world.unleash();

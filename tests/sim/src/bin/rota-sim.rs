@@ -52,6 +52,9 @@ struct Args {
     /// Their devices give so many seconds at most, whatever they are asked for.
     #[arg(long, requires = "watchdog")]
     watchdog_has: Option<u32>,
+    /// A node counts as lost after so many milliseconds.
+    #[arg(long)]
+    lost_after: Option<u64>,
     /// Administrators take back half of what they ask to be fenced.
     #[arg(long)]
     regrets: bool,
@@ -104,6 +107,7 @@ fn plan(args: &Args, seed: u64) -> Plan {
         setup,
         profile,
         until,
+        lost_after: args.lost_after.map(std::time::Duration::from_millis),
         ..Plan::of(seed, args.minutes)
     }
 }
