@@ -1,7 +1,7 @@
 //! Whom the others may well lose: who does not work, and who is outside of the largest group that
 //! hears itself. Whoever is within it has no reason to be shot for what happens to the others.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::clock::{SECOND, Time};
 use crate::world::World;
@@ -54,17 +54,24 @@ impl World {
         let inside: Vec<usize> = (0..self.hosts.len()).filter(|host| works(*host)).collect();
         let set_of = |is_in: &dyn Fn(usize) -> bool| {
             let ranks = inside.iter().enumerate().filter(|(_, host)| is_in(**host));
-            ranks.fold(0_u32, |set, (rank, _)| set | 1 << rank)
+            ranks.fold(0_u64, |set, (rank, _)| set | 1 << rank)
         };
-        let deaf: Vec<u32> =
-            (inside.iter()).map(|a| set_of(&|b| b != *a && !hear(*a, b))).collect();
+        // Those who are deaf to the same hosts are in a largest group all together or not at all: of 64 hosts
+        // not every choice can be tried.
+        let mut alike: BTreeMap<u64, u64> = BTreeMap::new();
+        for (rank, a) in inside.iter().enumerate() {
+            let deaf = set_of(&|b| b != *a && !(hear(*a, b) && hear(b, *a)));
+            *alike.entry(deaf).or_default() |= 1 << rank;
+        }
         let voters = self.voters();
         let votes = set_of(&|host| voters.contains(&host));
         let (mut largest, mut always) = ((0, 0), 0);
-        for group in 1_u32..1 << inside.len() {
+        for choice in 1_u128..1 << alike.len() {
+            let chosen = alike.iter().enumerate().filter(|(kind, _)| choice & 1 << kind != 0);
+            let (deaf, group) =
+                chosen.fold((0_u64, 0_u64), |all, (_, one)| (all.0 | one.0, all.1 | one.1));
             let size = ((group & votes).count_ones(), group.count_ones());
-            let mut members = (0..inside.len()).filter(|rank| group & 1 << rank != 0);
-            if size < largest || members.any(|rank| deaf[rank] & group != 0) {
+            if size < largest || deaf & group != 0 {
                 continue;
             }
             always = if size > largest { group } else { always & group };
