@@ -477,3 +477,17 @@ fn a_cluster_is_not_founded_on_an_address_of_another_host() {
     let said = String::from_utf8_lossy(&done.stderr);
     assert!(!done.status.success() && said.contains("no such address"), "{said}");
 }
+
+/// `ssh -t HOST rota cluster start` had the host fenced.
+#[test]
+fn a_daemon_outlives_the_terminal_in_which_it_was_started() {
+    let Some(hosts) = Hosts::new() else { return };
+    let link = hosts.ports[0];
+    hosts.good("n1", &format!("cluster init --node n1 --link 127.0.0.1:{link} --no-start"));
+    let start = format!("{} n1 rota cluster start", hosts.path("rsh").display());
+    let terminal = Command::new("script").args(["-qec", &start, "/dev/null"]).output().unwrap();
+    assert!(terminal.status.success(), "{terminal:?}");
+    let daemons = hosts.daemons("n1", "--config");
+    hosts.until("n1", "status", |said| said.contains("has quorum"));
+    assert!(daemons.len() >= 2 && daemons.iter().all(|pid| kill(*pid, None).is_ok()));
+}

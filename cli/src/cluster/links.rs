@@ -14,7 +14,7 @@ use crate::error::Error;
 
 /// Why there are neither priorities nor modes.
 pub(super) const NO_OPTIONS: &str = "links have no options here, and no priorities: heartbeats go over all of them, \
-                                     sealed, and all else over the one with the lowest number until another one loses \
+                                     sealed, and all else over one that works, until another one loses clearly \
                                      less. To keep the cluster off a network: rota cluster link remove LINK";
 
 /// `rota cluster link add NODE=ADDRESS…`
