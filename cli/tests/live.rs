@@ -6,6 +6,8 @@
 mod access;
 #[path = "live/ailing.rs"]
 mod ailing;
+#[path = "live/backup.rs"]
+mod backup;
 #[path = "live/import.rs"]
 mod import;
 #[path = "live/mistakes.rs"]

@@ -15,6 +15,8 @@ use standing::is_being_fenced;
 mod deaf;
 mod patience;
 mod standing;
+#[cfg(test)]
+mod tests;
 
 /// What this life knows of a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,6 +45,8 @@ pub struct Neighbours {
     talking: BTreeMap<NodeId, Incarnation>,
     /// Since when each peer is heard.
     heard_since: BTreeMap<NodeId, Moment>,
+    /// Peers that are not lost yet and whose heartbeats do not arrive.
+    quiet: BTreeSet<NodeId>,
     /// When a peer that was lost was heard again in the same life, the first of several.
     returned: Option<Moment>,
     /// When a peer was lost last, and when the last one of them all was: it is us who were deaf then.
@@ -66,6 +70,7 @@ impl Neighbours {
             standing: BTreeMap::new(),
             talking: BTreeMap::new(),
             heard_since: BTreeMap::new(),
+            quiet: BTreeSet::new(),
             returned: None,
             lost_one: None,
             was_deaf: None,
@@ -110,6 +115,7 @@ impl Neighbours {
                 self.standing.insert(*peer, Standing::Absent);
             }
             Report::StillTalking(talking) => self.talking = talking.clone(),
+            Report::Quiet(quiet) => self.quiet = quiet.clone(),
             Report::HearingChanged(hearing) => self.hearing = hearing.clone(),
             Report::LinkChanged { .. }
             | Report::BestLinkChanged { .. }
@@ -128,6 +134,16 @@ impl Neighbours {
         matches!(self.standing.get(&peer), Some(Standing::Heard(_)))
     }
 
+    /// Whether the peer has fallen silent and is not lost yet, since the detection time is long. It may be off.
+    pub fn is_quiet(&self, peer: NodeId) -> bool {
+        self.quiet.contains(&peer)
+    }
+
+    /// Whether the peer counts as heard, and its heartbeats do arrive.
+    pub fn talks(&self, peer: NodeId) -> bool {
+        self.hears(peer) && !self.is_quiet(peer)
+    }
+
     /// Whether the peer has said goodbye in this boot.
     pub fn has_left(&self, peer: NodeId, life: Incarnation) -> bool {
         matches!(self.standing.get(&peer), Some(Standing::Left(left)) if left.boot == life.boot)
@@ -136,7 +152,7 @@ impl Neighbours {
     /// Members of the present view that are not heard.
     pub fn silent(&self, state: &ClusterState) -> BTreeSet<NodeId> {
         let others = state.view.members.keys().filter(|id| **id != self.me);
-        others.copied().filter(|id| !self.hears(*id)).collect()
+        others.copied().filter(|id| !self.talks(*id)).collect()
     }
 
     /// Which life of the peer is heard now.
@@ -164,14 +180,16 @@ impl Neighbours {
     }
 
     /// Peers that are not off, whatever a device says: also those whose main loop stands still, or that were lost
-    /// a moment ago and are watched.
+    /// a moment ago and are watched. Not those that are merely waited for: a device that shows them off is right.
     pub fn audible(&self) -> impl Iterator<Item = (NodeId, Incarnation)> + '_ {
-        self.lives().chain(self.talking.iter().map(|(peer, life)| (*peer, *life)))
+        let lives = self.lives().filter(|(peer, _)| !self.is_quiet(*peer));
+        lives.chain(self.talking.iter().map(|(peer, life)| (*peer, *life)))
     }
 
     /// Which life of the peer is heard, be it trusted or not.
     pub fn audible_life_of(&self, peer: NodeId) -> Option<Incarnation> {
-        self.life_of(peer).or_else(|| self.talking.get(&peer).copied())
+        let heard = self.life_of(peer).filter(|_| !self.is_quiet(peer));
+        heard.or_else(|| self.talking.get(&peer).copied())
     }
 
     /// Whether no heartbeat of this peer arrives any more, here and at a majority.
@@ -290,6 +308,3 @@ impl Neighbours {
         Some(Next::Propose(state.view.next(group.members, &goodbyes)))
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -71,6 +71,10 @@ impl<S: LogStore> Node<S> {
                 Some(why) => return self.refuse(request, why),
                 None => Entry::LinksWanted(wish),
             },
+            Ask::LostAfter(time) => match self.state.why_no_timing() {
+                Some(why) => return self.refuse(request, why),
+                None => Entry::LostAfter(time),
+            },
             Ask::Remove { node, keys } => match self.removal(&node) {
                 // It may follow the log until it is removed: it must not read the new keys there.
                 Ok(node) => {
@@ -79,18 +83,7 @@ impl<S: LogStore> Node<S> {
                 }
                 Err(why) => return self.refuse(request, why),
             },
-            Ask::WaitIdle => {
-                if self.waiting_for_idle.len() >= CLIENTS_MAX {
-                    // The one that has waited longest is the one that has probably gone.
-                    let oldest = self.waiting_for_idle.remove(0);
-                    self.refuse(oldest, "too many wait for the cluster to be idle".into());
-                }
-                self.waiting_for_idle.push(request);
-                if let Some(leader) = self.replica.leader() {
-                    self.ask_for_idle(request, leader);
-                }
-                return;
-            }
+            Ask::WaitIdle => return self.wait_for_idle(request),
             Ask::Leave => {
                 self.leaving = true;
                 // It stops all that runs here, and goes: there is nobody to be told.
@@ -102,6 +95,18 @@ impl<S: LogStore> Node<S> {
             }
         };
         self.submit_of_client(now, request, entry);
+    }
+
+    fn wait_for_idle(&mut self, request: RequestId) {
+        if self.waiting_for_idle.len() >= CLIENTS_MAX {
+            // The one that has waited longest is the one that has probably gone.
+            let oldest = self.waiting_for_idle.remove(0);
+            self.refuse(oldest, "too many wait for the cluster to be idle".into());
+        }
+        self.waiting_for_idle.push(request);
+        if let Some(leader) = self.replica.leader() {
+            self.ask_for_idle(request, leader);
+        }
     }
 
     fn why_nobody_is_let_in(&self) -> Option<Text> {
@@ -155,8 +160,20 @@ impl<S: LogStore> Node<S> {
         }
     }
 
+    /// This node goes without the log, or may: who has asked for that waits for no entry.
+    pub(super) fn answer_who_has_it_leave(&mut self) {
+        let me = self.config.me;
+        let is_it = |entry: &Entry, _| matches!(entry, Entry::Change(change) if crate::book::is_wish_to_leave(change, me));
+        for request in self.proposals.give_up(is_it) {
+            self.tell(request, Answer::Done(self.state.cib.header.version));
+        }
+    }
+
     /// From now on this node acts alone: who has asked a moment ago is not to wait longer than who asks now.
     pub(super) fn refuse_what_ends_with_this_boot(&mut self) {
+        if self.leaving && self.minority.is_alone() {
+            self.answer_who_has_it_leave();
+        }
         for request in self.proposals.give_up(|entry, _| entry.is_of_this_boot()) {
             self.refuse(request, NOT_WRITTEN_ALONE.into());
         }
