@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::act::actions::{Actions, Aid, Extra, Outdated, Verb, blank, edge};
+use crate::act::actions::{Actions, Aid, Edge, Extra, Outdated, Verb, blank, edge};
 use crate::assign::Assignment;
 use crate::model::{Nid, Rid};
 
@@ -126,19 +126,25 @@ pub(crate) fn decide(acts: &mut Actions) {
 /// A migration begins when everything is done that its start or its stop would wait for;
 /// of another migration, when that has arrived.
 fn waits_like_its_ends(acts: &mut Actions, real: &[Migration]) {
-    let edges = acts.edges.clone();
-    for &(push, from, start, stop) in real {
-        for e in edges.iter().filter(|e| e.then == start || e.then == stop) {
-            let (rid, waits) = (acts.acts[e.first].rid, acts.acts[push].rid);
-            // What it is part of begins to stop and to start with it, not before it.
-            let whole = acts.acts[e.first].members.contains(&e.then);
-            if rid == waits || (whole && acts.acts[e.first].verb == Verb::Stop) {
-                continue;
-            }
-            let arrived = real.iter().find(|m| m.2 == e.first).map_or(e.first, |m| m.1);
-            if arrived != from && !e.kind.has(edge::TOGETHER | edge::SERIAL) {
-                acts.order(arrived, push, edge::ORDER);
-            }
+    let arrivals: BTreeMap<Aid, Aid> =
+        real.iter().map(|&(_, from, start, _)| (start, from)).collect();
+    let ends: BTreeMap<Aid, (Aid, Aid)> = real
+        .iter()
+        .flat_map(|&(push, from, start, stop)| [start, stop].map(|end| (end, (push, from))))
+        .collect();
+    let edges: Vec<Edge> =
+        acts.edges.iter().filter(|e| ends.contains_key(&e.then)).copied().collect();
+    for e in edges {
+        let (push, from) = ends[&e.then];
+        let (rid, waits) = (acts.acts[e.first].rid, acts.acts[push].rid);
+        // What it is part of begins to stop and to start with it, not before it.
+        let whole = acts.acts[e.first].members.contains(&e.then);
+        if rid == waits || (whole && acts.acts[e.first].verb == Verb::Stop) {
+            continue;
+        }
+        let arrived = arrivals.get(&e.first).copied().unwrap_or(e.first);
+        if arrived != from && !e.kind.has(edge::TOGETHER | edge::SERIAL) {
+            acts.order(arrived, push, edge::ORDER);
         }
     }
 }
@@ -190,7 +196,8 @@ type Migration = (Aid, Aid, Aid, Aid);
 /// What must not be under way at the same time as another start waits for that, or for its arrival
 /// if it is a migration, too.
 fn serialized(acts: &mut Actions, real: &[Migration]) {
-    let of_start = |aid: Aid| real.iter().find(|m| m.2 == aid);
+    let starts: BTreeMap<Aid, &Migration> = real.iter().map(|m| (m.2, m)).collect();
+    let of_start = |aid: Aid| starts.get(&aid);
     let mut pairs = Vec::new();
     for e in acts.edges.iter().filter(|e| e.kind.has(edge::SERIAL)) {
         let Some(then) = of_start(e.then) else { continue };
@@ -207,19 +214,14 @@ fn serialized(acts: &mut Actions, real: &[Migration]) {
 /// What is migrated runs on while that on which it builds is stopped and started, if the order
 /// is not mandatory: the stop that ends the migration is not the one that was meant.
 fn stays_up(acts: &mut Actions, real: &[Migration]) {
-    for &(_, _, start, stop) in real {
-        let builds_on: Vec<Option<Rid>> = acts
-            .edges
-            .iter()
-            .filter(|e| e.then == start && e.kind.has(edge::USER))
-            .map(|e| acts.acts[e.first].rid)
-            .collect();
-        let Actions { acts: all, edges, .. } = acts;
-        for e in edges.iter_mut().filter(|e| e.first == stop && e.kind == edge::ORDER | edge::USER)
-        {
-            if builds_on.contains(&all[e.then].rid) {
-                e.kind |= edge::VOID;
-            }
+    let stops: BTreeMap<Aid, Aid> = real.iter().map(|&(_, _, start, stop)| (start, stop)).collect();
+    let Actions { acts: all, edges, .. } = acts;
+    let users = edges.iter().filter(|e| e.kind.has(edge::USER));
+    let builds_on: BTreeSet<(Aid, Option<Rid>)> =
+        users.filter_map(|e| Some((*stops.get(&e.then)?, all[e.first].rid))).collect();
+    for e in edges.iter_mut().filter(|e| e.kind == edge::ORDER | edge::USER) {
+        if builds_on.contains(&(e.first, all[e.then].rid)) {
+            e.kind |= edge::VOID;
         }
     }
 }

@@ -84,7 +84,11 @@ fn records_of<'w>(
     name: &'w str,
     interval: u32,
 ) -> impl Iterator<Item = &'w OperationRecord> {
-    let histories = world.records.iter().filter(move |(r, n, _)| *r == rid && *n == nid);
+    let histories = world.rscs[rid]
+        .records
+        .iter()
+        .map(|&at| &world.records[at])
+        .filter(move |(_, n, _)| *n == nid);
     let records = histories.flat_map(|(_, _, history)| &history.operations);
     records.filter(move |record| record.operation == name && record.interval_ms == interval)
 }

@@ -180,6 +180,8 @@ fn one(
     if !world.choice[instance].is_provisional() {
         return None;
     }
+    let stuck = stuck_places(world, owner, instance);
+    let is_taken = |nid: Nid| stuck.iter().filter(|&&n| n == nid).count() >= node_max.max(1);
     for nid in world.nodes.ids() {
         if !world.choice[instance].allowed[nid].present {
             continue;
@@ -191,7 +193,7 @@ fn one(
             true => world.choice[owner].allowed[nid].effective() >= 0,
             false => available(world, owner, nid),
         };
-        if !open || count >= node_max || is_taken(world, owner, instance, nid, node_max) {
+        if !open || count >= node_max || is_taken(nid) {
             close(world, instance, nid);
         }
     }
@@ -203,18 +205,24 @@ fn one(
     chosen
 }
 
-/// Whether instances that are blocked where they failed take up the whole of a node: whoever started
-/// another one there would touch what waits for an administrator. (`crm_simulate` starts it.)
-fn is_taken(world: &Assignment<'_>, owner: Rid, instance: Rid, nid: Nid, node_max: usize) -> bool {
-    let is_stuck = |&&other: &&Rid| {
-        other != instance
-            && world.rscs[other].anonymous
-            && world.leaves(other).iter().any(|&leaf| {
-                let rsc = &world.rscs[leaf];
-                rsc.is_blocked() && rsc.has_failed() && rsc.running_on.contains(&nid)
-            })
-    };
-    world.rscs[owner].children.iter().filter(is_stuck).count() >= node_max.max(1)
+/// The places that other instances take up which are blocked where they failed: whoever started another
+/// one there would touch what waits for an administrator. (`crm_simulate` starts it.)
+fn stuck_places(world: &Assignment<'_>, owner: Rid, instance: Rid) -> Vec<Nid> {
+    let mut all = Vec::new();
+    for &other in &world.rscs[owner].children {
+        if other == instance || !world.rscs[other].anonymous {
+            continue;
+        }
+        let parts = std::iter::once(&other).chain(&world.rscs[other].children);
+        let stuck = parts
+            .map(|&part| &world.rscs[part])
+            .filter(|r| r.is_primitive() && r.is_blocked() && r.has_failed());
+        let mut places: Vec<Nid> = stuck.flat_map(|r| r.running_on.iter().copied()).collect();
+        places.sort_unstable();
+        places.dedup();
+        all.extend(places);
+    }
+    all
 }
 
 fn close(world: &mut Assignment<'_>, rid: Rid, nid: Nid) {

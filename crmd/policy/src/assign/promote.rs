@@ -63,13 +63,13 @@ fn applies(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     if rsc.anonymous
         && let Some(owner) = world.instance_owner(rid)
     {
-        let alike: Vec<Rid> = world
-            .leaves(owner)
-            .into_iter()
-            .filter(|&l| world.rscs[l].conf_id == rsc.conf_id)
-            .collect();
-        let active = alike.iter().any(|&l| world.rscs[l].running_on.contains(&nid));
-        if !active && alike.iter().any(|&l| world.rscs[l].known_on.contains(&nid)) {
+        let is_alike = |&other: &Rid| {
+            world.rscs[other].conf_id == rsc.conf_id && world.instance_owner(other) == Some(owner)
+        };
+        let known = world.known_by_name.get(&(owner, rsc.conf_id.clone()));
+        if known.is_some_and(|nodes| nodes.contains(&nid))
+            && !world.nodes[nid].running.iter().any(is_alike)
+        {
             return true;
         }
     }

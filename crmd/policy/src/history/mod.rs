@@ -155,6 +155,7 @@ fn node_history<'a>(world: &mut World<'a>, nid: Nid, state: &'a NodeState) {
         }
         let rid = locate(world, nid, history);
         let active = resource_history(world, nid, rid, history, &failcounts);
+        world.rscs[rid].records.push(world.records.len());
         world.records.push((rid, nid, history));
         // Instances answer to the name under which their node knows them.
         if world.rscs[rid].anonymous && (!history.id.contains(':') || active) {

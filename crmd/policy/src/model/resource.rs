@@ -132,6 +132,8 @@ pub(crate) struct Rsc {
     pub held_on: Vec<Nid>,
     /// Nodes whose state of it is known.
     pub known_on: Vec<Nid>,
+    /// Where its histories stand in `World::records`, so that nobody goes through all of those.
+    pub records: Vec<usize>,
     /// Nodes that it has migrated away from, and on which it has yet to be stopped.
     pub dangling: Vec<Nid>,
     /// Where a migration that is half done came from.

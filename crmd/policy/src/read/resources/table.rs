@@ -75,6 +75,7 @@ pub(crate) fn add(world: &mut World<'_>, new: New<'_>, instance: Instance) -> Ri
         held_on: Vec::new(),
         promotion_failed: false,
         known_on: Vec::new(),
+        records: Vec::new(),
         dangling: Vec::new(),
         migration_source: None,
         migration_target: None,
