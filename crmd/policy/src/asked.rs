@@ -37,7 +37,7 @@ pub struct Options {
     pub returning: BTreeSet<(Text, NodeName)>,
     /// Whether all resources are left alone where fencing is on and nothing could fence, as Pacemaker
     /// does it. (It makes people switch fencing off. Here they start; nothing is recovered from a
-    /// lost node.)
+    /// lost node, and nothing stopped because of it.)
     pub needs_device: bool,
     /// What hours, weekdays and dates without a zone mean in rules: the system's zone.
     pub zone: Zone,

@@ -137,3 +137,9 @@ fn collect(
         spare: spares == Spares::Wanted,
     });
 }
+
+/// Whether fencing is on, and there is neither a device nor a watchdog: services start, but nothing is
+/// recovered from a lost node until a person says that it is off.
+pub fn lacks_fencer(cib: &Cib, now: WallTime, zone: &Zone) -> bool {
+    crate::read::world(cib, now.0, zone).lacks_fencer()
+}

@@ -4,10 +4,12 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use rota_cib::Cib;
-use rota_cib::change::{Change, NodeUpdate, OperationFilter, apply};
+use rota_cib::change::{
+    AttributeChange, AttributeKind, Change, Lifetime, NewValue, NodeUpdate, OperationFilter, apply,
+};
 use rota_ids::WallTime;
 use rota_policy::{Options, Plan, fences, plan, simulate};
-use rota_transition::{Graph, Task};
+use rota_transition::{FenceAction, Graph, Task};
 
 use crate::generate::NOW;
 
@@ -125,7 +127,7 @@ fn steps(text: &str) -> Result<Outcome, Problem> {
 }
 
 /// What the daemons do beyond what a simulation shows: cancelled operations and forgotten
-/// failures leave the history, a node that was told to leave is gone.
+/// failures leave the history, a node that was let in says so, one that was told to leave is gone.
 fn settle(cib: &mut Cib, graph: &Graph, now: WallTime) {
     for action in &graph.actions {
         let id = action.node.as_ref().and_then(|name| {
@@ -149,6 +151,14 @@ fn settle(cib: &mut Cib, graph: &Graph, now: WallTime) {
                 let (operation, interval_ms) = (operation.clone(), Some(*interval));
                 forget(resource, OperationFilter::FailuresOf { operation, interval_ms })
             }
+            Task::Fence { action: FenceAction::On, .. } => Change::SetAttribute(AttributeChange {
+                node: id.clone(),
+                name: "#node-unfenced".into(),
+                value: NewValue::Set(now.0.to_string().into()),
+                lifetime: Lifetime::UntilReboot,
+                kind: AttributeKind::Plain,
+                set: None,
+            }),
             Task::Shutdown => Change::NodeState(NodeUpdate {
                 id: id.clone(),
                 in_ccm: Some("false".into()),

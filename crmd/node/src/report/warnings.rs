@@ -25,7 +25,8 @@ pub(super) fn warnings(report: &StatusReport) -> Vec<Text> {
     } else if !devices {
         warnings.push(
             "fencing is on, but there is no fence device: nothing can be recovered from a lost \
-             node. Create one for each node with 'rota stonith create'"
+             node. Create one for each node with 'rota stonith create', or use watchdogs: 'rota \
+             property set stonith-watchdog-timeout=30s'"
                 .into(),
         );
     }

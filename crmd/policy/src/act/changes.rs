@@ -20,7 +20,10 @@ fn one(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, history: 
     let rsc = &world.rscs[rid];
     // On a node that is left nothing is compared.
     let node = &world.nodes[nid];
-    let maintained = rsc.maintenance || node.maintenance;
+    // What is on a node in maintenance is in people's hands wherever else it runs.
+    let maintained = rsc.maintenance
+        || node.maintenance
+        || rsc.running_on.iter().any(|&n| world.nodes[n].maintenance);
     let kept = node.maintenance && world.presence[nid].is_sound() && !node.pending;
     let in_use = world.can_run(nid) || kept;
     if !in_use {
@@ -44,7 +47,9 @@ fn one(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, history: 
         if rsc.running_on.contains(&nid) {
             crate::act::create::act(world, acts, rid, Verb::Stop, Some(nid), false);
             acts.compared.replaced.insert(rid);
-            forget_failures(world, acts, rid, nid);
+            if goes_on(world, rid) {
+                forget_failures(world, acts, rid, nid);
+            }
         }
         return;
     }
@@ -167,7 +172,8 @@ fn definition(
         return;
     }
     // With what parameters a failed attempt was made nobody knows where it is not on record.
-    if op.digest.is_some() || op.op_status == 0 {
+    let (is_known, went_well) = (op.digest.is_some(), op.op_status == 0);
+    if (is_known && went_well) || ((is_known || went_well) && goes_on(world, rid)) {
         forget_failures(world, acts, rid, nid);
     }
     let_in_again(world, acts, rid, nid, "Device parameters changed");
@@ -177,10 +183,10 @@ fn definition(
         acts.compared.outdated.insert(rid, Outdated::Reload(runs_with));
         return;
     }
+    acts.compared.outdated.insert(rid, Outdated::Restart);
     let Some(place) = world.choice[rid].assigned else { return };
     let aid = crate::act::create::act(world, acts, rid, Verb::Start, Some(place), false);
     acts.acts[aid].optional = false;
-    acts.compared.outdated.insert(rid, Outdated::Restart);
     if !acts.acts[aid].why_blocked {
         acts.acts[aid].reason = Some("resource definition change".into());
     }
@@ -195,13 +201,17 @@ fn let_in_again(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, 
     }
 }
 
+/// Whether a resource is to run somewhere.
+fn goes_on(world: &Assignment<'_>, rid: Rid) -> bool {
+    world.choice[rid].assigned.is_some() && world.choice[rid].is_to_run()
+}
+
 /// What failed with other parameters says nothing of the present ones.
 fn forget_failures(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid) {
-    let goes_on = world.choice[rid].assigned.is_some() && world.choice[rid].is_to_run();
     let counted = world.rscs[rid].fail_counts.iter().any(|(n, c)| *n == nid && c.count > 0);
     let known =
         world.chores.iter().chain(&acts.compared.chores).any(|chore| chore.clears(rid, nid));
-    if goes_on && counted && !known {
+    if counted && !known {
         let why = "resource parameters have changed";
         acts.compared.chores.push(Chore::ClearFailures { rid, nid, why });
     }

@@ -13,7 +13,10 @@ pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
                     continue;
                 }
                 // Of what is not managed the failures stand until people have seen them.
-                if !world.rscs[rid].is_managed() {
+                // An idle instance too many only holds the record for its clone.
+                let rsc = &world.rscs[rid];
+                let is_spare = rsc.orphan && rsc.parent.is_some() && rsc.running_on.is_empty();
+                if !rsc.is_managed() && !(is_spare && rsc.meta.managed && !rsc.maintenance) {
                     continue;
                 }
                 clear(world, acts, rid, nid, why);
@@ -72,7 +75,7 @@ fn removed(world: &Assignment<'_>, acts: &mut Actions) {
         let rsc = &world.rscs[rid];
         if !(rsc.orphan || rsc.meta.remove_after_stop)
             || !rsc.is_primitive()
-            || rsc.parent.is_some()
+            || (rsc.orphan && rsc.parent.is_some())
             || rsc.has_failed()
         {
             continue;
@@ -80,6 +83,18 @@ fn removed(world: &Assignment<'_>, acts: &mut Actions) {
         for stop in acts.all(rid, Verb::Stop) {
             let Some(nid) = acts.acts[stop].node else { continue };
             if acts.acts[stop].optional || !world.can_run(nid) || !rsc.is_managed() {
+                continue;
+            }
+            // Instances that are alike have one history on a node: the next one there needs it.
+            let alike = world
+                .instance_owner(rid)
+                .filter(|_| rsc.anonymous)
+                .map(|clone| world.leaves(clone));
+            if alike
+                .into_iter()
+                .flatten()
+                .any(|other| other != rid && world.choice[other].assigned == Some(nid))
+            {
                 continue;
             }
             let delete = simple(acts, rid, nid, Verb::Delete);

@@ -50,6 +50,7 @@ pub(crate) fn run(world: Assignment<'_>) -> (Assignment<'_>, Actions) {
     notify::settle(&world, &mut acts);
     migrate::decide(&mut acts);
     order::points(&mut acts);
+    fence::hold_back(&world, &mut acts);
     acts.name_the_nearest(&world);
     points::run(&world, &mut acts);
     (world, acts)

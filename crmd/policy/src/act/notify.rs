@@ -119,9 +119,16 @@ fn hears_on(world: &Assignment<'_>, nid: Nid) -> bool {
 pub(crate) fn fenced(world: &Assignment<'_>, acts: &mut Actions, instance: Rid, fence: Aid) {
     let owner = world.instance_owner(instance);
     let Some(clone) = owner.filter(|&o| world.rscs[o].is_clone()) else { return };
+    if !world.rscs[instance].is_managed() {
+        return;
+    }
     let name = &world.rscs[instance].history_id;
     // Each instance has its own, though those that are alike have one name.
-    let [gone, told] = ["post_notify_stop", "notified"].map(|what| {
+    let names = match world.rscs[instance].unique {
+        true => ["post_notify_stonith", "confirmed-post_notify_stonith"],
+        false => ["post_notify_stop", "notified"],
+    };
+    let [gone, told] = names.map(|what| {
         let name = format_smolstr!("{name}_{what}_0");
         acts.add(Act { name, pseudo: true, optional: false, ..blank(None, Verb::Point, None) })
     });

@@ -4,26 +4,20 @@
 //! A point that is left out hands on what it waited for, so that no order is lost with it.
 
 use rustc_hash::{FxHashMap, FxHashSet};
+use smol_str::format_smolstr;
 
-use crate::act::actions::{Act, Actions, Aid, Collect, Edge, Verb, edge};
+use crate::act::actions::{Act, Actions, Aid, Collect, Edge, Outdated, Verb, edge};
 use crate::act::notify::any_happens;
 use crate::assign::Assignment;
 use crate::model::{NoQuorum, Node, Requires, Rid};
 
 /// Adds and leaves out points, when all else is settled.
 pub(super) fn run(world: &Assignment<'_>, acts: &mut Actions) {
-    for (rid, rsc) in world.rscs.each() {
-        if rsc.is_group() && sets_out(world, acts, rid) {
-            for start in acts.all(rid, Verb::Start) {
-                acts.acts[start].always = true;
-                acts.acts[start].runnable = true;
-            }
-        }
-    }
+    groups(world, acts);
     some_go_on(world, acts);
+    some_are_down(world, acts);
     leave_out(acts, |_, act| {
-        // Peers that want to be told of its end are, whoever manages it.
-        let is_left_alone = |rid: Rid| !world.rscs[rid].is_managed() && !world.rscs[rid].notify;
+        let is_left_alone = |rid: Rid| !world.rscs[rid].is_managed();
         is_down(act) && act.collect == Collect::No && act.rid.is_some_and(is_left_alone)
     });
     leave_out(acts, |acts, act| stands_for_nothing(world, acts, act));
@@ -37,6 +31,68 @@ fn is_down(act: &Act) -> bool {
     matches!(act.verb, Verb::Stop | Verb::Demote)
 }
 
+fn is_all_left_alone(world: &Assignment<'_>, rid: Rid) -> bool {
+    world.leaves(rid).iter().all(|&leaf| !world.rscs[leaf].is_managed())
+}
+
+/// Groups set out, to start or to stop, also where none of their members will: when an order calls for it.
+fn groups(world: &Assignment<'_>, acts: &mut Actions) {
+    let (mut forced, mut held) = (FxHashSet::default(), FxHashSet::default());
+    for e in &acts.edges {
+        let (first, is_users) = (&acts.acts[e.first], e.kind.has(edge::USER));
+        let is_group = |act: &Act| act.rid.is_some_and(|rid| world.rscs[rid].is_group());
+        let is_clone = first.rid.is_some_and(|rid| world.rscs[rid].is_clone());
+        // A group that is to start nowhere has no node on which an instance could matter to it.
+        let is_beside =
+            is_clone && is_group(&acts.acts[e.then]) && acts.acts[e.then].verb == Verb::Start;
+        if is_users && e.kind.has(edge::FORCES) && acts.happens(e.first) && !is_beside {
+            forced.insert(e.then);
+        }
+        if !first.runnable && (e.kind.has(edge::TOGETHER) || (is_users && e.kind.has(edge::NEEDS)))
+        {
+            held.insert(e.then);
+        }
+    }
+    for rid in world.rscs.ids().filter(|&rid| world.rscs[rid].is_group()) {
+        let mut shown = acts.all(rid, Verb::Stop);
+        shown.retain(|stop| forced.contains(stop) && !acts.happens(*stop));
+        for start in acts.all(rid, Verb::Start) {
+            let points: Vec<Aid> = acts.acts[start].owners.iter().copied().chain([start]).collect();
+            let is_among = |set: &FxHashSet<Aid>| points.iter().any(|point| set.contains(point));
+            let is_up = is_all_left_alone(world, rid) && !world.rscs[rid].running_on.is_empty();
+            if !is_among(&held) && ((is_among(&forced) && !is_up) || sets_out(world, acts, rid)) {
+                let mirrors = points.iter().flat_map(|&point| &acts.acts[point].mirrored);
+                let is_before =
+                    |act: &Act| act.verb == Verb::Notice && act.name.contains("pre_notify");
+                shown.extend(mirrors.filter(|&&mirror| is_before(&acts.acts[mirror])));
+                shown.extend(points);
+            }
+        }
+        for point in shown {
+            acts.acts[point].always = true;
+            acts.acts[point].runnable = true;
+        }
+    }
+}
+
+/// An order after the stop or demotion of a clone with `clone-min` has its point, which nobody waits for.
+fn some_are_down(world: &Assignment<'_>, acts: &mut Actions) {
+    let has_min = |rid: Rid| world.rscs[rid].clone_conf().is_some_and(|conf| conf.min > 0);
+    for order in
+        world.constraints.orders.iter().filter(|order| !order.inverse && has_min(order.first))
+    {
+        let firsts = Verb::parse(order.first_action).map(|verb| acts.all(order.first, verb));
+        if firsts
+            .into_iter()
+            .flatten()
+            .any(|first| is_down(&acts.acts[first]) && acts.happens(first))
+        {
+            let point = acts.point(format_smolstr!("clone-one-or-more:{}", order.id), None);
+            acts.acts[point].optional = false;
+        }
+    }
+}
+
 /// Whether a group sets out to start although none of its members will.
 fn sets_out(world: &Assignment<'_>, acts: &Actions, group: Rid) -> bool {
     let wanted = acts.all(group, Verb::Start).iter().any(|&start| !acts.acts[start].optional);
@@ -47,14 +103,18 @@ fn sets_out(world: &Assignment<'_>, acts: &Actions, group: Rid) -> bool {
         let placed = wanted && world.choice[member].assigned.is_some() && rsc.is_managed();
         let stops = || acts.all(member, Verb::Stop).iter().any(|&stop| acts.happens(stop));
         (rsc.start_pending && stops())
+            || matches!(acts.compared.outdated.get(&member), Some(Outdated::Restart))
             || (placed && rsc.meta.requires == Requires::Unfencing)
             || (placed && stops_all && !rsc.running_on.is_empty())
     })
 }
 
-/// A clone of which any instance will do (`require-all=false`) is up again when some have stopped.
+/// A clone of which any instance will do (`require-all=false`, `clone-min`) is up again when some have stopped.
 fn some_go_on(world: &Assignment<'_>, acts: &mut Actions) {
-    let loose = world.constraints.orders.iter().filter(|order| !order.require_all);
+    let loose =
+        world.constraints.orders.iter().filter(|order| {
+            !order.require_all || (order.least > 0 && order.first_action == "start")
+        });
     for rid in loose.map(|order| order.first).filter(|&rid| world.rscs[rid].is_clone()) {
         if acts.all(rid, Verb::Stop).iter().any(|&stop| acts.happens(stop)) {
             for point in acts.all(rid, Verb::Start).into_iter().chain(acts.all(rid, Verb::Running))
@@ -69,21 +129,66 @@ fn some_go_on(world: &Assignment<'_>, acts: &mut Actions) {
 fn stands_for_nothing(world: &Assignment<'_>, acts: &Actions, act: &Act) -> bool {
     let whole = act.mirrors.map_or(act, |of| &acts.acts[of]);
     let mut members = whole.members.iter().map(|&member| &acts.acts[member]);
+    let is_idle = || !whole.members.iter().any(|&member| any_happens(acts, member));
+    let is_untouched = || whole.rid.is_some_and(|rid| is_all_left_alone(world, rid));
     match (whole.collect, act.verb) {
+        (Collect::No, _) => false,
+        (_, Verb::Promote | Verb::Promoted) if is_idle() => true,
+        (Collect::All, Verb::Start) => !whole.always && is_untouched(),
+        (Collect::All, Verb::Stop) => !whole.always && is_idle() && is_held_up(world, acts, whole),
+        (Collect::All, Verb::Stopped) => members.any(|member| member.fixed),
+        (Collect::All, Verb::Demoted) => is_demoted_in_part(world, acts, whole),
+        (Collect::Least(_), Verb::Demoted) if is_each_in_part(world, acts, whole) => true,
+        (Collect::Least(_), Verb::Start | Verb::Running) if is_untouched() => true,
         (Collect::Least(_), _) if is_down(whole) && !whole.always => {
             let is_left_alone =
                 |rid: Rid| world.leaves(rid).iter().any(|&l| !world.rscs[l].is_managed());
-            !whole.members.iter().any(|&member| any_happens(acts, member))
-                && whole.rid.is_some_and(is_left_alone)
+            is_idle() && whole.rid.is_some_and(is_left_alone)
         }
         (Collect::Least(_), Verb::Running) => {
             let is_done = |group: &Act| group.mirrored.iter().any(|&done| acts.acts[done].runnable);
             members.len() > 0
                 && members.all(|group| group.collect == Collect::All && !is_done(group))
         }
-        (Collect::All, Verb::Stopped) => members.any(|member| member.fixed),
-        (Collect::No | Collect::All | Collect::Least(_), _) => false,
+        (Collect::All | Collect::Least(_), _) => false,
     }
+}
+
+/// Whether the stop of a group is about members that must not be touched: all are such, or one keeps
+/// the others from making room for a member that is missing.
+fn is_held_up(world: &Assignment<'_>, acts: &Actions, stop: &Act) -> bool {
+    let members = || stop.members.iter().map(|&member| &acts.acts[member]);
+    let stays =
+        |member: &Act| member.rid.is_some_and(|rid| world.choice[rid].assigned == member.node);
+    let is_missing =
+        |&rid: &Rid| world.rscs[rid].running_on.is_empty() && world.choice[rid].assigned.is_some();
+    let has_gap = stop.rid.is_some_and(|group| world.rscs[group].children.iter().any(is_missing));
+    members().all(|member| member.fixed)
+        || (has_gap && members().any(|member| member.fixed) && members().all(stays))
+}
+
+/// Whether the demotion of a group is that of some members only. It is never said to be complete then, unless
+/// the others come last and stop.
+fn is_demoted_in_part(world: &Assignment<'_>, acts: &Actions, demote: &Act) -> bool {
+    let Some(group) = demote.rid.filter(|_| demote.collect == Collect::All) else { return false };
+    let is_demoted = |member: Rid| !acts.all(member, Verb::Demote).is_empty();
+    let stops = |member: Rid| acts.all(member, Verb::Stop).iter().any(|&stop| acts.happens(stop));
+    let mut others = world.rscs[group].children.iter().skip_while(|&&member| is_demoted(member));
+    others.any(|&member| is_demoted(member) || !stops(member))
+}
+
+/// The same for all instances of a clone that are demoted, if there are any, and no promotion in an
+/// `ordered` clone comes after them.
+fn is_each_in_part(world: &Assignment<'_>, acts: &Actions, demote: &Act) -> bool {
+    let mut demoted =
+        demote.members.iter().map(|&m| &acts.acts[m]).filter(|m| !m.optional).peekable();
+    let is_awaited = demote.rid.is_some_and(|clone| {
+        world.rscs[clone].clone_conf().is_some_and(|conf| conf.ordered)
+            && acts.all(clone, Verb::Promote).iter().any(|&promote| acts.happens(promote))
+    });
+    !is_awaited
+        && demoted.peek().is_some()
+        && demoted.all(|group| is_demoted_in_part(world, acts, group))
 }
 
 /// Whether a remote node is in maintenance, and its state does not say so yet.

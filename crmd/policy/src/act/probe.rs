@@ -226,7 +226,10 @@ pub(crate) fn order(world: &Assignment<'_>, acts: &mut Actions) {
             // What cannot be looked at because its node is fenced holds nothing up.
             // A node that is just joining can be looked at soon: starts wait for that.
             let joins = acts.acts[probe].node.is_some_and(|nid| world.nodes[nid].pending);
-            let looks = acts.acts[probe].runnable || joins;
+            // What is at work already is not given up for a look through a connection that may never stand.
+            let is_far = acts.acts[probe].node.is_some_and(|nid| world.coming.contains(&nid));
+            let is_at_work = !world.rscs[rid].running_on.is_empty();
+            let looks = (acts.acts[probe].runnable || joins) && !(is_far && is_at_work);
             let kind = |kind: edge::Effects| if looks { kind } else { edge::ORDER };
             before.extend(thens.iter().map(|&(then, k)| (probe, then, kind(k))));
         }

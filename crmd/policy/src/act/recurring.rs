@@ -13,7 +13,10 @@ use crate::model::{Nid, NoQuorum, OpConf, Requires, Rid};
 pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     let Some(prim) = world.rscs[rid].prim else { return };
     let rsc = &world.rscs[rid];
-    // What is blocked is left alone in every respect, also where it is not.
+    // What is blocked gets no new watches, also where it is not; one that it has goes on.
+    if rsc.is_blocked() && !rsc.maintenance {
+        world.prims[prim].ops.iter().for_each(|op| renew(world, acts, rid, op));
+    }
     if rsc.maintenance || rsc.is_blocked() {
         return;
     }
@@ -30,6 +33,7 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     if ops.is_empty() || rsc.orphan {
         return;
     }
+
     let next = world.choice[rid].next_role.unwrap_or(Role::Stopped);
     let chosen = world.choice[rid].assigned;
     if let Some(nid) = chosen
@@ -38,6 +42,7 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
         for op in ops.iter().filter(|op| op.enabled) {
             if op.role != Some(Role::Stopped) {
                 active(world, acts, rid, nid, op, next);
+                renew(world, acts, rid, op);
             } else if goes_on(world, rid, nid, &op.name, op.interval_ms) {
                 // What watches that it is not here ends before it is.
                 let aid = cancel(world, acts, rid, nid, &op.name, op.interval_ms);
@@ -114,7 +119,9 @@ fn active(
     let start_optional = left_alone || start.is_none_or(|s| acts.acts[s].optional);
     if !fits {
         // With a new start nothing is left of it.
-        if (known || lapsed(acts, rid, nid, name, interval)) && start_optional {
+        if (known || lapsed(acts, rid, nid, name, interval))
+            && (start_optional || start.is_some_and(|s| !acts.acts[s].runnable))
+        {
             let aid = cancel(world, acts, rid, nid, name, interval);
             for verb in [Verb::Promote, Verb::Demote] {
                 for then in acts.all(rid, verb) {
@@ -147,6 +154,39 @@ fn active(
         acts.order(start, aid, edge::FORCES | edge::NEEDS | edge::QUIET);
     }
     after_roles(world, acts, rid, aid, promoted);
+}
+
+/// A watch whose failure has expired is begun anew also where the resource is blocked or to move away, and before it
+/// does: that may have to wait, and until then nobody would know how it is. (As the recorded graphs have it.)
+fn renew(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, op: &OpConf<'_>) {
+    let rsc = &world.rscs[rid];
+    let (name, interval) = (&op.name, op.interval_ms);
+    for &nid in rsc
+        .running_on
+        .iter()
+        .filter(|&&nid| Some(nid) != world.choice[rid].assigned || rsc.is_blocked())
+    {
+        let has_expired =
+            |record: &OperationRecord| world.lapsed.contains(&(rid, nid, record.id.clone()));
+        if !lapsed(acts, rid, nid, name, interval)
+            || !records_of(world, rid, nid, name, interval).any(has_expired)
+        {
+            continue;
+        }
+        let mut act = blank(Some(rid), Verb::Monitor, Some(nid));
+        act.name = name.clone();
+        act.interval = interval;
+        act.optional = false;
+        let expected_rc = if rsc.role == Role::Promoted { 8 } else { 0 };
+        act.extra = Some(Box::new(Extra { expected_rc, ..Extra::default() }));
+        let aid = acts.add(act);
+        acts.of_node.entry(nid).or_default().push(aid);
+        for verb in [Verb::Demote, Verb::MigrateTo, Verb::Stop] {
+            if let Some(then) = acts.find(rid, verb, Some(nid)) {
+                acts.order(aid, then, edge::ORDER);
+            }
+        }
+    }
 }
 
 /// A watch begins when the resource has its role and its parameters.
@@ -192,7 +232,9 @@ fn inactive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, name: &Text, i
     for nid in world.nodes.ids() {
         let node = &world.nodes[nid];
         let here = world.choice[rid].assigned == Some(nid) && world.choice[rid].is_to_run();
-        if here || !world.presence[nid].online || world.presence[nid].unclean || node.pending {
+        // What nobody may stop would be found there, and that taken for a failure.
+        let is_left = !world.rscs[rid].is_managed() && world.rscs[rid].running_on.contains(&nid);
+        if here || is_left || !world.presence[nid].is_sound() || node.pending {
             continue;
         }
         let known = recorded(world, rid, nid, name, interval);

@@ -88,9 +88,11 @@ pub(crate) fn order(world: &Assignment<'_>, acts: &mut Actions) {
 
 /// A guest's connection comes after what the guest lives in, and goes before it.
 fn with_container(world: &Assignment<'_>, acts: &mut Actions, connection: Rid, container: Rid) {
+    // Of a container that is blocked it is said that the connection must be with it.
+    let with = if world.rscs[container].is_blocked() { edge::TOGETHER } else { edge::ORDER };
     for start in starts_or_never(acts, container) {
         for then in acts.all(connection, Verb::Start) {
-            acts.order(start, then, edge::NEEDS | edge::FORCES);
+            acts.order(start, then, edge::NEEDS | edge::FORCES | with);
         }
     }
     pairwise(acts, connection, Verb::Stop, container, Verb::Stop, edge::WANTS);

@@ -77,11 +77,14 @@ pub(crate) fn show(world: &Assignment<'_>, state: &mut Assign, rid: Rid) {
     }
 }
 
-/// The connection to a replica on a remote node goes where that node's own connection is: no
+/// The connection to a replica on a remote or guest node goes where that node's own connection is: no
 /// other member can reach it.
 fn beside_host(world: &mut Assignment<'_>, remote: Rid, host: Nid) {
     let node = &world.nodes[host];
-    let (NodeSort::Remote, Some(connection)) = (node.sort, node.connection) else { return };
+    let (NodeSort::Remote | NodeSort::Guest, Some(connection)) = (node.sort, node.connection)
+    else {
+        return;
+    };
     let Some(at) = world.choice[connection].assigned else { return };
     for (nid, cand) in world.choice[remote].allowed.each_mut() {
         if nid != at && cand.present {

@@ -149,6 +149,10 @@ fn early(
             kept = true;
             break;
         }
+        // A group that has found no node at all has had its turn: what was put aside is for the next one.
+        if chosen.is_none() && world.rscs[instance].is_group() {
+            break;
+        }
         primitive::undo(world, state, instance);
         for (r, allowed) in &saved {
             world.choice[*r].allowed.clone_from(allowed);
@@ -249,7 +253,7 @@ struct Turn {
     wished: i32,
 }
 
-fn turn(world: &Assignment<'_>, rid: Rid, wishes: &Scores) -> Turn {
+fn turn(world: &Assignment<'_>, owner: Rid, rid: Rid, wishes: &Scores) -> Turn {
     let leaves = world.leaves(rid);
     let running = |&l: &Rid| world.rscs[l].running_on.iter().copied();
     let mut all: Vec<Nid> = leaves.iter().flat_map(running).collect();
@@ -258,10 +262,15 @@ fn turn(world: &Assignment<'_>, rid: Rid, wishes: &Scores) -> Turn {
     all.dedup();
     let state =
         |n: Nid| (super::usable(world, n), world.presence[n].online && !world.presence[n].shutdown);
+    // Where others' wishes make up for a dislike, an idle instance would take its place, plan after plan.
+    let may_stay = |n: Nid| {
+        let own = world.choice[rid].allowed[n].effective();
+        own >= 0 || (own > -INF && world.choice[owner].allowed[n].effective() >= INF)
+    };
     Turn {
         place,
         places: all.len(),
-        stays: place.is_none_or(|n| world.choice[rid].allowed[n].effective() >= 0),
+        stays: place.is_none_or(may_stay),
         node: place.map_or((false, false), state),
         failed: leaves.iter().any(|&l| world.rscs[l].has_failed()),
         wished: place.map_or(-INF, |n| wishes[n].effective()),
@@ -276,7 +285,7 @@ fn sort(world: &Assignment<'_>, state: &mut Assign, owner: Rid, list: &mut Vec<R
     use std::cmp::Ordering;
     let wishes = wishes(world, state, owner);
     let turns: rustc_hash::FxHashMap<Rid, Turn> =
-        list.iter().map(|&r| (r, turn(world, r, &wishes))).collect();
+        list.iter().map(|&r| (r, turn(world, owner, r, &wishes))).collect();
     let compare = |a: &Rid, b: &Rid| -> Ordering {
         let (x, y) = (&turns[a], &turns[b]);
         let number = || crate::read::nodes::by_name(&world.rscs[*a].id, &world.rscs[*b].id);
@@ -290,8 +299,8 @@ fn sort(world: &Assignment<'_>, state: &mut Assign, owner: Rid, list: &mut Vec<R
             return first;
         }
         // Where neither may stay nothing else matters.
-        let better =
-            || y.node.cmp(&x.node).then(x.failed.cmp(&y.failed)).then(y.wished.cmp(&x.wished));
+        let wished = if x.node.0 { y.wished.cmp(&x.wished) } else { Ordering::Equal };
+        let better = || y.node.cmp(&x.node).then(x.failed.cmp(&y.failed)).then(wished);
         first.then_with(|| if x.stays { better() } else { Ordering::Equal }).then_with(number)
     };
     // (This is no order in the strict sense: where nothing runs some of its questions are not asked.)

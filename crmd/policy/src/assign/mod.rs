@@ -54,18 +54,39 @@ pub(crate) fn run<'a>(facts: &'a Facts<'a>) -> (Assignment<'a>, Vec<String>) {
     }
 }
 
-/// Nothing is begun without quorum where that freezes (`no-quorum-policy=freeze`): who is unpromoted
-/// stays so.
+/// Nothing is begun without quorum where that freezes (`no-quorum-policy=freeze`): who is not promoted
+/// stays so, and who would have had to make way for it keeps its role.
 fn freeze(world: &mut Assignment<'_>) {
     if world.quorum || world.opts.no_quorum != NoQuorum::Freeze {
         return;
     }
-    for (rid, rsc) in world.facts.rscs.each() {
-        let next = &mut world.choice[rid].next_role;
-        if rsc.is_primitive() && rsc.role == Role::Unpromoted && *next == Some(Role::Promoted) {
-            *next = Some(Role::Unpromoted);
+    for (clone, _) in world.facts.rscs.each().filter(|(_, rsc)| rsc.is_clone()) {
+        let mut free = 0;
+        for rid in world.leaves(clone) {
+            let (rsc, next) = (&world.facts.rscs[rid], &mut world.choice[rid].next_role);
+            if matches!(rsc.role, Role::Unpromoted | Role::Stopped) && *next == Some(Role::Promoted)
+            {
+                *next = Some(Role::Unpromoted);
+                free += usize::from(rsc.parent == Some(clone));
+            }
+        }
+        let instances = world.ranked.get(&clone).cloned().unwrap_or_default();
+        let kept: Vec<Rid> =
+            instances.into_iter().filter(|&rid| makes_way(world, rid)).take(free).collect();
+        for rid in kept {
+            world.choice[rid].next_role = Some(Role::Promoted);
         }
     }
+}
+
+/// Whether an instance is to be demoted for no other reason than that another one is better.
+fn makes_way(world: &Assignment<'_>, rid: Rid) -> bool {
+    let (rsc, choice) = (&world.rscs[rid], &world.choice[rid]);
+    rsc.role == Role::Promoted
+        && !rsc.has_failed()
+        && choice.next_role == Some(Role::Unpromoted)
+        && choice.promotion.is_some_and(|score| score >= 0)
+        && choice.assigned.is_some_and(|nid| rsc.running_on == [nid])
 }
 
 /// Lets each resource choose in its turn.
@@ -77,11 +98,8 @@ fn choose(world: &mut Assignment<'_>) -> Assign {
         capacity: world.nodes.iter().map(|n| n.capacity.clone()).collect(),
         ..Assign::default()
     };
-    if world.opts.placement == Placement::Balanced {
-        let mut nodes: Vec<Nid> = world.nodes.ids().collect();
-        let name = |n: Nid| world.nodes[n].name.as_str();
-        nodes.sort_by(|&a, &b| crate::read::nodes::by_name(name(a), name(b)));
-        state.by_name = nodes;
+    if world.opts.placement != Placement::Default {
+        state.line_up = sort::line_up(world);
     }
     let order = utilization::order(world, &mut state);
     // Whoever chooses first comes first in all lists, too.

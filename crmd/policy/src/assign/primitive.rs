@@ -131,7 +131,7 @@ fn choose(world: &Assignment<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>)
     let present = |nid: &Nid| world.choice[rid].allowed[*nid].present;
     let best: Option<Nid> = match world.opts.placement {
         Placement::Balanced => {
-            let mut nodes: Vec<Nid> = state.by_name.iter().copied().filter(present).collect();
+            let mut nodes: Vec<Nid> = state.line_up.iter().rev().copied().filter(present).collect();
             merge_sort(&mut nodes, &compare);
             nodes.first().copied().filter(|&nid| fits(nid))
         }
@@ -219,7 +219,8 @@ fn finish(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid, chosen: Opti
                 world.coming.insert(served);
             }
             presence.online = true;
-            presence.unclean &= !unseen;
+            // A connection that has failed proves nothing of a node that nobody has seen.
+            presence.unclean &= !unseen || world.facts.rscs[rid].has_failed();
         } else if !inside {
             presence.shutdown = true;
         }

@@ -42,8 +42,8 @@ pub(crate) struct Assign {
     pub tied: rustc_hash::FxHashMap<(Rid, Toward), std::sync::Arc<[usize]>>,
     /// What is left of each node's capacity (index as in the node table).
     pub capacity: Table<Nid, Vec<(rota_cib::Text, i64)>>,
-    /// All nodes, in the order in which they are compared: that of their names.
-    pub by_name: Vec<Nid>,
+    /// All nodes, in the order in which their capacities are compared; see `sort::line_up`.
+    pub line_up: Vec<Nid>,
 }
 
 impl Assign {

@@ -27,7 +27,8 @@ fn missing(world: &mut Assignment<'_>, rid: Rid, need: &crate::model::TicketC, g
     let promoted_only = need.role == Some(Role::Promoted);
     if granted || world.rscs[rid].running_on.is_empty() {
         // What is inside of a replica keeps its place there, and is shown to wait for it.
-        if world.is_inside_of_replica(rid) {
+        let is_shown = need.loss != LossPolicy::Stop || world.rscs[rid].promotable;
+        if world.is_inside_of_replica(rid) && is_shown {
             return;
         }
         if !promoted_only || need.loss == LossPolicy::Stop {

@@ -122,7 +122,8 @@ pub(super) fn limit(world: &mut Assignment<'_>, state: &Assign, rid: Rid) -> Opt
             state.capacity[nid].iter().find(|(c, _)| c == name).map_or(0, |(_, v)| *v) >= *n
         })
     };
-    let open: Vec<Nid> = world.nodes.ids().filter(|&n| super::available(world, rid, n)).collect();
+    let open: Vec<Nid> =
+        state.line_up.iter().copied().filter(|&n| super::available(world, rid, n)).collect();
     let roomy: Vec<Nid> = open.iter().copied().filter(|&n| fits(n, &all)).collect();
     for &nid in &open {
         let enough = if !roomy.is_empty() { roomy.contains(&nid) } else { fits(nid, &own) };

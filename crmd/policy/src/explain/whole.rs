@@ -87,6 +87,9 @@ fn limited(world: &Assignment<'_>, rid: Rid, reasons: &mut Vec<Reason>) {
             let nodes = rsc.running_on.iter().map(|&n| world.nodes[n].name.clone()).collect();
             reasons.push(Reason::MultiplyActive { nodes });
         }
+        Some(Limit::NodeLeaves) if settled => {
+            reasons.push(Reason::Other { words: "its remote node wants to leave".into() });
+        }
         Some(Limit::RemoteReset) if settled => {
             let words = "its connection waits until the remote node is fenced".into();
             reasons.push(Reason::Other { words });

@@ -158,7 +158,9 @@ impl Leaf<'_, '_> {
     /// stays.
     fn here(&self, there: Option<Nid>) -> Option<Nid> {
         let rsc = self.rsc;
-        let source = rsc.migration_source.filter(|s| there.is_some() && rsc.running_on.contains(s));
+        let source = rsc
+            .migration_source
+            .filter(|s| there.is_some() && rsc.running_on.len() <= 2 && rsc.running_on.contains(s));
         let stays = there.filter(|&t| {
             let start = self.find(Verb::Start, t);
             rsc.running_on.contains(&t) && start.is_none_or(|s| self.acts.acts[s].optional)

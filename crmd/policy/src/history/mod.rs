@@ -25,7 +25,7 @@ use self::reading::{OnFail, Reading};
 pub(crate) use self::record::in_time;
 use self::record::record;
 pub(crate) use self::tickets::apply as lose_tickets;
-use crate::model::{Chore, Nid, NodeSort, Rid, World};
+use crate::model::{Chore, Limit, Nid, NodeSort, Rid, World};
 
 /// Works through the status section.
 pub(crate) fn unpack(world: &mut World<'_>) {
@@ -118,6 +118,10 @@ fn settle_remote(world: &mut World<'_>, nid: Nid) {
             && (role == Role::Started || world.opts.fencing)
             && migrated::state_of(world, nid).is_some();
         let container_failed = container.is_some_and(|c| world.rscs[c].has_failed());
+        // A remote node that wants to leave has left when its connection is closed.
+        if container.is_none() && role == Role::Started && world.nodes[nid].found.shutdown {
+            place::limit(world, connection, Role::Stopped, Limit::NodeLeaves);
+        }
         let node = &mut world.nodes[nid];
         node.found.online = role == Role::Started;
         // Whoever took a connection out of the cluster's hands has the node, whether by the

@@ -3,7 +3,7 @@
 use rota_cib::{Cib, Text, options};
 
 use crate::score;
-use crate::values::{Values, boolean, get, whole_millis};
+use crate::values::{Values, boolean, get, millis, whole_millis};
 
 /// What to do without quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,6 +92,8 @@ pub(crate) struct Properties {
     pub fencing: bool,
     /// Whether nodes end themselves by a watchdog.
     pub watchdog: bool,
+    /// Whether time may prove a node off (`stonith-watchdog-timeout`); a living cluster sets no `have-watchdog`.
+    pub waits_for_watchdogs: bool,
     /// Whether they stay off.
     pub fencing_action_off: bool,
     /// How long a fencing may take.
@@ -164,6 +166,10 @@ impl Properties {
             no_quorum: NoQuorum::read(options::NO_QUORUM_POLICY.of(given), fencing),
             fencing,
             watchdog: options::HAVE_WATCHDOG.of(given),
+            waits_for_watchdogs: ["fencing-watchdog-timeout", "stonith-watchdog-timeout"]
+                .into_iter()
+                .find_map(|name| get(given, name))
+                .is_some_and(|text| text.starts_with('-') || millis(text).is_some_and(|ms| ms > 0)),
             fencing_action_off: options::FENCING_ACTION.of(given) != "reboot",
             fencing_timeout_ms: short(options::FENCING_TIMEOUT.of(given)),
             startup_fencing: options::STARTUP_FENCING.of(given),

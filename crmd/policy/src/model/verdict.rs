@@ -84,6 +84,8 @@ pub(crate) enum Limit {
     RemoteReset,
     /// It is active in several places (`multiple-active=stop_only`).
     MultiplyActive,
+    /// It is the connection to a remote node that wants to leave.
+    NodeLeaves,
 }
 
 /// Why a resource is kept off a node, whatever else is said.

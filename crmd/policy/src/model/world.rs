@@ -205,6 +205,11 @@ impl<'a> World<'a> {
         node.found.condemn(reason);
     }
 
+    /// Whether fencing is on, and nothing but the word of a person could prove a node off.
+    pub fn lacks_fencer(&self) -> bool {
+        self.opts.fencing && !self.has_fencer && !self.opts.waits_for_watchdogs
+    }
+
     /// Whether what a node ran is known to be gone or can be made so.
     pub fn can_fence(&self, nid: Nid, presence: &Presence) -> bool {
         let sort = self.nodes[nid].sort;

@@ -180,7 +180,7 @@ fn instance(world: &World<'_>, rid: Rid) -> Instance {
     }
 }
 
-/// The nodes that a clone is said to be stopped on: of those where it may be, and those where
+/// The nodes that a clone is said to be stopped on: of those where it may be, or else those where
 /// something was heard of it, the ones that run nothing of it. One that is to be nowhere is so on
 /// all nodes there are.
 fn stopped_on(world: &World<'_>, clone: Rid) -> Vec<Nid> {
@@ -189,8 +189,10 @@ fn stopped_on(world: &World<'_>, clone: Rid) -> Vec<Nid> {
         listed[ban.nid] = true;
     }
     let leaves = world.leaves(clone);
-    for &nid in leaves.iter().flat_map(|&l| &world.rscs[l].known_on) {
-        listed[nid] = true;
+    if !listed.iter().any(|&is_listed| is_listed) {
+        for &nid in leaves.iter().flat_map(|&l| &world.rscs[l].known_on) {
+            listed[nid] = true;
+        }
     }
     for &nid in leaves.iter().flat_map(|&l| &world.rscs[l].running_on) {
         listed[nid] = false;

@@ -4,6 +4,7 @@ use super::{Act, Collect};
 use super::{Actions, Aid, Edge, Verb, edge};
 use crate::assign::Assignment;
 use crate::model::Nid;
+use rota_cib::constraint::Role;
 
 /// The two ends of an ordering as they concern each other: of a clone only what is on the other
 /// action's node counts.
@@ -71,9 +72,9 @@ impl Actions {
     fn ends(&self, world: &Assignment<'_>, edge: Edge) -> Ends {
         let (first, then) = (&self.acts[edge.first], &self.acts[edge.then]);
         Ends {
-            first_optional: self.optional_on(edge.first, place(world, then)),
+            first_optional: self.optional_on(world, edge.first, place(world, then)),
             first_runnable: first.runnable || self.nothing_to_undo(edge.first),
-            then_optional: self.optional_on(edge.then, place(world, first)),
+            then_optional: self.optional_on(world, edge.then, place(world, first)),
             then_runnable: self.could_some(edge.then),
         }
     }
@@ -121,8 +122,10 @@ impl Actions {
     /// What must be with something that cannot start; whether that settles the ordering.
     fn together(&mut self, world: &Assignment<'_>, edge: Edge, ends: Ends) -> bool {
         let first = &self.acts[edge.first];
-        // Of what is up already nothing starts.
-        let is_up = first.rid.is_some_and(|r| !world.rscs[r].running_on.is_empty());
+        // Of what is up already, and stays so, nothing starts.
+        let is_up = first
+            .rid
+            .is_some_and(|r| !world.rscs[r].running_on.is_empty() && world.choice[r].is_to_run());
         let nothing_starts =
             first.verb == Verb::Start && first.collect != Collect::No && first.optional && is_up;
         if ends.first_runnable || !ends.then_runnable || nothing_starts {
@@ -148,7 +151,8 @@ impl Actions {
         let anew = first.rid.is_none_or(|r| {
             let group = world.rscs[r].parent.filter(|&p| world.rscs[p].is_group());
             let member = then.rid.and_then(|t| world.rscs[t].parent) == group;
-            !world.rscs[r].is_primitive()
+            world.rscs[r].is_group()
+                || world.rscs[r].is_clone()
                 || !world.rscs[r].running_on.is_empty()
                 || (group.is_some() && member)
                 || then.rid.and_then(|t| world.rscs[t].container) == Some(r)
@@ -181,7 +185,9 @@ impl Actions {
         // only when none can be up any more, that stops.
         let some_only =
             edge.kind.has(edge::USER) && matches!(self.acts[edge.then].collect, Collect::Least(_));
-        if self.acts[edge.then].migratable || some_only {
+        // A migration stops nobody, but it does not leave behind a later member that must not be touched.
+        let is_tied = self.acts[edge.first].fixed && !edge.kind.has(edge::USER);
+        if (self.acts[edge.then].migratable && !is_tied) || some_only {
             return;
         }
         let lets_in = self.acts[edge.first].verb == Verb::Fence;
@@ -253,7 +259,7 @@ impl Actions {
     }
 
     /// Whether an action is optional as far as a node is concerned.
-    fn optional_on(&self, aid: Aid, node: Option<Nid>) -> bool {
+    fn optional_on(&self, world: &Assignment<'_>, aid: Aid, node: Option<Nid>) -> bool {
         let act = &self.acts[aid];
         let Some(node) = node else { return act.optional };
         if act.optional {
@@ -261,18 +267,22 @@ impl Actions {
         }
         let of = act.mirrors.unwrap_or(aid);
         match self.acts[of].collect {
-            Collect::Least(_) => !self.required_on(of, node),
+            Collect::Least(_) => !self.required_on(world, of, node),
             Collect::No | Collect::All => false,
         }
     }
 
-    fn required_on(&self, aid: Aid, node: Nid) -> bool {
+    fn required_on(&self, world: &Assignment<'_>, aid: Aid, node: Nid) -> bool {
         self.acts[aid].members.iter().any(|&m| {
             let member = &self.acts[m];
             if member.members.is_empty() {
-                !member.optional && member.node == Some(node)
+                // A promoted instance that is started anew takes nobody along, as `crm_simulate` shows.
+                let was_promoted = member.rid.is_some_and(|r| world.rscs[r].role == Role::Promoted);
+                !member.optional
+                    && member.node == Some(node)
+                    && !(was_promoted && member.verb == Verb::Start)
             } else {
-                !member.optional && self.required_on(m, node)
+                !member.optional && self.required_on(world, m, node)
             }
         })
     }

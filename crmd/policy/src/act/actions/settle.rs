@@ -94,6 +94,12 @@ impl Actions {
         for mirror in self.acts[aid].mirrored.clone() {
             self.mirror(mirror);
         }
+        // That a group will not be up is news for its clone.
+        if let (Verb::Running, Some(group)) = (self.acts[aid].verb, self.acts[aid].mirrors) {
+            for clone in self.acts[group].owners.clone() {
+                self.acts[clone].mirrored.clone().into_iter().for_each(|done| self.mirror(done));
+            }
+        }
     }
 
     /// A collective action follows its members.
@@ -136,6 +142,19 @@ impl Actions {
         );
         if done && self.acts[of].collect == Collect::All {
             runnable &= self.acts[of].members.iter().all(|&m| self.acts[m].runnable);
+        }
+        // A clone is up when an instance is, and one that is a group when all its members are.
+        let is_after =
+            self.acts[aid].verb == Verb::Running || self.acts[aid].name.contains("post_notify");
+        if is_after
+            && self.acts[of].verb == Verb::Start
+            && matches!(self.acts[of].collect, Collect::Least(_))
+        {
+            let is_done =
+                |&done: &Aid| self.acts[done].verb != Verb::Running || self.acts[done].runnable;
+            let members = &self.acts[of].members;
+            runnable &= members.is_empty()
+                || members.iter().any(|&m| self.acts[m].mirrored.iter().all(is_done));
         }
         // Instances are demoted though what should have come before cannot: whoever is promoted next
         // must wait for them all the same, or there are two; and whoever follows must hear of it.

@@ -71,11 +71,11 @@ impl Actions {
         {
             return own.clone();
         }
-        // What is made of instances waits for the action of a bundle, others for its completion.
+        // A bundle or an instance waits for the action of a bundle, others for its completion.
         let of_instances = |aid: Aid| {
             self.acts[aid]
                 .rid
-                .is_some_and(|r| !world.rscs[r].is_primitive() || world.instance_owner(r).is_some())
+                .is_some_and(|r| world.rscs[r].is_bundle() || world.instance_owner(r).is_some())
         };
         match first.rid {
             Some(rid) if world.rscs[rid].is_bundle() && of_instances(edge.then) => {

@@ -33,7 +33,8 @@ pub(crate) fn act(
     // Whatever would have to be done: what is not managed is not touched.
     act.runnable &= optional || !act.fixed;
     // Nor is it there for others when its node is fenced: nobody starts it again.
-    act.runnable &= !(act.up && node.is_some_and(|nid| world.presence[nid].unclean));
+    let is_lost = runs && node.is_some_and(|nid| world.presence[nid].unclean);
+    act.runnable &= !(act.fixed && verb == Verb::Start && is_lost);
     // What ends with its node can be done after all, by fencing.
     act.never = !act.runnable && matches!(verb, Verb::Start | Verb::Promote);
     let aid = acts.add(act);

@@ -52,6 +52,9 @@ pub(super) fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
                 None => places.clone(),
             };
             down(world, acts, rid, &leaving);
+            if several == Several::StopAll && chosen.is_some() {
+                name_strays(world, acts, rid);
+            }
             // What cannot be stopped is not started again either.
             if next > Role::Stopped && !world.rscs[rid].is_blocked() {
                 up(world, acts, rid, chosen, next);
@@ -157,6 +160,15 @@ fn only_stray(
     }
     let start = act(world, acts, rid, Verb::Start, chosen, false);
     acts.acts[start].pseudo = true;
+}
+
+/// With `multiple-active=stop_unexpected` all places are unexpected when another one is chosen.
+fn name_strays(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
+    if world.rscs[rid].meta.multiple == Multiple::StopUnexpected {
+        for stop in acts.all(rid, Verb::Stop) {
+            acts.acts[stop].reason = Some("being multiply active".into());
+        }
+    }
 }
 
 /// Stays where it is: role changes, and a restart in reserve.

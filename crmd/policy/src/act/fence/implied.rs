@@ -21,10 +21,11 @@ pub(super) fn implied(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, fenc
                 let device = if free { edge::VOID } else { edge::ORDER };
                 acts.order(fence, aid, edge::FORCES | edge::NEEDS | edge::QUIET | device);
                 // Where else it runs it is stopped when that is done, unless it has failed there
-                // itself, and what it is part of.
+                // itself and is to be recovered; and so is what it is part of.
                 for stop in acts.all(rid, Verb::Stop).into_iter().filter(|_| stops && !free) {
                     let failed = &world.rscs[rid].stops_for_failure;
-                    let waits = |n: Nid| !acts.fences.contains_key(&n) && !failed.contains(&n);
+                    let hurries = |n: Nid| failed.contains(&n) && world.choice[rid].is_to_run();
+                    let waits = |n: Nid| !acts.fences.contains_key(&n) && !hurries(n);
                     if acts.acts[stop].node.is_some_and(waits) {
                         acts.order(fence, stop, edge::ORDER);
                     }

@@ -26,9 +26,8 @@ pub(super) fn shutdowns(world: &Assignment<'_>, acts: &mut Actions, fences: &[(N
                 // What failed to stop holds the node up; what is left alone does not.
                 let unmanaged = a.rid.is_some_and(|r| {
                     let rsc = &world.rscs[r];
-                    !rsc.is_managed()
-                        && (rsc.maintenance || !rsc.is_blocked())
-                        && rsc.role > Role::Stopped
+                    let is_kept = rsc.maintenance || (node.maintenance && !rsc.has_failed());
+                    !rsc.is_managed() && (is_kept || !rsc.is_blocked()) && rsc.role > Role::Stopped
                 });
                 if !unmanaged {
                     acts.order(other, aid, edge::NEEDS | edge::QUIET);

@@ -4,6 +4,7 @@ mod delay;
 mod implied;
 mod leave;
 mod unfence;
+mod unproven;
 
 use rota_transition::FenceAction;
 use smol_str::format_smolstr;
@@ -18,6 +19,7 @@ use self::implied::{implied, starts_wait};
 use self::leave::shutdowns;
 pub(crate) use self::unfence::lets_in;
 use self::unfence::unfence;
+pub(crate) use self::unproven::hold_back;
 
 /// Makes fencing actions and what hangs on them.
 pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {

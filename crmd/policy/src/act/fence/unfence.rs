@@ -65,7 +65,7 @@ fn before_all(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, aid: Aid) {
             Verb::Promote => acts.order(aid, other, edge::NEEDS | edge::QUIET),
             _ => continue,
         }
-        let wanted = verb == Verb::Start || verb == Verb::Monitor && !acts.acts[other].optional;
+        let wanted = verb == Verb::Start || probes && !acts.acts[other].optional;
         if wanted && acts.acts[aid].optional {
             let why = acts.words(world, other, "required by");
             acts.acts[aid].optional = false;

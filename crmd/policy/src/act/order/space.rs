@@ -19,7 +19,10 @@ pub(super) fn relieve(world: &Assignment<'_>, acts: &mut Actions) {
         // The container of a replica needs what is needed inside.
         let inside = rsc.fillers.iter().filter(|_| world.in_bundle(rid)).copied();
         let needs = |r: Rid| world.conf(r).is_some_and(|c| !c.utilization.is_empty());
-        if !rsc.is_managed() || !std::iter::once(rid).chain(inside).any(needs) {
+        if !rsc.is_managed()
+            || world.is_inside_of_replica(rid)
+            || !std::iter::once(rid).chain(inside).any(needs)
+        {
             continue;
         }
         let mut points = Vec::new();

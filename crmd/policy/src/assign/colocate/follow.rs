@@ -127,10 +127,23 @@ fn role(world: &mut Assignment<'_>, dependent: Rid, primary: Rid, coloc: &Coloc)
         -INF
     } else if coloc.primary_role.is_some_and(|r| world.choice[primary].next_role != Some(r)) {
         return;
+    } else if promoted
+        && coloc.score >= INF
+        && is_stranded(world, primary)
+        && world.rscs[dependent].role != Role::Promoted
+    {
+        // Nothing is promoted beside it. (`crm_simulate` also demotes what is so, and leaves no master.)
+        -INF
     } else {
         sum(promotion, if promoted { coloc.score } else { -coloc.score })
     };
     world.choice[dependent].promotion = Some(new);
+}
+
+/// Whether a resource is where it must not be, only because nobody may touch it.
+fn is_stranded(world: &Assignment<'_>, rid: Rid) -> bool {
+    let choice = &world.choice[rid];
+    choice.assigned.is_some_and(|nid| choice.allowed[nid].score <= -INF)
 }
 
 fn to_clone(world: &mut Assignment<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) {

@@ -1,0 +1,102 @@
+//! Fencing is on, and there is neither a device nor a watchdog: the proof comes when a person gives it.
+//!
+//! What is to start waits for that as always. So that a lost node costs no more than what ran there,
+//! nothing is stopped to make way meanwhile ("Deliberate differences" in `docs/compatibility.md`).
+
+use rota_cib::constraint::Role;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::act::actions::{Actions, Aid, Verb, edge};
+use crate::assign::Assignment;
+use crate::model::{Nid, Rid};
+use crate::score::INF;
+
+/// Lets all that goes down wait for the proofs, save what must for a reason of its own.
+pub(crate) fn hold_back(world: &Assignment<'_>, acts: &mut Actions) {
+    if !world.lacks_fencer() || !world.quorum || world.opts.stop_all {
+        return;
+    }
+    let is_awaited = |&aid: &Aid| !acts.acts[aid].pseudo && acts.happens(aid);
+    let mut fences: Vec<Aid> = acts.fences.values().copied().filter(is_awaited).collect();
+    fences.sort_unstable();
+    if fences.is_empty() {
+        return;
+    }
+    let ends: Vec<(Aid, Rid, Nid)> = acts
+        .acts
+        .each()
+        .filter(|(aid, act)| {
+            matches!(act.verb, Verb::Stop | Verb::Demote | Verb::MigrateTo) && is_awaited(aid)
+        })
+        .filter_map(|(aid, act)| Some((aid, act.rid?, act.node?)))
+        .collect();
+    let unwanted = unwanted(world);
+    let must = ends
+        .iter()
+        .filter(|&&(_, rid, nid)| is_due(world, rid, nid) || is_among(world, &unwanted, rid, nid));
+    let free = with_all_before(acts, must.map(|&(aid, _, _)| aid).collect());
+    for (aid, _, _) in ends.into_iter().filter(|(aid, _, _)| !free.contains(aid)) {
+        fences.iter().for_each(|&fence| acts.order(fence, aid, edge::ORDER));
+    }
+}
+
+/// Whether a resource has to go down on a node for what it or the node is.
+fn is_due(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
+    let rsc = &world.rscs[rid];
+    let is_lowered =
+        |role: Role| role == Role::Stopped || (role == Role::Unpromoted && rsc.role > role);
+    let places = rsc.running_on.iter().filter(|&&n| world.presence[n].is_sound()).count();
+    rsc.has_failed()
+        || rsc.must_stop()
+        || rsc.orphan
+        || places > 1
+        || rsc.meta.target_role.is_some_and(is_lowered)
+        || rsc.role_at_most().is_some()
+        || !world.can_run(nid)
+}
+
+/// What bans keep off a node, or missing tickets off all.
+fn unwanted(world: &Assignment<'_>) -> FxHashSet<(Rid, Option<Nid>)> {
+    let mut found = FxHashSet::default();
+    for location in &world.constraints.locations {
+        let banned = location.nodes.iter().filter(|&&(_, score)| score <= -INF);
+        found.extend(banned.map(|&(nid, _)| (location.rid, Some(nid))));
+    }
+    for need in &world.constraints.tickets {
+        let ticket = world.ticket(&need.ticket);
+        if !ticket.granted || ticket.standby {
+            found.insert((need.rid, None));
+        }
+    }
+    found
+}
+
+/// Whether a resource, or what it is part of, is in such a list for a node.
+fn is_among(
+    world: &Assignment<'_>,
+    list: &FxHashSet<(Rid, Option<Nid>)>,
+    rid: Rid,
+    nid: Nid,
+) -> bool {
+    let mut wholes = std::iter::successors(Some(rid), |&part| world.rscs[part].parent);
+    wholes.any(|whole| list.contains(&(whole, None)) || list.contains(&(whole, Some(nid))))
+}
+
+/// These actions, and all that they wait for.
+fn with_all_before(acts: &Actions, mut todo: Vec<Aid>) -> FxHashSet<Aid> {
+    let mut inputs: FxHashMap<Aid, Vec<Aid>> = FxHashMap::default();
+    for e in acts
+        .edges
+        .iter()
+        .filter(|e| !e.kind.has(edge::TOGETHER | edge::VOID) && acts.happens(e.first))
+    {
+        inputs.entry(e.then).or_default().push(e.first);
+    }
+    let mut seen = FxHashSet::default();
+    while let Some(aid) = todo.pop() {
+        if seen.insert(aid) {
+            todo.extend(inputs.get(&aid).into_iter().flatten());
+        }
+    }
+    seen
+}

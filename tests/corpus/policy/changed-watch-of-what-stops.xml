@@ -1,0 +1,31 @@
+<!-- Failures of a watch with other parameters are forgotten although the resource stops. -->
+<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1" dc-uuid="1" execution-date="1700000000">
+  <configuration>
+    <crm_config><cluster_property_set id="o"><nvpair id="o-stonith-enabled" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+    <nodes>
+      <node id="1" uname="n1"/>
+      <node id="2" uname="n2"/>
+    </nodes>
+    <resources>
+      <primitive id="a" class="ocf" provider="pacemaker" type="Dummy"><meta_attributes id="a-m"><nvpair id="a-m-target-role" name="target-role" value="Stopped"/></meta_attributes><operations><op id="a-op0" name="monitor" interval="10s"/></operations></primitive>
+    </resources>
+    <constraints>
+    </constraints>
+  </configuration>
+  <status>
+    <node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member">
+      <transient_attributes id="1"><instance_attributes id="s-n1"><nvpair id="s-n1-fail-count-a-monitor_10000" name="fail-count-a#monitor_10000" value="1"/><nvpair id="s-n1-last-failure-a-monitor_10000" name="last-failure-a#monitor_10000" value="1699999940"/></instance_attributes></transient_attributes>
+      <lrm id="1"><lrm_resources>
+        <lrm_resource id="a" class="ocf" provider="pacemaker" type="Dummy">
+          <lrm_rsc_op id="a_start_0" operation="start" interval="0" call-id="1" rc-code="0" op-status="0" last-rc-change="1699999001" transition-key="1:1:0:00000000-0000-0000-0000-000000000000" op-digest="f2317cad3d54cec5d7d7aa7d0bf35cf8"/>
+          <lrm_rsc_op id="a_monitor_10000" operation="monitor" interval="10000" call-id="2" rc-code="1" op-status="0" last-rc-change="1699999940" transition-key="2:1:0:00000000-0000-0000-0000-000000000000" op-digest="00000000000000000000000000000000"/></lrm_resource>
+      </lrm_resources></lrm>
+    </node_state>
+    <node_state id="2" uname="n2" in_ccm="true" crmd="online" join="member" expected="member">
+      <lrm id="2"><lrm_resources>
+        <lrm_resource id="a" class="ocf" provider="pacemaker" type="Dummy">
+          <lrm_rsc_op id="a_monitor_0" operation="monitor" interval="0" call-id="1" rc-code="7" op-status="0" last-rc-change="1699999001" transition-key="1:1:7:00000000-0000-0000-0000-000000000000" op-digest="f2317cad3d54cec5d7d7aa7d0bf35cf8"/></lrm_resource>
+      </lrm_resources></lrm>
+    </node_state>
+  </status>
+</cib>
