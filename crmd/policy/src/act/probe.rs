@@ -219,9 +219,8 @@ pub(crate) fn order(world: &Assignment<'_>, acts: &mut Actions) {
     rids.sort_unstable();
     for rid in rids {
         let mut thens = own(world, acts, rid);
-        thens.extend(
-            restarted(world, acts, &followers, rid).into_iter().map(|then| (then, edge::ORDER)),
-        );
+        let stops = restarted(world, acts, &followers, rid);
+        thens.extend(stops.into_iter().map(|then| (then, edge::ORDER)));
         for &probe in &probes[&rid] {
             // What cannot be looked at because its node is fenced holds nothing up.
             // A node that is just joining can be looked at soon: starts wait for that.

@@ -71,11 +71,13 @@ impl Actions {
         {
             return own.clone();
         }
-        // A bundle or an instance waits for the action of a bundle, others for its completion.
+        // What is made of instances waits for the action of a bundle, others for its completion; so do a
+        // clone and a group as a whole where it is a start.
         let of_instances = |aid: Aid| {
-            self.acts[aid]
-                .rid
-                .is_some_and(|r| world.rscs[r].is_bundle() || world.instance_owner(r).is_some())
+            self.acts[aid].rid.is_some_and(|r| {
+                let is_whole = !world.rscs[r].is_primitive() && first.verb != Verb::Running;
+                is_whole || world.rscs[r].is_bundle() || world.instance_owner(r).is_some()
+            })
         };
         match first.rid {
             Some(rid) if world.rscs[rid].is_bundle() && of_instances(edge.then) => {
