@@ -16,7 +16,9 @@ pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
                 // An idle instance too many only holds the record for its clone.
                 let rsc = &world.rscs[rid];
                 let is_spare = rsc.orphan && rsc.parent.is_some() && rsc.running_on.is_empty();
-                if !rsc.is_managed() && !(is_spare && rsc.meta.managed && !rsc.maintenance) {
+                let is_ours =
+                    rsc.is_managed() || (is_spare && rsc.meta.managed && !rsc.maintenance);
+                if !is_ours {
                     continue;
                 }
                 clear(world, acts, rid, nid, why);
