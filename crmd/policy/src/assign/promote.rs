@@ -111,12 +111,12 @@ pub(crate) fn set_roles(world: &mut Assignment<'_>, state: &mut Assign, clone: R
 fn promote_best(world: &mut Assignment<'_>, clone: Rid, order: &[(i32, Rid)]) {
     let (max, node_max) =
         world.rscs[clone].clone_conf().map_or((0, 0), |c| (c.promoted_max, c.promoted_node_max));
-    let mut promoted = 0;
+    let mut promoted = order.iter().filter(|&&(_, child)| is_out_of_reach(world, child)).count();
     let mut per_node: rustc_hash::FxHashMap<Nid, usize> = rustc_hash::FxHashMap::default();
     for &(_, child) in order {
         let rsc = &world.rscs[child];
         let Some(nid) = world.choice[child].assigned else { continue };
-        if promoted >= max {
+        if promoted >= max || is_out_of_reach(world, child) {
             demoted(world, child);
             continue;
         }
@@ -158,6 +158,16 @@ fn the_well_first(world: &Assignment<'_>, order: &mut [(i32, Rid)]) {
     let is_stopped = |child: Rid| world.asked.serves_on && world.rscs[child].role <= Role::Stopped;
     order[..=last]
         .sort_by_key(|&(_, child)| is_stopped(child) || is_promoted(child) && has_failed(child));
+}
+
+/// Whether an instance is promoted on a node that is still joining. Nobody can demote it yet, so its place
+/// among the promoted ones is taken.
+fn is_out_of_reach(world: &Assignment<'_>, child: Rid) -> bool {
+    let rsc = &world.rscs[child];
+    let joins = |&nid: &Nid| world.nodes[nid].pending && !world.presence[nid].unclean;
+    rsc.running_on.iter().any(joins)
+        && world.leaves(child).iter().any(|&leaf| world.rscs[leaf].role == Role::Promoted)
+        && !promoted_for_good(world, child)
 }
 
 fn no_promotion(world: &Assignment<'_>) -> bool {
