@@ -149,6 +149,10 @@ fn early(
             kept = true;
             break;
         }
+        // A group that has found no node at all has had its turn: what was put aside is for the next one.
+        if chosen.is_none() && world.rscs[instance].is_group() {
+            break;
+        }
         primitive::undo(world, state, instance);
         for (r, allowed) in &saved {
             world.choice[*r].allowed.clone_from(allowed);
@@ -180,6 +184,8 @@ fn one(
     if !world.choice[instance].is_provisional() {
         return None;
     }
+    let stuck = stuck_places(world, owner, instance);
+    let is_taken = |nid: Nid| stuck.iter().filter(|&&n| n == nid).count() >= node_max.max(1);
     for nid in world.nodes.ids() {
         if !world.choice[instance].allowed[nid].present {
             continue;
@@ -191,7 +197,7 @@ fn one(
             true => world.choice[owner].allowed[nid].effective() >= 0,
             false => available(world, owner, nid),
         };
-        if !open || count >= node_max || is_taken(world, owner, instance, nid, node_max) {
+        if !open || count >= node_max || is_taken(nid) {
             close(world, instance, nid);
         }
     }
@@ -203,18 +209,24 @@ fn one(
     chosen
 }
 
-/// Whether instances that are blocked where they failed take up the whole of a node: whoever started
-/// another one there would touch what waits for an administrator. (`crm_simulate` starts it.)
-fn is_taken(world: &Assignment<'_>, owner: Rid, instance: Rid, nid: Nid, node_max: usize) -> bool {
-    let is_stuck = |&&other: &&Rid| {
-        other != instance
-            && world.rscs[other].anonymous
-            && world.leaves(other).iter().any(|&leaf| {
-                let rsc = &world.rscs[leaf];
-                rsc.is_blocked() && rsc.has_failed() && rsc.running_on.contains(&nid)
-            })
-    };
-    world.rscs[owner].children.iter().filter(is_stuck).count() >= node_max.max(1)
+/// The places that other instances take up which are blocked where they failed: whoever started another
+/// one there would touch what waits for an administrator. (`crm_simulate` starts it.)
+fn stuck_places(world: &Assignment<'_>, owner: Rid, instance: Rid) -> Vec<Nid> {
+    let mut all = Vec::new();
+    for &other in &world.rscs[owner].children {
+        if other == instance || !world.rscs[other].anonymous {
+            continue;
+        }
+        let parts = std::iter::once(&other).chain(&world.rscs[other].children);
+        let stuck = parts
+            .map(|&part| &world.rscs[part])
+            .filter(|r| r.is_primitive() && r.is_blocked() && r.has_failed());
+        let mut places: Vec<Nid> = stuck.flat_map(|r| r.running_on.iter().copied()).collect();
+        places.sort_unstable();
+        places.dedup();
+        all.extend(places);
+    }
+    all
 }
 
 fn close(world: &mut Assignment<'_>, rid: Rid, nid: Nid) {
@@ -241,7 +253,7 @@ struct Turn {
     wished: i32,
 }
 
-fn turn(world: &Assignment<'_>, rid: Rid, wishes: &Scores) -> Turn {
+fn turn(world: &Assignment<'_>, owner: Rid, rid: Rid, wishes: &Scores) -> Turn {
     let leaves = world.leaves(rid);
     let running = |&l: &Rid| world.rscs[l].running_on.iter().copied();
     let mut all: Vec<Nid> = leaves.iter().flat_map(running).collect();
@@ -250,10 +262,15 @@ fn turn(world: &Assignment<'_>, rid: Rid, wishes: &Scores) -> Turn {
     all.dedup();
     let state =
         |n: Nid| (super::usable(world, n), world.presence[n].online && !world.presence[n].shutdown);
+    // Where others' wishes make up for a dislike, an idle instance would take its place, plan after plan.
+    let may_stay = |n: Nid| {
+        let own = world.choice[rid].allowed[n].effective();
+        own >= 0 || (own > -INF && world.choice[owner].allowed[n].effective() >= INF)
+    };
     Turn {
         place,
         places: all.len(),
-        stays: place.is_none_or(|n| world.choice[rid].allowed[n].effective() >= 0),
+        stays: place.is_none_or(may_stay),
         node: place.map_or((false, false), state),
         failed: leaves.iter().any(|&l| world.rscs[l].has_failed()),
         wished: place.map_or(-INF, |n| wishes[n].effective()),
@@ -268,7 +285,7 @@ fn sort(world: &Assignment<'_>, state: &mut Assign, owner: Rid, list: &mut Vec<R
     use std::cmp::Ordering;
     let wishes = wishes(world, state, owner);
     let turns: rustc_hash::FxHashMap<Rid, Turn> =
-        list.iter().map(|&r| (r, turn(world, r, &wishes))).collect();
+        list.iter().map(|&r| (r, turn(world, owner, r, &wishes))).collect();
     let compare = |a: &Rid, b: &Rid| -> Ordering {
         let (x, y) = (&turns[a], &turns[b]);
         let number = || crate::read::nodes::by_name(&world.rscs[*a].id, &world.rscs[*b].id);
@@ -282,8 +299,8 @@ fn sort(world: &Assignment<'_>, state: &mut Assign, owner: Rid, list: &mut Vec<R
             return first;
         }
         // Where neither may stay nothing else matters.
-        let better =
-            || y.node.cmp(&x.node).then(x.failed.cmp(&y.failed)).then(y.wished.cmp(&x.wished));
+        let wished = if x.node.0 { y.wished.cmp(&x.wished) } else { Ordering::Equal };
+        let better = || y.node.cmp(&x.node).then(x.failed.cmp(&y.failed)).then(wished);
         first.then_with(|| if x.stays { better() } else { Ordering::Equal }).then_with(number)
     };
     // (This is no order in the strict sense: where nothing runs some of its questions are not asked.)

@@ -25,7 +25,7 @@ use self::reading::{OnFail, Reading};
 pub(crate) use self::record::in_time;
 use self::record::record;
 pub(crate) use self::tickets::apply as lose_tickets;
-use crate::model::{Chore, Nid, NodeSort, Rid, World};
+use crate::model::{Chore, Limit, Nid, NodeSort, Rid, World};
 
 /// Works through the status section.
 pub(crate) fn unpack(world: &mut World<'_>) {
@@ -118,6 +118,10 @@ fn settle_remote(world: &mut World<'_>, nid: Nid) {
             && (role == Role::Started || world.opts.fencing)
             && migrated::state_of(world, nid).is_some();
         let container_failed = container.is_some_and(|c| world.rscs[c].has_failed());
+        // A remote node that wants to leave has left when its connection is closed.
+        if container.is_none() && role == Role::Started && world.nodes[nid].found.shutdown {
+            place::limit(world, connection, Role::Stopped, Limit::NodeLeaves);
+        }
         let node = &mut world.nodes[nid];
         node.found.online = role == Role::Started;
         // Whoever took a connection out of the cluster's hands has the node, whether by the
@@ -155,6 +159,7 @@ fn node_history<'a>(world: &mut World<'a>, nid: Nid, state: &'a NodeState) {
         }
         let rid = locate(world, nid, history);
         let active = resource_history(world, nid, rid, history, &failcounts);
+        world.rscs[rid].records.push(world.records.len());
         world.records.push((rid, nid, history));
         // Instances answer to the name under which their node knows them.
         if world.rscs[rid].anonymous && (!history.id.contains(':') || active) {
