@@ -59,6 +59,7 @@ pub use grammar::{Live, Needs, Run, Verb};
 pub use lost::objection as objection_for_lost_nodes;
 pub use rota_cib::secret::{VEIL, is_secret};
 pub use scores::MovedRole;
+pub use whole::unfenced;
 pub use words::{Asked, Words, take_general};
 pub use work::{Context, Outcome, Restart, Wait};
 

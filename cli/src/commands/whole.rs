@@ -110,6 +110,9 @@ fn verify(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
         validate(&work.config).into_iter().partition(|one| one.severity == Severity::Error);
     let odd = odd.iter().map(ToString::to_string);
     let odd: Vec<String> = odd.chain(super::pointless::all(&work.config)).collect();
+    if let Some(warning) = unfenced(work.context.cib, work.context.now) {
+        work.remark(format!("warning: {warning}"));
+    }
     if work.has("--full") {
         odd.iter().for_each(|finding| work.remark(format!("warning: {finding}")));
     } else if !odd.is_empty() {
@@ -123,4 +126,11 @@ fn verify(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
         format!("the configuration is wrong:{errors}\n"),
         "mend that, then verify again",
     ))
+}
+
+/// That there are services, and nothing that could fence. Pacemaker calls that an error, and starts nothing.
+pub fn unfenced(cib: &rota_cib::Cib, now: rota_ids::WallTime) -> Option<&'static str> {
+    let has_services = !cib.config.resources.is_empty();
+    (has_services && rota_policy::lacks_fencer(cib, now, crate::clock::zone()))
+        .then_some(rota_node::report::NO_FENCER)
 }

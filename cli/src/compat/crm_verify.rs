@@ -8,8 +8,9 @@ use rota_cib::value::lenient_score;
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::fail::{CONFIG, ERROR, Failure, Outcome, USAGE};
 use super::result;
-use super::source::{Source, read};
+use super::source::{Source, now, read};
 use crate::cib::write_private;
+use crate::commands::unfenced;
 
 /// Its options.
 pub const SPECS: &[Spec] = &[
@@ -66,6 +67,9 @@ pub fn run(words: &[String]) -> Outcome {
         if args.has("verbose") {
             eprintln!("{}: {finding}", if is_error { "error" } else { "warning" });
         }
+    }
+    if let Some(warning) = unfenced(&cib, now()).filter(|_| !args.has("quiet")) {
+        eprintln!("warning: {warning}");
     }
     let xml = args.wants_xml().then(|| result::begin("crm_verify", words));
     if errors == 0 {

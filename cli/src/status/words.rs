@@ -10,7 +10,11 @@ use crate::output::Colour;
 pub fn headline(report: &StatusReport) -> String {
     let dc = report.dc.as_ref().map_or("none", |name| name.as_str());
     let quorum = if report.quorum { "has quorum" } else { "WITHOUT quorum" };
-    format!("Cluster {} seen from {}: {quorum}, DC is {dc}", report.cluster, report.via)
+    let unfenced = match report.lacks_fencer() && !report.resources.is_empty() {
+        true => "; NO RECOVERY without a fence device or watchdogs",
+        false => "",
+    };
+    format!("Cluster {} seen from {}: {quorum}, DC is {dc}{unfenced}", report.cluster, report.via)
 }
 
 /// How much there is: whoever has a thousand resources reads no further if all is well.

@@ -22,6 +22,22 @@ fn an_alert_hears_what_an_agent_did() {
     }
 }
 
+#[test]
+fn that_nothing_can_fence_is_said_first_and_by_all_who_verify() {
+    let Some(cluster) = Cluster::start() else { return };
+    cluster.good("resource create web ocf:test:None --force --disabled");
+    assert!(cluster.good("status").lines().next().unwrap().contains("NO RECOVERY"));
+    let asked = ["status", "cluster verify", "compat crm_verify -L"];
+    for said in asked.map(|words| cluster.good(words)) {
+        assert!(
+            said.contains("rota stonith create") && said.contains("stonith-watchdog-timeout"),
+            "{said}"
+        );
+    }
+    cluster.good("property set stonith-enabled=false --force");
+    assert!(asked.iter().all(|words| !cluster.good(words).contains("no fence device")));
+}
+
 /// Waits until `rota status` has these words, or has them no more.
 #[track_caller]
 fn until_status(cluster: &Cluster, words: &str, is_said: bool) {

@@ -19,6 +19,7 @@ pub use ailing::alert_attribute;
 pub use keys::KeysReport;
 pub use made::{fencing, status};
 pub use restraint::Restraint;
+pub use warnings::NO_FENCER;
 
 /// The whole report. Programs read it as JSON; fields are only ever added.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

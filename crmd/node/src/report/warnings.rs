@@ -9,10 +9,22 @@ use super::{NodeCondition, StatusReport, votes};
 pub(super) const NO_LOG: &str = "this host has no log: it waits for a member that leads, and learns from it. If the others \
      have quorum, look at the links; if none of them has: 'rota status' there says how to go on";
 
+/// What is said where fencing is on and nothing could do it.
+pub const NO_FENCER: &str = "fencing is on, but there is no fence device: nothing can be recovered from a lost node. \
+     Create one for each node with 'rota stonith create', or use watchdogs: 'rota property set \
+     stonith-watchdog-timeout=30s'";
+
+impl StatusReport {
+    /// Whether fencing is on, and there is neither a device nor a watchdog that is armed.
+    pub fn lacks_fencer(&self) -> bool {
+        self.fencing
+            && !self.resources.iter().any(|one| one.agent.starts_with("stonith:"))
+            && self.nodes.iter().all(|node| node.watchdog_s.is_none())
+    }
+}
+
 pub(super) fn warnings(report: &StatusReport) -> Vec<Text> {
     let mut warnings: Vec<Text> = Vec::new();
-    let devices = report.resources.iter().any(|r| r.agent.starts_with("stonith:"))
-        || report.nodes.iter().any(|node| node.watchdog_s.is_some());
     let stuck: BTreeMap<&NodeName, &Text> =
         report.fencing_now.iter().filter(|f| f.stuck).map(|f| (&f.target, &f.phase)).collect();
     if !report.fencing {
@@ -22,13 +34,8 @@ pub(super) fn warnings(report: &StatusReport) -> Vec<Text> {
              property set stonith-enabled=true'"
                 .into(),
         );
-    } else if !devices {
-        warnings.push(
-            "fencing is on, but there is no fence device: nothing can be recovered from a lost \
-             node. Create one for each node with 'rota stonith create', or use watchdogs: 'rota \
-             property set stonith-watchdog-timeout=30s'"
-                .into(),
-        );
+    } else if report.lacks_fencer() {
+        warnings.push(NO_FENCER.into());
     }
     if !report.quorum {
         warnings.push(

@@ -26,8 +26,8 @@ pub(super) fn merge_sort<T>(list: &mut Vec<T>, compare: &impl Fn(&T, &T) -> Orde
 }
 
 /// The order in which nodes are compared. Where they beat each other in a circle it says who wins, and any
-/// is as good as another: so this is the one that gives the recorded answers, found by trying. It is that of
-/// a hash table of their ids (`1 3 5 7 2 4 6`).
+/// is as good as another: so this is the one that gives the recorded answers. It is that in which
+/// GLib's hash table lists their ids (`1 3 5 7 2 4 6`).
 pub(super) fn line_up(world: &World<'_>) -> Vec<Nid> {
     let count = world.nodes.iter().len();
     let size = (count + count / 16 + 1).next_power_of_two().max(8);
