@@ -131,6 +131,6 @@ fn verify(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
 /// That there are services, and nothing that could fence. Pacemaker calls that an error, and starts nothing.
 pub fn unfenced(cib: &rota_cib::Cib, now: rota_ids::WallTime) -> Option<&'static str> {
     let has_services = !cib.config.resources.is_empty();
-    (has_services && rota_policy::lacks_fencer(cib, now, crate::clock::zone()))
+    (has_services && rota_policy::lacks_fencer(cib, now, &rota_settings::system_zone()))
         .then_some(rota_node::report::NO_FENCER)
 }

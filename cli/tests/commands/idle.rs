@@ -94,3 +94,16 @@ fn what_does_nothing_where_it_stands_is_said_when_it_comes_in() {
         assert_eq!(remarks(line), "", "{line}");
     }
 }
+
+#[test]
+fn services_that_nothing_could_fence_for_are_warned_of() {
+    let is_warned = |resources: &str| {
+        let text =
+            format!("<cib><configuration><resources>{resources}</resources></configuration></cib>");
+        let cib = rota_cib::xml::read(text.as_bytes()).expect("a good document");
+        crate::commands::unfenced(&cib, rota_ids::WallTime(0)).is_some()
+    };
+    let service = "<primitive id='a' class='ocf' provider='p' type='T'/>";
+    assert!(is_warned(service) && !is_warned(""));
+    assert!(!is_warned(&format!("{service}<primitive id='f' class='stonith' type='fence_x'/>")));
+}
