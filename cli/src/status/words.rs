@@ -10,7 +10,8 @@ use crate::output::Colour;
 pub fn headline(report: &StatusReport) -> String {
     let dc = report.dc.as_ref().map_or("none", |name| name.as_str());
     let quorum = if report.quorum { "has quorum" } else { "WITHOUT quorum" };
-    let unfenced = match report.lacks_fencer() && !report.resources.is_empty() {
+    let is_unfenced = report.warnings.iter().any(|one| one == rota_node::report::NO_FENCER);
+    let unfenced = match is_unfenced && !report.resources.is_empty() {
         true => "; NO RECOVERY without a fence device or watchdogs",
         false => "",
     };

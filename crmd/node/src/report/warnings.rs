@@ -16,7 +16,7 @@ pub const NO_FENCER: &str = "fencing is on, but there is no fence device: nothin
 
 impl StatusReport {
     /// Whether fencing is on, and there is neither a device nor a watchdog that is armed.
-    pub fn lacks_fencer(&self) -> bool {
+    fn lacks_fencer(&self) -> bool {
         self.fencing
             && !self.resources.iter().any(|one| one.agent.starts_with("stonith:"))
             && self.nodes.iter().all(|node| node.watchdog_s.is_none())
