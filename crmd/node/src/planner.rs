@@ -219,7 +219,7 @@ impl PlanJob {
         let with =
             |options: &Options| plan_since(self.lately.before.as_deref(), cib, self.now, options);
         let (plan, moves) = (with(&options), &self.lately.moves);
-        if !moves.are_called_off_by(&plan) {
+        if !moves.are_called_off_by(&plan) && !moves.are_left_by(&plan) {
             return plan;
         }
         let steady = with(&Options { returning: moves.stopped_meanwhile(&plan), ..options });

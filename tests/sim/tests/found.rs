@@ -689,3 +689,16 @@ fn who_has_outlived_the_others_is_given_the_time_to_trust_them() {
     };
     fine(&rota_sim::run::run(&plan).world);
 }
+
+/// A group restarted for the move of an address, and came up on another host. That drew the address after it, for ever.
+#[test]
+fn what_restarts_for_a_move_comes_up_where_it_was() {
+    let seed = 95_000_472;
+    let setup = Setup { hosts: 3, ..Setup::rough(seed).with_habits(seed) }.tangled(seed);
+    let plan = rota_sim::run::Plan {
+        setup: Some(setup.with_short_logs(seed)),
+        until: Some(45 * SECOND),
+        ..rota_sim::run::Plan::rough(seed, 10)
+    };
+    fine(&rota_sim::run::run(&plan).world);
+}
