@@ -209,10 +209,7 @@ impl Local {
         match order.task.clone() {
             // It was planned before anybody knew that this node has stopped it: to look would be to
             // find a failure that is none. The same when it has come late, after the order that ended it.
-            OrderTask::Run(op)
-                if op.interval > 0
-                    && (self.has_stopped_alone(&op) || self.is_overtaken(&op, order.id)) =>
-            {
+            OrderTask::Run(op) if self.is_pointless(&op, order.id) => {
                 self.open_orders.insert(order.id, order.clone());
                 entries.push(self.cancelled(order.id, &ord(&op.key)));
             }

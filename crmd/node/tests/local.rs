@@ -188,6 +188,18 @@ fn what_may_have_ended_is_looked_at_before_its_time() {
     assert!(host.begun().is_empty(), "that is known");
 }
 
+/// The reload went well, which is on record as a start.
+#[test]
+fn what_was_stopped_for_want_of_a_quorum_is_not_reloaded() {
+    let mut host = Host::new();
+    let stop = host.local.take_alone(at(0), op("stop", 0), &mut host.entries, &mut host.todo);
+    host.ended(at(10), stop.unwrap(), ended(0, ExecStatus::Done));
+    host.begun();
+    host.take(at(20), order(1, token(5, 1), op("reload-agent", 0)));
+    assert!(host.begun().is_empty());
+    assert!(matches!(host.entries.last(), Some(Entry::Cancelled { .. })));
+}
+
 #[test]
 fn a_stop_ends_the_monitors_of_its_resource() {
     let mut host = Host::new();

@@ -83,6 +83,16 @@ impl Local {
             && self.stopped_alone.contains(&op.key.resource)
     }
 
+    /// Whether an order is for something that has been stopped since. An agent reloads what does not run, too,
+    /// and that is on record as a start. (A service was shown as running for ever.)
+    pub(super) fn is_pointless(&self, op: &ResourceOp, order: OrderId) -> bool {
+        match op.operation.as_str() {
+            _ if op.interval > 0 => self.has_stopped_alone(op) || self.is_overtaken(op, order),
+            "reload" | "reload-agent" => self.has_stopped_alone(op),
+            _ => false,
+        }
+    }
+
     /// An operation has ended. A start whose end comes late, perhaps to the next life of the daemon, is
     /// what the log will believe: were its monitors refused for a stop of which nothing came, the DC
     /// would order them for ever.
