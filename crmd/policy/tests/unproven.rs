@@ -44,6 +44,28 @@ fn only_what_has_a_reason_of_its_own_is_stopped() {
 }
 
 #[test]
+fn what_must_be_with_something_disabled_stops_with_it() {
+    let tie = r#"<rsc_colocation id="t" rsc="c" with-rsc="off" score="INFINITY"/></constraints>"#;
+    let cib = read(&LOST.replace("</constraints>", tie));
+    assert_eq!(before_the_proof(&cib, &Options::default()), ["stop c", "stop last", "stop off"]);
+}
+
+/// The master was to make way for a better one. Its monitor was ended at once, and it failed unseen.
+#[test]
+fn a_master_that_waits_to_be_demoted_is_watched_meanwhile() {
+    let cib = read(include_str!("../../../tests/corpus/policy/master-waits-without-a-device.xml"));
+    let graph = plan(&cib, NOW, &Options::default()).graph;
+    let cancels = graph.actions.iter().filter(|action| matches!(action.task, Task::Cancel { .. }));
+    let waits = |action: &rota_transition::Action| {
+        action
+            .inputs
+            .iter()
+            .any(|input| matches!(graph.actions[input.index()].task, Task::Fence { .. }))
+    };
+    assert_eq!(cancels.map(waits).collect::<Vec<_>>(), [true, true]);
+}
+
+#[test]
 fn where_watchdogs_are_waited_for_the_recovery_is_prepared() {
     let option = r#"<nvpair id="w" name="stonith-watchdog-timeout" value="30s"/>"#;
     let cib =

@@ -1,4 +1,4 @@
-<!-- A promoted instance that is started anew does not restart what comes after the clone. -->
+<!-- A promoted instance that is started anew without that role does not restart what comes after the clone. -->
 <cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1" dc-uuid="1" execution-date="1700000000">
   <configuration>
     <crm_config><cluster_property_set id="o"><nvpair id="o-stonith-enabled" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>

@@ -276,11 +276,15 @@ impl Actions {
         self.acts[aid].members.iter().any(|&m| {
             let member = &self.acts[m];
             if member.members.is_empty() {
-                // A promoted instance that is started anew takes nobody along, as `crm_simulate` shows.
-                let was_promoted = member.rid.is_some_and(|r| world.rscs[r].role == Role::Promoted);
+                // An instance that was promoted and is started anew without that role takes nobody along, as
+                // `crm_simulate` shows; one that is promoted again does.
+                let steps_down = member.rid.is_some_and(|r| {
+                    world.rscs[r].role == Role::Promoted
+                        && world.choice[r].next_role != Some(Role::Promoted)
+                });
                 !member.optional
                     && member.node == Some(node)
-                    && !(was_promoted && member.verb == Verb::Start)
+                    && !(steps_down && member.verb == Verb::Start)
             } else {
                 !member.optional && self.required_on(world, m, node)
             }

@@ -7,7 +7,7 @@ use rota_cib::constraint::Role;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::act::actions::{Actions, Aid, Verb, edge};
-use crate::assign::Assignment;
+use crate::assign::{Assignment, colocs_as_dependent};
 use crate::model::{Nid, Rid};
 use crate::score::INF;
 
@@ -35,7 +35,20 @@ pub(crate) fn hold_back(world: &Assignment<'_>, acts: &mut Actions) {
         .iter()
         .filter(|&&(_, rid, nid)| is_due(world, rid, nid) || is_among(world, &unwanted, rid, nid));
     let free = with_all_before(acts, must.map(|&(aid, _, _)| aid).collect());
-    for (aid, _, _) in ends.into_iter().filter(|(aid, _, _)| !free.contains(aid)) {
+    let mut held: Vec<Aid> = ends.iter().map(|&(aid, _, _)| aid).collect();
+    // What keeps its role meanwhile is watched meanwhile. (A master failed, and nobody saw it.)
+    let changes_role = |rid: Rid| {
+        [Verb::Promote, Verb::Demote]
+            .into_iter()
+            .flat_map(|verb| acts.all(rid, verb))
+            .any(|aid| acts.happens(aid))
+    };
+    let cancels = acts
+        .acts
+        .each()
+        .filter(|(_, act)| act.verb == Verb::Cancel && act.rid.is_some_and(changes_role));
+    held.extend(cancels.map(|(aid, _)| aid));
+    for aid in held.into_iter().filter(|aid| !free.contains(aid)) {
         fences.iter().for_each(|&fence| acts.order(fence, aid, edge::ORDER));
     }
 }
@@ -52,7 +65,17 @@ fn is_due(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
         || places > 1
         || rsc.meta.target_role.is_some_and(is_lowered)
         || rsc.role_at_most().is_some()
+        || is_forsaken(world, rid)
         || !world.can_run(nid)
+}
+
+/// Whether it must be with something that is to run nowhere.
+fn is_forsaken(world: &Assignment<'_>, rid: Rid) -> bool {
+    let wholes = std::iter::successors(Some(rid), |&part| world.rscs[part].parent);
+    let ties = wholes.flat_map(|whole| colocs_as_dependent(world, whole));
+    let mut musts =
+        ties.map(|at| &world.constraints.colocations[at]).filter(|tie| tie.score >= INF);
+    musts.any(|tie| world.leaves(tie.primary).iter().all(|&leaf| !world.choice[leaf].is_to_run()))
 }
 
 /// What bans keep off a node, or missing tickets off all.
