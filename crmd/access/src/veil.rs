@@ -3,7 +3,7 @@
 
 use rota_cib::change::{Change, Edit, Item, apply};
 use rota_cib::index::Index;
-use rota_cib::nvset::NvPair;
+use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::{AgentClass, Primitive, Resource};
 use rota_cib::secret::{VEIL, is_secret};
 use rota_cib::{Cib, Config, Text};
@@ -30,7 +30,8 @@ impl std::fmt::Display for Unknown {
 
 impl std::error::Error for Unknown {}
 
-/// A password that a fence device takes by `id-ref` from a place where no veil is.
+/// A password that a fence device takes from a place where no veil is: by `id-ref`, from its group or clone, or
+/// from an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exposed {
     /// The fence device.
@@ -44,7 +45,7 @@ impl std::fmt::Display for Exposed {
         let Self { device, parameter } = self;
         write!(
             f,
-            "{device} takes its {parameter} by id-ref from where others than root can read it: give it one of \
+            "{device} takes its {parameter} from where others than root can read it: give it one of \
              its own, or refer to the {parameter} of another fence device"
         )
     }
@@ -53,24 +54,14 @@ impl std::fmt::Display for Exposed {
 /// The passwords that no veil would hide. Veiling them where they stand is no way out: agents there read them, and
 /// whoever may lift a veil could have any value handed to him as a password.
 pub fn exposed(config: &Config) -> Vec<Exposed> {
-    if !config.all_primitives().chain(&config.templates).any(|one| is_device(one) && borrows(one)) {
+    if sets_of_devices(config).iter().all(|(_, sets)| sets.is_empty()) {
         return Vec::new();
     }
     let mut seen = config.clone();
     hide(&mut seen);
     let (index, mut found) = (Index::new(&seen), Vec::new());
-    let is_of_service = |one: &Primitive| {
-        seen.templates
-            .iter()
-            .any(|template| Some(&template.id) == one.template.as_ref() && !is_device(template))
-    };
-    for device in seen
-        .all_primitives()
-        .chain(&seen.templates)
-        .filter(|one| is_device(one) && !is_of_service(one))
-    {
-        let sets = device.parameters.iter().filter_map(|set| index.set(set));
-        for pair in sets.flat_map(|set| &set.pairs) {
+    for (device, sets) in sets_of_devices(&seen) {
+        for pair in sets.into_iter().filter_map(|set| index.set(set)).flat_map(|set| &set.pairs) {
             let Some(lent) = index.pair(pair) else { continue };
             let name = pair.name.as_ref().or(lent.name.as_ref()).filter(|name| is_secret(name));
             if let Some(name) =
@@ -85,22 +76,43 @@ pub fn exposed(config: &Config) -> Vec<Exposed> {
 
 /// The first password that a change would expose. Those that are exposed already keep nobody from other changes.
 pub fn exposed_by(change: &mut Change, present: &Cib) -> Option<Exposed> {
-    let config = &present.config;
-    let mut there = config.all_primitives().chain(&config.templates);
-    // Most configurations have no reference, and the change need not be tried.
-    if !there.any(|one| is_device(one) && borrows(one))
-        && !of_change(change).iter().any(|one| borrows(one))
-    {
+    // Most changes are not about devices, most devices have all of their own, and nothing need be tried.
+    let are_plain = sets_of_devices(&present.config).iter().all(|(_, sets)| sets.is_empty());
+    if are_plain && of_change(change).is_empty() {
         return None;
     }
-    let (before, mut after) = (exposed(config), present.clone());
+    let (before, mut after) = (exposed(&present.config), present.clone());
     apply(&mut after, change, WallTime::default()).ok()?;
     exposed(&after.config).into_iter().find(|one| !before.contains(one))
 }
 
-fn borrows(device: &Primitive) -> bool {
-    let mut sets = device.parameters.iter();
-    sets.any(|set| set.id_ref.is_some() || set.pairs.iter().any(|pair| pair.id_ref.is_some()))
+/// Each fence device, with those of its parameters that may stand outside of its veil.
+fn sets_of_devices(config: &Config) -> Vec<(&Primitive, Vec<&NvSet>)> {
+    let is_of_service = |one: &Primitive| {
+        config
+            .templates
+            .iter()
+            .any(|known| Some(&known.id) == one.template.as_ref() && !is_device(known))
+    };
+    let held = config
+        .resources
+        .iter()
+        .flat_map(|top| top.primitives().into_iter().map(move |one| (one, Some(top))));
+    let all = config.templates.iter().map(|template| (template, None)).chain(held);
+    let devices = all.filter(|(one, _)| is_device(one) && !is_of_service(one));
+    devices.map(|(device, top)| (device, sets_around(device, top))).collect()
+}
+
+fn sets_around<'c>(device: &'c Primitive, top: Option<&'c Resource>) -> Vec<&'c NvSet> {
+    let borrows =
+        |set: &&NvSet| set.id_ref.is_some() || set.pairs.iter().any(|pair| pair.id_ref.is_some());
+    let mut sets: Vec<&NvSet> = device.parameters.iter().filter(borrows).collect();
+    sets.extend(device.operations.ops.iter().flat_map(|op| &op.parameters));
+    sets.extend(top.and_then(Resource::group).into_iter().flat_map(|group| &group.parameters));
+    if let Some(Resource::Clone(clone)) = top {
+        sets.extend(&clone.parameters);
+    }
+    sets
 }
 
 /// Veils the passwords of a configuration.

@@ -58,18 +58,22 @@ fn a_veil_is_no_password() {
     assert!(refused.starts_with("f2: "), "{refused}");
 }
 
+/// Whether it is refused to add a resource.
+fn is_refused(resource: &str) -> bool {
+    let present = cib();
+    let text = xml::write(&present).replace("</resources>", &format!("{resource}</resources>"));
+    let edits = diff(&present.config, &xml::read(text.as_bytes()).expect("a good document").config);
+    exposed_by(&mut Change::Configure(Configure { edits, ..Configure::default() }), &present)
+        .is_some()
+}
+
+fn device(inside: &str) -> String {
+    format!("<primitive id='f2' class='stonith' type='fence_x'>{inside}</primitive>")
+}
+
 #[test]
 fn a_password_is_lent_only_from_behind_a_veil() {
-    let exposes = |parameters: &str| {
-        let present = cib();
-        let device = format!(
-            "<primitive id='f2' class='stonith' type='fence_x'>{parameters}</primitive></resources>"
-        );
-        let after = xml::read(xml::write(&present).replace("</resources>", &device).as_bytes());
-        let edits = diff(&present.config, &after.expect("a good document").config);
-        let mut change = Change::Configure(Configure { edits, ..Configure::default() });
-        exposed_by(&mut change, &present).is_some()
-    };
+    let exposes = |parameters: &str| is_refused(&device(parameters));
     let of_pair = |pair: &str| {
         exposes(&format!("<instance_attributes id='f2-i'><nvpair {pair}/></instance_attributes>"))
     };
@@ -79,4 +83,15 @@ fn a_password_is_lent_only_from_behind_a_veil() {
     assert!(!exposes("<instance_attributes id-ref='f1-i'/>"));
     assert!(!of_pair("id-ref='f1-pw'"));
     assert!(!of_pair("id-ref='f1-ip'"));
+}
+
+#[test]
+fn a_password_stands_in_the_device_itself() {
+    let set = "<instance_attributes id='s'><nvpair id='p' name='password' value='x'/></instance_attributes>";
+    assert!(!is_refused(&device(set)));
+    assert!(is_refused(&format!("<group id='g'>{set}{}</group>", device(""))));
+    assert!(is_refused(&format!("<clone id='c'>{set}{}</clone>", device(""))));
+    assert!(is_refused(&device(&format!(
+        "<operations><op id='o' name='monitor' interval='60'>{set}</op></operations>"
+    ))));
 }
