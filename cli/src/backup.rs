@@ -116,6 +116,9 @@ pub fn restore(words: &Words<'_>) -> Result<(), Error> {
     let founding = members::command(&backup.cluster, &backup.roster, &backup.witnesses);
     if words.has("--dry-run") {
         out!("Cluster {}, configuration {}.", backup.cluster, cib::as_of(&wanted));
+        if let Some(ms) = backup.lost_after_ms {
+            out!("A silent node is lost after {ms} ms.");
+        }
         out!("\nThis founds it anew:\n{founding}\nrota config restore {path}");
         out!("\nrotad.toml of {}, which is not put back:\n{}", backup.node, backup.settings);
         return Ok(());
@@ -155,6 +158,7 @@ fn restore_the_rest(client: &mut Client, backup: &Backup, roster: &Roster) -> Re
         client.alter(What::Timing(NewTiming { lost_after_ms })).map_err(|error| {
             Error::Unsettled(format!("its timing and links are not put back: {error}"))
         })?;
+        crate::cluster::timing::show(client)?;
     }
     for (link, addresses) in missing_links(&backup.roster, roster) {
         match client.alter(What::Link(LinkChange { link: None, addresses })) {

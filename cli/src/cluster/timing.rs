@@ -71,6 +71,7 @@ fn token(words: &[&str]) -> Result<Option<u64>, Error> {
                 wanted = Some(value.parse().ok());
                 continue;
             }
+            ("totem", Some(("token", _))) => "give MILLISECONDS, without a unit",
             ("transport", Some(_)) => super::links::NO_OPTIONS,
             ("crypto" | "compression", Some(_)) => SEALED,
             _ => TOKEN_ALONE,
@@ -80,7 +81,11 @@ fn token(words: &[&str]) -> Result<Option<u64>, Error> {
     wanted.ok_or_else(|| Error::Usage(TOKEN_ALONE.to_owned()))
 }
 
-fn show(client: &mut Client) -> Result<(), Error> {
+/// Says how long a silent node is waited for.
+///
+/// # Errors
+/// When the daemon does not answer.
+pub fn show(client: &mut Client) -> Result<(), Error> {
     out!("{}", said(&client.agreed()?));
     Ok(())
 }

@@ -121,6 +121,11 @@ pub fn undo(words: &Words<'_>) -> Result<(), Error> {
     };
     client.change(&Change::Configure(asked))?;
     out!("{number} is taken back.");
+    if config.all_primitives().count() > now.config.all_primitives().count() {
+        out!(
+            "What was stopped before it was deleted is back disabled: 'rota resource enable ID' starts it."
+        );
+    }
     crate::edit::wait(&mut client, words.has("--wait").then(|| words.value("--wait")))
 }
 

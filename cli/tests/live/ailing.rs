@@ -34,8 +34,25 @@ fn that_nothing_can_fence_is_said_first_and_by_all_who_verify() {
             "{said}"
         );
     }
+    cluster
+        .good("stonith create f fence_rota_ipmi ip=127.0.0.1 pcmk_host_list=n1 --disabled --force");
+    until_status(&cluster, "no fence device reaches n1", true);
+    cluster.good("stonith delete f --force");
     cluster.good("property set stonith-enabled=false --force");
     assert!(asked.iter().all(|words| !cluster.good(words).contains("no fence device")));
+}
+
+#[test]
+fn another_detection_time_is_in_the_history() {
+    let Some(cluster) = Cluster::start() else { return };
+    let deadline = Instant::now() + Duration::from_secs(30);
+    // A node says what it understands a moment after it has begun.
+    while cluster.run("cluster timing 2s").0 != 0
+        || !cluster.good("history --changes").contains("lost after 2000 ms")
+    {
+        assert!(Instant::now() < deadline, "{}", cluster.good("history"));
+        std::thread::sleep(Duration::from_millis(100));
+    }
 }
 
 /// Waits until `rota status` has these words, or has them no more.

@@ -6,7 +6,7 @@ use rota_cib::change::{Author, Change, diff};
 use rota_cib::resource::AgentClass;
 use rota_cib::status::CANCELLED;
 use rota_cib::{Cib, Config};
-use rota_fencing::{HistoryEntry, Outcome, Wish};
+use rota_fencing::{HistoryEntry, Outcome, Proof, Verdict, Wish};
 use rota_ids::{Incarnation, NodeId, NodeName, Text};
 use rota_membership::ViewChange;
 use rota_node::PlanTold;
@@ -123,15 +123,7 @@ impl Keeper {
         if let Some(operation) = Operation::of(entry).filter(|_| step.is_done) {
             all.extend(self.operation(operation, entry, &state.cib));
         }
-        match entry {
-            Entry::FencingNote(note) if step.is_done && !step.is_repeated => {
-                all.push(fencing(note, state))
-            }
-            Entry::FenceAsked { target, by, .. } if step.is_done => {
-                all.push(What::FenceAsked { target: target.clone(), by: by.clone() });
-            }
-            _ => {}
-        }
+        all.extend(word_of(step, state));
         // Failures are told of by themselves, not by what counts them.
         let counts =
             |name: &str| name.starts_with("fail-count-") || name.starts_with("last-failure-");
@@ -289,6 +281,32 @@ fn plan_of(entry: &Entry) -> Option<PlanId> {
     let number = parts.next()?.parse().ok()?;
     let term = u64::from_str_radix(parts.nth(1)?.rsplit('-').next()?, 16).ok()?;
     Some(PlanId { term, number })
+}
+
+/// What people and fence devices have said.
+fn word_of(step: &Step, state: &ClusterState) -> Option<What> {
+    Some(match &step.proposal.entry {
+        _ if !step.is_done => return None,
+        Entry::FencingNote(note) if !step.is_repeated => fencing(note, state),
+        Entry::FenceAsked { target, by, .. } => {
+            What::FenceAsked { target: target.clone(), by: by.clone() }
+        }
+        // No device has a note of it, and what followed looked like a recovery without a proof.
+        Entry::Verdict(Verdict { target, proof: proof @ Proof::Administrator { who }, .. }) => {
+            What::Fencing {
+                target: target.clone(),
+                action: "off".into(),
+                asked_by: who.clone(),
+                why: "somebody has vouched for it".into(),
+                outcome: format!("proven off: {proof}").into(),
+                took_ms: 0,
+            }
+        }
+        Entry::LostAfter(time) => {
+            What::Timing { lost_after_ms: time.and_then(|time| time.as_millis().try_into().ok()) }
+        }
+        _ => return None,
+    })
 }
 
 fn fencing(note: &HistoryEntry, state: &ClusterState) -> What {

@@ -120,6 +120,11 @@ pub enum What {
         /// Who.
         by: Text,
     },
+    /// Somebody has set the detection time.
+    Timing {
+        /// Milliseconds; none: as each host's settings say.
+        lost_after_ms: Option<u64>,
+    },
     /// A transient attribute changed.
     Attribute {
         /// Whose.

@@ -33,6 +33,12 @@ impl fmt::Display for What {
                 let seconds = *took_ms as f64 / 1e3;
                 write!(f, "fencing of {target} ({action}), since {why}: {outcome} ({seconds:.1} s)")
             }
+            Self::Timing { lost_after_ms: Some(ms) } => {
+                write!(f, "timing: a silent node is lost after {ms} ms")
+            }
+            Self::Timing { lost_after_ms: None } => {
+                write!(f, "timing: as each host's settings have it")
+            }
             Self::FenceAsked { target, by } => write!(f, "{by} wants {target} fenced"),
             Self::Attribute { node, name, value: Some(value) } => {
                 write!(f, "attribute {name} of {node} is {value}")

@@ -71,10 +71,12 @@ impl<S: LogStore> Node<S> {
                 Some(why) => return self.refuse(request, why),
                 None => Entry::LinksWanted(wish),
             },
-            Ask::LostAfter(time) => match self.state.why_no_timing() {
-                Some(why) => return self.refuse(request, why),
-                None => Entry::LostAfter(time),
-            },
+            Ask::LostAfter(time) => {
+                match self.state.why_no_timing().or_else(|| self.why_not_sooner(now, time)) {
+                    Some(why) => return self.refuse(request, why),
+                    None => Entry::LostAfter(time),
+                }
+            }
             Ask::Remove { node, keys } => match self.removal(&node) {
                 // It may follow the log until it is removed: it must not read the new keys there.
                 Ok(node) => {
@@ -95,6 +97,20 @@ impl<S: LogStore> Node<S> {
             }
         };
         self.submit_of_client(now, request, entry);
+    }
+
+    /// Who is cut off keeps its services for the time that it knows, and without fencing nothing else ends them.
+    fn why_not_sooner(&self, now: Now, time: Option<std::time::Duration>) -> Option<Text> {
+        let silent = self.neighbours.silent(&self.state);
+        let name = self.state.name_of(*silent.first()?)?;
+        let is_fenced = crate::book::plans_fence(&self.state.cib, now.wall, &self.zone);
+        (time < self.state.lost_after && !is_fenced).then(|| {
+            format!(
+                "{name} is silent and fencing is off: with a shorter time its services would run twice. Wait until \
+                 it is back, or counts as lost"
+            )
+            .into()
+        })
     }
 
     fn wait_for_idle(&mut self, request: RequestId) {

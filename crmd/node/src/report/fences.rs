@@ -1,5 +1,6 @@
 //! What `rota status` warns of in matters of fencing.
 
+use rota_cib::resource::{AgentClass, Primitive};
 use rota_fencing::{Outcome, Proof};
 use rota_ids::{NodeName, Text, WallTime};
 
@@ -17,12 +18,17 @@ pub(super) fn unprotected(sight: &Sight, fencing: bool, now: WallTime) -> Option
     let is_reached = |name: &NodeName| {
         state.watchdog_of(name).is_some() || devices.iter().any(|one| one.fences(name))
     };
+    // Also those that are disabled: when all were, nobody said a word.
+    let is_device = |one: &Primitive| one.class == Some(AgentClass::Stonith);
+    let has_devices =
+        state.cib.config.resources.iter().flat_map(|top| top.primitives()).any(is_device)
+            || !devices.is_empty();
     // Who is away says anew whether it has a watchdog.
     let may_have_one = |id| has_watchdogs && !state.view.members.contains_key(&id);
     let needs_one = |member: &&Member| !state.is_witness(member.id) && !may_have_one(member.id);
     let names = sight.state.roster.values().filter(needs_one).map(|member| &member.name);
     let bare: Vec<&str> = names.filter(|name| !is_reached(name)).map(|n| n.0.as_str()).collect();
-    (fencing && (has_watchdogs || !devices.is_empty()) && !bare.is_empty()).then(|| {
+    (fencing && (has_watchdogs || has_devices) && !bare.is_empty()).then(|| {
         format!(
             "no fence device reaches {}: nothing could be recovered from there. Name the node in \
              pcmk_host_list of a device, or create one ('rota stonith create'); one that is disabled does not count",
