@@ -128,14 +128,6 @@ impl<S: LogStore> Node<S> {
     }
 
     pub(super) fn fence(&mut self, now: Now, target: &NodeName, action: FenceAction, delay_s: u32) {
-        let member = self.state.node_named(target).map(|member| member.id);
-        let why = match member {
-            Some(id) if self.state.unclean.contains_key(&id) => "it was lost without a goodbye",
-            Some(id) if self.state.view.members.contains_key(&id) => {
-                "a service has failed there, and may still run"
-            }
-            Some(_) | None => "nobody knows what runs there",
-        };
         let request = Request {
             target: target.clone(),
             incarnation: self.life_of(target),
@@ -143,7 +135,7 @@ impl<S: LogStore> Node<S> {
             delay: RequestDelay::Add(std::time::Duration::from_secs(u64::from(delay_s))),
             anew: false,
             requested_by: self.config.name.0.clone(),
-            why: why.into(),
+            why: self.state.why_fenced(target).into(),
         };
         self.fence_with(now, request);
     }

@@ -219,6 +219,17 @@ fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
 }
 
 impl ClusterState {
+    /// Why a plan has a node fenced, as people read it.
+    pub(crate) fn why_fenced(&self, target: &NodeName) -> &'static str {
+        match self.node_named(target).map(|member| member.id) {
+            Some(id) if self.unclean.contains_key(&id) => "it was lost without a goodbye",
+            Some(id) if self.view.members.contains_key(&id) => {
+                "a service has failed there, and may still run"
+            }
+            Some(_) | None => "nobody knows what runs there",
+        }
+    }
+
     /// A proof as people read it: nodes have names.
     pub fn proof_in_words(&self, proof: &Proof) -> String {
         let Proof::PoweredOff { devices } = proof else { return proof.to_string() };
