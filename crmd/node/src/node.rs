@@ -77,7 +77,15 @@ pub enum Error {
 /// A node that may leave: first somebody else has to lead.
 struct Departing {
     since: rota_ids::Moment,
+    /// The plan that lets it go, where one does: a later one may take that back.
+    plan: Option<Token>,
     gone: bool,
+}
+
+impl Departing {
+    fn new(now: Now, plan: Option<Token>) -> Self {
+        Self { since: now.moment, plan, gone: false }
+    }
 }
 
 /// One whole node of the cluster.

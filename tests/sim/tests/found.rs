@@ -17,20 +17,7 @@ use rota_sim::script::Character;
 use rota_sim::setup::Setup;
 use rota_sim::world::{Loses, What, World};
 
-use common::{fine, peace, stands, tail, until};
-
-/// Three hosts on which these services run.
-fn cluster(pieces: Vec<Piece>, ties: Vec<Tie>) -> World {
-    stands(Setup::of_pieces(pieces, ties))
-}
-
-/// Cuts a host off from all others, or mends that.
-fn cut_off(world: &mut World, host: usize, cut: bool) {
-    for other in (0..world.hosts.len()).filter(|other| *other != host) {
-        world.net.cut(host, other, cut);
-        world.net.cut(other, host, cut);
-    }
-}
+use common::{cluster, cut_off, fine, peace, tail, until};
 
 /// Three hosts without a majority anywhere: one has started the service and stopped it again, and
 /// could tell nobody of either.
@@ -204,133 +191,6 @@ fn a_monitor_that_is_ordered_late_finds_no_failure() {
     fine(&world);
 }
 
-/// A plan that was stale when it came, for something had happened to the one before, went on beside the
-/// next one, which knew nothing of what it began: two hosts held an address.
-#[test]
-fn no_plan_goes_on_while_the_next_one_is_made() {
-    for seed in [700_017, 700_083] {
-        let outcome = rota_sim::run::run(&rota_sim::run::Plan::rough(seed, 10));
-        let found = outcome.violation.as_ref().map(|violation| violation.what.as_str());
-        assert!(found.is_none(), "seed {seed}: {found:?}\n{}", outcome.tail(100));
-    }
-}
-
-#[test]
-fn who_has_slept_and_leads_shoots_nobody_for_distrusting_him() {
-    let outcome = rota_sim::run::run(&rota_sim::run::Plan::rough(1_010_287, 5));
-    fine(&outcome.world);
-}
-
-/// The DC lost its memory while it started a service on itself; the next one started it as well.
-#[test]
-fn who_has_lost_its_memory_is_planned_for_when_it_knows_itself_again() {
-    let outcome = rota_sim::run::run(&rota_sim::run::Plan::rough(1_060_108, 8));
-    fine(&outcome.world);
-}
-
-/// A DC demoted a service as long as it had no quorum, and made its first plan while that went on.
-#[test]
-fn what_the_dc_began_alone_is_followed_by_another_plan() {
-    let outcome = rota_sim::run::run(&rota_sim::run::Plan::rough(1_080_045, 10));
-    fine(&outcome.world);
-}
-
-/// A host lost its store and came back, and the next leader shot it before it had learnt the log.
-#[test]
-fn who_is_heard_again_and_has_to_learn_the_log_is_not_shot_for_it() {
-    let outcome = rota_sim::run::run(&rota_sim::run::Plan::rough(1_120_360, 10));
-    fine(&outcome.world);
-}
-
-/// A node had stopped a service without quorum while it was told to look at it: the first plan took it for
-/// running, and nobody started it.
-#[test]
-fn a_look_that_goes_on_beside_a_stop_says_nothing_of_what_will_run() {
-    let mut plan = rota_sim::run::Plan::rough(1_240_007, 10);
-    plan.setup.as_mut().expect("a rough one has a setup").hosts = 3;
-    fine(&rota_sim::run::run(&plan).world);
-}
-
-/// A daemon lost its memory, and its next life died before it was a member: the one after that held its memory
-/// for whole, and nobody watched over a database any more.
-#[test]
-fn what_was_forgotten_is_looked_for_by_whichever_life_comes_to_it() {
-    let outcome = rota_sim::run::run(&rota_sim::run::Plan::rough(13_002_652, 10));
-    fine(&outcome.world);
-}
-
-/// The next DC had lost its memory, and learned by a snapshot that it was a member: it waited for ever to be
-/// told so.
-#[test]
-fn who_has_forgotten_and_learns_by_a_snapshot_looks_for_itself_as_well() {
-    let outcome = rota_sim::run::run(&rota_sim::run::Plan::rough(15_002_762, 10));
-    fine(&outcome.world);
-}
-
-/// A daemon that had been stopped was started again, and obeyed the order to leave that was meant for the life
-/// before, while a service was on its way there. It was started once more elsewhere.
-#[test]
-fn a_new_life_does_not_leave_for_the_one_before() {
-    let outcome = rota_sim::run::run(&rota_sim::run::Plan::rough(12_000_092, 10));
-    fine(&outcome.world);
-}
-
-/// The cable of one host was out for 0.4 s. One of the others had noticed it, and was shot.
-#[test]
-fn who_has_lost_somebody_for_a_moment_is_not_shot_for_it() {
-    let outcome = rota_sim::run::run(&rota_sim::run::Plan::rough(12_000_206, 10));
-    fine(&outcome.world);
-}
-
-/// The same world where wall clocks jump.
-fn with_wild_clocks(seed: u64, minutes: u64) -> rota_sim::run::Plan {
-    let mut plan = rota_sim::run::Plan::rough(seed, minutes);
-    plan.setup.as_mut().expect("a rough one has a setup").forgets_failures = true;
-    plan.profile.as_mut().expect("a rough one has a profile").walls = 3;
-    plan
-}
-
-/// A ban was over, and is not any more.
-#[test]
-fn a_clock_that_is_set_back_makes_a_plan() {
-    let outcome = rota_sim::run::run(&with_wild_clocks(1_160_123, 4));
-    fine(&outcome.world);
-}
-
-/// A service that no piece of the setup tells of: added, running, and soon deleted.
-fn with_an_extra_service() -> (World, usize) {
-    let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
-    world.administer(Deed::Add);
-    until(&mut world, 10 * SECOND, "it is not started", |w| !w.active("extra").is_empty());
-    world.run_for(5 * SECOND);
-    let host = world.active("extra")[0];
-    (world, host)
-}
-
-#[test]
-fn what_was_refreshed_and_deleted_at_once_is_stopped_all_the_same() {
-    let (mut world, _) = with_an_extra_service();
-    let (resource, filter) = ("extra".into(), OperationFilter::All);
-    world.change(Change::ForgetOperations { resource, node: None, filter });
-    world.administer(Deed::Delete);
-    until(&mut world, 20 * SECOND, "it runs for ever", |w| w.active("extra").is_empty());
-}
-
-/// The same, and its host is shut down: no plan knew of anything there, and it said goodbye with the service running.
-#[test]
-fn what_nobody_knows_of_is_stopped_before_the_goodbye() {
-    for round in 0..4 {
-        let (mut world, host) = with_an_extra_service();
-        world.run_for(450 * MS * round);
-        let (resource, filter) = ("extra".into(), OperationFilter::All);
-        world.administer(Deed::Delete);
-        world.change(Change::ForgetOperations { resource, node: None, filter });
-        world.later(0, What::Client(Step::Leave(host)));
-        until(&mut world, 10 * SECOND, "it does not leave", |w| w.hosts[host].daemon.is_none());
-        fine(&world);
-    }
-}
-
 /// The order to end a monitor, or the letter that told of its end, was written again after the next monitor had
 /// begun: nobody looked after the service any more, or the log forgot what had been found.
 #[test]
@@ -351,41 +211,6 @@ fn the_end_of_a_monitor_does_not_come_after_the_beginning_of_the_next() {
         world.run_for(30 * SECOND);
         peace(&world);
     }
-}
-
-#[test]
-fn a_memory_that_is_lost_in_maintenance_leaves_nothing_behind_that_is_deleted_then() {
-    let (mut world, host) = with_an_extra_service();
-    world.administer(Deed::Maintenance(true));
-    world.run_for(SECOND);
-    world.crash(host, 200 * MS);
-    world.hosts[host].run.memory = None;
-    // Before anybody has looked for it again.
-    let has_forgotten = |w: &World| {
-        let states = w.cib().into_iter().flat_map(|cib| &cib.status.nodes);
-        let mut own = states.filter(|state| state.uname == w.name(host).0);
-        own.all(|state| state.history.iter().all(|history| history.id != "extra"))
-    };
-    world.loses = Some(|letter| matches!(letter, Message::Order(_)));
-    until(&mut world, 5 * SECOND, "the log does not forget", has_forgotten);
-    world.administer(Deed::Delete);
-    world.run_for(100 * MS);
-    // And the orders to look are not given again.
-    world.crash(world.leaders()[0].0, 200 * MS);
-    world.loses = None;
-    world.run_for(5 * SECOND);
-    world.administer(Deed::Maintenance(false));
-    until(&mut world, 20 * SECOND, "it runs for ever", |w| w.active("extra").is_empty());
-}
-
-#[test]
-fn what_was_deleted_while_its_daemon_lost_its_memory_is_stopped_all_the_same() {
-    let (mut world, host) = with_an_extra_service();
-    world.crash(host, 200 * MS);
-    world.hosts[host].run.memory = None;
-    world.run_for(150 * MS);
-    world.administer(Deed::Delete);
-    until(&mut world, 20 * SECOND, "it runs for ever", |w| w.active("extra").is_empty());
 }
 
 /// A card that did not answer in time may yet do what it was told for a reboot, and whoever asked it
@@ -527,25 +352,6 @@ fn a_cable_that_is_out_for_a_moment_between_the_dc_and_one_host_costs_nobody() {
     }
 }
 
-/// attacks.md B3: whoever had forgotten what it runs stopped nothing when it was alone.
-#[test]
-fn who_has_lost_its_memory_and_is_alone_stops_what_runs() {
-    for memory in [None, Some(b"no memory".to_vec())] {
-        let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
-        let host = world.active("vip")[0];
-        // No fencing does it for the host.
-        world.hosts[host].card = Mood::Dead;
-        cut_off(&mut world, host, true);
-        world.crash(host, 200 * MS);
-        world.hosts[host].run.memory = memory;
-        until(&mut world, 20 * SECOND, "it goes on", |w| !w.active("vip").contains(&host));
-        world.hosts[host].card = Mood::Good;
-        cut_off(&mut world, host, false);
-        world.run_for(120 * SECOND);
-        peace(&world);
-    }
-}
-
 /// Whoever can neither be demoted nor stopped, and is not shot for it since its host could not execute the
 /// agent, is still what it was.
 #[test]
@@ -608,97 +414,4 @@ fn a_second_primary_that_does_not_stop_is_fenced_as_well_when_a_replica_waits() 
         world.run_for(10 * SECOND);
     }
     peace(&world);
-}
-
-/// Seed 20002618: what had promoted it was forgotten, and it was stopped as a mere replica.
-#[test]
-fn who_has_lost_its_memory_and_is_alone_demotes_before_it_stops() {
-    let mut world = cluster(vec![Piece::promotable("pg", Character::Stateful)], Vec::new());
-    let old = world.promoted("pg")[0];
-    // Nobody shoots it.
-    (0..3).for_each(|each| world.hosts[each].card = Mood::Dead);
-    cut_off(&mut world, old, true);
-    world.crash(old, 200 * MS);
-    world.hosts[old].run.memory = None;
-    until(&mut world, 30 * SECOND, "it does not stop", |w| !w.active("pg").contains(&old));
-    let begins = |what: &str| {
-        let line = format!("{}: begins pg_{what}_0", world.name(old));
-        world.story.iter().rposition(|(_, told)| *told == line)
-    };
-    assert!(begins("demote").is_some() && begins("demote") < begins("stop"), "{}", tail(&world));
-}
-
-/// Its log held the stop before, and no word of the start after it.
-#[test]
-fn who_has_lost_its_memory_and_is_alone_stops_what_no_log_knows_of() {
-    let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
-    let host = world.active("vip")[0];
-    world.kill_service(host, "vip");
-    until(&mut world, 10 * SECOND, "it does not end", |w| w.active("vip").is_empty());
-    until(&mut world, 10 * SECOND, "it is not started", |w| w.active("vip") == [host]);
-    // No fencing does it for the host.
-    world.hosts[host].card = Mood::Dead;
-    cut_off(&mut world, host, true);
-    world.run_for(300 * MS);
-    world.crash(host, 200 * MS);
-    world.hosts[host].run.memory = None;
-    until(&mut world, 20 * SECOND, "it goes on", |w| !w.active("vip").contains(&host));
-}
-
-/// An address was to make room for a group that stands on it. The group stopped for that, an agent wrote something,
-/// and the next plan saw no reason for the move: all began again, for ever.
-#[test]
-fn a_move_is_not_called_off_for_its_own_first_steps() {
-    let seed = 70_000_777;
-    let setup = Some(Setup::rough(seed).with_habits(seed).tangled(seed));
-    let plan = rota_sim::run::Plan {
-        setup,
-        until: Some(40 * SECOND),
-        ..rota_sim::run::Plan::rough(seed, 10)
-    };
-    fine(&rota_sim::run::run(&plan).world);
-}
-
-/// All had booted anew, and somebody wanted the new DC fenced. The end of its old boot ended that job as well; the
-/// next DC took the wish up, a minute and a half later.
-#[test]
-fn a_wish_to_fence_is_not_forgotten_with_the_boot_before() {
-    let seed = 85_001_900;
-    let setup = Setup { hosts: 5, ..Setup::rough(seed).with_habits(seed) }.with_short_logs(seed);
-    let profile =
-        rota_sim::chaos::Profile { regrets: true, ..rota_sim::chaos::Profile::rough(seed) };
-    let plan = rota_sim::run::Plan {
-        setup: Some(setup),
-        profile: Some(profile),
-        until: Some(160 * SECOND),
-        ..rota_sim::run::Plan::rough(seed, 10)
-    };
-    fine(&rota_sim::run::run(&plan).world);
-}
-
-/// One daemon died again and again, and another host stood still. When that one woke, both took the third one for
-/// deaf, which was slow to trust either.
-#[test]
-fn who_has_outlived_the_others_is_given_the_time_to_trust_them() {
-    let seed = 94_000_060;
-    let setup = Setup { hosts: 3, ..Setup::rough(seed).with_habits(seed) }.tangled(seed);
-    let plan = rota_sim::run::Plan {
-        setup: Some(setup),
-        until: Some(200 * SECOND),
-        ..rota_sim::run::Plan::rough(seed, 10)
-    };
-    fine(&rota_sim::run::run(&plan).world);
-}
-
-/// A group restarted for the move of an address, and came up on another host. That drew the address after it, for ever.
-#[test]
-fn what_restarts_for_a_move_comes_up_where_it_was() {
-    let seed = 95_000_472;
-    let setup = Setup { hosts: 3, ..Setup::rough(seed).with_habits(seed) }.tangled(seed);
-    let plan = rota_sim::run::Plan {
-        setup: Some(setup.with_short_logs(seed)),
-        until: Some(45 * SECOND),
-        ..rota_sim::run::Plan::rough(seed, 10)
-    };
-    fine(&rota_sim::run::run(&plan).world);
 }

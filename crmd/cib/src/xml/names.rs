@@ -5,3 +5,18 @@
 pub(super) fn may_stand_in_name(c: char) -> bool {
     !(c.is_whitespace() || c.is_control() || "=<>/\"'&".contains(c))
 }
+
+/// The bytes that nearly all names are made of.
+const USUAL: [bool; 256] = {
+    let (mut usual, mut byte) = ([false; 256], 0_u8);
+    while byte.is_ascii() {
+        usual[byte as usize] = byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_';
+        byte += 1;
+    }
+    usual
+};
+
+/// Whether all characters of a text can stand in one. A large document has a million names.
+pub(super) fn is_name(text: &str) -> bool {
+    text.bytes().all(|byte| USUAL[usize::from(byte)]) || text.chars().all(may_stand_in_name)
+}

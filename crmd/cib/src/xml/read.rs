@@ -63,11 +63,16 @@ fn check_text(text: &str) -> Read<()> {
     }
     // Forbidden characters are control characters but for U+FFFE and U+FFFF (EF BF BE, EF BF BF).
     let suspicious =
-        text.bytes().any(|b| (b < 0x20) & (b != b'\n') & (b != b'\t') & (b != b'\r') | (b == 0xef));
+        has_byte(text, |b| (b < 0x20) & (b != b'\n') & (b != b'\t') & (b != b'\r') | (b == 0xef));
     if suspicious && let Some((at, c)) = text.char_indices().find(|(_, c)| is_forbidden(*c)) {
         return Err(Fault::new(at, Problem::Character(u32::from(c))));
     }
     Ok(())
+}
+
+/// Whether a text has such a byte. It seldom has: all are looked at, which the processor does many at a time.
+fn has_byte(text: &str, is_it: impl Fn(u8) -> bool) -> bool {
+    text.bytes().fold(false, |found, byte| found | is_it(byte))
 }
 
 fn read_document(text: &str, ids: Ids) -> Read<Cib> {

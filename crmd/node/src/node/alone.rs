@@ -77,7 +77,7 @@ impl<S: LogStore> Node<S> {
                 return self.todo.push(Effect::Die(why.into()));
             }
             // Nobody can let it go; the others find out when they are back.
-            self.departing.get_or_insert(Departing { since: now.moment, gone: false });
+            self.departing.get_or_insert(Departing::new(now, None));
             self.answer_who_has_it_leave();
         }
         self.propose_all(now, entries);

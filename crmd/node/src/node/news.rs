@@ -165,7 +165,7 @@ impl<S: LogStore> Node<S> {
         });
         if self.leaving && change.left.contains(&(self.config.me, self.config.life)) {
             // All leave, and this is their goodbye.
-            self.departing.get_or_insert(Departing { since: now.moment, gone: false });
+            self.departing.get_or_insert(Departing::new(now, None));
         }
         if !change.joined.is_empty() {
             // Whoever was away may have lost its vote meanwhile.

@@ -131,6 +131,7 @@ impl<S: LogStore> Node<S> {
             self.local.see(order.token);
             return self.leave_unless_strays(now, order.token);
         }
+        self.stay_for(&order);
         // Whoever is on its way out begins nothing more: it would say goodbye with it running. And nobody waits
         // for the end of a lost witness: whatever a DC may think, it has begun nothing.
         let is_witness = self.state.is_witness(self.config.me);

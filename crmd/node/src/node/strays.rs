@@ -9,7 +9,7 @@ use crate::book;
 use crate::entry::Entry;
 use crate::event::Now;
 use crate::minority;
-use crate::order::Token;
+use crate::order::{Order, Token};
 use crate::proposals::Purpose;
 use crate::retries::Retry;
 
@@ -61,7 +61,17 @@ impl<S: LogStore> Node<S> {
             self.put_off = Some(plan);
         } else {
             self.put_off = None;
-            self.departing.get_or_insert(Departing { since: now.moment, gone: false });
+            self.departing.get_or_insert(Departing::new(now, Some(plan)));
+        }
+    }
+
+    /// A later plan than the one that let this node go has something to stop here: the node stays for that, and is
+    /// let go anew. (Maintenance ended while a DC waited for its heir, and it went with its services running.)
+    pub(super) fn stay_for(&mut self, order: &Order) {
+        let is_later = |plan| order.token > plan && order.token >= self.local.newest();
+        let is_taken_back = |it: &mut Departing| !it.gone && it.plan.is_some_and(is_later);
+        if !order.brings_up() {
+            self.departing.take_if(is_taken_back);
         }
     }
 

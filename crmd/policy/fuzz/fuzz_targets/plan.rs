@@ -11,7 +11,7 @@ use rota_ids::WallTime;
 use rota_policy::{Options, fences, plan, simulate};
 
 /// Whether the configuration is one that would be accepted, and the status speaks of each node
-/// and of each resource on it once, under one name.
+/// and of each resource on it once, under one name; what was recorded has an id, as all that a node writes.
 fn can_be(cib: &Cib) -> bool {
     let nodes = &cib.config.nodes;
     let mut seen = BTreeSet::new();
@@ -23,6 +23,7 @@ fn can_be(cib: &Cib) -> bool {
                 && seen.insert(("state name", &state.uname))
                 && nodes.iter().all(|n| (n.id == state.id) == (n.uname == state.uname))
                 && state.history.iter().all(|history| known.insert(&history.id))
+                && state.history.iter().flat_map(|history| &history.operations).all(|op| !op.id.is_empty())
         })
 }
 

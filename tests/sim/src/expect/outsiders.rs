@@ -70,7 +70,9 @@ impl World {
             let chosen = alike.iter().enumerate().filter(|(kind, _)| choice & 1 << kind != 0);
             let (deaf, group) =
                 chosen.fold((0_u64, 0_u64), |all, (_, one)| (all.0 | one.0, all.1 | one.1));
-            let size = ((group & votes).count_ones(), group.count_ones());
+            // Of two that vote each races for itself, whoever stands by without a vote.
+            let all = if voters.len() == 2 { 0 } else { group.count_ones() };
+            let size = ((group & votes).count_ones(), all);
             if size < largest || deaf & group != 0 {
                 continue;
             }

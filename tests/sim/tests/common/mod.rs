@@ -3,6 +3,7 @@
 
 use rota_sim::chaos::Profile;
 use rota_sim::clock::{SECOND, Time};
+use rota_sim::pieces::{Piece, Tie};
 use rota_sim::setup::Setup;
 use rota_sim::world::World;
 
@@ -60,4 +61,17 @@ pub fn place(world: &World, resource: &str) -> usize {
 pub fn power_losses(world: &World, since: Time) -> usize {
     let is_one = |(at, line): &&(Time, String)| *at >= since && line.contains("loses its power");
     world.story.iter().filter(is_one).count()
+}
+
+/// Three hosts on which these services run.
+pub fn cluster(pieces: Vec<Piece>, ties: Vec<Tie>) -> World {
+    stands(Setup::of_pieces(pieces, ties))
+}
+
+/// Cuts a host off from all others, or mends that.
+pub fn cut_off(world: &mut World, host: usize, cut: bool) {
+    for other in (0..world.hosts.len()).filter(|other| *other != host) {
+        world.net.cut(host, other, cut);
+        world.net.cut(other, host, cut);
+    }
 }

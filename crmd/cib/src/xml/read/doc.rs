@@ -1,6 +1,6 @@
 //! Walking through a document: elements, attributes, limits. Knows XML, knows nothing of a CIB.
 
-use crate::xml::names::may_stand_in_name;
+use crate::xml::names::is_name;
 use std::borrow::Cow;
 use std::hash::{BuildHasher, Hasher};
 
@@ -12,6 +12,7 @@ use rustc_hash::{FxBuildHasher, FxHashSet};
 use super::super::error::{Fault, Problem};
 use super::super::is_forbidden;
 use super::super::limits::{ATTRIBUTES_MAX, DEPTH_MAX};
+use super::has_byte;
 use crate::value::{parse_bool, parse_score};
 use crate::{Score, Text};
 
@@ -53,6 +54,9 @@ impl Element<'_> {
 
 /// Slots for long texts that come again and again, such as digests.
 const LONG_TEXT_SLOTS: usize = 4096;
+
+/// Attributes that a recorded operation has at most, as a rule; other elements have fewer.
+const USUAL_ATTRIBUTES: usize = 20;
 
 /// Texts up to this length are stored in place, so sharing them gains nothing.
 const SHORT_TEXT_BYTES: usize = 23;
@@ -185,14 +189,14 @@ impl<'a> Doc<'a> {
 
     /// The element's attributes, values decoded.
     pub(super) fn attributes<'e>(&self, element: &'e Element<'_>) -> Read<Attrs<'e>> {
-        let mut list: Vec<(&str, Cow<'_, str>)> = Vec::new();
+        let mut list: Vec<(&str, Cow<'_, str>)> = Vec::with_capacity(USUAL_ATTRIBUTES);
         let mut attributes = element.start.attributes();
         // Names are compared below, where the number of attributes is limited.
         attributes.with_checks(false);
         for attribute in attributes {
             let attribute = attribute.map_err(|e| attribute_fault(element, &e))?;
             let name = attribute.key.0;
-            if !name.chars().all(may_stand_in_name) {
+            if !is_name(name) {
                 let why = format!("{name:?} is no name for an attribute");
                 return element.fault(Problem::Malformed(why.into()));
             }
@@ -260,7 +264,7 @@ fn excerpt(text: &str) -> Text {
 
 /// The value of an attribute with entities resolved and white space normalised (XML 1.0 §3.3.3).
 fn decode<'e>(element: &Element<'_>, raw: Cow<'e, str>) -> Read<Cow<'e, str>> {
-    if !raw.bytes().any(|b| matches!(b, b'&' | b'\t' | b'\n' | b'\r')) {
+    if !has_byte(&raw, |b| (b == b'&') | (b < b' ')) {
         return Ok(raw);
     }
     let attribute = quick_xml::events::attributes::Attribute {

@@ -1,0 +1,143 @@
+//! Services that a daemon or the log has forgotten: they are found and stopped all the same.
+
+mod common;
+
+use rota_cib::change::{Change, OperationFilter};
+use rota_node::entry::{Entry, Proposal};
+use rota_node::message::Message;
+use rota_node::order::OrderTask;
+use rota_sim::admin::Deed;
+use rota_sim::agents::Trick;
+use rota_sim::bugs::Bug;
+use rota_sim::client::Step;
+use rota_sim::clock::{MS, SECOND, Time};
+use rota_sim::fence::Mood;
+use rota_sim::pieces::{Kind, Piece, Tie};
+use rota_sim::script::Character;
+use rota_sim::setup::Setup;
+use rota_sim::world::{Loses, What, World};
+
+use common::{cluster, cut_off, fine, peace, tail, until};
+
+/// A service that no piece of the setup tells of: added, running, and soon deleted.
+fn with_an_extra_service() -> (World, usize) {
+    let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
+    world.administer(Deed::Add);
+    until(&mut world, 10 * SECOND, "it is not started", |w| !w.active("extra").is_empty());
+    world.run_for(5 * SECOND);
+    let host = world.active("extra")[0];
+    (world, host)
+}
+
+#[test]
+fn what_was_refreshed_and_deleted_at_once_is_stopped_all_the_same() {
+    let (mut world, _) = with_an_extra_service();
+    let (resource, filter) = ("extra".into(), OperationFilter::All);
+    world.change(Change::ForgetOperations { resource, node: None, filter });
+    world.administer(Deed::Delete);
+    until(&mut world, 20 * SECOND, "it runs for ever", |w| w.active("extra").is_empty());
+}
+
+/// The same, and its host is shut down: no plan knew of anything there, and it said goodbye with the service running.
+#[test]
+fn what_nobody_knows_of_is_stopped_before_the_goodbye() {
+    for round in 0..4 {
+        let (mut world, host) = with_an_extra_service();
+        world.run_for(450 * MS * round);
+        let (resource, filter) = ("extra".into(), OperationFilter::All);
+        world.administer(Deed::Delete);
+        world.change(Change::ForgetOperations { resource, node: None, filter });
+        world.later(0, What::Client(Step::Leave(host)));
+        until(&mut world, 10 * SECOND, "it does not leave", |w| w.hosts[host].daemon.is_none());
+        fine(&world);
+    }
+}
+
+#[test]
+fn a_memory_that_is_lost_in_maintenance_leaves_nothing_behind_that_is_deleted_then() {
+    let (mut world, host) = with_an_extra_service();
+    world.administer(Deed::Maintenance(true));
+    world.run_for(SECOND);
+    world.crash(host, 200 * MS);
+    world.hosts[host].run.memory = None;
+    // Before anybody has looked for it again.
+    let has_forgotten = |w: &World| {
+        let states = w.cib().into_iter().flat_map(|cib| &cib.status.nodes);
+        let mut own = states.filter(|state| state.uname == w.name(host).0);
+        own.all(|state| state.history.iter().all(|history| history.id != "extra"))
+    };
+    world.loses = Some(|letter| matches!(letter, Message::Order(_)));
+    until(&mut world, 5 * SECOND, "the log does not forget", has_forgotten);
+    world.administer(Deed::Delete);
+    world.run_for(100 * MS);
+    // And the orders to look are not given again.
+    world.crash(world.leaders()[0].0, 200 * MS);
+    world.loses = None;
+    world.run_for(5 * SECOND);
+    world.administer(Deed::Maintenance(false));
+    until(&mut world, 20 * SECOND, "it runs for ever", |w| w.active("extra").is_empty());
+}
+
+#[test]
+fn what_was_deleted_while_its_daemon_lost_its_memory_is_stopped_all_the_same() {
+    let (mut world, host) = with_an_extra_service();
+    world.crash(host, 200 * MS);
+    world.hosts[host].run.memory = None;
+    world.run_for(150 * MS);
+    world.administer(Deed::Delete);
+    until(&mut world, 20 * SECOND, "it runs for ever", |w| w.active("extra").is_empty());
+}
+
+/// attacks.md B3: whoever had forgotten what it runs stopped nothing when it was alone.
+#[test]
+fn who_has_lost_its_memory_and_is_alone_stops_what_runs() {
+    for memory in [None, Some(b"no memory".to_vec())] {
+        let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
+        let host = world.active("vip")[0];
+        // No fencing does it for the host.
+        world.hosts[host].card = Mood::Dead;
+        cut_off(&mut world, host, true);
+        world.crash(host, 200 * MS);
+        world.hosts[host].run.memory = memory;
+        until(&mut world, 20 * SECOND, "it goes on", |w| !w.active("vip").contains(&host));
+        world.hosts[host].card = Mood::Good;
+        cut_off(&mut world, host, false);
+        world.run_for(120 * SECOND);
+        peace(&world);
+    }
+}
+
+/// Seed 20002618: what had promoted it was forgotten, and it was stopped as a mere replica.
+#[test]
+fn who_has_lost_its_memory_and_is_alone_demotes_before_it_stops() {
+    let mut world = cluster(vec![Piece::promotable("pg", Character::Stateful)], Vec::new());
+    let old = world.promoted("pg")[0];
+    // Nobody shoots it.
+    (0..3).for_each(|each| world.hosts[each].card = Mood::Dead);
+    cut_off(&mut world, old, true);
+    world.crash(old, 200 * MS);
+    world.hosts[old].run.memory = None;
+    until(&mut world, 30 * SECOND, "it does not stop", |w| !w.active("pg").contains(&old));
+    let begins = |what: &str| {
+        let line = format!("{}: begins pg_{what}_0", world.name(old));
+        world.story.iter().rposition(|(_, told)| *told == line)
+    };
+    assert!(begins("demote").is_some() && begins("demote") < begins("stop"), "{}", tail(&world));
+}
+
+/// Its log held the stop before, and no word of the start after it.
+#[test]
+fn who_has_lost_its_memory_and_is_alone_stops_what_no_log_knows_of() {
+    let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
+    let host = world.active("vip")[0];
+    world.kill_service(host, "vip");
+    until(&mut world, 10 * SECOND, "it does not end", |w| w.active("vip").is_empty());
+    until(&mut world, 10 * SECOND, "it is not started", |w| w.active("vip") == [host]);
+    // No fencing does it for the host.
+    world.hosts[host].card = Mood::Dead;
+    cut_off(&mut world, host, true);
+    world.run_for(300 * MS);
+    world.crash(host, 200 * MS);
+    world.hosts[host].run.memory = None;
+    until(&mut world, 20 * SECOND, "it goes on", |w| !w.active("vip").contains(&host));
+}

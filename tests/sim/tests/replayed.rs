@@ -1,0 +1,170 @@
+//! Seeds of rough worlds that once found a fault in the engine, as they were.
+
+mod common;
+
+use rota_sim::chaos::Profile;
+use rota_sim::clock::SECOND;
+use rota_sim::run::{Plan, run};
+use rota_sim::setup::Setup;
+
+use common::fine;
+
+/// A plan that was stale when it came, for something had happened to the one before, went on beside the
+/// next one, which knew nothing of what it began: two hosts held an address.
+#[test]
+fn no_plan_goes_on_while_the_next_one_is_made() {
+    for seed in [700_017, 700_083] {
+        let outcome = run(&Plan::rough(seed, 10));
+        let found = outcome.violation.as_ref().map(|violation| violation.what.as_str());
+        assert!(found.is_none(), "seed {seed}: {found:?}\n{}", outcome.tail(100));
+    }
+}
+
+#[test]
+fn who_has_slept_and_leads_shoots_nobody_for_distrusting_him() {
+    let outcome = run(&Plan::rough(1_010_287, 5));
+    fine(&outcome.world);
+}
+
+/// The DC lost its memory while it started a service on itself; the next one started it as well.
+#[test]
+fn who_has_lost_its_memory_is_planned_for_when_it_knows_itself_again() {
+    let outcome = run(&Plan::rough(1_060_108, 8));
+    fine(&outcome.world);
+}
+
+/// A DC demoted a service as long as it had no quorum, and made its first plan while that went on.
+#[test]
+fn what_the_dc_began_alone_is_followed_by_another_plan() {
+    let outcome = run(&Plan::rough(1_080_045, 10));
+    fine(&outcome.world);
+}
+
+/// A host lost its store and came back, and the next leader shot it before it had learnt the log.
+#[test]
+fn who_is_heard_again_and_has_to_learn_the_log_is_not_shot_for_it() {
+    let outcome = run(&Plan::rough(1_120_360, 10));
+    fine(&outcome.world);
+}
+
+/// A node had stopped a service without quorum while it was told to look at it: the first plan took it for
+/// running, and nobody started it.
+#[test]
+fn a_look_that_goes_on_beside_a_stop_says_nothing_of_what_will_run() {
+    let mut plan = Plan::rough(1_240_007, 10);
+    plan.setup.as_mut().expect("a rough one has a setup").hosts = 3;
+    fine(&run(&plan).world);
+}
+
+/// A daemon lost its memory, and its next life died before it was a member: the one after that held its memory
+/// for whole, and nobody watched over a database any more.
+#[test]
+fn what_was_forgotten_is_looked_for_by_whichever_life_comes_to_it() {
+    let outcome = run(&Plan::rough(13_002_652, 10));
+    fine(&outcome.world);
+}
+
+/// The next DC had lost its memory, and learned by a snapshot that it was a member: it waited for ever to be
+/// told so.
+#[test]
+fn who_has_forgotten_and_learns_by_a_snapshot_looks_for_itself_as_well() {
+    let outcome = run(&Plan::rough(15_002_762, 10));
+    fine(&outcome.world);
+}
+
+/// A daemon that had been stopped was started again, and obeyed the order to leave that was meant for the life
+/// before, while a service was on its way there. It was started once more elsewhere.
+#[test]
+fn a_new_life_does_not_leave_for_the_one_before() {
+    let outcome = run(&Plan::rough(12_000_092, 10));
+    fine(&outcome.world);
+}
+
+/// The cable of one host was out for 0.4 s. One of the others had noticed it, and was shot.
+#[test]
+fn who_has_lost_somebody_for_a_moment_is_not_shot_for_it() {
+    let outcome = run(&Plan::rough(12_000_206, 10));
+    fine(&outcome.world);
+}
+
+/// The same world where wall clocks jump.
+fn with_wild_clocks(seed: u64, minutes: u64) -> Plan {
+    let mut plan = Plan::rough(seed, minutes);
+    plan.setup.as_mut().expect("a rough one has a setup").forgets_failures = true;
+    plan.profile.as_mut().expect("a rough one has a profile").walls = 3;
+    plan
+}
+
+/// A ban was over, and is not any more.
+#[test]
+fn a_clock_that_is_set_back_makes_a_plan() {
+    let outcome = run(&with_wild_clocks(1_160_123, 4));
+    fine(&outcome.world);
+}
+
+/// An address was to make room for a group that stands on it. The group stopped for that, an agent wrote something,
+/// and the next plan saw no reason for the move: all began again, for ever.
+#[test]
+fn a_move_is_not_called_off_for_its_own_first_steps() {
+    let seed = 70_000_777;
+    let setup = Some(Setup::rough(seed).with_habits(seed).tangled(seed));
+    let plan = Plan {
+        setup,
+        until: Some(40 * SECOND),
+        ..Plan::rough(seed, 10)
+    };
+    fine(&run(&plan).world);
+}
+
+/// All had booted anew, and somebody wanted the new DC fenced. The end of its old boot ended that job as well; the
+/// next DC took the wish up, a minute and a half later.
+#[test]
+fn a_wish_to_fence_is_not_forgotten_with_the_boot_before() {
+    let seed = 85_001_900;
+    let setup = Setup { hosts: 5, ..Setup::rough(seed).with_habits(seed) }.with_short_logs(seed);
+    let profile =
+        Profile { regrets: true, ..Profile::rough(seed) };
+    let plan = Plan {
+        setup: Some(setup),
+        profile: Some(profile),
+        until: Some(160 * SECOND),
+        ..Plan::rough(seed, 10)
+    };
+    fine(&run(&plan).world);
+}
+
+/// One daemon died again and again, and another host stood still. When that one woke, both took the third one for
+/// deaf, which was slow to trust either.
+#[test]
+fn who_has_outlived_the_others_is_given_the_time_to_trust_them() {
+    let seed = 94_000_060;
+    let setup = Setup { hosts: 3, ..Setup::rough(seed).with_habits(seed) }.tangled(seed);
+    let plan = Plan {
+        setup: Some(setup),
+        until: Some(200 * SECOND),
+        ..Plan::rough(seed, 10)
+    };
+    fine(&run(&plan).world);
+}
+
+/// A group restarted for the move of an address, and came up on another host. That drew the address after it, for ever.
+#[test]
+fn what_restarts_for_a_move_comes_up_where_it_was() {
+    let seed = 95_000_472;
+    let setup = Setup { hosts: 3, ..Setup::rough(seed).with_habits(seed) }.tangled(seed);
+    let plan = Plan {
+        setup: Some(setup.with_short_logs(seed)),
+        until: Some(45 * SECOND),
+        ..Plan::rough(seed, 10)
+    };
+    fine(&run(&plan).world);
+}
+
+/// Maintenance ended while a DC that had been let go waited for its heir: it went with its services running.
+#[test]
+fn who_was_let_go_stays_for_what_a_later_plan_stops() {
+    let seed = 96_002_263;
+    let setup = Setup { hosts: 3, witness: true, ..Setup::rough(seed).with_habits(seed) };
+    let plan = Plan { setup: Some(setup), until: Some(230 * SECOND), ..Plan::rough(seed, 10) };
+    fine(&run(&plan).world);
+}
