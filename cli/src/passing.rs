@@ -1,5 +1,6 @@
 //! Commands that wait: a move and a restart, whose constraints stand only so long, and a deletion.
 
+use std::collections::BTreeSet;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::thread::spawn;
 use std::time::{Duration, Instant};
@@ -7,7 +8,7 @@ use std::time::{Duration, Instant};
 use rota_cib::change::{Author, Change, Configure, diff};
 use rota_cib::{Cib, Text};
 use rota_ids::{NodeName, leaf};
-use rota_node::report::StatusReport;
+use rota_node::report::{NodeCondition, StatusReport};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::client::Client;
@@ -51,10 +52,12 @@ pub fn wait_and_remove(
     let constraints = &outcome.remove_when_settled;
     let mut put = Standing::find(client, constraints)?;
     put.role.clone_from(&outcome.moved_role);
+    let mut told = BTreeSet::new();
     let ended = loop {
         if let Some(ended) = ended(&ends, LOOK_AROUND) {
             break ended;
         }
+        tell_who_holds_up(client, &mut told);
         put.keep(client);
         if asked.is_none() && begun.elapsed() >= FOR_OTHERS && check(client).is_ok() {
             return put.remove(client);
@@ -77,6 +80,18 @@ pub fn wait_and_remove(
     let left = asked.map_or(FOR_OTHERS, |asked| asked.saturating_sub(begun.elapsed()));
     client.wait_idle(left)?;
     check(client)
+}
+
+/// Names, once each, the lost nodes that may be waited for: that can take until somebody acts.
+fn tell_who_holds_up(client: &mut Client, told: &mut BTreeSet<NodeName>) {
+    let nodes = client.status().into_iter().flat_map(|report| report.nodes);
+    for name in nodes.filter(|node| node.state == NodeCondition::Unclean).map(|node| node.name) {
+        if told.insert(name.clone()) {
+            eprintln!(
+                "Still waiting, and {name} is lost and not proven off: 'rota status' says why, and the way out."
+            );
+        }
+    }
 }
 
 /// Has the cluster stop what a command is about to delete, in the order that goes with it. Whether there was anything

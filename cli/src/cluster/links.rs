@@ -145,6 +145,7 @@ mod tests {
             round_trip_us: Some(1_230),
             loss_here_permille: 0,
             loss_there_permille: 0,
+            longest_silence_ms: None,
         }
     }
 

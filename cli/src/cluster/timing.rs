@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use rota_node::report::LinkReport;
+use rota_node::timing::LOST_AFTER_MAX;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{AgreedReply, NewTiming};
 
@@ -21,7 +23,7 @@ const SEALED: &str = "all that nodes say to each other is sealed, always in the 
 /// When the time is none, or the cluster refuses it.
 pub fn run(words: &Words<'_>) -> Result<(), Error> {
     let wanted = match words.words() {
-        [] => return show(&mut Client::connect()?),
+        [] => return advise(&mut Client::connect()?),
         ["default"] => None,
         [word] => Some(time(word)?),
         _ => return Err(Error::Usage("rota cluster timing [TIME | default]".to_owned())),
@@ -90,8 +92,41 @@ pub fn show(client: &mut Client) -> Result<(), Error> {
     Ok(())
 }
 
+/// The same, and how near to it the members have come.
+fn advise(client: &mut Client) -> Result<(), Error> {
+    let agreed = client.agreed()?;
+    out!("{}", said(&agreed));
+    let links = client.status_with_all_links()?.links;
+    let measured = links.iter().filter_map(|link| Some((link.longest_silence_ms?, link)));
+    if let Some((longest, LinkReport { from, peer, .. })) = measured.max_by_key(|(ms, _)| *ms) {
+        let longest = Duration::from_millis(longest);
+        out!(
+            "The longest silence that a node came back from lately was {longest:?} ({peer}, as {from} heard it). {}",
+            hint(longest, lost_after(&agreed))
+        );
+    }
+    Ok(())
+}
+
+/// What follows from a silence: the next one may be twice as long.
+fn hint(longest: Duration, time: Duration) -> String {
+    let wanted = (longest * 2).min(LOST_AFTER_MAX);
+    if wanted <= time {
+        return "That leaves room.".to_owned();
+    }
+    format!(
+        "Unless somebody caused that, a healthy host may be fenced for the next one; to leave room: rota cluster \
+         timing {}ms",
+        wanted.as_millis().next_multiple_of(100)
+    )
+}
+
+fn lost_after(agreed: &AgreedReply) -> Duration {
+    Duration::from_millis(agreed.lost_after_ms.unwrap_or(agreed.own_lost_after_ms))
+}
+
 fn said(agreed: &AgreedReply) -> String {
-    let time = Duration::from_millis(agreed.lost_after_ms.unwrap_or(agreed.own_lost_after_ms));
+    let time = lost_after(agreed);
     let whose = match agreed.lost_after_ms {
         Some(_) => "on all nodes",
         None => {
@@ -130,6 +165,15 @@ mod tests {
         ] {
             assert!(token(line).is_err_and(|why| why.to_string().contains(way)), "{line}");
         }
+    }
+
+    #[test]
+    fn more_is_advised_when_a_silence_took_over_half_of_the_time() {
+        let hint =
+            |longest, time| hint(Duration::from_millis(longest), Duration::from_millis(time));
+        assert_eq!([hint(200, 400), hint(25_000, 30_000)], ["That leaves room."; 2]);
+        assert!(hint(310, 400).ends_with("timing 700ms"));
+        assert!(hint(25_000, 400).ends_with("timing 30000ms"));
     }
 
     #[test]

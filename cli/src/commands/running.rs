@@ -1,8 +1,10 @@
 //! `rota resource status` and `rota stonith status`: what runs where, and why not.
 
+use std::collections::BTreeSet;
+
 use rota_cib::constraint::Role;
 use rota_cib::{Config, Text};
-use rota_ids::WallTime;
+use rota_ids::{NodeName, WallTime};
 use rota_policy::Running;
 
 use super::error::UserError;
@@ -65,6 +67,7 @@ fn status(work: &mut Work<'_>, given: &[&str], kind: Kind) -> Result<(), UserErr
         });
         return Ok(());
     }
+    let unclean = rota_policy::unclean(cib, now, &zone);
     let options = rota_policy::Options { explain: true, zone, ..rota_policy::Options::default() };
     // A configuration without a status has nothing to say about why.
     let is_well = wanted.iter().all(|one| one.role != Role::Stopped && one.managed);
@@ -80,7 +83,7 @@ fn status(work: &mut Work<'_>, given: &[&str], kind: Kind) -> Result<(), UserErr
             }
         }
         around = &one.parents;
-        work.line(line(one, &work.config));
+        work.line(line(one, &work.config, &unclean));
         if let Some(stuck) = stuck.iter().find(|stuck| stuck.resource == one.id) {
             work.line(format!(
                 "{:indent$}{}",
@@ -98,10 +101,11 @@ fn plain(id: &str) -> &str {
     id.split(':').next().unwrap_or_default()
 }
 
-fn line(one: &Running, config: &Config) -> String {
+fn line(one: &Running, config: &Config, unclean: &BTreeSet<NodeName>) -> String {
     let is_surplus = one.orphan && find::exists(config, plain(&one.id));
     let indent = one.parents.len() * 2;
-    let nodes: String = one.nodes.iter().map(|node| format!(" {node}")).collect();
+    let mark = |node| if unclean.contains(node) { " (UNCLEAN)" } else { "" };
+    let nodes: String = one.nodes.iter().map(|node| format!(" {node}{}", mark(node))).collect();
     let marks: String = [
         (one.failed, " (FAILED)"),
         (one.blocked, " (blocked)"),

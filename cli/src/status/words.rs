@@ -22,7 +22,10 @@ pub fn headline(report: &StatusReport) -> String {
 pub fn counts(report: &StatusReport) -> String {
     let online = report.nodes.iter().filter(|node| node.is_well()).count();
     let all = report.resources.len();
-    let run = report.resources.iter().filter(|one| !one.nodes.is_empty()).count();
+    let lost = report.nodes.iter().filter(|node| node.state == NodeCondition::Unclean);
+    let lost: Vec<&NodeName> = lost.map(|node| &node.name).collect();
+    let is_up = |one: &&ResourceReport| one.nodes.iter().any(|node| !lost.contains(&node));
+    let run = report.resources.iter().filter(is_up).count();
     let disabled = report.resources.iter().filter(|one| trouble::is_disabled(one)).count();
     let disabled = if disabled == 0 { String::new() } else { format!(", {disabled} disabled") };
     let nodes = report.nodes.len();

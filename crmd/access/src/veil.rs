@@ -23,7 +23,7 @@ impl std::fmt::Display for Unknown {
         let Self { device, parameter } = self;
         write!(
             f,
-            "{device}: '{VEIL}' stands for a {parameter} that was hidden, and {device} has none: give it"
+            "{device}: '{VEIL}' stands for a {parameter} that was hidden, and that is not for {device}: give it"
         )
     }
 }
@@ -78,7 +78,7 @@ pub fn exposed(config: &Config) -> Vec<Exposed> {
 pub fn exposed_by(change: &mut Change, present: &Cib) -> Option<Exposed> {
     // Most changes are not about devices, most devices have all of their own, and nothing need be tried.
     let are_plain = sets_of_devices(&present.config).iter().all(|(_, sets)| sets.is_empty());
-    if are_plain && of_change(change).is_empty() {
+    if are_plain && devices(of_change(change)).is_empty() {
         return None;
     }
     let (before, mut after) = (exposed(&present.config), present.clone());
@@ -117,12 +117,12 @@ fn sets_around<'c>(device: &'c Primitive, top: Option<&'c Resource>) -> Vec<&'c 
 
 /// Veils the passwords of a configuration.
 pub fn hide(config: &mut Config) {
-    of_config(config).into_iter().for_each(hide_those_of);
+    devices(of_config(config)).into_iter().for_each(hide_those_of);
 }
 
 /// The same in edits.
 pub fn hide_in_edits(edits: &mut [Edit]) {
-    edits.iter_mut().flat_map(of_edit).for_each(hide_those_of);
+    edits.iter_mut().map(of_edit).flat_map(devices).for_each(hide_those_of);
 }
 
 /// Puts the passwords that the configuration has behind the veils of a change.
@@ -131,13 +131,15 @@ pub fn hide_in_edits(edits: &mut [Edit]) {
 /// When it has none: a veil is no password.
 pub fn lift(change: &mut Change, present: &Config) -> Result<(), Unknown> {
     for device in of_change(change) {
-        let id = device.id.clone();
+        // What is no device any more has no veil: all would read the password.
+        let (id, is_veiled) = (device.id.clone(), is_device(device));
         let known = present.all_primitives().find(|known| known.id == id);
         let sets = known.map_or(&[][..], |known| &known.parameters);
         for (set, name, value) in secrets(device).filter(|(.., value)| *value == VEIL) {
             // Sets with rules may have different ones; a set that was renamed has that of any.
             let same = sets.iter().find(|known| known.id == set).and_then(|known| known.get(&name));
             let known = same.or_else(|| sets.iter().find_map(|known| known.get(&name)));
+            let known = known.filter(|known| is_veiled || *known == VEIL);
             *value = known.cloned().ok_or(Unknown { device: id.clone(), parameter: name })?;
         }
     }
@@ -155,8 +157,8 @@ fn of_change(change: &mut Change) -> Vec<&mut Primitive> {
 fn of_edit(edit: &mut Edit) -> Vec<&mut Primitive> {
     match edit {
         Edit::Put { item, .. } => match &mut **item {
-            Item::Resource(resource) => devices(resource.primitives_mut()),
-            Item::Template(template) => devices(vec![template]),
+            Item::Resource(resource) => resource.primitives_mut(),
+            Item::Template(template) => vec![template],
             _ => Vec::new(),
         },
         Edit::ReplaceAll(config) => of_config(config),
@@ -166,7 +168,7 @@ fn of_edit(edit: &mut Edit) -> Vec<&mut Primitive> {
 
 fn of_config(config: &mut Config) -> Vec<&mut Primitive> {
     let resources = config.resources.iter_mut().flat_map(Resource::primitives_mut);
-    devices(config.templates.iter_mut().chain(resources).collect())
+    config.templates.iter_mut().chain(resources).collect()
 }
 
 /// Without a class of its own it may be one by its template.

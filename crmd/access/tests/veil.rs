@@ -56,6 +56,8 @@ fn whoever_changes_something_else_leaves_the_password_as_it_is() {
 fn a_veil_is_no_password() {
     let refused = edited(|seen| seen.replace("id=\"f1\"", "id=\"f2\"")).expect_err("a copy");
     assert!(refused.starts_with("f2: "), "{refused}");
+    let refused = edited(|seen| seen.replace("\"stonith\"", "\"lsb\"")).expect_err("no device");
+    assert!(refused.starts_with("f1: "), "{refused}");
 }
 
 /// Whether it is refused to add a resource.

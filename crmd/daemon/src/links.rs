@@ -70,6 +70,7 @@ fn one(peer: &PeerStatus, link: &LinkStatus, name: &rota_ids::NodeName) -> LinkR
         round_trip_us: link.round_trip.and_then(|time| u64::try_from(time.as_micros()).ok()),
         loss_here_permille: link.loss_here_permille,
         loss_there_permille: link.loss_there_permille,
+        longest_silence_ms: peer.longest_silence.and_then(|time| time.as_millis().try_into().ok()),
     }
 }
 
@@ -124,6 +125,7 @@ mod tests {
             (Standing::Heard, true, "two machines speak as n2"),
         ] {
             let peers = vec![PeerStatus {
+                longest_silence: None,
                 peer,
                 standing,
                 has_twin,

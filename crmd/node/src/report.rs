@@ -92,6 +92,9 @@ pub struct LinkReport {
     pub loss_here_permille: u16,
     /// Ours that the peer misses.
     pub loss_there_permille: u16,
+    /// The longest silence of the peer on all links together that it has come back from of late, in milliseconds.
+    #[serde(default)]
+    pub longest_silence_ms: Option<u64>,
 }
 
 /// Datagrams of heartbeats since the daemon began.

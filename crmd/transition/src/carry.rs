@@ -86,20 +86,22 @@ impl Executor {
 
     /// Units whose whole step a fencing has done. The next plan finds nothing on that node, and would tell nobody.
     fn units_done_by_fencing(&self) -> BTreeSet<UnitId> {
-        let is_proven = |input: &ActionId| {
-            matches!(self.graph.actions[input.index()].task, Task::Fence { .. })
-                && self.progress[input.index()] == Progress::Done
-        };
         let (mut done, mut open) = (BTreeSet::new(), BTreeSet::new());
         for action in &self.graph.actions {
             let Some(place) = action.unit else { continue };
             if place.part == Part::Main && matches!(action.task, Task::Resource(_)) {
                 open.insert(place.unit);
-            } else if action.inputs.iter().any(is_proven) {
+            } else if action.inputs.iter().any(|input| self.is_proof(*input)) {
                 done.insert(place.unit);
             }
         }
         &done - &open
+    }
+
+    /// Whether an action is a fencing that has been done.
+    fn is_proof(&self, id: ActionId) -> bool {
+        matches!(self.graph.actions[id.index()].task, Task::Fence { .. })
+            && self.progress[id.index()] == Progress::Done
     }
 
     /// Units of which something is or will be done that others must hear of.
@@ -140,7 +142,10 @@ impl Executor {
             .collect();
         let is_kept = |action: &Action| {
             let is_of_one = action.unit.is_some_and(|place| units.contains(&place.unit));
+            // Without its proof a unit that a fencing has done would look as if it had not begun. (Nobody heard of
+            // the stop of a master that was lost, when another plan came while they heard of its demotion.)
             carried[action.id.index()]
+                || self.is_proof(action.id)
                 || (is_of_one && self.progress[action.id.index()] != Progress::Dropped)
         };
         let kept: Vec<usize> =

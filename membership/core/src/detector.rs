@@ -387,6 +387,10 @@ impl Peer {
             standing,
             incarnation: self.incarnation(),
             has_twin: self.twins.are_heard(now),
+            longest_silence: match &self.life {
+                Life::Heard(vitals) | Life::Lost { vitals, .. } => Some(vitals.gaps.longest()),
+                Life::Unheard { .. } | Life::Left(_) => None,
+            },
             best: self.best.current(),
             links: lines.collect(),
         }

@@ -26,6 +26,7 @@
 mod agreement;
 mod detector;
 mod events;
+mod gaps;
 mod hearing;
 mod limits;
 mod links;

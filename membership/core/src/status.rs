@@ -25,6 +25,8 @@ pub struct PeerStatus {
     pub incarnation: Option<Incarnation>,
     /// Whether another machine speaks in its name, which is not believed.
     pub has_twin: bool,
+    /// The longest silence on all links together that this life of it has come back from, in the last day or two.
+    pub longest_silence: Option<Duration>,
     /// The link to use, see [`crate::Membership::best_link`].
     pub best: Option<LinkId>,
     /// Its links in order.

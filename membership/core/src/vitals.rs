@@ -6,6 +6,7 @@ use std::time::Duration;
 use rota_ids::{Incarnation, Moment, NodeId};
 
 use crate::events::LostReason;
+use crate::gaps::Gaps;
 use crate::limits::REPLACED_WITHIN;
 use crate::message::Heartbeat;
 use crate::options::Options;
@@ -28,6 +29,7 @@ pub(crate) struct Vitals {
     pub(crate) wary: Arc<[(NodeId, Incarnation)]>,
     /// Its next life is on its way.
     pub(crate) back_soon: bool,
+    pub(crate) gaps: Gaps,
 }
 
 impl Vitals {
@@ -44,6 +46,7 @@ impl Vitals {
             hears: heartbeat.hears.clone(),
             wary: heartbeat.wary.clone(),
             back_soon: heartbeat.back_soon,
+            gaps: Gaps::new(now),
         }
     }
 
@@ -51,6 +54,7 @@ impl Vitals {
     ///
     /// Heartbeats of different links overtake each other, so older contents change nothing.
     pub(crate) fn take(&mut self, now: Moment, heartbeat: &Heartbeat) -> bool {
+        self.gaps.note(now, now.since(self.counted_from));
         self.heard_at = now;
         self.counted_from = now;
         self.back_soon = heartbeat.back_soon;

@@ -34,6 +34,12 @@ fn hosts_that_stand_still_for_less_than_the_detection_time_are_waited_for() {
     }
     assert_eq!((life.cluster.view(life.host(1)).unwrap(), lab.boots()), (view, boots));
     assert_eq!(service(), before);
+    life.run(life.host(1), "cluster timing 6s");
+    let said = life.run(life.host(1), "cluster timing");
+    assert!(
+        said.contains("to leave room: rota cluster timing"),
+        "the pauses were measured: {said}"
+    );
 
     for time in ["2s", "200ms"] {
         let holder = life.holder();

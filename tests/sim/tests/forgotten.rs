@@ -3,19 +3,14 @@
 mod common;
 
 use rota_cib::change::{Change, OperationFilter};
-use rota_node::entry::{Entry, Proposal};
 use rota_node::message::Message;
-use rota_node::order::OrderTask;
 use rota_sim::admin::Deed;
-use rota_sim::agents::Trick;
-use rota_sim::bugs::Bug;
 use rota_sim::client::Step;
-use rota_sim::clock::{MS, SECOND, Time};
+use rota_sim::clock::{MS, SECOND};
 use rota_sim::fence::Mood;
-use rota_sim::pieces::{Kind, Piece, Tie};
+use rota_sim::pieces::{Kind, Piece};
 use rota_sim::script::Character;
-use rota_sim::setup::Setup;
-use rota_sim::world::{Loses, What, World};
+use rota_sim::world::{What, World};
 
 use common::{cluster, cut_off, fine, peace, tail, until};
 

@@ -2,7 +2,6 @@
 
 mod common;
 
-use rota_cib::change::{Change, OperationFilter};
 use rota_node::entry::{Entry, Proposal};
 use rota_node::message::Message;
 use rota_node::order::OrderTask;
@@ -14,7 +13,6 @@ use rota_sim::clock::{MS, SECOND, Time};
 use rota_sim::fence::Mood;
 use rota_sim::pieces::{Kind, Piece, Tie};
 use rota_sim::script::Character;
-use rota_sim::setup::Setup;
 use rota_sim::world::{Loses, What, World};
 
 use common::{cluster, cut_off, fine, peace, tail, until};
@@ -229,80 +227,6 @@ fn a_host_that_somebody_wants_off_is_not_switched_on_for_an_earlier_reboot() {
     world.run_for(900 * SECOND);
     fine(&world);
     assert_eq!(world.hosts[host].boot, None, "it was switched on again");
-}
-
-/// A replica is about to be promoted and another one is to follow it, and the DC has neither: it is given as
-/// well.
-fn promoting_beside_the_dc() -> (World, usize) {
-    let redis = Piece::promotable("redis", Character::Redis);
-    let mut world = cluster(vec![redis], Vec::new());
-    let dc = world.leaders()[0].0;
-    world.administer(Deed::Ban(0, dc, 600));
-    let is_there = |w: &World| w.active("redis").len() == 2 && w.promoted("redis").len() == 1;
-    until(&mut world, 20 * SECOND, "it does not go elsewhere", is_there);
-    world.run_for(10 * SECOND);
-    assert_eq!(world.leaders()[0].0, dc, "{}", tail(&world));
-    (0..3).for_each(|each| world.trick(each, "redis", "promote", Trick::Slow));
-    let since = world.now;
-    world.kill_service(world.promoted("redis")[0], "redis");
-    let begins =
-        |(at, line): &(Time, String)| *at > since && line.contains("begins redis_promote_0");
-    until(&mut world, 20 * SECOND, "nobody is promoted", |w| w.story.iter().any(begins));
-    world.hosts.iter_mut().for_each(|host| host.run.services.follows.clear());
-    (world, dc)
-}
-
-/// Whoever has a replica learns in time whom it is to follow.
-#[track_caller]
-fn all_follow(mut world: World) {
-    let follow = |w: &World| {
-        let hosts = w.active("redis").into_iter();
-        let whom = |host: usize| w.hosts[host].run.services.follows.get("redis").cloned();
-        let promoted = w.promoted("redis").first().map(|host| w.name(*host).0);
-        promoted.is_some() && hosts.into_iter().all(|host| whom(host) == promoted)
-    };
-    until(&mut world, 20 * SECOND, "replicas follow nobody", follow);
-    world.run_for(90 * SECOND);
-    fine(&world);
-    all_have_heard(&world);
-}
-
-/// The next DC would tell it again.
-#[track_caller]
-fn all_have_heard(world: &World) {
-    let leader = world.leaders()[0].0;
-    let state = world.hosts[leader].daemon.as_ref().expect("it leads").node.state();
-    assert!(state.unheard.is_empty(), "{:?}\n{}", state.unheard, tail(world));
-}
-
-/// The next DC planned as if the promotion had been told to all: the failover after that lost what had been
-/// written since.
-#[test]
-fn replicas_hear_of_a_promotion_though_the_dc_dies_in_the_middle_of_it() {
-    let (mut world, dc) = promoting_beside_the_dc();
-    world.crash(dc, 5 * SECOND);
-    all_follow(world);
-}
-
-#[test]
-fn replicas_hear_of_a_promotion_though_the_dc_leaves_in_the_middle_of_it() {
-    let (mut world, dc) = promoting_beside_the_dc();
-    world.later(0, What::Client(Step::Leave(dc)));
-    all_follow(world);
-}
-
-/// The promotion has ended, and the DC dies with the notifications on their way.
-#[test]
-fn replicas_hear_of_a_promotion_though_the_dc_dies_after_it() {
-    let (mut world, dc) = promoting_beside_the_dc();
-    world.loses = Some(|letter| {
-        let Message::Order(order) = letter else { return false };
-        matches!(&order.task, OrderTask::Run(op) if op.key.operation == "post_notify_promote")
-    });
-    world.run_for(6 * SECOND);
-    world.crash(dc, 5 * SECOND);
-    world.loses = None;
-    all_follow(world);
 }
 
 /// A start that was never answered: nobody touched the service any more until the next DC came.

@@ -108,11 +108,7 @@ fn a_clock_that_is_set_back_makes_a_plan() {
 fn a_move_is_not_called_off_for_its_own_first_steps() {
     let seed = 70_000_777;
     let setup = Some(Setup::rough(seed).with_habits(seed).tangled(seed));
-    let plan = Plan {
-        setup,
-        until: Some(40 * SECOND),
-        ..Plan::rough(seed, 10)
-    };
+    let plan = Plan { setup, until: Some(40 * SECOND), ..Plan::rough(seed, 10) };
     fine(&run(&plan).world);
 }
 
@@ -122,8 +118,7 @@ fn a_move_is_not_called_off_for_its_own_first_steps() {
 fn a_wish_to_fence_is_not_forgotten_with_the_boot_before() {
     let seed = 85_001_900;
     let setup = Setup { hosts: 5, ..Setup::rough(seed).with_habits(seed) }.with_short_logs(seed);
-    let profile =
-        Profile { regrets: true, ..Profile::rough(seed) };
+    let profile = Profile { regrets: true, ..Profile::rough(seed) };
     let plan = Plan {
         setup: Some(setup),
         profile: Some(profile),
@@ -139,11 +134,7 @@ fn a_wish_to_fence_is_not_forgotten_with_the_boot_before() {
 fn who_has_outlived_the_others_is_given_the_time_to_trust_them() {
     let seed = 94_000_060;
     let setup = Setup { hosts: 3, ..Setup::rough(seed).with_habits(seed) }.tangled(seed);
-    let plan = Plan {
-        setup: Some(setup),
-        until: Some(200 * SECOND),
-        ..Plan::rough(seed, 10)
-    };
+    let plan = Plan { setup: Some(setup), until: Some(200 * SECOND), ..Plan::rough(seed, 10) };
     fine(&run(&plan).world);
 }
 

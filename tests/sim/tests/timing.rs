@@ -190,3 +190,21 @@ fn who_has_a_node_leave_that_has_no_quorum_is_told_that_it_does() {
         assert!(world.client.done.contains(&Step::Leave(0)), "{has_booted}: {}", tail(&world));
     }
 }
+
+/// Who is cut off keeps its services for the old time.
+#[test]
+fn without_fencing_a_shorter_time_is_refused_while_somebody_is_silent() {
+    let pieces = vec![Piece::plain("vip", Kind::Single)];
+    let world = stands(Setup { hosts: 3, fences: false, ..Setup::of_pieces(pieces, Vec::new()) });
+    let mut world = lost_after(world, 30 * SECOND);
+    let host = (world.leaders()[0].0 + 1) % 3;
+    isolate(&mut world, host, true);
+    world.run_for(3 * SECOND);
+    let mut world = lost_after(world, SECOND);
+    let refused = world.client.refused.pop().map(|(_, why)| why);
+    assert!(refused.is_some_and(|why| why.contains("would run twice")), "{}", tail(&world));
+    isolate(&mut world, host, false);
+    world.run_for(3 * SECOND);
+    let world = lost_after(world, SECOND);
+    assert_eq!(world.client.refused, []);
+}

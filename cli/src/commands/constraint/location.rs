@@ -20,6 +20,10 @@ pub(super) fn wish(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError>
             prefers(work, resource, nodes, Wish::Avoids)
         }
         [resource, "rule", rest @ ..] if !rest.is_empty() => with_rule(work, resource, rest),
+        [by @ ("resources" | "nodes"), ..] => Err(UserError::refused(
+            format!("'{by}' wants the word 'config' before it"),
+            format!("write: rota constraint location config {}", given.join(" ")),
+        )),
         _ => Err(UserError::Form),
     }
 }

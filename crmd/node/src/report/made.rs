@@ -54,6 +54,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
         .warnings
         .extend(spoiling.into_iter().map(|f| format!("wrong in the configuration: {f}").into()));
     report.warnings.extend(left_alone(sight, now));
+    report.warnings.extend(leaving(sight));
     report.warnings.extend(fences::off_and_heard(sight));
     report.warnings.extend(fences::copies(sight));
     report.warnings.extend(fences::still_wanted(state));
@@ -154,6 +155,16 @@ fn condition(
     } else {
         NodeCondition::Online
     }
+}
+
+/// Who was told to stop and is still there: it goes without another word when what holds it is mended.
+fn leaving(sight: &Sight) -> impl Iterator<Item = Text> {
+    let state = &sight.state;
+    let asked = state.view.members.keys().filter(|id| book::is_asked_to_leave(&state.cib, **id));
+    asked.filter_map(|id| state.name_of(*id)).map(|name| {
+        format!("{name} is shutting down: it takes nothing, and leaves when all has stopped there")
+            .into()
+    })
 }
 
 /// What people forget to end: while it lasts nothing is recovered.

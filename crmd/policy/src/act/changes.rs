@@ -6,7 +6,7 @@ use rota_cib::status::{OperationRecord, ResourceHistory};
 use crate::act::actions::{Actions, Outdated, Verb};
 use crate::act::records::{hidden_only, is_memory};
 use crate::assign::Assignment;
-use crate::model::{Chore, Nid, Rid};
+use crate::model::{Chore, Nid, NoQuorum, Requires, Rid};
 
 /// Finds recurring operations that run, and definitions that changed.
 pub(crate) fn check(world: &Assignment<'_>, acts: &mut Actions) {
@@ -187,6 +187,11 @@ fn definition(
     let Some(place) = world.choice[rid].assigned else { return };
     let aid = crate::act::create::act(world, acts, rid, Verb::Start, Some(place), false);
     acts.acts[aid].optional = false;
+    // Frozen, it stops and stays so: a node without quorum carries out no start, so none is promised.
+    let is_frozen = !world.quorum && world.opts.no_quorum == NoQuorum::Freeze;
+    if is_frozen && world.rscs[rid].meta.requires != Requires::Nothing {
+        acts.acts[aid].runnable = false;
+    }
     if !acts.acts[aid].why_blocked {
         acts.acts[aid].reason = Some("resource definition change".into());
     }

@@ -45,20 +45,17 @@ pub(super) fn assign(
     }
     let prefer = utilization::limit(world, state, rid).or(prefer);
     world.mark(rid, Source::Utilization);
-    let chosen =
-        if world.rscs[rid].orphan && world.opts.stop_orphans && world.rscs[rid].is_managed() {
-            world.choice[rid].next_role = Some(Role::Stopped);
-            None
-        } else if !world.rscs[rid].is_managed() {
-            stay(world, rid)
-        } else if world.opts.stop_all {
-            world.choice[rid].next_role = Some(Role::Stopped);
-            None
-        } else if world.rscs[rid].orphan && world.opts.stop_orphans {
-            None
-        } else {
-            choose(world, state, rid, prefer)
-        };
+    let chosen = if world.rscs[rid].orphan && world.rscs[rid].is_managed() {
+        world.choice[rid].next_role = Some(Role::Stopped);
+        None
+    } else if !world.rscs[rid].is_managed() {
+        stay(world, rid)
+    } else if world.opts.stop_all {
+        world.choice[rid].next_role = Some(Role::Stopped);
+        None
+    } else {
+        choose(world, state, rid, prefer)
+    };
     finish(world, state, rid, chosen);
     chosen
 }

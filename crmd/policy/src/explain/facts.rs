@@ -10,7 +10,7 @@ use super::reason::{Fact, Reason};
 use super::whole::about;
 use super::{compare, failure, whole};
 use crate::assign::{Assignment, Entry, Source, colocs_as_dependent, fail_count, is_ignored};
-use crate::model::{Banned, Health, Kind, LocationC, Nid, Rid};
+use crate::model::{Banned, Coloc, Health, Kind, LocationC, Nid, Rid};
 use crate::score::INF;
 
 /// How far "because" goes from resource to resource.
@@ -80,16 +80,26 @@ pub(super) fn bars(fact: &Fact) -> bool {
     }
 }
 
-/// Where a resource will be as seen from a node: of a clone, here if any of it is here.
-pub(super) fn place_of(world: &Assignment<'_>, rid: Rid, seen_from: Nid) -> Option<Nid> {
+/// The role that a colocation wants of its primary, where that has roles.
+pub(super) fn role_of_primary(world: &Assignment<'_>, coloc: &Coloc) -> Option<Text> {
+    let role = coloc.primary_role.filter(|_| world.rscs[coloc.primary].promotable)?;
+    (role > Role::Started).then(|| role.as_str().to_lowercase().into())
+}
+
+/// Where the primary of a colocation will be as seen from a node: of a clone, here if any of it is here in the
+/// role that is meant.
+pub(super) fn place_of(world: &Assignment<'_>, coloc: &Coloc, seen_from: Nid) -> Option<Nid> {
+    let (rid, any) = (coloc.primary, role_of_primary(world, coloc).is_none());
     match &world.rscs[rid].kind {
         Kind::Primitive => world.choice[rid].assigned,
         Kind::Group { .. } => {
             world.rscs[rid].children.iter().find_map(|&c| world.choice[c].assigned)
         }
         Kind::Clone(_) | Kind::Bundle(_) => {
+            let mut leaves = world.leaves(rid);
+            leaves.retain(|&leaf| any || world.choice[leaf].next_role == coloc.primary_role);
             let places: Vec<Nid> =
-                world.leaves(rid).iter().filter_map(|&l| world.choice[l].assigned).collect();
+                leaves.iter().filter_map(|&l| world.choice[l].assigned).collect();
             places.iter().copied().find(|&p| p == seen_from).or(places.first().copied())
         }
     }
@@ -255,7 +265,7 @@ impl Found<'_, '_> {
         let world = self.world;
         for i in colocs_as_dependent(world, self.rid) {
             let coloc = &world.constraints.colocations[i];
-            let place = place_of(world, coloc.primary, self.nid);
+            let place = place_of(world, coloc, self.nid);
             let single =
                 !matches!(world.rscs[coloc.primary].kind, Kind::Clone(_) | Kind::Bundle(_));
             let plain = coloc.dependent_role.is_none()
@@ -280,7 +290,8 @@ impl Found<'_, '_> {
                 }
                 _ => {
                     let (constraint, score) = (coloc.id.clone(), coloc.score);
-                    Reason::Colocation { constraint, with, with_node, score }
+                    let with_role = role_of_primary(world, coloc);
+                    Reason::Colocation { constraint, with, with_role, with_node, score }
                 }
             };
             let mut fact = Fact::new(reason, score, about(world, self.rid, self.nid));

@@ -18,7 +18,12 @@ impl Causes<'_, '_> {
         if !rsc.is_primitive() {
             // A point says nothing: it may be there though nobody does what it stands for.
             let does = |verb| self.acts.all(rid, verb).iter().any(|&a| any_happens(self.acts, a));
+            let goes_on = || {
+                let stays = |&leaf: &Rid| world.choice[leaf].is_to_run();
+                rsc.is_clone() && world.leaves(rid).iter().any(stays)
+            };
             return match (does(Verb::Stop), does(Verb::Start)) {
+                (true, false) if goes_on() => format_smolstr!("the instances of {id} change"),
                 (true, true) => format_smolstr!("{id} is stopped and started"),
                 (true, false) => format_smolstr!("{id} is stopped"),
                 (false, true) => format_smolstr!("{id} is started"),

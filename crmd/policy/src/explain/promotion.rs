@@ -3,7 +3,7 @@
 use rota_cib::constraint::Role;
 use smol_str::format_smolstr;
 
-use super::facts::{location_reason, place_of};
+use super::facts::{location_reason, place_of, role_of_primary};
 use super::reason::{Fact, Reason};
 use super::whole::about;
 use crate::assign::{Assignment, colocs_as_dependent, colocs_as_primary};
@@ -60,7 +60,7 @@ pub(super) fn facts(world: &Assignment<'_>, clone: Rid, leaf: Rid, nid: Nid) -> 
         if coloc.dependent_role != Some(Role::Promoted) {
             continue;
         }
-        let place = place_of(world, coloc.primary, host);
+        let place = place_of(world, coloc, host);
         let here = place == Some(host);
         let score = match here {
             true => Some(coloc.score),
@@ -70,7 +70,11 @@ pub(super) fn facts(world: &Assignment<'_>, clone: Rid, leaf: Rid, nid: Nid) -> 
         let Some(score) = score else { continue };
         let (constraint, with) = (coloc.id.clone(), world.rscs[coloc.primary].id.clone());
         let with_node = place.map(|p| world.nodes[p].name.clone());
-        push(Reason::Colocation { constraint, with, with_node, score: coloc.score }, Some(score));
+        let with_role = role_of_primary(world, coloc);
+        push(
+            Reason::Colocation { constraint, with, with_role, with_node, score: coloc.score },
+            Some(score),
+        );
     }
     for i in colocs_as_primary(world, owner) {
         let coloc = &world.constraints.colocations[i];

@@ -59,6 +59,9 @@ pub enum Reason {
         constraint: Text,
         /// With whom.
         with: Text,
+        /// In which role, where the constraint names one of a promotable clone.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        with_role: Option<Text>,
         /// Where that will be.
         with_node: Option<Text>,
         /// The configured score.

@@ -28,7 +28,9 @@ fn one(f: &mut fmt::Formatter<'_>, subject: &Subject) -> fmt::Result {
         writeln!(f, "  {tasks}: {text}")?;
     }
     for node in &subject.nodes {
-        on_node(f, node)?;
+        let is_promoted =
+            subject.active.iter().any(|(at, role)| *at == node.node && role == "promoted");
+        on_node(f, node, is_promoted)?;
     }
     Ok(())
 }
@@ -79,10 +81,11 @@ fn headline(subject: &Subject) -> String {
     }
 }
 
-fn on_node(f: &mut fmt::Formatter<'_>, node: &OnNode) -> fmt::Result {
+fn on_node(f: &mut fmt::Formatter<'_>, node: &OnNode, is_promoted: bool) -> fmt::Result {
     let promoted = node.next_role == "promoted";
     let verdict = match node.verdict {
-        Verdict::Stays if promoted => "runs here promoted",
+        Verdict::Stays if promoted && is_promoted => "runs here promoted",
+        Verdict::Stays if promoted => "runs here and is to be promoted",
         Verdict::Stays => "runs here and stays",
         Verdict::Chosen if promoted => "will run here promoted",
         Verdict::Chosen => "will run here",

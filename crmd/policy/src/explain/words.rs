@@ -59,10 +59,9 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
             location(constraint, resource, *manual, rule.as_ref(), against, about)
         }
         Reason::Stickiness => "stickiness: it is active here".into(),
-        Reason::Colocation { constraint, with, with_node, score } => {
-            let how = if *score < 0 { "apart from" } else { "with" };
-            let must = if score.abs() >= score::INF { "must be" } else { "would be" };
-            format!("colocation {constraint}: {must} {how} {with}, which {}", at(with_node))
+        Reason::Colocation { constraint, with, with_role, with_node, score } => {
+            let how = company(*score, with_role.as_ref());
+            format!("colocation {constraint}: {how} {with}, which {}", at(with_node))
         }
         Reason::GroupMember { group, with, with_node } => {
             format!("group {group}: must be with {with}, which {}", at(with_node))
@@ -133,6 +132,14 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
     }
 }
 
+/// How a resource stands to another one, up to that one's name.
+fn company(score: i32, role: Option<&Text>) -> String {
+    let how = if score < 0 { "apart from" } else { "with" };
+    let must = if score.abs() >= score::INF { "must be" } else { "would be" };
+    let role = role.map(|role| format!(" the {role}")).unwrap_or_default();
+    format!("{must} {how}{role}")
+}
+
 fn list(parts: &[Text]) -> String {
     if parts.is_empty() { "none".into() } else { parts.join(", ") }
 }
@@ -193,8 +200,9 @@ pub(super) fn command(reason: &Reason, score: Option<i32>, about: About<'_>) -> 
         Reason::CloneEnough { clone, limit } => {
             format!("rota resource meta {clone} clone-max={}", limit + 1)
         }
-        Reason::BetterPromoted { clone, limit, .. } => {
-            format!("rota resource meta {clone} promoted-max={}", limit + 1)
+        // Not a higher `promoted-max`: most services lose data with two masters.
+        Reason::BetterPromoted { clone, from, .. } => {
+            format!("rota resource move {clone} {from} --promoted")
         }
         Reason::Colocation { with, .. } | Reason::GroupMember { with, .. } => {
             format!("rota resource why {with}")

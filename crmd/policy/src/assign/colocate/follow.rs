@@ -2,7 +2,7 @@
 
 use rota_cib::constraint::Role;
 
-use super::{Affects, affects, same_place};
+use super::{Affects, affects, same_place, shares_place};
 use crate::assign::scratch::Unheard;
 use crate::assign::{Assign, Assignment, settle, usable};
 use crate::model::{Coloc, Kind, Nid, Rid, Scores};
@@ -293,7 +293,7 @@ fn keep_only(world: &mut Assignment<'_>, dependent: Rid, coloc: &Coloc, places: 
     }
     for nid in world.nodes.ids() {
         if world.choice[dependent].allowed[nid].present
-            && !places.iter().any(|&p| same_place(world, Some(coloc), p, nid))
+            && !places.iter().any(|&p| shares_place(world, coloc, p, nid))
         {
             world.choice[dependent].allowed[nid].score = -INF;
         }

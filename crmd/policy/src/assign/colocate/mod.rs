@@ -68,6 +68,13 @@ pub(super) fn same_place(world: &Assignment<'_>, coloc: Option<&Coloc>, a: Nid, 
     }
 }
 
+/// Whether a node will do for what must be with an instance on another one: nodes that both lack the attribute
+/// are no site.
+pub(super) fn shares_place(world: &Assignment<'_>, coloc: &Coloc, a: Nid, b: Nid) -> bool {
+    let is_named = coloc.attribute.as_ref().is_some_and(|name| attribute(world, a, name).is_some());
+    a == b || is_named && same_place(world, Some(coloc), a, b)
+}
+
 fn attribute<'w>(world: &'w Assignment<'_>, nid: Nid, name: &str) -> Option<&'w Text> {
     world.nodes[nid].attributes.get(name)
 }

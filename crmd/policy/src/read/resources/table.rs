@@ -8,11 +8,11 @@ use smol_str::format_smolstr;
 
 use crate::model::{Cand, Condition, Control, Kind, Meta, Node, NodeSort, Rid, Rsc, World};
 
-/// Marks an instance, and what is in it, as configured no more. Where such are not to be stopped
-/// (`stop-orphan-resources=false`) they are left alone altogether.
+/// Marks a resource or an instance, and what is in it, as configured no more. `stop-orphan-resources=false`
+/// leaves alone what was deleted, and not an instance beyond `clone-max`: that limit would mean nothing.
 pub(crate) fn mark_orphan(world: &mut World<'_>, rid: Rid) {
     world.rscs[rid].orphan = true;
-    if !world.opts.stop_orphans {
+    if !world.opts.stop_orphans && world.rscs[rid].parent.is_none() {
         world.rscs[rid].control.leave_alone();
     }
     for child in world.rscs[rid].children.clone() {
