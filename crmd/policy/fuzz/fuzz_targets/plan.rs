@@ -11,7 +11,7 @@ use rota_ids::WallTime;
 use rota_policy::{Options, fences, plan, simulate};
 
 /// Whether the configuration is one that would be accepted, and the status speaks of each node
-/// and of each resource on it once, under one name; what was recorded has an id, as all that a node writes.
+/// and of each resource on it once, under one name.
 fn can_be(cib: &Cib) -> bool {
     let nodes = &cib.config.nodes;
     let mut seen = BTreeSet::new();
@@ -23,7 +23,6 @@ fn can_be(cib: &Cib) -> bool {
                 && seen.insert(("state name", &state.uname))
                 && nodes.iter().all(|n| (n.id == state.id) == (n.uname == state.uname))
                 && state.history.iter().all(|history| known.insert(&history.id))
-                && state.history.iter().flat_map(|history| &history.operations).all(|op| !op.id.is_empty())
         })
 }
 
@@ -39,5 +38,9 @@ fuzz_target!(|bytes: &[u8]| {
         assert!(!grave, "{findings:?}");
         let _ = simulate::execute(&mut cib, &made.graph, &Vec::new(), now);
         let _ = simulate::status_after(&cib, now, &Options::default());
+        // As `crm_simulate`, the simulation keeps a start that was under way beside the stop that followed. No node does.
+        for history in cib.status.nodes.iter_mut().flat_map(|state| &mut state.history) {
+            history.operations.retain(|op| op.op_status != -1);
+        }
     }
 });
