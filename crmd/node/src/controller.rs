@@ -35,6 +35,7 @@ use crate::limits::{CALM_DOWN, PLANS_IN_A_ROW};
 use crate::order::{Order, OrderId, Token};
 use crate::planner::{Lately, Reasons};
 use crate::proposals::Purpose;
+use crate::report::Restraint;
 use crate::state::ClusterState;
 use crate::story::Story;
 use brake::{Brake, Mercy, is_shot};
@@ -152,8 +153,8 @@ pub struct Controller {
     lately: Lately,
     /// Whom the present plan holds for the best until its first monitor has answered.
     settling: BTreeSet<(NodeName, Text)>,
-    /// Whom the last plan did not have fenced, for they were needed ([`Self::needed`]).
-    needed_then: BTreeSet<Text>,
+    /// Whom the last plan did not have fenced, for they were needed ([`Self::needed`]) or spared.
+    restraint_then: Restraint,
     zone: Zone,
     brake: Brake,
 }
@@ -188,7 +189,7 @@ impl Controller {
             reasons: Reasons::default(),
             lately: Lately::default(),
             settling: BTreeSet::new(),
-            needed_then: BTreeSet::new(),
+            restraint_then: Restraint::default(),
             zone: Zone::default(),
             brake: Brake::default(),
         }

@@ -159,3 +159,12 @@ fn who_was_let_go_stays_for_what_a_later_plan_stops() {
     let plan = Plan { setup: Some(setup), until: Some(230 * SECOND), ..Plan::rough(seed, 10) };
     fine(&run(&plan).world);
 }
+
+/// A primary could not be stopped, and its host was spared while no replica waited. One came, and nobody planned.
+#[test]
+fn who_is_spared_no_more_is_planned_for() {
+    let seed = 97_000_327;
+    let setup = Setup { hosts: 3, ..Setup::rough(seed).with_habits(seed) }.tangled(seed);
+    let setup = Some(setup.with_short_logs(seed));
+    fine(&run(&Plan { setup, until: Some(160 * SECOND), ..Plan::rough(seed, 10) }).world);
+}

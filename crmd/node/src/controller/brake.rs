@@ -13,6 +13,7 @@ use crate::book;
 use crate::limits::{
     MAY_HAVE_HIT, RESTART_PAUSE, RESTART_PAUSE_MAX, RESTARTS_AT_ONCE, RESTARTS_IN_A_ROW_WITHIN,
 };
+use crate::report::Restraint;
 use crate::state::ClusterState;
 
 use super::{Controller, Desk, Want};
@@ -142,12 +143,14 @@ impl Controller {
         names.filter(is_needed).map(|name| name.0.clone()).collect()
     }
 
-    /// What failed on a node that was needed when the last plan was made may call for fencing now.
+    /// What failed on a node that was needed or spared when the last plan was made may call for fencing now. (A
+    /// replica came up as planned, and waited for ever behind a primary that could not be stopped.)
     pub(super) fn look_who_is_needed_no_more(&mut self, desk: &mut Desk<'_>) {
-        if !self.needed_then.is_empty()
-            && self.has_fresh_plan()
-            && !self.needed_then.is_subset(&self.needed(desk.state))
-        {
+        let Restraint { spared, needed } = &self.restraint_then;
+        let is_needed_no_more =
+            || !needed.is_empty() && !needed.is_subset(&self.needed(desk.state));
+        let is_spared_no_more = || !spared.is_empty() && !spared.is_subset(&desk.state.spared());
+        if self.has_fresh_plan() && (is_needed_no_more() || is_spared_no_more()) {
             self.stale(AbortReason::Status, desk);
         }
     }

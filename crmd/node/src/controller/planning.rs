@@ -13,6 +13,7 @@ use crate::event::{Effect, Now};
 use crate::limits::PLAN_PATIENCE;
 use crate::order::OrderTask;
 use crate::planner::{PlanJob, PlanMade, Ticket};
+use crate::report::Restraint;
 use crate::story::Story;
 
 use super::brake::Mercy;
@@ -79,7 +80,8 @@ impl Controller {
         self.next_ticket += 1;
         let ticket = Ticket { term: self.term, number: self.next_ticket };
         let lost = desk.state.unclean.keys().filter_map(|node| desk.state.name_of(*node));
-        self.needed_then = self.needed(desk.state);
+        self.restraint_then =
+            Restraint { spared: desk.state.spared(), needed: self.needed(desk.state) };
         let job = PlanJob {
             ticket,
             cib: Arc::clone(&desk.state.cib),
@@ -87,8 +89,8 @@ impl Controller {
             expected: self.expected(desk.state),
             lost: lost.cloned().collect(),
             left_behind: desk.state.left_behind.clone(),
-            spared: desk.state.spared(),
-            needed: self.needed_then.clone(),
+            spared: self.restraint_then.spared.clone(),
+            needed: self.restraint_then.needed.clone(),
             now: desk.now.wall,
             zone: self.zone.clone(),
             lately: std::mem::take(&mut self.lately),
