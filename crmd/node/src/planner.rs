@@ -41,7 +41,7 @@ pub struct Expected {
     pub node: NodeName,
     /// What.
     pub what: ExpectedEnd,
-    /// The order of an earlier DC, or the node's own.
+    /// The order of an earlier DC, the node's own, or one that these have overtaken.
     pub order: Option<Order>,
     /// Whether that node is there to end it. Of one that is lost nothing is known but what may
     /// have begun.

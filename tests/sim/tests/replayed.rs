@@ -168,3 +168,13 @@ fn who_is_spared_no_more_is_planned_for() {
     let setup = Some(setup.with_short_logs(seed));
     fine(&run(&Plan { setup, until: Some(160 * SECOND), ..Plan::rough(seed, 10) }).world);
 }
+
+/// A DC stood still, and a host stopped alone what it had just started. The log knew of neither, and the next plan
+/// took the start for the later one.
+#[test]
+fn a_stop_without_quorum_comes_after_the_start_that_was_ordered() {
+    let seed = 98_000_221;
+    let setup = Setup { hosts: 3, ..Setup::rough(seed).with_habits(seed) }.tangled(seed);
+    let setup = Some(setup.with_short_logs(seed));
+    fine(&run(&Plan { setup, until: Some(260 * SECOND), ..Plan::rough(seed, 10) }).world);
+}

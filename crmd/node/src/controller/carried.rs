@@ -231,11 +231,17 @@ impl Controller {
     /// What is under way, or will be whatever is planned, and how it will end if it ends well.
     pub(super) fn expected(&self, state: &ClusterState) -> Vec<Expected> {
         let executors = self.carried.iter().map(|rest| &rest.executor).chain(&self.executor);
+        let overtaken = self.overtaken();
         let mut expected: Vec<Expected> = executors
             .flat_map(Executor::under_way)
             .filter_map(|action| match (&action.task, &action.node) {
                 (Task::Resource(op), Some(node)) if op.interval == 0 => {
-                    Some(expect(node, ExpectedEnd::Did(op.clone()), state))
+                    let is_it = |given: &&&Given| {
+                        state.name_of(given.node) == Some(node)
+                            && matches!(&given.order.task, OrderTask::Run(own) if own.key == op.key)
+                    };
+                    let order = overtaken.iter().find(is_it).map(|given| given.order.clone());
+                    Some(Expected { order, ..expect(node, ExpectedEnd::Did(op.clone()), state) })
                 }
                 _ => None,
             })
@@ -280,6 +286,18 @@ impl Controller {
         }
         expected.extend(repeated.into_iter().map(|((node, _), what)| expect(node, what, state)));
         expected
+    }
+
+    /// Orders of this DC whose node has stopped the same resource by itself, for want of a quorum. They came before
+    /// that, unless their letter was late: the log will tell. (A service was started on an address that was gone.)
+    pub(super) fn overtaken(&self) -> Vec<&Given> {
+        let own = self.given.values().filter(|given| given.order.id.is_own());
+        let stops: BTreeSet<(NodeId, Text)> = own.filter_map(stopped).collect();
+        let is_it = |given: &&Given| {
+            matches!(&given.order.task, OrderTask::Run(op)
+                if given.place.is_some() && stops.contains(&(given.node, op.key.resource.clone())))
+        };
+        self.given.values().filter(is_it).collect()
     }
 
     /// Looks under way are shared: the present plan waits for the same look instead of ordering it

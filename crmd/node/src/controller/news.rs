@@ -19,6 +19,8 @@ impl Controller {
         ended: Ended,
         desk: &mut Desk<'_>,
     ) {
+        // What was taken for the later one has ended first: a start that follows must not be planned once more.
+        let is_sooner = order.is_some_and(OrderId::is_own) && !self.overtaken().is_empty();
         let given = order.and_then(|order| self.given.remove(&order));
         let Some(given) = given else {
             // A repeated look found something else, or an order of an older DC ended.
@@ -29,7 +31,7 @@ impl Controller {
         let is_undone = ended == Ended::Cancelled && matches!(given.order.task, OrderTask::Run(_));
         if unexpected {
             self.stale(AbortReason::ActionFailed { key: key.clone() }, desk);
-        } else if is_undone || is_unplanned_look(&given) {
+        } else if is_undone || is_sooner || is_unplanned_look(&given) {
             self.stale(AbortReason::UnexpectedResult { key: key.clone() }, desk);
         }
         if self.has_settled(&given, desk) {

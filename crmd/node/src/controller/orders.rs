@@ -103,11 +103,12 @@ impl Controller {
     }
 
     /// This node has stood still for so long that members may have lost their quorum, and stopped what they ran:
-    /// nothing is planned until each has answered again, or is lost.
-    pub fn has_overslept(&mut self) {
+    /// nothing is planned until each has answered again, or is lost. No plan of before goes on, be it one in the
+    /// making.
+    pub fn has_overslept(&mut self, desk: &mut Desk<'_>) {
         self.sync.answered.retain(|node| *node == self.me);
         // What they answer makes no plan by itself.
-        self.stale.get_or_insert(AbortReason::Membership);
+        self.stale(AbortReason::Membership, desk);
     }
 
     /// Every member is asked once a term, also one that comes back in the middle of it: orders of

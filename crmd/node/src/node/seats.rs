@@ -93,7 +93,7 @@ impl<S: LogStore> Node<S> {
     pub(super) fn wake(&mut self, now: Now) {
         if self.neighbours.is_awake(now.moment) >= GIVEN_UP {
             self.replica.forget_contacts();
-            self.controller.iter_mut().for_each(Controller::has_overslept);
+            self.with_controller(now, Controller::has_overslept);
         }
     }
 
