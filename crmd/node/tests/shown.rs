@@ -43,3 +43,19 @@ fn keys_that_a_removed_node_has_are_warned_of_when_no_others_come() {
     };
     assert_eq!([is_said(5), is_said(100)], [false, true]);
 }
+
+/// It was "online" while a stop that had failed held it, and went when somebody mended that.
+#[test]
+fn a_node_that_waits_to_leave_is_told_of() {
+    let mut sight = Sight::of(&Alone::new().node);
+    let is_said = |sight: &Sight| {
+        let warnings = status(sight, &"n1".into(), NOW).warnings;
+        warnings.iter().any(|one| one.starts_with("n1 is shutting down"))
+    };
+    let before = is_said(&sight);
+    let wish = "<transient_attributes id='1'><instance_attributes id='s'>
+        <nvpair id='s1' name='shutdown' value='1700000000'/></instance_attributes></transient_attributes><lrm id";
+    let cib = rota_cib::xml::read(CIB.replace("<lrm id", wish).as_bytes());
+    sight.state.cib = Arc::new(cib.expect("a good document"));
+    assert_eq!([before, is_said(&sight)], [false, true]);
+}
