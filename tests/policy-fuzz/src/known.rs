@@ -6,10 +6,9 @@ pub const SEEDS: u64 = 50;
 
 /// Seeds up to [`SEEDS`] whose plan differs from that of `crm_simulate` 2.1.5, with the rule.
 pub const KNOWN: &[(u64, &str)] = &[
-    (1, FROZEN_RESTART),
     (9, CIRCLE),
     (14, NUMBERS),
-    (18, FROZEN_RESTART),
+    (18, REMOVED_AFTER_STOP),
     (25, CONTRADICTION),
     (28, CIRCLE),
     (31, CIRCLE),
@@ -17,8 +16,7 @@ pub const KNOWN: &[(u64, &str)] = &[
     (34, TICKET_FENCE),
 ];
 
-const FROZEN_RESTART: &str =
-    "without quorum and frozen, what changed its definition is stopped there and restarted here";
+const REMOVED_AFTER_STOP: &str = "remove-after-stop: histories of members of a cloned group are deleted there, and some are notified here";
 const CIRCLE: &str = "orders in a circle: there no plan at all, here the circle is cut";
 const NUMBERS: &str = "which number an instance of a clone has";
 const CONTRADICTION: &str = "colocations that contradict each other";

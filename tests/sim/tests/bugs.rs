@@ -325,14 +325,11 @@ fn a_store_that_never_comes_back_is_caught() {
 #[test]
 fn a_plan_in_the_main_loop_is_caught() {
     let vip = [Piece::plain("vip", Kind::Single)];
-    caught(Bug::PlansInTheLoop, &vip, &[], "is shot, and nothing is wrong with it", |world| {
-        // Who was shot while hosts were still booting had a cause.
-        let bug = world.bug.take();
-        world.run_until(200 * SECOND);
-        world.bug = bug;
-        for _ in 0..5 {
-            world.administer(Deed::Edit(0));
-            world.run_for(20 * SECOND);
+    caught(Bug::PlansInTheLoop, &vip, &[], "no peace", |world| {
+        // Each DC is given up over its plan, and the next one begins anew.
+        world.run_for(100 * SECOND);
+        if let Some(what) = world.unrest(0) {
+            world.violated(format!("no peace after founding: {what}"));
         }
     });
 }
