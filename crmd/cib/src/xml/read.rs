@@ -36,6 +36,9 @@ pub fn read_known(document: &[u8]) -> Result<Cib, Error> {
     read_with(document, Ids::AsTheyAre)
 }
 
+/// Attributes that a recorded operation has at most, as a rule; other elements have fewer.
+const USUAL_ATTRIBUTES: usize = 20;
+
 /// Whether ids must be unique.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Ids {

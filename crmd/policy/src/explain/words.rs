@@ -144,7 +144,8 @@ fn list(parts: &[Text]) -> String {
     if parts.is_empty() { "none".into() } else { parts.join(", ") }
 }
 
-/// The command that would change it, if there is one.
+/// The command that would change it, if there is one. Never a higher `promoted-max`: most services lose data with
+/// two masters.
 pub(super) fn command(reason: &Reason, score: Option<i32>, about: About<'_>) -> Option<String> {
     let resource = about.resource;
     Some(match reason {
@@ -200,7 +201,6 @@ pub(super) fn command(reason: &Reason, score: Option<i32>, about: About<'_>) -> 
         Reason::CloneEnough { clone, limit } => {
             format!("rota resource meta {clone} clone-max={}", limit + 1)
         }
-        // Not a higher `promoted-max`: most services lose data with two masters.
         Reason::BetterPromoted { clone, from, .. } => {
             format!("rota resource move {clone} {from} --promoted")
         }

@@ -12,7 +12,6 @@ use rustc_hash::{FxBuildHasher, FxHashSet};
 use super::super::error::{Fault, Problem};
 use super::super::is_forbidden;
 use super::super::limits::{ATTRIBUTES_MAX, DEPTH_MAX};
-use super::has_byte;
 use crate::value::{parse_bool, parse_score};
 use crate::{Score, Text};
 
@@ -54,9 +53,6 @@ impl Element<'_> {
 
 /// Slots for long texts that come again and again, such as digests.
 const LONG_TEXT_SLOTS: usize = 4096;
-
-/// Attributes that a recorded operation has at most, as a rule; other elements have fewer.
-const USUAL_ATTRIBUTES: usize = 20;
 
 /// Texts up to this length are stored in place, so sharing them gains nothing.
 const SHORT_TEXT_BYTES: usize = 23;
@@ -189,7 +185,7 @@ impl<'a> Doc<'a> {
 
     /// The element's attributes, values decoded.
     pub(super) fn attributes<'e>(&self, element: &'e Element<'_>) -> Read<Attrs<'e>> {
-        let mut list: Vec<(&str, Cow<'_, str>)> = Vec::with_capacity(USUAL_ATTRIBUTES);
+        let mut list: Vec<(&str, Cow<'_, str>)> = Vec::with_capacity(super::USUAL_ATTRIBUTES);
         let mut attributes = element.start.attributes();
         // Names are compared below, where the number of attributes is limited.
         attributes.with_checks(false);
@@ -264,7 +260,7 @@ fn excerpt(text: &str) -> Text {
 
 /// The value of an attribute with entities resolved and white space normalised (XML 1.0 §3.3.3).
 fn decode<'e>(element: &Element<'_>, raw: Cow<'e, str>) -> Read<Cow<'e, str>> {
-    if !has_byte(&raw, |b| (b == b'&') | (b < b' ')) {
+    if !super::has_byte(&raw, |b| (b == b'&') | (b < b' ')) {
         return Ok(raw);
     }
     let attribute = quick_xml::events::attributes::Attribute {
