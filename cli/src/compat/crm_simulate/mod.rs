@@ -33,43 +33,46 @@ pub fn run(args: &[String]) -> Outcome {
 }
 
 /// The document that the options name; the cluster's, if they name none.
-fn input(args: &super::args::Args) -> Result<Option<String>, Failure> {
+fn input(args: &super::args::Args) -> Result<Option<Vec<u8>>, Failure> {
     let path = if args.has("pipe") { Some("-") } else { args.value("file") };
     Ok(match path.filter(|_| !args.has("live")) {
         Some("-") => {
-            let mut text = String::new();
-            std::io::stdin().read_to_string(&mut text).map_err(unreadable)?;
+            let mut text = Vec::new();
+            std::io::stdin().read_to_end(&mut text).map_err(unreadable)?;
             Some(text)
         }
         Some(path) => {
-            let text = std::fs::read_to_string(path);
+            let text = std::fs::read(path);
             Some(text.map_err(|error| unreadable(format!("{path}: {error}")))?)
         }
         None => None,
     })
 }
 
-fn read(text: &str) -> Result<Cib, Failure> {
-    let read = rota_cib::xml::read(text.as_bytes());
+fn read(text: &[u8]) -> Result<Cib, Failure> {
+    let read = rota_cib::xml::read(text);
     read.map_err(|error| unreadable(format!("{error}: {}", error.problem)))
 }
 
-fn write(path: &str, text: &str) -> Result<(), Failure> {
-    write_private(path, text.as_bytes()).map_err(|error| wrong(73, &format!("{path}: {error}")))
+fn write(path: &str, text: impl AsRef<[u8]>) -> Result<(), Failure> {
+    write_private(path, text.as_ref()).map_err(|error| wrong(73, &format!("{path}: {error}")))
+}
+
+/// The CIB that the options name, saved as it came where they ask for that.
+fn given(args: &super::args::Args) -> Result<Cib, Failure> {
+    let save = |text: &[u8]| args.value("save-input").map_or(Ok(()), |path| write(path, text));
+    if let Some(text) = input(args)? {
+        save(&text)?;
+        return read(&text);
+    }
+    let text = Source::open()?.text()?;
+    save(text.as_bytes())?;
+    read_known(&text)
 }
 
 fn show(request: &Request) -> Result<String, Failure> {
     let args = &request.args;
-    let given = input(args)?;
-    let is_live = given.is_none();
-    let text = match given {
-        Some(text) => text,
-        None => Source::open()?.text()?,
-    };
-    if let Some(path) = args.value("save-input") {
-        write(path, &text)?;
-    }
-    let mut cib = if is_live { read_known(&text) } else { read(&text) }?;
+    let mut cib = given(args)?;
     let original = cib.header.execution_date;
     let now = request.at.or(original).map_or_else(clock, WallTime);
     let zone = rota_settings::system_zone();
@@ -100,10 +103,10 @@ fn show(request: &Request) -> Result<String, Failure> {
     let plan = rota_policy::plan(&cib, now, &options);
     report(request, &cib, &plan, &mut out);
     if let Some(path) = args.value("dot") {
-        write(path, &rota_transition::dot::render(&plan.graph))?;
+        write(path, rota_transition::dot::render(&plan.graph))?;
     }
     if let Some(path) = args.value("graph") {
-        write(path, &graph::xml(&cib, &plan.graph))?;
+        write(path, graph::xml(&cib, &plan.graph))?;
     }
     if request.simulates() {
         let lines = simulate::execute(&mut cib, &plan.graph, &request.failures, now);
@@ -115,8 +118,10 @@ fn show(request: &Request) -> Result<String, Failure> {
     }
     let in_place = args.value("file").filter(|path| args.has("in-place") && *path != "-");
     for path in args.value("output").into_iter().chain(in_place) {
-        write(path, &rota_cib::xml::write(&cib))?;
+        write(path, rota_cib::xml::write(&cib))?;
     }
+    // The process ends now, which frees all at once.
+    std::mem::forget((cib, plan));
     Ok(out)
 }
 
@@ -148,7 +153,7 @@ pub fn prepared(
         None => live()?,
     };
     if let Some(path) = request.args.value("save-input") {
-        write(path, &rota_cib::xml::write(&cib)).map_err(words)?;
+        write(path, rota_cib::xml::write(&cib)).map_err(words)?;
     }
     let now = request.at.or(cib.header.execution_date).map_or_else(clock, WallTime);
     modified(&mut cib, &request, now).map_err(words)?;

@@ -4,6 +4,7 @@
 //! 3.10 knows is an error, unless the document says `validate-with="none"`. The status is read
 //! leniently, as its schema allows anything. Documents of older schemas are upgraded.
 
+mod attributes;
 mod common;
 mod constraints;
 mod doc;
@@ -35,9 +36,6 @@ pub fn read(document: &[u8]) -> Result<Cib, Error> {
 pub fn read_known(document: &[u8]) -> Result<Cib, Error> {
     read_with(document, Ids::AsTheyAre)
 }
-
-/// Attributes that a recorded operation has at most, as a rule; other elements have fewer.
-const USUAL_ATTRIBUTES: usize = 20;
 
 /// Whether ids must be unique.
 #[derive(Clone, Copy, PartialEq, Eq)]

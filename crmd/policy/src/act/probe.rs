@@ -14,6 +14,7 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions) {
         return;
     }
     let places = instance_places(world);
+    acts.acts.reserve(expected(world));
     for nid in world.nodes.ids() {
         let node = &world.nodes[nid];
         if !world.presence[nid].online
@@ -30,6 +31,18 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions) {
             resource(world, acts, rid, nid, &places);
         }
     }
+}
+
+/// What is stopped need not be unknown: room for more than this is made when it is needed.
+const EXPECTED_MAX: usize = 1 << 16;
+
+/// About how many probes there will be. At a cluster's start they are nearly all that is done, and a table that
+/// grows to hold them is copied again and again.
+fn expected(world: &Assignment<'_>) -> usize {
+    let online = world.presence.iter().filter(|presence| presence.online).count();
+    let unknown = world.rscs.iter().filter(|rsc| rsc.is_primitive() && rsc.running_on.is_empty());
+    let all = online * unknown.filter(|rsc| !rsc.anonymous).count();
+    all.min(EXPECTED_MAX)
 }
 
 /// Whether what a guest lives in starts afresh, ends or moves: nothing is looked for in it then.

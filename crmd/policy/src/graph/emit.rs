@@ -4,7 +4,7 @@ use rota_cib::Text;
 use rota_cib::options::START_DELAY;
 use rota_ids::NodeName;
 use rota_transition::{Action, ActionId, Digests, FenceAction, Graph, OpKey, ResourceOp, Task};
-use smol_str::format_smolstr;
+use smol_str::{ToSmolStr, format_smolstr};
 
 use crate::act::actions::{Act, Actions, Aid, Outdated, Verb, edge};
 use crate::assign::Assignment;
@@ -18,6 +18,7 @@ pub(crate) fn graph(world: &Assignment<'_>, acts: &Actions) -> Graph {
     let order = sequence(world, acts);
     let inputs = inputs(acts, &order);
     let mut graph = Graph {
+        actions: Vec::with_capacity(order.len()),
         batch_limit: world.opts.batch_limit,
         migration_limit: world.opts.migration_limit,
         cluster_delay_ms: world.opts.cluster_delay_ms,
@@ -87,7 +88,7 @@ fn inputs(acts: &Actions, order: &[Aid]) -> Vec<Vec<ActionId>> {
             false => Weight::Order,
         });
     }
-    for (list, weights) in inputs.iter_mut().zip(&mut weights) {
+    for (list, weights) in inputs.iter_mut().zip(&mut weights).filter(|(list, _)| list.len() > 1) {
         let mut pairs: Vec<(ActionId, Weight)> =
             list.iter().copied().zip(weights.iter().copied()).collect();
         pairs.sort_by_key(|(id, weight)| (*id, std::cmp::Reverse(*weight)));
@@ -203,10 +204,10 @@ fn instance_meta(world: &Assignment<'_>, rid: Rid, meta: &mut Vec<(Text, Text)>)
     let Some(c) = clone else { return };
     let number = rsc.id.rsplit_once(':').map_or("0", |(_, n)| n);
     meta.push(("CRM_meta_clone".into(), number.into()));
-    meta.push(("CRM_meta_clone_max".into(), c.max.to_string().into()));
-    meta.push(("CRM_meta_clone_node_max".into(), c.node_max.to_string().into()));
-    meta.push(("CRM_meta_globally_unique".into(), c.unique.to_string().into()));
-    meta.push(("CRM_meta_notify".into(), rsc.notify.to_string().into()));
+    meta.push(("CRM_meta_clone_max".into(), c.max.to_smolstr()));
+    meta.push(("CRM_meta_clone_node_max".into(), c.node_max.to_smolstr()));
+    meta.push(("CRM_meta_globally_unique".into(), c.unique.to_smolstr()));
+    meta.push(("CRM_meta_notify".into(), rsc.notify.to_smolstr()));
     if !c.promotable {
         return;
     }
@@ -214,7 +215,7 @@ fn instance_meta(world: &Assignment<'_>, rid: Rid, meta: &mut Vec<(Text, Text)>)
     for role in ["promoted", "master"] {
         for (name, value) in [("max", c.promoted_max), ("node_max", c.promoted_node_max)] {
             let name = format_smolstr!("CRM_meta_{role}_{name}");
-            meta.push((name, value.to_string().into()));
+            meta.push((name, value.to_smolstr()));
         }
     }
 }
@@ -275,11 +276,11 @@ fn meta(
     timeout_ms: u32,
 ) -> Vec<(Text, Text)> {
     let mut meta: Vec<(Text, Text)> = vec![
-        ("CRM_meta_timeout".into(), timeout_ms.to_string().into()),
-        ("CRM_meta_name".into(), name.clone()),
+        (Text::new_static("CRM_meta_timeout"), timeout_ms.to_smolstr()),
+        (Text::new_static("CRM_meta_name"), name.clone()),
     ];
     if act.interval > 0 {
-        meta.push(("CRM_meta_interval".into(), act.interval.to_string().into()));
+        meta.push(("CRM_meta_interval".into(), act.interval.to_smolstr()));
         // Whoever else looks after it is to go on with that.
         if !world.rscs[rid].is_managed() {
             meta.push(("CRM_meta_is_managed".into(), "false".into()));

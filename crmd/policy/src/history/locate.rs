@@ -173,7 +173,7 @@ fn as_recorded(world: &mut World<'_>, history: &ResourceHistory, id: &Text) -> R
         ops: Vec::new(),
         fixed_params: Vec::new(),
         params_by_node: false,
-        params_cache: std::cell::OnceCell::new(),
+        everywhere: Default::default(),
     };
     let (fencing, connection) = (conf.is_fencing(), conf.is_connection());
     world.prims.push(conf);

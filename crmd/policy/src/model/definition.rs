@@ -81,7 +81,7 @@ pub(crate) struct PrimConf<'a> {
     /// Whether rules give it other parameters on other nodes, so that none may be kept.
     pub params_by_node: bool,
     /// Its parameters, where they are the same everywhere.
-    pub params_cache: OnceCell<Arc<Pairs>>,
+    pub everywhere: Everywhere,
 }
 
 impl PrimConf<'_> {
@@ -112,4 +112,14 @@ pub(crate) struct OpConf<'a> {
     pub source: Option<&'a Operation>,
     /// Another operation has the same name and interval.
     pub ambiguous: bool,
+}
+
+/// Parameters that are the same on all nodes, worked out when they are first asked for: each node is asked
+/// for each resource.
+#[derive(Default)]
+pub(crate) struct Everywhere {
+    /// Names and values.
+    pub params: OnceCell<Arc<Pairs>>,
+    /// Their digest, which is that of each operation that is done once and has none of its own.
+    pub digest: OnceCell<Text>,
 }

@@ -40,7 +40,7 @@ impl<'a> World<'a> {
     pub(crate) fn params(&self, rid: Rid, nid: Option<Nid>) -> Arc<Pairs> {
         let Some(prim) = self.rscs[rid].prim else { return Arc::default() };
         let by_node = self.prims[prim].params_by_node;
-        if !by_node && let Some(known) = self.prims[prim].params_cache.get() {
+        if !by_node && let Some(known) = self.prims[prim].everywhere.params.get() {
             return Arc::clone(known);
         }
         let meta = Arc::clone(&self.rscs[rid].meta);
@@ -57,7 +57,7 @@ impl<'a> World<'a> {
         }
         let shared = Arc::new(pairs);
         if !by_node {
-            conf.params_cache.get_or_init(|| Arc::clone(&shared));
+            conf.everywhere.params.get_or_init(|| Arc::clone(&shared));
         }
         shared
     }
@@ -149,6 +149,16 @@ impl<'a> World<'a> {
     /// Digest of all parameters of an operation.
     pub(crate) fn digest(&self, call: Call<'_>) -> Text {
         let params = self.op_params(call);
+        let known = self.conf(call.rid).map(|conf| &conf.everywhere).filter(|known| {
+            call.interval_ms == 0 && known.params.get().is_some_and(|all| Arc::ptr_eq(all, &params))
+        });
+        match known {
+            Some(known) => known.digest.get_or_init(|| self.digest_of(call, &params)).clone(),
+            None => self.digest_of(call, &params),
+        }
+    }
+
+    fn digest_of(&self, call: Call<'_>, params: &Pairs) -> Text {
         let mut pairs: Pairs =
             params.iter().filter(|(n, _)| !n.starts_with("CRM_meta_")).cloned().collect();
         if call.interval_ms > 0 {

@@ -57,6 +57,11 @@ impl<I: Id, T> Table<I, T> {
         I::at(self.rows.len())
     }
 
+    /// Makes room for so many more rows.
+    pub fn reserve(&mut self, more: usize) {
+        self.rows.reserve(more);
+    }
+
     /// Adds a row.
     pub fn push(&mut self, row: T) -> I {
         let id = self.next_id();

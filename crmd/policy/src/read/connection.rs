@@ -146,7 +146,7 @@ pub(crate) fn connection(world: &mut World<'_>, name: &Text, made: Connection<'_
         ops: vec![op("monitor", 30_000, "30s"), op("start", 0, made.start_timeout)],
         fixed_params: made.params,
         params_by_node: false,
-        params_cache: std::cell::OnceCell::new(),
+        everywhere: Default::default(),
     });
     let prim = world.prims.len() - 1;
     let meta = resources::meta(made.meta, &world.opts, false, true, false);

@@ -106,10 +106,11 @@ fn history<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<ResourceHistory
         if child.name() != "lrm_rsc_op" {
             return doc.skip(&child);
         }
+        // Most have one record; a vector would make room for four of half a kilobyte each.
+        history.operations.reserve_exact(usize::from(history.operations.is_empty()));
         history.operations.push(record(doc, &child)?);
         Ok(())
     })?;
-    // Most have one record; a vector would keep room for four of half a kilobyte each.
     history.operations.shrink_to_fit();
     Ok(history)
 }

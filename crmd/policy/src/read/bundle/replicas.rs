@@ -262,7 +262,7 @@ fn implicit(
         }],
         fixed_params: params,
         params_by_node: false,
-        params_cache: std::cell::OnceCell::new(),
+        everywhere: Default::default(),
     });
     let prim = world.prims.len() - 1;
     let meta = resources::meta(pairs, &world.opts, false, false, false);

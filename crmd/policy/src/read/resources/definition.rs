@@ -48,7 +48,7 @@ impl<'a> Maker<'_, 'a> {
             ops: Vec::new(),
             fixed_params: Pairs::new(),
             params_by_node,
-            params_cache: std::cell::OnceCell::new(),
+            everywhere: Default::default(),
         };
         conf.ops = self.all_operations(&conf, p, template);
         self.world.prims.push(conf);

@@ -1,0 +1,196 @@
+//! The attributes of an element: checked, decoded, and taken out one by one.
+
+use std::borrow::Cow;
+
+use quick_xml::XmlVersion;
+use quick_xml::events::attributes::AttrError;
+
+use super::doc::{Doc, Element, Read, excerpt};
+use crate::value::{parse_bool, parse_score};
+use crate::xml::error::{Fault, Problem};
+use crate::xml::is_forbidden;
+use crate::xml::limits::ATTRIBUTES_MAX;
+use crate::xml::names::is_name;
+use crate::{Score, Text};
+
+/// Attributes that a recorded operation has at most, as a rule; other elements have fewer.
+const USUAL: usize = 20;
+
+/// One bit that equal names have in common, and few others: most need not be compared.
+fn mark(name: &str) -> u64 {
+    let last = name.as_bytes().last().copied().unwrap_or_default();
+    1 << ((name.len() * 7 + usize::from(last)) % 64)
+}
+
+/// Whether a text means what it says: it has no entities, and no white space but blanks.
+fn is_plain(raw: &str) -> bool {
+    !super::has_byte(raw, |b| (b == b'&') | (b < b' '))
+}
+
+/// The value of an attribute with entities resolved and white space normalised (XML 1.0 §3.3.3).
+fn decode<'e>(element: &Element<'_>, raw: Cow<'e, str>) -> Read<Cow<'e, str>> {
+    if is_plain(&raw) {
+        return Ok(raw);
+    }
+    let attribute = quick_xml::events::attributes::Attribute {
+        key: quick_xml::name::QName("value"),
+        value: raw,
+    };
+    match attribute.normalized_value(XmlVersion::Implicit1_0) {
+        Ok(value) => match value.chars().find(|c| is_forbidden(*c)) {
+            Some(c) => element.fault(Problem::Character(u32::from(c))),
+            None => Ok(value),
+        },
+        Err(quick_xml::Error::Escape(quick_xml::escape::EscapeError::UnrecognizedEntity(
+            _,
+            name,
+        ))) => element.fault(Problem::Entity(excerpt(&name))),
+        Err(error) => element.fault(Problem::Malformed(error.to_string().into())),
+    }
+}
+
+fn attribute_fault(element: &Element<'_>, error: &AttrError) -> Fault {
+    Fault::new(element.at, Problem::Malformed(error.to_string().into()))
+}
+
+/// The attributes of one element. Readers take out what they know and say what becomes of the
+/// rest: [`Attrs::finish`] or [`Attrs::rest`].
+pub(super) struct Attrs<'e> {
+    /// Names and values not taken yet.
+    pub(super) list: Vec<(&'e str, Cow<'e, str>)>,
+    element: &'e str,
+    at: usize,
+    strict: bool,
+}
+
+impl<'e> Attrs<'e> {
+    /// Those of an element, values decoded.
+    pub(super) fn of(element: &'e Element<'_>, strict: bool) -> Read<Self> {
+        let mut list: Vec<(&str, Cow<'_, str>)> = Vec::with_capacity(USUAL);
+        let all_are_plain = is_plain(&element.start);
+        let mut attributes = element.start.attributes();
+        // Names are compared below, where the number of attributes is limited.
+        attributes.with_checks(false);
+        let mut seen = 0;
+        for attribute in attributes {
+            let attribute = attribute.map_err(|e| attribute_fault(element, &e))?;
+            let (name, value) = (attribute.key.0, attribute.value);
+            if !is_name(name) {
+                let why = format!("{name:?} is no name for an attribute");
+                return element.fault(Problem::Malformed(why.into()));
+            }
+            if seen & mark(name) != 0 && list.iter().any(|(known, _)| *known == name) {
+                return element.fault(Problem::Twice(name.into()));
+            }
+            seen |= mark(name);
+            if list.len() == ATTRIBUTES_MAX {
+                return element.fault(Problem::TooManyAttributes);
+            }
+            list.push((name, if all_are_plain { value } else { decode(element, value)? }));
+        }
+        Ok(Self { list, element: element.name(), at: element.at, strict })
+    }
+
+    /// Takes out the value of `name`.
+    pub(super) fn take(&mut self, name: &str) -> Option<Cow<'e, str>> {
+        let index = self.list.iter().position(|(known, _)| *known == name)?;
+        Some(self.list.remove(index).1)
+    }
+
+    /// Takes out the value of `name` as text.
+    pub(super) fn text(&mut self, name: &str) -> Option<Text> {
+        self.take(name).map(Text::from)
+    }
+
+    /// Takes out the value of `name`, which must be there.
+    pub(super) fn required(&mut self, name: &'static str) -> Read<Text> {
+        self.text(name).ok_or_else(|| {
+            let element = self.element.into();
+            Fault::new(self.at, Problem::MissingAttribute { element, name })
+        })
+    }
+
+    /// Takes out the id, which must be there and unique.
+    pub(super) fn id(&mut self, doc: &mut Doc<'_>) -> Read<Text> {
+        let id = self.required("id")?;
+        doc.claim(&id, self.at)?;
+        Ok(id)
+    }
+
+    /// Takes out the id, which must be unique if it is there.
+    pub(super) fn optional_id(&mut self, doc: &mut Doc<'_>) -> Read<Option<Text>> {
+        let id = self.text("id");
+        if let Some(id) = &id {
+            doc.claim(id, self.at)?;
+        }
+        Ok(id)
+    }
+
+    /// Takes out the value of `name` with a meaning; an error if it has none.
+    pub(super) fn word<T>(
+        &mut self,
+        name: &str,
+        expected: &'static str,
+        parse: impl Fn(&str) -> Option<T>,
+    ) -> Read<Option<T>> {
+        let Some(value) = self.take(name) else { return Ok(None) };
+        match parse(&value) {
+            Some(meaning) => Ok(Some(meaning)),
+            None => Err(self.bad_value(name, &value, expected)),
+        }
+    }
+
+    /// As [`Self::word`], and the value must be there.
+    pub(super) fn required_word<T>(
+        &mut self,
+        name: &'static str,
+        expected: &'static str,
+        parse: impl Fn(&str) -> Option<T>,
+    ) -> Read<T> {
+        let value = self.required(name)?;
+        parse(&value).ok_or_else(|| self.bad_value(name, &value, expected))
+    }
+
+    /// Takes out the value of `name` if it has a meaning; one without stays for [`Self::rest`].
+    pub(super) fn word_if<T>(
+        &mut self,
+        name: &str,
+        parse: impl Fn(&str) -> Option<T>,
+    ) -> Option<T> {
+        let index = self.list.iter().position(|(known, _)| *known == name)?;
+        let meaning = parse(&self.list[index].1)?;
+        self.list.remove(index);
+        Some(meaning)
+    }
+
+    /// Takes out the score.
+    pub(super) fn score(&mut self) -> Read<Option<Score>> {
+        self.word("score", "a whole number, INFINITY or -INFINITY", parse_score)
+    }
+
+    /// Takes out a truth; a value that is none stays for [`Self::rest`].
+    pub(super) fn truth(&mut self, name: &str) -> Option<bool> {
+        self.word_if(name, parse_bool)
+    }
+
+    fn bad_value(&self, name: &str, value: &str, expected: &'static str) -> Fault {
+        let (name, value) = (name.into(), excerpt(value));
+        Fault::new(self.at, Problem::BadValue { name, value, expected })
+    }
+
+    /// What was not taken, in written order.
+    pub(super) fn rest(self) -> Vec<(Text, Text)> {
+        self.list.into_iter().map(|(name, value)| (name.into(), value.into())).collect()
+    }
+
+    /// Checks that everything was taken.
+    pub(super) fn finish(self) -> Read<()> {
+        match self.list.first() {
+            Some((name, _)) if self.strict => {
+                let (element, name) = (self.element.into(), (*name).into());
+                Err(Fault::new(self.at, Problem::UnknownAttribute { element, name }))
+            }
+            _ => Ok(()),
+        }
+    }
+}
