@@ -178,3 +178,14 @@ fn a_stop_without_quorum_comes_after_the_start_that_was_ordered() {
     let setup = Some(setup.with_short_logs(seed));
     fine(&run(&Plan { setup, until: Some(260 * SECOND), ..Plan::rough(seed, 10) }).world);
 }
+
+/// A reboot was under way when somebody asked for the host to stay off. The driver's daemon was restarted, was asked
+/// again as the first time, and switched the host on when nobody led.
+#[test]
+fn who_is_asked_again_is_told_that_the_host_is_to_stay_off() {
+    let seed = 99_003_475;
+    let setup = Setup { hosts: 3, forgets_failures: true, ..Setup::rough(seed).with_habits(seed) };
+    let profile = Some(Profile { walls: 3, ..Profile::rough(seed) });
+    let until = Some(120 * SECOND);
+    fine(&run(&Plan { setup: Some(setup), profile, until, ..Plan::rough(seed, 10) }).world);
+}

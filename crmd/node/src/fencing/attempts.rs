@@ -40,6 +40,12 @@ impl Asked {
         self.0.remove(&attempt);
     }
 
+    /// Somebody wants a node off for good. A driver whose daemon was restarted knows only what it is asked again.
+    pub fn stays_off(&mut self, target: &NodeName) {
+        let about_it = self.0.values_mut().filter(|waiting| waiting.order.target == *target);
+        about_it.for_each(|waiting| waiting.order.then_on = false);
+    }
+
     /// A node belongs to the cluster no more: others are asked.
     pub fn node_gone(&mut self, node: NodeId) {
         self.0.retain(|_, waiting| waiting.driver != node);

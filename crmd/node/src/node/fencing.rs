@@ -109,6 +109,7 @@ impl<S: LogStore> Node<S> {
     pub(super) fn leave_off(&mut self, target: &NodeName) {
         self.owed.settled(target);
         self.driven_devices.stays_off(target);
+        self.asked_devices.stays_off(target);
     }
 
     /// An "on" that is owed is not asked of what stands in the configuration no more: behind an old address

@@ -83,6 +83,9 @@ impl World {
             let level = leaves.levels.remove(&resource);
             leaves.leave(&resource);
             let arrives = &mut self.hosts[target].run.services;
+            // What ran here once says nothing of what arrives, even if nobody knows how that was started.
+            arrives.editions.remove(&resource);
+            arrives.levels.remove(&resource);
             arrives.editions.extend(edition.map(|edition| (resource.clone(), edition)));
             arrives.levels.extend(level.map(|level| (resource.clone(), level)));
             arrives.active.insert(resource);
