@@ -5,11 +5,12 @@
 mod seal;
 
 use std::collections::{BTreeMap, HashMap};
+use std::net::SocketAddr;
 use std::path::Path;
 
 use rota_settings::Roster;
 use rota_wire::admin::alter_request::What;
-use rota_wire::admin::{LinkChange, NewTiming};
+use rota_wire::admin::{LinkChange, LinkPriority, NewTiming};
 use serde::{Deserialize, Serialize};
 
 use crate::client::Client;
@@ -27,6 +28,8 @@ struct Backup {
     roster: Roster,
     witnesses: Vec<String>,
     lost_after_ms: Option<u64>,
+    #[serde(default)]
+    link_priorities: BTreeMap<u32, u32>,
     /// The host on which it was made, and its `rotad.toml`.
     node: String,
     settings: String,
@@ -74,6 +77,7 @@ fn gather(words: &Words<'_>) -> Result<Backup, Error> {
         roster: place.roster()?,
         witnesses: members::witnesses(&settings.cluster),
         lost_after_ms: client.agreed()?.lost_after_ms,
+        link_priorities: client.agreed()?.link_priorities.into_iter().collect(),
         settings: String::from_utf8_lossy(&cib::read(&file)?).into_owned(),
         cib: String::from_utf8_lossy(&cib).into_owned(),
         cluster: settings.cluster,
@@ -148,6 +152,7 @@ pub fn restore(words: &Words<'_>) -> Result<(), Error> {
     })?;
     out!("The configuration is that of {}.", cib::as_of(&wanted));
     restore_the_rest(&mut client, &backup, &roster)?;
+    restore_priorities(&mut client, &backup, &directory(words.value("--config")).roster()?)?;
     crate::edit::wait(&mut client, words.has("--wait").then(|| words.value("--wait")))
 }
 
@@ -165,6 +170,27 @@ fn restore_the_rest(client: &mut Client, backup: &Backup, roster: &Roster) -> Re
             Ok(()) => out!("Link {link} of the backup is in use again."),
             // Other hosts may well have other addresses.
             Err(error) => eprintln!("link {link} of the backup is left out: {error}"),
+        }
+    }
+    Ok(())
+}
+
+/// Links have the priorities of then. One that was put back may have another number.
+fn restore_priorities(client: &mut Client, backup: &Backup, roster: &Roster) -> Result<(), Error> {
+    let addresses = |roster: &Roster| -> BTreeMap<SocketAddr, u32> {
+        let links = roster.members.iter().flat_map(members::links);
+        links.filter_map(|(link, address)| Some((*address, link.try_into().ok()?))).collect()
+    };
+    let (then, present) = (addresses(&backup.roster), client.agreed()?.link_priorities);
+    let priority_then = |link| backup.link_priorities.get(link).copied().unwrap_or_default();
+    let wanted: BTreeMap<u32, u32> = addresses(roster)
+        .into_iter()
+        .filter_map(|(address, link)| Some((link, priority_then(then.get(&address)?))))
+        .collect();
+    for (link, priority) in wanted {
+        if present.get(&link).copied().unwrap_or_default() != priority {
+            client.alter(What::Priority(LinkPriority { link, priority }))?;
+            out!("Link {link} has priority {priority}.");
         }
     }
     Ok(())

@@ -15,6 +15,7 @@ pub mod members;
 mod order;
 mod orphans;
 pub mod remote;
+pub mod rename;
 mod stopped;
 pub mod timing;
 pub mod upgrade;
@@ -49,7 +50,7 @@ pub fn run(verb: &str, rest: &[String]) -> Result<(), Error> {
     let options = Options::parse(
         rest,
         &["config", "node", "name", "link", "valid"],
-        &["no-start", "witness"],
+        &["no-start", "witness", "anew"],
     )?;
     let place = crate::live::directory(options.value("config"));
     match verb {

@@ -189,6 +189,51 @@ fn slow_hosts_are_founded_stopped_and_started_from_one_of_them() {
     }
 }
 
+#[test]
+fn slow_a_node_and_the_cluster_get_other_names_and_lose_nothing() {
+    let Some(hosts) = Hosts::new() else { return };
+    hosts.found();
+    for line in [
+        "stonith create f fence_rota_ipmi ip=127.0.0.1 username=u password=p pcmk_host_list=n3 --disabled",
+        "stonith level add 1 n3 f",
+        "constraint location f avoids n3",
+        "node attribute n3 rack=a",
+        "node attribute n2 peer=n3",
+        "node standby n3",
+    ] {
+        hosts.good("n1", line);
+    }
+    let settings =
+        |host: &str| std::fs::read_to_string(hosts.path(&format!("{host}/rotad.toml"))).unwrap();
+    std::fs::write(hosts.path("n3/rotad.toml"), settings("n3") + "\n[agent_env]\nOWN = 'yes'\n")
+        .unwrap();
+    for (line, why) in [
+        ("cluster node rename n1 m1", "another node"),
+        ("cluster node rename n3 n2", "a node already"),
+        ("cluster node rename n3 m3", "peer"),
+        ("cluster node rename-cib n3 m3 --force", "could not be fenced"),
+        ("cluster rename a/b", "no name"),
+    ] {
+        let (code, said) = hosts.run("n1", line);
+        assert!(code != 0 && said.contains(why), "{line}: {said}");
+    }
+
+    hosts.good("n2", "cluster rename store");
+    hosts.until("n1", "cluster config", |said| said.contains("Cluster Name: store"));
+    assert!(hosts.good("n1", "property config").contains("store"));
+    hosts.good("n1", "cluster node rename n3 m3 --force");
+    assert!(hosts.good("n1", "status nodes").contains("Standby: m3"));
+    let cib = hosts.good("n1", "cib query");
+    for kept in [r#"value="m3:n3""#, r#"target="m3""#, r#"node="m3""#, r#"name="rack" value="a""#] {
+        assert!(cib.contains(kept), "{kept}: {cib}");
+    }
+    assert!(
+        ["OWN", "store", "m3"].iter().all(|kept| settings("n3").contains(kept)),
+        "{}",
+        settings("n3")
+    );
+}
+
 /// Taking a change back does not end its fencing by the way.
 fn a_lost_host_stays_to_be_fenced(hosts: &Hosts) {
     hosts.good("n1", "property set stonith-enabled=false");

@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use rota_settings::{Directory, supervisor};
+use rota_settings::{Directory, Settings, supervisor};
 
 use super::{daemon, hosts, orphans, remote, run_dir, state_dir};
 use crate::client::socket_path;
@@ -94,6 +94,39 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
         remote::report(&answers, &asks)?;
     }
     forget(&place, &kept)
+}
+
+/// What a host was that joins anew. It is forgotten only when the host has been let in.
+pub(super) struct Former {
+    kept: Kept,
+    settings: Settings,
+    _no_supervisor: Option<File>,
+}
+
+impl Former {
+    /// That of this host, if it was in a cluster.
+    ///
+    /// # Errors
+    /// When its daemon runs, or something that it has begun.
+    pub(super) fn of(place: &Directory) -> Result<Option<Self>, Error> {
+        let Some(kept) = check(place, true)? else { return Ok(None) };
+        let _no_supervisor = keep_supervisors_away(place)?;
+        if let Some(what) = orphans::left_by_daemon(&kept.run) {
+            return Err(Error::Refused(format!(
+                "the daemon has died here, and what it had begun may run on: {what}. Stop that, then 'rota cluster \
+                 destroy --force'"
+            )));
+        }
+        Ok(Some(Self { kept, settings: place.settings()?, _no_supervisor }))
+    }
+
+    /// Forgets it. The settings of the new node, with what people had set for this host.
+    pub(super) fn give_way(self, place: &Directory, new: Settings) -> Result<Settings, Error> {
+        forget(place, &self.kept)?;
+        let Settings { cluster, node, node_id, links, founder, key_number, .. } = new;
+        let bind = if links == self.settings.links { self.settings.bind } else { Vec::new() };
+        Ok(Settings { cluster, node, node_id, links, bind, founder, key_number, ..self.settings })
+    }
 }
 
 /// Whether the daemon of this place runs, and is the one that this shell is set to talk to.

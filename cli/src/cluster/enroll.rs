@@ -262,7 +262,7 @@ pub fn remove(words: &Words<'_>) -> Result<(), Error> {
 }
 
 /// Whether these are other hosts, that obey if they run.
-fn can_be_asked(report: &StatusReport, named: &[&str]) -> Result<(), Error> {
+pub(super) fn can_be_asked(report: &StatusReport, named: &[&str]) -> Result<(), Error> {
     if named.is_empty() {
         return Err(Error::Usage("rota cluster node remove NODE…".to_owned()));
     }

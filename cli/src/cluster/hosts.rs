@@ -14,7 +14,7 @@ use crate::error::Error;
 use crate::live::directory;
 
 /// How long nodes may take to be members after their daemons came up, unless `--wait=TIME` says so.
-const JOIN_PATIENCE: Duration = Duration::from_secs(60);
+pub(super) const JOIN_PATIENCE: Duration = Duration::from_secs(60);
 
 /// How often the cluster is asked how far it is.
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
@@ -90,6 +90,11 @@ pub(super) fn wait_for_members(words: &Words<'_>, names: &[String]) -> Result<()
         None => JOIN_PATIENCE,
         Some(text) => time(text)?,
     };
+    until_online(names, patience)
+}
+
+/// Waits until nodes are members.
+pub(super) fn until_online(names: &[String], patience: Duration) -> Result<(), Error> {
     until_all(names, patience, "online", |state| {
         !matches!(state, NodeCondition::Offline | NodeCondition::Pending | NodeCondition::Unclean)
     })

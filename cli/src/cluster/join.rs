@@ -15,6 +15,7 @@ use rota_wire::join::join_client::JoinClient;
 use rota_wire::join::{JoinReply, JoinRequest};
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint};
 
+use super::destroy::Former;
 use super::{given_links, node_name, order, refuse_second_cluster, settings, start};
 use crate::error::Error;
 use crate::options::Options;
@@ -24,7 +25,10 @@ use crate::options::Options;
 /// # Errors
 /// When this host belongs to a cluster, or no member lets it in.
 pub(super) fn join(place: &Directory, options: &Options) -> Result<(), Error> {
-    refuse_second_cluster(place)?;
+    let former = options.has("anew").then(|| Former::of(place)).transpose()?.flatten();
+    if former.is_none() {
+        refuse_second_cluster(place)?;
+    }
     let word = options.words().last().ok_or_else(|| {
         Error::Usage("give the line that 'rota cluster token' printed on a member".to_owned())
     })?;
@@ -58,6 +62,8 @@ pub(super) fn join(place: &Directory, options: &Options) -> Result<(), Error> {
     let links = own.map_or(links, |own| own.links.clone());
     let mut settings = settings(place, &reply.cluster_name, me, links, false);
     settings.key_number = reply.key_number;
+    let settings =
+        former.map_or(Ok(settings.clone()), |former| former.give_way(place, settings))?;
     let authority =
         Authority { certificate: reply.ca_certificate_pem.clone(), key: reply.ca_key_pem.clone() };
     let identity = Identity { certificate: reply.certificate_pem.clone(), key };

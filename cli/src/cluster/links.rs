@@ -1,29 +1,41 @@
 //! `rota cluster link …`: the networks between the nodes, looked at and changed while they are in use.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 
 use rota_node::report::LinkReport;
 use rota_settings::DEFAULT_PORT;
-use rota_wire::admin::LinkChange;
 use rota_wire::admin::alter_request::What;
+use rota_wire::admin::{LinkChange, LinkPriority};
 
 use crate::client::Client;
 use crate::commands::Words;
 use crate::error::Error;
+use crate::live::directory;
 
-/// Why there are neither priorities nor modes.
-pub(super) const NO_OPTIONS: &str = "links have no options here, and no priorities: heartbeats go over all of them, \
-                                     sealed, and all else over one that works, until another one loses clearly \
-                                     less. To keep the cluster off a network: rota cluster link remove LINK";
+/// Why there are no modes, and no other options.
+pub(super) const NO_OPTIONS: &str = "heartbeats go over all links, sealed, and all else over one at a time, as with \
+                                     link_mode=passive. Which: rota cluster link update LINK options \
+                                     link_priority=0…255. To keep the cluster off a network: rota cluster link \
+                                     remove LINK";
 
-/// `rota cluster link add NODE=ADDRESS…`
+/// `rota cluster link add NODE=ADDRESS… [options link_priority=N]`
 ///
 /// # Errors
 /// When a node cannot use its address, or is away.
 pub fn add(words: &Words<'_>) -> Result<(), Error> {
-    let addresses = addresses(words.words())?;
+    let (given, priority) = with_options(words.words())?;
+    let addresses = addresses(given)?;
+    let in_use = || -> Result<BTreeSet<u8>, Error> {
+        let roster = directory(None).roster()?;
+        let links = roster.members.iter().flat_map(super::members::links);
+        Ok(links.filter_map(|(link, _)| u8::try_from(link).ok()).collect())
+    };
+    // It takes the first number that is free.
+    let before = priority.map(|_| in_use()).transpose()?.unwrap_or_default();
+    let link = (0..=u8::MAX).find(|link| !before.contains(link)).unwrap_or_default();
     change(LinkChange { link: None, addresses })?;
+    priority.map_or(Ok(()), |priority| prefer(link.into(), priority))?;
     show()
 }
 
@@ -42,17 +54,44 @@ pub fn remove(words: &Words<'_>) -> Result<(), Error> {
     Ok(())
 }
 
-/// `rota cluster link update LINK NODE=ADDRESS…`
+/// `rota cluster link update LINK [NODE=ADDRESS]… [options link_priority=N]`
 ///
 /// # Errors
 /// As [`add`] and [`remove`].
 pub fn update(words: &Words<'_>) -> Result<(), Error> {
     let Some((link, rest)) = words.words().split_first().filter(|(_, rest)| !rest.is_empty())
     else {
-        return Err(Error::Usage("rota cluster link update LINK NODE=ADDRESS…".to_owned()));
+        return Err(Error::Usage(
+            "rota cluster link update LINK [NODE=ADDRESS]… [options link_priority=N]".to_owned(),
+        ));
     };
-    change(LinkChange { link: Some(number(link)?), addresses: addresses(rest)? })?;
+    let (link, (given, priority)) = (number(link)?, with_options(rest)?);
+    // Without any address the link would go.
+    if !given.is_empty() {
+        change(LinkChange { link: Some(link), addresses: addresses(given)? })?;
+    }
+    priority.map_or(Ok(()), |priority| prefer(link, priority))?;
     show()
+}
+
+/// The words before `options`, and the priority that stands behind it; an empty one is none.
+fn with_options<'w, 'a>(words: &'w [&'a str]) -> Result<(&'w [&'a str], Option<u8>), Error> {
+    let Some(at) = words.iter().position(|word| *word == "options") else {
+        return Ok((words, None));
+    };
+    let priority = match &words[at + 1..] {
+        ["link_priority="] => Some(0),
+        [word] => word.strip_prefix("link_priority=").and_then(|number| number.parse().ok()),
+        _ => None,
+    };
+    match priority {
+        Some(_) => Ok((&words[..at], priority)),
+        None => Err(Error::Usage(format!("{}: {NO_OPTIONS}", words[at..].join(" ")))),
+    }
+}
+
+fn prefer(link: u32, priority: u8) -> Result<(), Error> {
+    Client::connect()?.alter(What::Priority(LinkPriority { link, priority: priority.into() }))
 }
 
 fn change(change: LinkChange) -> Result<(), Error> {
@@ -69,9 +108,6 @@ fn addresses(words: &[&str]) -> Result<std::collections::HashMap<String, String>
     words
         .iter()
         .map(|word| {
-            if *word == "options" {
-                return Err(Error::Usage(NO_OPTIONS.to_owned()));
-            }
             let parsed = word.split_once('=').and_then(|(node, address)| {
                 let ip = address.parse::<IpAddr>().map(|ip| SocketAddr::new(ip, DEFAULT_PORT));
                 Some((node.to_owned(), ip.or_else(|_| address.parse()).ok()?.to_string()))
@@ -90,9 +126,14 @@ fn addresses(words: &[&str]) -> Result<std::collections::HashMap<String, String>
 /// # Errors
 /// When the daemon does not answer.
 pub fn show() -> Result<(), Error> {
-    let report = Client::connect()?.status_with_all_links()?;
+    let mut client = Client::connect()?;
+    let report = client.status_with_all_links()?;
     let names: Vec<&str> = report.nodes.iter().map(|node| node.name.as_str()).collect();
     out_part!("{}", matrix(&names, &report.links));
+    for (link, priority) in client.agreed()?.link_priorities.into_iter().collect::<BTreeMap<_, _>>()
+    {
+        out!("Link {link} has priority {priority}.");
+    }
     Ok(())
 }
 
@@ -158,6 +199,20 @@ mod tests {
         assert_eq!(rows[0], ["Link", "0", "n1", "n2", "n3"]);
         assert_eq!(rows[1], ["n1", "-", "1.23", "ms", "down"]);
         assert_eq!(rows[2], ["n2", "?", "-", "?"]);
+    }
+
+    #[test]
+    fn of_options_the_priority_is_taken_and_all_else_refused() {
+        let priority = |line: &str| {
+            let words: Vec<&str> = line.split(' ').collect();
+            with_options(&words).ok().map(|(given, priority)| (given.len(), priority))
+        };
+        assert_eq!(priority("n1=10.2.0.1"), Some((1, None)));
+        assert_eq!(priority("n1=10.2.0.1 options link_priority=5"), Some((1, Some(5))));
+        assert_eq!(priority("options link_priority="), Some((0, Some(0))));
+        for odd in ["", " link_priority=256", " transport=sctp", " link_priority=1 mcastport=1"] {
+            assert_eq!(priority(&format!("options{odd}")), None, "{odd}");
+        }
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! `rota cluster config`: who the nodes are, and where.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use rota_node::links::NO_LINK;
@@ -22,8 +23,15 @@ pub fn show(words: &Words<'_>) -> Result<(), Error> {
             text(&cluster, &roster);
             // The log knows that; the files do not.
             let agreed = Client::connect_to(&place.settings()?.run_dir.join("rota.sock"));
-            let token = agreed.and_then(|mut client| client.agreed()).ok();
-            if let Some(token) = token.and_then(|agreed| agreed.lost_after_ms) {
+            let agreed = agreed.and_then(|mut client| client.agreed()).unwrap_or_default();
+            let priorities: BTreeMap<u32, u32> = agreed.link_priorities.into_iter().collect();
+            if !priorities.is_empty() {
+                out!("Links Options:");
+            }
+            for (link, priority) in priorities {
+                out!("  Link {link}:\n    link_priority: {priority}");
+            }
+            if let Some(token) = agreed.lost_after_ms {
                 out!("Totem Options:\n  token: {token}");
             }
         }

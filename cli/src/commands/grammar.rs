@@ -67,6 +67,12 @@ pub enum Live {
     Trust,
     /// All nodes go over to new keys.
     Rekey,
+    /// A node gets another name.
+    NodeRename,
+    /// The same in the configuration alone.
+    NodeRenameCib,
+    /// The cluster gets another name.
+    Rename,
     /// Who hears whom on which link.
     Links,
     /// Another link for all.

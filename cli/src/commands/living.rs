@@ -20,9 +20,9 @@ pub(super) const VERBS: &[Verb] = &[
     ),
     Verb::live(
         "cluster join",
-        "LINE [--node NAME] [--link ADDRESS]… [--witness] [--no-start] [--config DIR]",
+        "LINE [--node NAME] [--link ADDRESS]… [--witness] [--anew] [--no-start] [--config DIR]",
         "join the cluster that printed the line; one --link for each network; a witness votes and runs no \
-         services",
+         services; with --anew a host that was taken out forgets all but its own settings first",
         Live::Cluster,
     ),
     Verb::live("cluster token", "[--valid TIME]", "print a new join line", Live::Cluster),
@@ -81,18 +81,32 @@ pub(super) const VERBS: &[Verb] = &[
         "take nodes out for good; those that run are stopped first",
         Live::NodeRemove,
     ),
+    Verb::live(
+        "cluster node rename",
+        "OLD NEW [--force]",
+        "another name for a node, also in constraints and fence devices; its services move away meanwhile",
+        Live::NodeRename,
+    ),
+    Verb::live(
+        "cluster node rename-cib",
+        "OLD NEW [--force]",
+        "the same in the configuration alone, for a host that joins with another name",
+        Live::NodeRenameCib,
+    ),
+    Verb::live("cluster rename", "NAME [--force]", "another name for the cluster, while everything runs", Live::Rename),
     Verb::live("cluster link [show]", "", "who hears whom on which network, and how fast", Live::Links),
     Verb::live(
         "cluster link add",
-        "NODE=ADDRESS…",
+        "NODE=ADDRESS… [options link_priority=N]",
         "another network between the nodes, while everything runs; an address for each node",
         Live::LinkAdd,
     ),
     Verb::live("cluster link remove|delete", "LINK…", "give networks up", Live::LinkRemove),
     Verb::live(
         "cluster link update",
-        "LINK NODE=ADDRESS…",
-        "other addresses on a network that has a second one beside it",
+        "LINK [NODE=ADDRESS]… [options link_priority=N]",
+        "other addresses on a network that has a second one beside it; of good networks the one with the highest \
+         priority is used",
         Live::LinkUpdate,
     ),
     Verb::live(
@@ -261,13 +275,7 @@ const UNBLOCK: &str = "nobody goes on without a majority by a word alone. Start 
                        majority, what waits for one lost node goes on when you vouch that it is off: rota \
                        stonith confirm NODE";
 
-const NODE_NAME: &str = "a node keeps its name, by which fence devices, constraints and agents know it. Take it \
-                         out ('rota cluster node remove OLD'), 'rota cluster destroy' there, and let it join with \
-                         --node NEW; services run on meanwhile. Then name it anew where 'rota config' has the old name";
-
-const CLUSTER_NAME: &str = "a cluster keeps its name, which is in the keys of all hosts and on the disks of \
-                            cluster file systems. Found it anew: rota config backup FILE; rota cluster destroy \
-                            --all --force; rota cluster setup NEW HOST…; rota config restore FILE";
+const AT_ONCE: &str = "there is no corosync.conf, and a node is renamed in one step: rota cluster node rename OLD NEW";
 
 const JOIN: &str = "hosts need no accounts here: 'rota cluster token' prints the line with which one \
                     joins, from itself";
@@ -296,8 +304,7 @@ pub(super) const ELSEWHERE: &[Verb] = &[
     Verb::instead("client", JOIN),
     Verb::instead("cluster node add-remote", REMOTE),
     Verb::instead("cluster node add-guest", REMOTE),
-    Verb::instead("cluster node rename|rename-corosync|rename-cib", NODE_NAME),
-    Verb::instead("cluster rename", CLUSTER_NAME),
+    Verb::instead("cluster node rename-corosync", AT_ONCE),
     Verb::instead("quorum update", MAJORITY),
     Verb::instead("quorum device", MAJORITY),
     Verb::instead("quorum expected-votes", UNBLOCK),

@@ -34,7 +34,8 @@ impl<'w> Filter<'w> {
 
     fn takes(&self, record: &Record) -> bool {
         let text = || record.what.to_string();
-        let is_change = matches!(record.what, What::Configured(_) | What::Timing { .. });
+        let is_change =
+            matches!(record.what, What::Configured(_) | What::Timing { .. } | What::Agreed { .. });
         self.since_ms.is_none_or(|since| record.at_ms >= since)
             && (!self.only_changes || is_change)
             && (self.words.is_empty() || {

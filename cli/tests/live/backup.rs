@@ -31,10 +31,9 @@ fn what_is_not_built_is_refused_with_the_way() {
         ("quorum device add model net host=q algorithm=ffsplit", "--witness"),
         ("qdevice setup model net --enable --start", "--witness"),
         ("quorum unblock --force", "cluster recover"),
-        ("cluster rename other", "config backup"),
-        ("cluster node rename n1 n9", "--node NEW"),
-        ("cluster link update 0 options link_priority=5", "link remove"),
-        ("cluster link add n1=127.0.0.2 options link_priority=5", "link remove"),
+        ("cluster node rename-corosync n1 n9", "node rename OLD NEW"),
+        ("cluster link update 0 options transport=sctp", "link_priority"),
+        ("cluster link add n1=127.0.0.2 options ping_interval=5", "link remove"),
         ("cluster config update transport link_mode=rr", "link remove"),
     ] {
         cluster.bad(line, way);
@@ -45,7 +44,7 @@ fn what_is_not_built_is_refused_with_the_way() {
 fn slow_a_backup_tells_nothing_without_its_passphrase_and_makes_another_cluster_the_same() {
     let (Some(old), Some(new)) = (Cluster::start(), Cluster::start()) else { return };
     let port = std::net::UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-    old.good(&format!("cluster link add n1={port}"));
+    old.good(&format!("cluster link add n1={port} options link_priority=7"));
     old.good("cluster timing 3s");
     old.good(&format!(
         "stonith create f fence_rota_ipmi ip=127.0.0.1 username=u password={SECRET} pcmk_host_list=n1 --disabled"

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use rota_ids::NodeName;
+use rota_node::common::Common;
 use rota_node::level::KEYS;
 use rota_node::links::{LinkOutcome, LinkWish, NO_LINK};
 use rota_node::{Ask, Node, Told};
@@ -44,6 +45,11 @@ pub fn read(request: AlterRequest, cluster: &str) -> Result<Ask, Status> {
             }))
         }
         Some(What::Timing(new)) => Ok(Ask::LostAfter(new.lost_after_ms.map(Duration::from_millis))),
+        Some(What::Name(name)) => Ok(Ask::Agree(Common::Name(name.into()))),
+        Some(What::Priority(new)) => match (u8::try_from(new.link), u8::try_from(new.priority)) {
+            (Ok(link), Ok(priority)) => Ok(Ask::Agree(Common::LinkPriority { link, priority })),
+            _ => Err(Status::invalid_argument("links and their priorities go up to 255")),
+        },
         None => Err(Status::invalid_argument(
             "this daemon does not know what is to be changed; is it older than 'rota'?",
         )),
@@ -60,7 +66,9 @@ pub fn agreed(node: &Node<Store>, effects: &Effects) -> AgreedReply {
         let level = Some(state.level_of(&one.name)).filter(|level| member && *level > 0);
         NodeLevel { name: one.name.to_string(), level, member }
     });
+    let priorities = state.link_priorities.iter();
     AgreedReply {
+        link_priorities: priorities.map(|(link, high)| (link.0.into(), (*high).into())).collect(),
         lost_after_ms: state.lost_after.map(millis),
         own_lost_after_ms: millis(own.unwrap_or(rota_membership::Timing::default().silence)),
         watchdog_s: state.watchdogs.armed.values().map(|armed| armed.timeout_s).min(),

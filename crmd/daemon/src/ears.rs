@@ -44,7 +44,6 @@ const CALLERS_LIVE: Duration = Duration::from_secs(10);
 #[derive(Clone)]
 pub struct Port {
     name: NodeName,
-    cluster: String,
     keys: Arc<Keys>,
     inputs: Inputs,
     reach: Reach,
@@ -68,7 +67,6 @@ impl Port {
     ) -> Self {
         let port = Self {
             name: settings.node.as_str().into(),
-            cluster: settings.cluster.clone(),
             keys: Arc::clone(keys),
             inputs: inputs.clone(),
             reach: reach.clone(),
@@ -171,7 +169,6 @@ impl Port {
         let door = Door {
             inputs: self.inputs.clone(),
             keys: Arc::clone(&self.keys),
-            cluster: self.cluster.clone(),
             turn: Arc::clone(&self.turn),
         };
         Ok(Server::builder()

@@ -137,6 +137,8 @@ impl Effects {
             }
             Effect::KeepLevel(level) => older::keep_level(&self.settings.state_dir, level),
             Effect::LostAfter(time) => self.retime(time),
+            Effect::Prefer(priorities) => self.prefer(priorities),
+            Effect::Named(name) => self.keep_name(&name),
             Effect::Remember(memory) => self.remember(&memory),
             Effect::FeedWatchdog { timeout_s, until } => {
                 if let Some(shown) = self.watchdog.borrow_mut().feed(timeout_s, until) {

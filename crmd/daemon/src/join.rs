@@ -25,8 +25,6 @@ pub struct Door {
     pub inputs: Inputs,
     /// This host's keys, which are handed on.
     pub keys: Arc<Keys>,
-    /// The cluster's name.
-    pub cluster: String,
     /// Newcomers are let in one at a time, whatever link they come by.
     pub turn: Arc<Mutex<()>>,
 }
@@ -87,7 +85,9 @@ impl Join for Door {
             Some(Told::Done(_) | Told::Idle) | None => return Err(ending()),
         };
         tracing::info!(name = %newcomer.name, id = %newcomer.id, "a newcomer is let in");
-        let change = self.inputs.look(|node, _| node.state().keys.clone()).await.flatten();
+        let known =
+            self.inputs.look(|node, _| (node.state().keys.clone(), node.state().name.clone()));
+        let (change, cluster) = known.await.ok_or_else(ending)?;
         let (key_number, link_key, authority) = self.keys.for_newcomer(change.as_ref());
         let certificate = authority.sign(&request.csr, newcomer.id).map_err(internal)?;
         let members = members
@@ -100,7 +100,7 @@ impl Join for Door {
             .collect();
         Ok(Response::new(JoinReply {
             node_id: newcomer.id.0,
-            cluster_name: self.cluster.clone(),
+            cluster_name: cluster.into(),
             ca_certificate_pem: authority.certificate,
             ca_key_pem: authority.key,
             certificate_pem: certificate,
@@ -140,7 +140,7 @@ mod tests {
         // A daemon that knows of no secret any more, for it has ended.
         let inputs = Inputs::new(mpsc::channel().0);
         let keys = Keys::open(&directory, &directory.settings().unwrap(), inputs.clone()).unwrap();
-        Door { inputs, keys: keys.into(), cluster: "a".to_owned(), turn: Arc::default() }
+        Door { inputs, keys: keys.into(), turn: Arc::default() }
     }
 
     /// attacks.md A7, B6: requests of 4 MB each.

@@ -10,6 +10,7 @@ mod agents;
 mod alter;
 mod call;
 mod clock;
+mod common;
 mod devices;
 mod document;
 mod ears;

@@ -188,6 +188,8 @@ pub enum Entry {
     },
     /// All nodes wait so long for a silent one; none: as their own settings say.
     LostAfter(Option<Duration>),
+    /// All nodes go by this.
+    Agreed(crate::common::Common),
 }
 
 /// A write with a delay (`attrd_updater --delay`).
@@ -301,7 +303,8 @@ impl Entry {
             | Self::KeysFollowed { .. }
             | Self::LinksWanted(_)
             | Self::LinksTried { .. }
-            | Self::LostAfter(_) => None,
+            | Self::LostAfter(_)
+            | Self::Agreed(_) => None,
         }
     }
 
@@ -375,7 +378,8 @@ impl Proposal {
             | Entry::KeysFollowed { .. }
             | Entry::LinksWanted(_)
             | Entry::LinksTried { .. }
-            | Entry::LostAfter(_) => {}
+            | Entry::LostAfter(_)
+            | Entry::Agreed(_) => {}
         }
         true
     }

@@ -194,6 +194,8 @@ pub enum Ask {
     Links(LinkWish),
     /// Another detection time for all nodes; none: that of each host's settings.
     LostAfter(Option<std::time::Duration>),
+    /// Something that all nodes are to go by.
+    Agree(crate::common::Common),
     /// Say when there is nothing left to do.
     WaitIdle,
     /// Move everything away from here, then leave.
@@ -348,6 +350,10 @@ pub enum Effect {
     KeepLevel(u32),
     /// Heartbeats have this detection time from now on; none: that of the host's settings.
     LostAfter(Option<std::time::Duration>),
+    /// Heartbeats prefer these links from now on.
+    Prefer(std::collections::BTreeMap<rota_ids::LinkId, u8>),
+    /// The cluster is called so: the host writes it down, if it knows another name.
+    Named(Text),
     /// Arm the host's watchdog, or feed it; [`Event::Followed`] says when it does otherwise than before.
     FeedWatchdog {
         /// Seconds from now to the reset.

@@ -1,14 +1,14 @@
 //! What a program understands of the log. While hosts are upgraded one after the other, the cluster does
 //! only what the oldest member understands.
 
-use rota_ids::NodeName;
+use rota_ids::{NodeName, Text};
 
 use crate::entry::Entry;
 use crate::state::ClusterState;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = TIMING;
+pub const LEVEL: u32 = COMMON;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -56,6 +56,9 @@ pub const WISHES: u32 = 13;
 /// Since then all nodes can be given another detection time.
 pub const TIMING: u32 = 14;
 
+/// Since then the cluster can be renamed, and links have priorities.
+pub const COMMON: u32 = 15;
+
 /// The private attribute by which a member says its level. Programs from before there were levels keep it
 /// for the others, and have none.
 pub const ATTRIBUTE: &str = "#rota-level";
@@ -72,6 +75,7 @@ impl Entry {
             Self::Admitted { witness: true, .. } => WITNESSES,
             Self::Watchdog { .. } | Self::FenceTakenBack { .. } => WATCHDOGS,
             Self::LostAfter(_) => TIMING,
+            Self::Agreed(_) => COMMON,
             Self::Found { .. }
             | Self::Change(_)
             | Self::Private { .. }
@@ -120,6 +124,18 @@ impl ClusterState {
         if is_whole && understood >= STAYS {
             self.reached = self.reached.max(understood);
         }
+    }
+
+    /// Why nothing of this level can be done now: who is away may have a program that could not read of it.
+    pub(crate) fn why_not_yet(&self, level: u32) -> Option<Text> {
+        let mut nodes = self.roster.values();
+        let away = &nodes.find(|node| !self.view.members.contains_key(&node.id))?.name;
+        (self.reached < level).then(|| {
+            Text::from(format!(
+                "{away} is away, and may run an older Rota, which does not know this: upgrade and start it first, \
+                 or take it out with 'rota cluster node remove {away}'"
+            ))
+        })
     }
 
     /// Members that understand less than this.

@@ -9,6 +9,7 @@
 //! a proposal again.
 
 mod book;
+pub mod common;
 pub mod controller;
 pub mod doings;
 pub mod drive;

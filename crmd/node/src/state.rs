@@ -128,6 +128,9 @@ pub struct ClusterState {
     /// How long all nodes wait for a silent one, if somebody has said so (see [`crate::timing`]).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost_after: Option<Duration>,
+    /// Links that are preferred to others, and how much (see [`crate::common`]).
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub link_priorities: BTreeMap<rota_ids::LinkId, u8>,
     /// What all nodes have understood together (see [`crate::level`]); 0 before that was said.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub reached: u32,
@@ -323,6 +326,7 @@ impl ClusterState {
                 Ok(Some(member))
             }
             Entry::Removed { node, keys } => self.remove(*node, keys.as_deref(), at, news),
+            Entry::Agreed(common) => self.agree(common, at, news).map(|()| None),
             Entry::KeysMade(_)
             | Entry::KeysFollowed { .. }
             | Entry::LinksWanted(_)

@@ -13,7 +13,6 @@ use std::time::Duration;
 use rota_ids::Text;
 use rota_membership::Timing;
 
-use crate::level::TIMING;
 use crate::state::ClusterState;
 
 /// The shortest detection time: four heartbeats.
@@ -34,18 +33,6 @@ impl ClusterState {
         }
         self.lost_after = lost_after;
         Ok(())
-    }
-
-    /// Why there can be no other detection time now: who is away may have a program that could not read of it.
-    pub(crate) fn why_no_timing(&self) -> Option<Text> {
-        let mut nodes = self.roster.values();
-        let away = &nodes.find(|node| !self.view.members.contains_key(&node.id))?.name;
-        (self.reached < TIMING).then(|| {
-            Text::from(format!(
-                "{away} is away, and may run an older Rota, which does not know this: upgrade and start it first, \
-                 or take it out with 'rota cluster node remove {away}'"
-            ))
-        })
     }
 
     /// By how much the detection time is longer than the one that all limits were made for.

@@ -46,6 +46,8 @@ pub enum Input {
     Replaced(bool),
     /// These are the times from now on, also for a silence that has begun.
     Retime(Options),
+    /// Of links that are as good as each other, one with a higher number here is used; those not named have 0.
+    Prefer(BTreeMap<LinkId, u8>),
 }
 
 /// What the shell is to do, in order.

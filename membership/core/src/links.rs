@@ -260,27 +260,37 @@ impl Best {
     /// A challenger must lose at least this much less, in thousandths of both directions.
     const MARGIN: u32 = 50;
 
+    /// A link that loses at most this much more than the best one is as good. It is well below [`Self::MARGIN`], or
+    /// a preferred link that loses about so much would be left and taken in turns.
+    const AS_GOOD: u32 = 10;
+
     pub(crate) const fn current(&self) -> Option<LinkId> {
         self.current
     }
 
     /// Looks at all links again; true when another one is best now.
     ///
-    /// A usable link is left only for one that was clearly better for the steady time; a lost
-    /// one at once.
+    /// A usable link is left only for one that was clearly better, or as good and preferred, for the steady time;
+    /// a lost one at once.
     pub(crate) fn review(
         &mut self,
         now: Moment,
         links: &BTreeMap<LinkId, Link>,
+        priorities: &BTreeMap<LinkId, u8>,
         options: &Options,
     ) -> bool {
+        let priority = |id: LinkId| priorities.get(&id).copied().unwrap_or_default();
         let badness = |link: &Link| link.badness(now, options);
         let usable = links.iter().filter_map(|(&id, link)| badness(link).map(|bad| (bad, id)));
-        let best = usable.min();
-        let current = self.current.and_then(|id| links.get(&id).and_then(badness));
+        let least = usable.clone().map(|(bad, _)| bad).min().unwrap_or_default();
+        let good = usable.filter(|(bad, _)| *bad <= least + Self::AS_GOOD);
+        let best = good.min_by_key(|&(bad, id)| (std::cmp::Reverse(priority(id)), bad, id));
+        let current = self.current.and_then(|id| Some((links.get(&id).and_then(badness)?, id)));
         let next = match (current, best) {
             (None, best) => best.map(|(_, id)| id),
-            (Some(bad), Some((least, id))) if least + Self::MARGIN < bad => {
+            (Some((bad, used)), Some((_, id)))
+                if least + Self::MARGIN < bad || priority(id) > priority(used) =>
+            {
                 self.challenge(now, id, options)
             }
             (Some(_), Some(_) | None) => {

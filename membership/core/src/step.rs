@@ -22,6 +22,7 @@ pub struct Membership {
     me: NodeId,
     incarnation: Incarnation,
     options: Options,
+    priorities: BTreeMap<LinkId, u8>,
     peers: BTreeMap<NodeId, Peer>,
     presence: Presence,
     back_soon: bool,
@@ -65,6 +66,7 @@ impl Membership {
             me,
             incarnation,
             options,
+            priorities: BTreeMap::new(),
             peers: BTreeMap::new(),
             presence: Presence::Here,
             back_soon: false,
@@ -100,6 +102,7 @@ impl Membership {
                 self.back_soon = back_soon;
                 self.beat_now(now, todo);
             }
+            Input::Prefer(priorities) => self.priorities = priorities,
             Input::Retime(options) => {
                 self.options = options;
                 self.sleep(now, todo);
@@ -354,7 +357,7 @@ impl Membership {
 
     fn review_best_link(&mut self, now: Moment, id: NodeId, todo: &mut Vec<Effect>) {
         let Some(peer) = self.peers.get_mut(&id) else { return };
-        if peer.best.review(now, &peer.links, &self.options) {
+        if peer.best.review(now, &peer.links, &self.priorities, &self.options) {
             let link = peer.best.current();
             todo.push(Effect::Report(Report::BestLinkChanged { peer: id, link }));
         }

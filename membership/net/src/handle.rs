@@ -1,5 +1,6 @@
 //! Starting the heartbeat thread, and what the main loop can ask of it.
 
+use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::net::{SocketAddr, UdpSocket};
 use std::os::unix::net::UnixStream;
@@ -81,6 +82,7 @@ pub(crate) enum Command {
     Leave,
     Replaced(bool),
     Retime(Options),
+    Prefer(BTreeMap<LinkId, u8>),
     Stop,
 }
 
@@ -211,6 +213,11 @@ impl Handle {
     /// Keeps to other times from now on.
     pub fn retime(&self, options: Options) -> Result<(), Error> {
         self.send(Command::Retime(options))
+    }
+
+    /// Of links that are as good as each other, uses the one with the highest number here.
+    pub fn prefer(&self, priorities: BTreeMap<LinkId, u8>) -> Result<(), Error> {
+        self.send(Command::Prefer(priorities))
     }
 
     /// Listens on another address of a link from now on; port 0 gives the link up.

@@ -144,6 +144,7 @@ impl Beater {
                 Ok(Command::Leave) => self.step(Input::Leave),
                 Ok(Command::Replaced(back_soon)) => self.step(Input::Replaced(back_soon)),
                 Ok(Command::Retime(options)) => self.step(Input::Retime(options)),
+                Ok(Command::Prefer(priorities)) => self.step(Input::Prefer(priorities)),
                 Ok(Command::Stop) | Err(TryRecvError::Disconnected) => return Next::Stop,
                 Err(TryRecvError::Empty) => return Next::Continue,
             }

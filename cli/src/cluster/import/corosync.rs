@@ -14,7 +14,11 @@ const NOT_HONOURED: [(&str, &str, &str); 10] = [
     ("totem.token", "", TIMING),
     ("totem.consensus", "", TIMING),
     ("totem.link_mode", "passive", "heartbeats go over all links, all else over the best one"),
-    ("totem.interface.knet_link_priority", "", "the link that loses least and is fastest is used"),
+    (
+        "totem.interface.knet_link_priority",
+        "",
+        "say it anew: rota cluster link update LINK options link_priority=N",
+    ),
     ("quorum.expected_votes", "", ONE_VOTE),
     ("quorum.wait_for_all", "0", "a majority starts, and fences who is not there within 20 s"),
     ("quorum.last_man_standing", "0", MAJORITY),

@@ -302,6 +302,7 @@ fn word_of(step: &Step, state: &ClusterState) -> Option<What> {
                 took_ms: 0,
             }
         }
+        Entry::Agreed(common) => What::Agreed { common: common.clone() },
         Entry::LostAfter(time) => {
             What::Timing { lost_after_ms: time.and_then(|time| time.as_millis().try_into().ok()) }
         }

@@ -125,6 +125,11 @@ pub enum What {
         /// Milliseconds; none: as each host's settings say.
         lost_after_ms: Option<u64>,
     },
+    /// Somebody has said something else that all daemons go by.
+    Agreed {
+        /// What.
+        common: rota_node::common::Common,
+    },
     /// A transient attribute changed.
     Attribute {
         /// Whose.

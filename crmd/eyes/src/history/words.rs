@@ -8,6 +8,8 @@ use rota_cib::nvset::NvSet;
 use rota_cib::secret::{VEIL, is_private};
 use rota_ids::Text;
 
+use rota_node::common::Common;
+
 use super::record::{Configured, Passage, What};
 
 impl fmt::Display for What {
@@ -38,6 +40,12 @@ impl fmt::Display for What {
             }
             Self::Timing { lost_after_ms: None } => {
                 write!(f, "timing: as each host's settings have it")
+            }
+            Self::Agreed { common: Common::Name(name) } => {
+                write!(f, "the cluster is called {name}")
+            }
+            Self::Agreed { common: Common::LinkPriority { link, priority } } => {
+                write!(f, "link {link} has priority {priority}")
             }
             Self::FenceAsked { target, by } => write!(f, "{by} wants {target} fenced"),
             Self::Attribute { node, name, value: Some(value) } => {

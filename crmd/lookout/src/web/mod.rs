@@ -86,7 +86,9 @@ fn kind(what: &What) -> Value {
         What::Fencing { target, .. } | What::FenceAsked { target, .. } => {
             json!({ "is": "fencing", "node": target })
         }
-        What::Attribute { .. } | What::Timing { .. } => json!({ "is": "attribute" }),
+        What::Attribute { .. } | What::Timing { .. } | What::Agreed { .. } => {
+            json!({ "is": "attribute" })
+        }
         What::Service { resource, up, wanted, .. } => {
             json!({ "is": "service", "resource": resource, "up": up, "wanted": wanted })
         }

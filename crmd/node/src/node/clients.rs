@@ -71,12 +71,11 @@ impl<S: LogStore> Node<S> {
                 Some(why) => return self.refuse(request, why),
                 None => Entry::LinksWanted(wish),
             },
-            Ask::LostAfter(time) => {
-                match self.state.why_no_timing().or_else(|| self.why_not_sooner(now, time)) {
-                    Some(why) => return self.refuse(request, why),
-                    None => Entry::LostAfter(time),
-                }
-            }
+            Ask::LostAfter(time) => match self.why_not_sooner(now, time) {
+                Some(why) => return self.refuse(request, why),
+                None => return self.submit_for_all(now, request, Entry::LostAfter(time)),
+            },
+            Ask::Agree(common) => return self.submit_for_all(now, request, Entry::Agreed(common)),
             Ask::Remove { node, keys } => match self.removal(&node) {
                 // It may follow the log until it is removed: it must not read the new keys there.
                 Ok(node) => {
@@ -97,6 +96,14 @@ impl<S: LogStore> Node<S> {
             }
         };
         self.submit_of_client(now, request, entry);
+    }
+
+    /// What those who are away have to go by as well.
+    fn submit_for_all(&mut self, now: Now, request: RequestId, entry: Entry) {
+        match self.state.why_not_yet(entry.level()) {
+            Some(why) => self.refuse(request, why),
+            None => self.submit_of_client(now, request, entry),
+        }
     }
 
     /// Who is cut off keeps its services for the time that it knows, and without fencing nothing else ends them.

@@ -1,10 +1,10 @@
 //! What all nodes do together, while they run: this one has its host do its part.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rota_cib::change::NewValue;
-use rota_ids::{Moment, NodeId};
+use rota_ids::{LinkId, Moment, NodeId, Text};
 use rota_replica::LogStore;
 
 use crate::entry::Entry;
@@ -29,6 +29,10 @@ pub(super) struct Asked {
     kept_level: u32,
     /// The detection time that its heartbeats were given.
     lost_after: Option<Duration>,
+    /// The links that they were told to prefer.
+    priorities: BTreeMap<LinkId, u8>,
+    /// The cluster's name, as it was told.
+    name: Text,
     /// New keys for all but one who is being removed, for each, and since when that could be done.
     pub(super) keys_without: Vec<(NodeId, Box<KeySet>, Moment)>,
 }
@@ -67,6 +71,17 @@ impl<S: LogStore> Node<S> {
         if self.host_asked.lost_after != self.state.lost_after {
             self.host_asked.lost_after = self.state.lost_after;
             self.todo.push(Effect::LostAfter(self.state.lost_after));
+        }
+        if self.host_asked.priorities != self.state.link_priorities {
+            self.host_asked.priorities.clone_from(&self.state.link_priorities);
+            self.todo.push(Effect::Prefer(self.state.link_priorities.clone()));
+        }
+        // A log that is read from its beginning has the older names first.
+        if self.host_asked.name != self.state.name
+            && self.state.is_member(self.config.me, self.config.life)
+        {
+            self.host_asked.name = self.state.name.clone();
+            self.todo.push(Effect::Named(self.state.name.clone()));
         }
         if let Some(change) = self.state.keys.as_ref().filter(|change| self.is_due(now, change)) {
             self.host_asked.keys = Some((change.number, change.step, now.moment));

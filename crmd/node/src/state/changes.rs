@@ -11,7 +11,7 @@ use crate::entry::{Entry, Member};
 
 impl ClusterState {
     /// A change that somebody asked for.
-    pub(super) fn asked(
+    pub(crate) fn asked(
         &mut self,
         change: &Change,
         at: WallTime,

@@ -90,13 +90,18 @@ impl ClusterState {
         Ok(links)
     }
 
-    fn may_do_without(&self, link: u8) -> Result<(), Text> {
+    pub(crate) fn has_link(&self, link: u8) -> Result<(), Text> {
         let known = self.link_numbers();
-        if !known.contains(&link) {
-            let known: Vec<String> = known.iter().map(u8::to_string).collect();
-            return Err(format!("there is no link {link}; there are {}", known.join(", ")).into());
+        if known.contains(&link) {
+            return Ok(());
         }
-        if known.len() == 1 {
+        let known: Vec<String> = known.iter().map(u8::to_string).collect();
+        Err(format!("there is no link {link}; there are {}", known.join(", ")).into())
+    }
+
+    fn may_do_without(&self, link: u8) -> Result<(), Text> {
+        self.has_link(link)?;
+        if self.link_numbers().len() == 1 {
             return Err(Text::from(format!(
                 "link {link} is the only one: the nodes would lose each other. Add another one first, \
                  'rota cluster link add NODE=ADDRESS…'"
@@ -185,6 +190,10 @@ impl ClusterState {
         }
         trial.outcome = Some(LinkOutcome::Done);
         let place = usize::from(trial.link);
+        if trial.addresses.is_empty() {
+            // The next link with this number is another network.
+            self.link_priorities.remove(&rota_ids::LinkId(trial.link));
+        }
         for member in self.roster.values_mut() {
             let new = match trial.addresses.get(&member.id) {
                 Some(new) => *new,

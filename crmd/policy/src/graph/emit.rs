@@ -26,7 +26,6 @@ pub(crate) fn graph(world: &Assignment<'_>, acts: &Actions) -> Graph {
         failed_stop_is_fatal: true,
         failed_start_is_fatal: world.opts.start_failure_fatal,
         recheck_at: world.values.next_change.get(),
-        ..Graph::default()
     };
     let mut units = crate::graph::units::Units::new();
     for (i, (&aid, inputs)) in order.iter().zip(inputs).enumerate() {

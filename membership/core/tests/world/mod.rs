@@ -54,7 +54,8 @@ impl World {
     /// about to be replaced. `cut A B [LINK]`, `oneway A B [LINK]`, `heal A B
     /// [LINK]`, `loss A B LINK PERCENT`, `flap A B TIME [LINK]`, `calm` concern the wires. `pulse A
     /// AWAY HERE` stops and continues A again and again. `replay A B` gives B everything again that
-    /// A ever sent to it. `forget A B` and `know A B` configure. `status A`, `choose A` ask.
+    /// A ever sent to it. `forget A B` and `know A B` configure, and so does `prefer A LINK PRIORITY`.
+    /// `status A`, `choose A` ask.
     pub fn command(&mut self, line: &str) -> String {
         let words: Vec<&str> = line.split_whitespace().collect();
         let arguments: Vec<u64> = words[1..].iter().filter_map(|word| number(word)).collect();
@@ -76,6 +77,10 @@ impl World {
             "unhang" => self.node(node()).hung = false,
             "leave" => self.step(node(), Input::Leave),
             "replace" => self.step(node(), Input::Replaced(true)),
+            "prefer" => {
+                let [link, priority] = [1, 2].map(|at| u8::try_from(arguments[at]).unwrap());
+                self.step(node(), Input::Prefer([(LinkId(link), priority)].into()));
+            }
             "cut" => {
                 let wires = self.wires(node(), other(), arguments.get(2));
                 self.cut.extend(wires);

@@ -1,0 +1,59 @@
+//! What people say of all daemons at once, and each takes over when its log says so: nobody has to try it first.
+
+use rota_cib::change::{Change, Configure, Edit};
+use rota_ids::{LinkId, NodeName, Text, WallTime};
+use serde::{Deserialize, Serialize};
+
+use crate::state::{ClusterState, News};
+
+/// The property by which rules and agents know the cluster's name.
+const NAME_PROPERTY: &str = "cluster-name";
+
+/// One such thing.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Common {
+    /// What the cluster is called. That is for people: hosts know each other by their keys.
+    Name(Text),
+    /// Of links that are as good as each other the one with the highest priority carries all but the heartbeats,
+    /// as with `knet_link_priority` in `corosync.conf(5)`.
+    LinkPriority {
+        /// Which.
+        link: u8,
+        /// 0 is what all have at first.
+        priority: u8,
+    },
+}
+
+impl ClusterState {
+    /// Takes it over.
+    pub(crate) fn agree(
+        &mut self,
+        common: &Common,
+        at: WallTime,
+        news: &mut Vec<News>,
+    ) -> Result<(), Text> {
+        match common {
+            Common::Name(name) => self.rename(name, at, news),
+            Common::LinkPriority { link, priority } => {
+                self.has_link(*link)?;
+                self.link_priorities.insert(LinkId(*link), *priority);
+                self.link_priorities.retain(|_, priority| *priority > 0);
+                Ok(())
+            }
+        }
+    }
+
+    fn rename(&mut self, name: &Text, at: WallTime, news: &mut Vec<News>) -> Result<(), Text> {
+        NodeName(name.clone()).check().map_err(|_| {
+            format!("{name:?} is no name for a cluster: take letters, digits, '.', '-' and '_'")
+        })?;
+        let naming =
+            self.cib.config.properties.iter().filter(|set| set.get(NAME_PROPERTY).is_some());
+        let values = vec![(NAME_PROPERTY.into(), name.clone())];
+        let edit = |set| Edit::SetProperties { set, values: values.clone() };
+        let edits = naming.filter_map(|set| set.id.clone()).map(edit).collect();
+        self.asked(&Change::Configure(Configure { edits, ..Configure::default() }), at, news)?;
+        self.name = name.clone();
+        Ok(())
+    }
+}
