@@ -234,6 +234,25 @@ fn slow_a_node_and_the_cluster_get_other_names_and_lose_nothing() {
     );
 }
 
+#[test]
+fn slow_a_change_that_was_not_answered_is_made_later_only_if_that_was_said() {
+    let Some(hosts) = Hosts::new() else { return };
+    hosts.found();
+    hosts.good("n1", "property set stonith-enabled=false");
+    let signal = |signal| {
+        let others = ["n2", "n3"].iter().flat_map(|host| hosts.daemons(host, "--config"));
+        others.for_each(|pid| kill(pid, signal).unwrap());
+    };
+    signal(Signal::SIGSTOP);
+    let (code, said) = hosts.run("n1", "property set batch-limit=77");
+    signal(Signal::SIGCONT);
+    assert_ne!(code, 0, "{said}");
+    hosts.until("n1", "status", |said| said.contains("3 of 3 nodes online"));
+    hosts.good("n1", "property set migration-limit=3");
+    let is_made = hosts.good("n1", "property config").contains("77");
+    assert!(!is_made || said.contains("may still be made"), "{said}");
+}
+
 /// Taking a change back does not end its fencing by the way.
 fn a_lost_host_stays_to_be_fenced(hosts: &Hosts) {
     hosts.good("n1", "property set stonith-enabled=false");

@@ -14,9 +14,8 @@ use crate::read::constraints;
 pub(crate) struct Facts<'a>(World<'a>);
 
 impl<'a> Facts<'a> {
-    /// Reads the state, then the constraints, which may speak of what the history brought along.
-    pub fn gather(cib: &'a Cib, now: WallTime, options: &Options) -> Self {
-        let mut world = state(cib, now, options);
+    /// Adds the constraints to a [`state`]: they may speak of what the history brought along.
+    pub fn gather(mut world: World<'a>, options: &Options) -> Self {
         if options.needs_device && world.opts.fencing && !world.has_fencer {
             for rsc in world.rscs.iter_mut() {
                 rsc.control.leave_alone();

@@ -9,8 +9,9 @@ use rota_transition::Graph;
 
 use crate::asked::Options;
 use crate::assign::Assignment;
-use crate::facts::Facts;
+use crate::facts::{Facts, state};
 use crate::graph::{emit, recovery, summary};
+use crate::model::World;
 use crate::{act, assign};
 
 /// Where an instance will be and in which role.
@@ -61,7 +62,12 @@ pub fn plan_since(
     now: WallTime,
     options: &Options,
 ) -> Plan {
-    let facts = Facts::gather(cib, now, options);
+    of(state(cib, now, options), before, options)
+}
+
+/// The same for a state that has been read.
+pub(crate) fn of(state: World<'_>, before: Option<&rota_cib::Config>, options: &Options) -> Plan {
+    let facts = Facts::gather(state, options);
     let (world, scores) = assign::run(&facts);
     let (world, acts) = act::run(world);
     let mut plan = Plan {

@@ -152,3 +152,56 @@ fn hosts_are_rebooted_upgraded_stopped_and_lose_their_power() {
     assert!(!fenced.contains("proven off"), "{fenced}");
     costs("a power-cut", RECOVERS_WITHIN, &|host| host.power_off().expect("it is off"));
 }
+
+/// The same way with `pcs`, whose packages are there already. Gives how many commands that are.
+fn found_by_pcs(lab: &Lab) -> usize {
+    let first = &lab.hosts()[0];
+    let mut commands = 0;
+    let mut run = |host: &Host, line: &str| {
+        host.sh(line).expect(line);
+        commands += 1;
+    };
+    for host in lab.hosts() {
+        host.sh("systemctl is-system-running --wait || true").expect("systemd");
+        // Debian's packages come with a cluster of their own.
+        run(host, "pcs cluster destroy");
+        run(host, "echo hacluster:secret | chpasswd");
+        run(host, "systemctl enable --now pcsd");
+    }
+    let all = |each: &dyn Fn(&str, u8) -> String| {
+        let hosts = lab.hosts().iter().map(|host| each(host.name(), 10 + host.number()));
+        hosts.collect::<Vec<_>>()
+    };
+    let names = all(&|name, number| format!("{name} addr=10.10.0.{number}")).join(" ");
+    run(first, &format!("pcs host auth {names} -u hacluster -p secret"));
+    let links = all(&|name, n| format!("{name} addr=10.10.0.{n} addr=10.10.1.{n}")).join(" ");
+    run(first, &format!("pcs cluster setup lab {links} --start --enable --wait=180"));
+    for device in all(&|name, board| {
+        format!(
+            "pcs stonith create fence-{name} fence_ipmilan ip=10.10.9.{board} username={BMC_USER} \
+             password={BMC_PASSWORD} lanplus=1 pcmk_host_list={name}"
+        )
+    }) {
+        run(first, &device);
+    }
+    run(
+        first,
+        &format!("pcs resource create vip ocf:heartbeat:IPaddr2 ip={VIP} cidr_netmask=24 --wait"),
+    );
+    commands
+}
+
+#[test]
+#[ignore = "figures of the peer: wants pcs, pacemaker and fence-agents on this machine"]
+fn beside_pcs() {
+    let lab = Lab::up_with(3, Init::Systemd).expect("a lab");
+    let began = Instant::now();
+    let commands = found_by_pcs(&lab);
+    println!("pcs, from its packages to the address: {commands} commands, {:?}", began.elapsed());
+    let probe = lab.probe(format!("{VIP}:{NAME_PORT}").parse().expect("address")).expect("probe");
+    let name = probe.steady(Duration::from_secs(20)).expect("the address answers");
+    let from = Instant::now();
+    lab.host(&name).expect("its host").reboot(Duration::from_secs(180)).expect("it boots again");
+    probe.steady(Duration::from_secs(60)).expect("the address answers");
+    println!("pcs, a reboot of {name}: {:?}", probe.outage_since(from));
+}

@@ -87,8 +87,15 @@ fn show(request: &Request) -> Result<String, Failure> {
         }
         (None, None) => String::new(),
     };
+    let mut plan = None;
     if !is_quiet {
-        let (head, status) = simulate::status(&cib, now, &options);
+        let (head, status) = if request.plans() && request.changes.is_empty() {
+            let (status, made) = simulate::status_and_plan(&cib, now, &options);
+            plan = Some(made);
+            status
+        } else {
+            simulate::status(&cib, now, &options)
+        };
         let head = head.map(|head| format!("{head}\n\n")).unwrap_or_default();
         out.push_str(&format!("{note}{head}Current cluster status:\n{status}"));
     }
@@ -100,7 +107,7 @@ fn show(request: &Request) -> Result<String, Failure> {
     if !request.plans() {
         return Ok(out);
     }
-    let plan = rota_policy::plan(&cib, now, &options);
+    let plan = plan.unwrap_or_else(|| rota_policy::plan(&cib, now, &options));
     report(request, &cib, &plan, &mut out);
     if let Some(path) = args.value("dot") {
         write(path, rota_transition::dot::render(&plan.graph))?;

@@ -16,7 +16,7 @@ const USUAL: [bool; 256] = {
     usual
 };
 
-/// Whether all characters of a text can stand in one. A large document has a million names.
-pub(super) fn is_name(text: &str) -> bool {
-    text.bytes().all(|byte| USUAL[usize::from(byte)]) || text.chars().all(may_stand_in_name)
+/// How long the name is with which a text begins, as far as it is made of the usual bytes.
+pub(super) fn usual_name(text: &str) -> Option<usize> {
+    text.bytes().position(|byte| !USUAL[usize::from(byte)]).filter(|length| *length > 0)
 }

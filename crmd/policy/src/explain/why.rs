@@ -11,7 +11,7 @@ use super::words::About;
 use super::{facts, promotion, target, whole};
 use crate::asked::Options;
 use crate::assign::{Assignment, usable};
-use crate::facts::Facts;
+use crate::facts::{Facts, state};
 use crate::graph::emit;
 use crate::model::{Nid, NodeSort, Rid};
 use crate::read::nodes::by_name;
@@ -112,7 +112,7 @@ pub fn why(
     node: Option<&str>,
 ) -> Result<Why, Error> {
     let options = Options { explain: true, ..options };
-    let facts = Facts::gather(cib, now, &options);
+    let facts = Facts::gather(state(cib, now, &options), &options);
     let (world, acts) = act::run(assign::run(&facts).0);
     let targets = target::find(&world, id)
         .ok_or_else(|| Error::NoResource(id.into(), target::names(&world)))?;
@@ -131,7 +131,7 @@ pub fn why(
 /// The same for everything that is configured, from one plan.
 pub fn why_all(cib: &Cib, now: WallTime) -> Vec<Why> {
     let options = Options { explain: true, ..Options::default() };
-    let facts = Facts::gather(cib, now, &options);
+    let facts = Facts::gather(state(cib, now, &options), &options);
     let (world, acts) = act::run(assign::run(&facts).0);
     let causes = Causes { world: &world, acts: &acts, before: None };
     let explained = causes.graph(&emit::graph(&world, &acts));

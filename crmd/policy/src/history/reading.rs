@@ -58,10 +58,10 @@ pub(super) struct Reading {
 /// The expected exit code in a transition key.
 pub(super) fn target_rc(op: &OperationRecord) -> Option<i32> {
     let key = op.transition_key.as_ref().or(op.transition_magic.as_ref())?;
-    let key = key.rsplit_once(';').map_or(key.as_str(), |(_, k)| k);
-    let mut parts = key.split(':');
-    let (_action, _transition) = (parts.next()?, parts.next()?);
-    parts.next()?.parse().ok()
+    // By bytes: each record is asked this, and a search for a character takes longer to begin than to end.
+    let key = key.as_bytes().rsplit(|byte| *byte == b';').next()?;
+    let after_action_and_transition = key.split(|byte| *byte == b':').nth(2)?;
+    std::str::from_utf8(after_action_and_transition).ok()?.parse().ok()
 }
 
 pub(super) fn active_role(world: &World<'_>, rid: Rid) -> Role {

@@ -14,12 +14,24 @@ pub use modify::{forget_node, inject, set_node, set_ticket};
 use crate::asked::Options;
 use crate::facts::state;
 use crate::picture;
+use crate::plan::Plan;
 
 /// The cluster's status as `crm_simulate` prints it, from the node list on; and what it says
 /// first, if anything: that nothing is managed, how many resources are disabled and blocked.
 pub fn status(cib: &Cib, now: WallTime, options: &Options) -> (Option<String>, String) {
     let picture = picture::take(cib, now, options);
     (render::head(&picture), render::status(&picture))
+}
+
+/// [`status`] and [`crate::plan`] at once. Reading the history takes longer than either.
+pub fn status_and_plan(
+    cib: &Cib,
+    now: WallTime,
+    options: &Options,
+) -> ((Option<String>, String), Plan) {
+    let world = state(cib, now, options);
+    let picture = picture::of(&world);
+    ((render::head(&picture), render::status(&picture)), crate::plan::of(world, None, options))
 }
 
 /// The status after a simulated transition: what was under way when it began is not shown any

@@ -10,7 +10,7 @@ use crate::value::{parse_bool, parse_score};
 use crate::xml::error::{Fault, Problem};
 use crate::xml::is_forbidden;
 use crate::xml::limits::ATTRIBUTES_MAX;
-use crate::xml::names::is_name;
+use crate::xml::names::{may_stand_in_name, usual_name};
 use crate::{Score, Text};
 
 /// Attributes that a recorded operation has at most, as a rule; other elements have fewer.
@@ -25,6 +25,54 @@ fn mark(name: &str) -> u64 {
 /// Whether a text means what it says: it has no entities, and no white space but blanks.
 fn is_plain(raw: &str) -> bool {
     !super::has_byte(raw, |b| (b == b'&') | (b < b' '))
+}
+
+/// Names and values.
+type List<'e> = Vec<(&'e str, Cow<'e, str>)>;
+
+/// Attributes that are written as programs write them, ` name="value"`, with nothing to decode or to object to.
+/// A large document has a million of them, and [`any`] takes twice as long to find the same.
+fn as_usual(mut raw: &str) -> Option<List<'_>> {
+    let (mut list, mut seen): (List<'_>, _) = (Vec::with_capacity(USUAL), 0);
+    is_plain(raw).then_some(())?;
+    while !raw.is_empty() {
+        let rest = raw.strip_prefix(' ')?;
+        let (name, rest) = rest.split_at(usual_name(rest)?);
+        let rest = rest.strip_prefix("=\"")?;
+        let (value, rest) = rest.split_at(rest.bytes().position(|byte| byte == b'"')?);
+        let is_twice = seen & mark(name) != 0 && list.iter().any(|(known, _)| *known == name);
+        if is_twice || list.len() == ATTRIBUTES_MAX {
+            return None;
+        }
+        seen |= mark(name);
+        list.push((name, Cow::Borrowed(value)));
+        raw = &rest[1..];
+    }
+    Some(list)
+}
+
+/// The attributes of an element however they are written, or what is wrong with them.
+fn any<'e>(element: &'e Element<'_>) -> Read<List<'e>> {
+    let mut list = List::new();
+    let mut attributes = element.start.attributes();
+    // Names are compared below, where the number of attributes is limited.
+    attributes.with_checks(false);
+    for attribute in attributes {
+        let attribute = attribute.map_err(|e| attribute_fault(element, &e))?;
+        let name = attribute.key.0;
+        if !name.chars().all(may_stand_in_name) {
+            let why = format!("{name:?} is no name for an attribute");
+            return element.fault(Problem::Malformed(why.into()));
+        }
+        if list.iter().any(|(known, _)| *known == name) {
+            return element.fault(Problem::Twice(name.into()));
+        }
+        if list.len() == ATTRIBUTES_MAX {
+            return element.fault(Problem::TooManyAttributes);
+        }
+        list.push((name, decode(element, attribute.value)?));
+    }
+    Ok(list)
 }
 
 /// The value of an attribute with entities resolved and white space normalised (XML 1.0 §3.3.3).
@@ -57,7 +105,7 @@ fn attribute_fault(element: &Element<'_>, error: &AttrError) -> Fault {
 /// rest: [`Attrs::finish`] or [`Attrs::rest`].
 pub(super) struct Attrs<'e> {
     /// Names and values not taken yet.
-    pub(super) list: Vec<(&'e str, Cow<'e, str>)>,
+    pub(super) list: List<'e>,
     element: &'e str,
     at: usize,
     strict: bool,
@@ -66,28 +114,7 @@ pub(super) struct Attrs<'e> {
 impl<'e> Attrs<'e> {
     /// Those of an element, values decoded.
     pub(super) fn of(element: &'e Element<'_>, strict: bool) -> Read<Self> {
-        let mut list: Vec<(&str, Cow<'_, str>)> = Vec::with_capacity(USUAL);
-        let all_are_plain = is_plain(&element.start);
-        let mut attributes = element.start.attributes();
-        // Names are compared below, where the number of attributes is limited.
-        attributes.with_checks(false);
-        let mut seen = 0;
-        for attribute in attributes {
-            let attribute = attribute.map_err(|e| attribute_fault(element, &e))?;
-            let (name, value) = (attribute.key.0, attribute.value);
-            if !is_name(name) {
-                let why = format!("{name:?} is no name for an attribute");
-                return element.fault(Problem::Malformed(why.into()));
-            }
-            if seen & mark(name) != 0 && list.iter().any(|(known, _)| *known == name) {
-                return element.fault(Problem::Twice(name.into()));
-            }
-            seen |= mark(name);
-            if list.len() == ATTRIBUTES_MAX {
-                return element.fault(Problem::TooManyAttributes);
-            }
-            list.push((name, if all_are_plain { value } else { decode(element, value)? }));
-        }
+        let list = as_usual(element.start.attributes_raw()).map_or_else(|| any(element), Ok)?;
         Ok(Self { list, element: element.name(), at: element.at, strict })
     }
 
@@ -192,5 +219,32 @@ impl<'e> Attrs<'e> {
             }
             _ => Ok(()),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Every text of up to five pieces.
+    #[test]
+    fn the_quick_way_finds_what_the_library_does_or_nothing() {
+        let pieces = [" ", "a", "=", "\"", "'", "é", " a=\"", " b=\"x\"", "&amp;"];
+        let (mut texts, mut found) = (vec![String::new()], 0);
+        for _ in 0..5 {
+            texts = texts
+                .iter()
+                .flat_map(|text| pieces.map(|piece| format!("{text}{piece}")))
+                .collect();
+            for text in &texts {
+                let document = format!("<e{text}/>");
+                let Ok(element) = Doc::new(&document).root() else { continue };
+                if let Some(quick) = as_usual(element.start.attributes_raw()) {
+                    assert_eq!(Some(quick), any(&element).ok(), "{document}");
+                    found += 1;
+                }
+            }
+        }
+        assert!(found > 100, "{found}");
     }
 }
