@@ -135,7 +135,8 @@ pub fn restore(words: &Words<'_>) -> Result<(), Error> {
     if !missing.is_empty() && !is_forced {
         return Err(Error::Doubted(format!(
             "no nodes of this cluster: {}. Nothing was changed; let them join first ('rota config restore \
-             --dry-run' says how it was founded), or go on without them with --force",
+             --dry-run' says how it was founded), or go on without them with --force. One that was renamed since \
+             cannot be fenced then, until 'rota cluster node rename-cib OLD NEW'",
             missing.join(", ")
         )));
     }
@@ -153,6 +154,14 @@ pub fn restore(words: &Words<'_>) -> Result<(), Error> {
     out!("The configuration is that of {}.", cib::as_of(&wanted));
     restore_the_rest(&mut client, &backup, &roster)?;
     restore_priorities(&mut client, &backup, &directory(words.value("--config")).roster()?)?;
+    let name = client.status()?.cluster;
+    if name != backup.cluster {
+        out!(
+            "This cluster is called {name}, and rules and agents are told {0}: 'rota cluster rename {name}' or \
+             'rota cluster rename {0}' makes them the same.",
+            backup.cluster
+        );
+    }
     crate::edit::wait(&mut client, words.has("--wait").then(|| words.value("--wait")))
 }
 
@@ -167,7 +176,9 @@ fn restore_the_rest(client: &mut Client, backup: &Backup, roster: &Roster) -> Re
     }
     for (link, addresses) in missing_links(&backup.roster, roster) {
         match client.alter(What::Link(LinkChange { link: None, addresses })) {
-            Ok(()) => out!("Link {link} of the backup is in use again."),
+            Ok(()) => {
+                out!("What was link {link} is in use again; 'rota cluster link' has its number.")
+            }
             // Other hosts may well have other addresses.
             Err(error) => eprintln!("link {link} of the backup is left out: {error}"),
         }

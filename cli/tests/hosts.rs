@@ -200,6 +200,7 @@ fn slow_a_node_and_the_cluster_get_other_names_and_lose_nothing() {
         "node attribute n3 rack=a",
         "node attribute n2 peer=n3",
         "node standby n3",
+        "constraint location f avoids n4 --force",
     ] {
         hosts.good("n1", line);
     }
@@ -211,12 +212,21 @@ fn slow_a_node_and_the_cluster_get_other_names_and_lose_nothing() {
         ("cluster node rename n1 m1", "another node"),
         ("cluster node rename n3 n2", "a node already"),
         ("cluster node rename n3 m3", "peer"),
+        ("cluster node rename n3 n4 --force", "another host"),
         ("cluster node rename-cib n3 m3 --force", "could not be fenced"),
         ("cluster rename a/b", "no name"),
     ] {
         let (code, said) = hosts.run("n1", line);
         assert!(code != 0 && said.contains(why), "{line}: {said}");
     }
+
+    // A host that is still a node is not two.
+    hosts.good("n1", "cluster stop n3");
+    let line = hosts.good("n1", "cluster token");
+    let line = line.split_whitespace().last().unwrap();
+    let (code, said) = hosts.run("n3", &format!("cluster join {line} --anew --node m3"));
+    assert!(code != 0 && said.contains("still a node"), "{said}");
+    hosts.good("n1", "cluster start n3 --wait=60");
 
     hosts.good("n2", "cluster rename store");
     hosts.until("n1", "cluster config", |said| said.contains("Cluster Name: store"));

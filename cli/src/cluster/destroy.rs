@@ -68,7 +68,17 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
     if is_forced && runs(&place) {
         hosts::stop(words)?;
     }
-    let Some(kept) = check(&place, is_forced || words.has("--yes"))? else {
+    let is_sure = is_forced || words.has("--yes");
+    if words.has("--all") && !is_forced && runs(&place) {
+        let why = "the daemon runs: have all leave in peace first, with 'rota cluster stop --all'";
+        return Err(Error::Refused(why.to_owned()));
+    }
+    if words.has("--all") && !is_sure && place.is_provisioned() {
+        let why =
+            "this forgets the cluster on all its hosts, with its configuration. Say so with --yes";
+        return Err(Error::Refused(why.to_owned()));
+    }
+    let Some(kept) = check(&place, is_sure)? else {
         // Whoever automates it runs it twice.
         out!("{} {NOTHING_THERE}. Nothing was removed.", place.path().display());
         return Ok(());
@@ -118,6 +128,16 @@ impl Former {
             )));
         }
         Ok(Some(Self { kept, settings: place.settings()?, _no_supervisor }))
+    }
+
+    /// The addresses that it had.
+    pub(super) fn links(&self) -> Vec<std::net::SocketAddr> {
+        self.settings
+            .links
+            .iter()
+            .filter(|link| **link != rota_node::links::NO_LINK)
+            .copied()
+            .collect()
     }
 
     /// Forgets it. The settings of the new node, with what people had set for this host.

@@ -39,7 +39,10 @@ pub(super) fn join(place: &Directory, options: &Options) -> Result<(), Error> {
         .map_err(|error| Error::File(format!("standard input: {error}")))?
         .parse()?;
     let node = node_name(options.value("node"))?;
-    let links = given_links(options)?;
+    let links = match &former {
+        Some(former) if options.values("link").is_empty() => former.links(),
+        Some(_) | None => given_links(options)?,
+    };
     order::refuse_crossed(&links, &line.addresses)?;
     let (key, csr) = Identity::request()?;
     // The line is used up by whoever is let in, also when nothing of it can be kept.

@@ -16,7 +16,7 @@ use crate::live::directory;
 /// Why there are no modes, and no other options.
 pub(super) const NO_OPTIONS: &str = "heartbeats go over all links, sealed, and all else over one at a time, as with \
                                      link_mode=passive. Which: rota cluster link update LINK options \
-                                     link_priority=0…255. To keep the cluster off a network: rota cluster link \
+                                     link_priority=N. To keep the cluster off a network: rota cluster link \
                                      remove LINK";
 
 /// `rota cluster link add NODE=ADDRESS… [options link_priority=N]`
@@ -86,7 +86,10 @@ fn with_options<'w, 'a>(words: &'w [&'a str]) -> Result<(&'w [&'a str], Option<u
     };
     match priority {
         Some(_) => Ok((&words[..at], priority)),
-        None => Err(Error::Usage(format!("{}: {NO_OPTIONS}", words[at..].join(" ")))),
+        None => Err(Error::Usage(format!(
+            "{}: a link has one option, link_priority=0…255; {NO_OPTIONS}",
+            words[at..].join(" ")
+        ))),
     }
 }
 
@@ -130,6 +133,9 @@ pub fn show() -> Result<(), Error> {
     let report = client.status_with_all_links()?;
     let names: Vec<&str> = report.nodes.iter().map(|node| node.name.as_str()).collect();
     out_part!("{}", matrix(&names, &report.links));
+    if report.links.iter().any(|link| link.used) {
+        out!("* carries all but the heartbeats, which go over each link.");
+    }
     for (link, priority) in client.agreed()?.link_priorities.into_iter().collect::<BTreeMap<_, _>>()
     {
         out!("Link {link} has priority {priority}.");
@@ -166,7 +172,8 @@ fn cell(link: Option<&&LinkReport>) -> String {
         Some(link) if !link.up => "down".to_owned(),
         Some(link) => {
             let micros = link.round_trip_us.unwrap_or_default();
-            format!("{}.{:02} ms", micros / 1000, micros % 1000 / 10)
+            let used = if link.used { "*" } else { "" };
+            format!("{}.{:02} ms{used}", micros / 1000, micros % 1000 / 10)
         }
     }
 }
@@ -197,7 +204,7 @@ mod tests {
         let rows: Vec<Vec<&str>> =
             table.lines().map(|line| line.split_whitespace().collect()).collect();
         assert_eq!(rows[0], ["Link", "0", "n1", "n2", "n3"]);
-        assert_eq!(rows[1], ["n1", "-", "1.23", "ms", "down"]);
+        assert_eq!(rows[1], ["n1", "-", "1.23", "ms*", "down"]);
         assert_eq!(rows[2], ["n2", "?", "-", "?"]);
     }
 

@@ -4,11 +4,12 @@
 //! as another node: nothing that was said of the old name is taken for the new one by mistake.
 
 mod mentions;
+mod plugs;
 
 use rota_cib::Config;
 use rota_cib::node::Node;
 use rota_ids::NodeName;
-use rota_node::report::{NodeCondition, StatusReport};
+use rota_node::report::{NodeCondition, StatusReport, said};
 use rota_wire::admin::alter_request::What;
 
 use super::remote::{self, Host};
@@ -48,7 +49,15 @@ pub fn in_configuration(words: &Words<'_>) -> Result<(), Error> {
             "{old} is a node, and could not be fenced any more: 'rota cluster node rename {old} {new}' does all"
         )));
     }
-    cib::push(&mut client, words, |now| Ok((renamed(words, &now.config)?, now)))
+    let (cib, _) = client.cib_and_name(Histories::LeftOut)?;
+    say_what_is_left(words, &cib.config)?;
+    if renamed(words, &cib.config)? == cib.config {
+        out!("No constraint, fencing level or fence device names {old}. Nothing was changed.");
+        return Ok(());
+    }
+    cib::push(&mut client, words, |now| Ok((renamed(words, &now.config)?, now)))?;
+    out!("Constraints, fencing levels and fence devices name {new} where they named {old}.");
+    Ok(())
 }
 
 /// `rota cluster node rename OLD NEW`
@@ -62,7 +71,10 @@ pub fn node(words: &Words<'_>) -> Result<(), Error> {
     let (report, (cib, _)) = (client.status()?, client.cib_and_name(Histories::LeftOut)?);
     let is_witness = may_leave(&report, old, new)?;
     hosts::can_remove(&report.nodes, &[old], &hosts::leaving(&cib.status.nodes))?;
-    renamed(words, &cib.config)?;
+    if mentions::names(&cib.config, new) {
+        return Err(is_taken(new));
+    }
+    say_what_is_left(words, &cib.config)?;
     let host = Host::known(old);
     let knows_how = remote::on(&host, &["cluster", "join", "--help"], "");
     knows_how
@@ -73,20 +85,25 @@ pub fn node(words: &Words<'_>) -> Result<(), Error> {
             ))
         })?;
     let join = join_words(old, new, is_witness)?;
-    let entry =
-        cib.config.nodes.iter().find(|entry| entry.uname == old).cloned().unwrap_or_default();
 
     crate::run(["cluster", "stop", old].map(String::from).to_vec())?;
-    Client::connect()?.remove_node(old)?;
-    let done = come_back(words, &host, &join, &entry, report.keys.number + 1);
-    done.map_err(|error| {
-        let lost = rota_node::report::said::lost(Some(&entry)).into_iter();
-        let lost: String = lost.map(|line| format!("\n{line}")).collect();
+    // Agents write attributes while they stop.
+    let mut client = Client::connect()?;
+    client.catch_up()?;
+    let nodes = client.cib_and_name(Histories::LeftOut)?.0.config.nodes;
+    let entry = nodes.into_iter().find(|entry| entry.uname == old).unwrap_or_default();
+    let entry = Node { uname: new.into(), ..entry };
+    // From here on nobody else knows it, and this command may be ended at any moment.
+    out!("{}", by_hand(old, &join, &entry));
+    if let Err(error) = client.remove_node(old) {
+        remote::on(&host, &["cluster", "start"], "").map_err(Error::Refused)?;
+        return Err(Error::Refused(format!(
+            "{old} keeps its name, and was started again. Are there services that the cluster does not manage? ({error})"
+        )));
+    }
+    come_back(words, &host, &join, entry, report.keys.number + 1).map_err(|error| {
         Error::Unsettled(format!(
-            "{old} was taken out, and is not back as {new}: {error}\nWhat is left, as far as 'rota status' does not \
-             show it done: here 'rota cluster node rename-cib {old} {new}' and 'rota cluster token'; there, with \
-             that line for '-', 'rota {}' and 'rota cluster start'{lost}",
-            join.join(" ")
+            "{old} was taken out, and is not back as {new}: {error}\nGo on by hand, with the commands above"
         ))
     })?;
     out!("{old} is called {new}.");
@@ -124,17 +141,51 @@ fn may_leave(report: &StatusReport, old: &str, new: &str) -> Result<bool, Error>
     }
 }
 
-/// The configuration with the new name, unless somebody has to look at it first.
+/// The commands that do the rest.
+fn by_hand(old: &str, join: &[String], entry: &Node) -> String {
+    let (new, join) = (&entry.uname, join.join(" "));
+    let said = said::again(entry).into_iter().filter(|line| !line.contains("cluster join"));
+    let said: String = said.map(|line| format!("{line}\n")).collect();
+    format!(
+        "Should this be broken off, go on by hand with what is not done yet:\n  rota cluster node remove {old}\n  rota \
+         cluster node rename-cib {old} {new}\n  rota cluster token\n  rota {join}  # there, with that line for '-'\n\
+         {said}  rota cluster start  # there"
+    )
+}
+
+/// The configuration with the new name.
 fn renamed(words: &Words<'_>, config: &Config) -> Result<Config, Error> {
     let (old, new) = names(words)?;
-    let mut config = config.clone();
-    let left = mentions::rename(&mut config, old, new);
-    doubt(words, &format!("these know {old} by its name, and are yours to change"), &left)?;
-    Ok(config)
+    let mut after = config.clone();
+    if mentions::names(config, new) {
+        // Unless it was done before.
+        return if mentions::names(config, old) { Err(is_taken(new)) } else { Ok(after) };
+    }
+    mentions::rename(&mut after, old, new);
+    plugs::keep(config, &mut after, old, new)?;
+    Ok(after)
+}
+
+/// The host would have the plugs and bans of another one.
+fn is_taken(new: &str) -> Error {
+    Error::Refused(format!(
+        "constraints, fencing levels or fence devices name {new} already, and mean another host by it. Nothing was \
+         changed; take it out of them first ('rota config' shows where)"
+    ))
+}
+
+fn say_what_is_left(words: &Words<'_>, config: &Config) -> Result<(), Error> {
+    let (old, new) = names(words)?;
+    let left = mentions::left(&renamed(words, config)?, old, new);
+    doubt(words, &format!("these may mean {old}, and are yours to change"), &left)
 }
 
 fn doubt(words: &Words<'_>, what: &str, which: &[String]) -> Result<(), Error> {
-    if which.is_empty() || words.has("--force") {
+    if which.is_empty() {
+        return Ok(());
+    }
+    if words.has("--force") {
+        eprintln!("warning: {what}: {}", which.join(", "));
         return Ok(());
     }
     Err(Error::Doubted(format!(
@@ -159,7 +210,7 @@ fn come_back(
     words: &Words<'_>,
     host: &Host<'_>,
     join: &[String],
-    entry: &Node,
+    entry: Node,
     keys_number: u64,
 ) -> Result<(), Error> {
     let (_, new) = names(words)?;
@@ -171,7 +222,7 @@ fn come_back(
     cib::push(&mut client, words, |now| {
         let mut config = now.config.clone();
         for node in config.nodes.iter_mut().filter(|node| node.uname == new) {
-            *node = Node { id: node.id.clone(), uname: new.into(), ..entry.clone() };
+            *node = Node { id: node.id.clone(), ..entry.clone() };
         }
         Ok((config, now))
     })?;

@@ -35,9 +35,10 @@ pub(super) const AREAS: [(&str, &str); 27] = [
 ];
 
 const FOOT: &str = "\
-'rota help AREA' says more. With --wait[=TIME] a command returns when the cluster has settled, with
---force it does what it doubts, with --dry-run it only says what would follow, with -f FILE it works on
-a CIB in a file. After -- all are words. 'rota help errors' explains the codes of refusals.";
+'rota help AREA' says more. Where a command takes them: with --wait[=TIME] it returns when the cluster
+has settled, with --force it does what it doubts, with --dry-run it only says what would follow, with
+-f FILE it works on a CIB in a file. After -- all are words. 'rota help errors' explains the codes of
+refusals.";
 
 /// How wide help is.
 const WIDTH: usize = 100;

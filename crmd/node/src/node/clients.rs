@@ -62,10 +62,12 @@ impl<S: LogStore> Node<S> {
             Ask::Admit { digest, .. } if !self.state.knows_token(&digest) => {
                 return self.refuse(request, NO_SUCH_TOKEN.into());
             }
-            Ask::Admit { digest, name, links, witness } => match self.why_nobody_is_let_in() {
-                Some(why) => return self.refuse(request, why),
-                None => Entry::Admitted { digest, name, links, witness },
-            },
+            Ask::Admit { digest, name, links, witness } => {
+                match self.why_nobody_is_let_in().or_else(|| self.state.why_not_at(&name, &links)) {
+                    Some(why) => return self.refuse(request, why),
+                    None => Entry::Admitted { digest, name, links, witness },
+                }
+            }
             Ask::Rekey(keys) => Entry::KeysMade(keys),
             Ask::Links(wish) => match self.state.why_no_update(&wish) {
                 Some(why) => return self.refuse(request, why),

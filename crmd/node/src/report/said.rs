@@ -18,7 +18,7 @@ pub fn lost<'a>(entries: impl IntoIterator<Item = &'a Node>) -> Option<String> {
     }
     (!lines.is_empty()).then(|| {
         format!(
-            "What was said of {} goes, too. When one has joined again under its old name, say it \
+            "What was said of {} goes, too. When one has joined again, say it \
              again, or services that ask for it do not start there:\n{}",
             names.join(" and "),
             lines.join("\n")
@@ -26,7 +26,8 @@ pub fn lost<'a>(entries: impl IntoIterator<Item = &'a Node>) -> Option<String> {
     })
 }
 
-fn again(entry: &Node) -> Vec<String> {
+/// The commands that say again what was said of a node, indented.
+pub fn again(entry: &Node) -> Vec<String> {
     let witness = is_witness(entry);
     let command = |what: &str, sets: &[NvSet]| {
         let pairs = sets.iter().flat_map(|set| &set.pairs);

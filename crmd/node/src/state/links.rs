@@ -56,6 +56,18 @@ impl ClusterState {
         )))
     }
 
+    /// Why a newcomer cannot have these addresses. It would be the same host as a node, and be switched off for it.
+    pub(crate) fn why_not_at(&self, name: &NodeName, links: &[SocketAddr]) -> Option<Text> {
+        // Of its own name it is told by the log.
+        let others = self.roster.values().filter(|member| member.name != *name);
+        let mut known = others.flat_map(|member| member.links.iter().map(|at| (&member.name, at)));
+        let (user, address) = known.find(|(_, at)| **at != NO_LINK && links.contains(at))?;
+        Some(Text::from(format!(
+            "{address} is an address of {user}, which is still a node: 'rota cluster node remove {user}' on a member \
+             first"
+        )))
+    }
+
     fn free_link(&self) -> Result<u8, Text> {
         let is_free = |link: &u8| {
             self.roster.values().all(|member| on(&member.links, usize::from(*link)).is_none())
