@@ -15,6 +15,7 @@ pub(crate) mod order;
 mod places;
 mod points;
 pub(crate) mod probe;
+mod probe_order;
 mod records;
 pub(crate) mod recurring;
 pub(crate) mod remote;
@@ -40,7 +41,7 @@ pub(crate) fn run(world: Assignment<'_>) -> (Assignment<'_>, Actions) {
     order::run(&world, &mut acts, &alone);
     let world = world.without(&alone);
     remote::order(&world, &mut acts);
-    probe::order(&world, &mut acts);
+    probe_order::order(&world, &mut acts);
 
     acts.settle(&world);
     create::down_in_part(&mut acts);

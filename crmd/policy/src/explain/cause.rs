@@ -94,7 +94,10 @@ impl Causes<'_, '_> {
         let reason = || act.reason.as_deref().map(Text::from);
         let node = || act.node.map(|n| self.world.nodes[n].name.clone()).unwrap_or_default();
         Some(match act.verb {
-            Verb::Fence => Reason::Fence { node: node(), why: reason().unwrap_or_default() },
+            Verb::Fence => Reason::Fence {
+                node: node(),
+                why: super::node::why_fenced(self.world, &reason().unwrap_or_default()),
+            },
             Verb::Shutdown => {
                 Reason::Node { node: node(), state: super::NodeState::Leaving, why: None }
             }

@@ -6,6 +6,17 @@ use super::reason::{NodeState, Reason};
 use crate::assign::{Assignment, usable};
 use crate::model::Nid;
 
+/// Why a node is to be fenced; and that nobody does it, or what follows would seem to be a matter of seconds.
+pub(super) fn why_fenced(world: &Assignment<'_>, why: &str) -> Text {
+    match world.lacks_fencer() {
+        true => format!(
+            "{why} (there is no fence device: all waits for somebody to confirm that it is off)"
+        )
+        .into(),
+        false => why.into(),
+    }
+}
+
 /// Why a node can run nothing, all that applies.
 pub(super) fn states(world: &Assignment<'_>, nid: Nid) -> Vec<Reason> {
     let node = &world.nodes[nid];
@@ -31,7 +42,9 @@ pub(super) fn states(world: &Assignment<'_>, nid: Nid) -> Vec<Reason> {
         states.push(NodeState::Unconnected);
     }
     let why = |state| match state {
-        NodeState::Unclean => world.presence[nid].fence_reason.as_deref().map(Text::from),
+        NodeState::Unclean => {
+            world.presence[nid].fence_reason.as_deref().map(|why| why_fenced(world, why))
+        }
         _ => None,
     };
     let reason = |state| Reason::Node { node: node.name.clone(), state, why: why(state) };

@@ -1,0 +1,208 @@
+//! What waits for probes, and what they wait for.
+
+use rota_cib::constraint::Role;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::act::actions::{Actions, Aid, Collect, Verb, edge};
+use crate::assign::Assignment;
+use crate::model::{Kind, Rid};
+
+/// Orders the probes before what depends on what they find, all other orderings being known.
+///
+/// The rules are those that Pacemaker's recorded graphs show without exception: a resource is
+/// looked for everywhere before it starts, migrates or is reloaded, but not before it stops. Of
+/// what can be in several places the whole waits.
+pub(crate) fn order(world: &Assignment<'_>, acts: &mut Actions) {
+    let mut probes: FxHashMap<Rid, Vec<Aid>> = FxHashMap::default();
+    for (aid, act) in acts.acts.each() {
+        if let Some(rid) = act.rid
+            && act.extra.as_ref().is_some_and(|e| e.probe)
+        {
+            probes.entry(rid).or_default().push(aid);
+        }
+    }
+    let followers = followers(acts);
+    let mut before: Vec<(Aid, Aid, edge::Effects)> = Vec::new();
+    let mut rids: Vec<Rid> = probes.keys().copied().collect();
+    rids.sort_unstable();
+    for rid in rids {
+        let mut thens = own(world, acts, rid);
+        let stops = restarted(world, acts, &followers, rid);
+        thens.extend(stops.into_iter().map(|then| (then, edge::ORDER)));
+        for &probe in &probes[&rid] {
+            // What cannot be looked at because its node is fenced holds nothing up.
+            // A node that is just joining can be looked at soon: starts wait for that.
+            let joins = acts.acts[probe].node.is_some_and(|nid| world.nodes[nid].pending);
+            // What is at work already is not given up for a look through a connection that may never stand.
+            let is_far = acts.acts[probe].node.is_some_and(|nid| world.coming.contains(&nid));
+            let is_at_work = !world.rscs[rid].running_on.is_empty();
+            let looks = (acts.acts[probe].runnable || joins) && !(is_far && is_at_work);
+            let kind = |kind: edge::Effects| if looks { kind } else { edge::ORDER };
+            before.extend(thens.iter().map(|&(then, k)| (probe, then, kind(k))));
+        }
+    }
+    for (rid, then) in after_stops(world, acts) {
+        let probes = probes.get(&rid).into_iter().flatten();
+        before.extend(probes.map(|&probe| (probe, then, edge::ORDER)));
+    }
+    for (rid, then) in apart(world, acts) {
+        let there = acts.acts[then].node;
+        let here = |&&probe: &&Aid| there.is_none() || acts.acts[probe].node == there;
+        let probes = probes.get(&rid).into_iter().flatten().filter(here);
+        before.extend(probes.map(|&probe| (probe, then, edge::ORDER)));
+    }
+    for (probe, then, kind) in before {
+        acts.order(probe, then, kind);
+    }
+}
+
+/// What of a resource itself, or of what it is part of, waits for its probes.
+fn own(world: &Assignment<'_>, acts: &Actions, rid: Rid) -> Vec<(Aid, edge::Effects)> {
+    let mut thens = Vec::new();
+    let mut add = |rid: Rid, verb: Verb, kind: edge::Effects| {
+        thens.extend(acts.all(rid, verb).into_iter().map(|then| (then, kind)));
+    };
+    let parent = world.rscs[rid].parent;
+    match world.instance_owner(rid).filter(|&owner| world.rscs[owner].is_clone()) {
+        // An instance may be found anywhere: all instances wait.
+        Some(clone) => {
+            add(clone, Verb::Start, edge::ORDER);
+            if parent == Some(clone) {
+                add(clone, Verb::Stopped, edge::ORDER);
+            }
+        }
+        None => add(rid, Verb::Start, edge::NEEDS | edge::QUIET),
+    }
+    add(rid, Verb::MigrateTo, edge::ORDER);
+    add(rid, Verb::Reload, edge::ORDER);
+    match parent.map(|p| (p, &world.rscs[p].kind)) {
+        Some((group, Kind::Group { .. })) => add(group, Verb::Stopped, edge::ORDER),
+        Some((_, Kind::Bundle(conf))) if conf.replicas.iter().any(|r| r.container == rid) => {
+            conf.clone.into_iter().for_each(|clone| add(clone, Verb::Start, edge::ORDER));
+        }
+        _ => {}
+    }
+    thens
+}
+
+/// Stops of what must start anew when a resource starts: whether it does is only known once it
+/// has been looked for.
+fn restarted(
+    world: &Assignment<'_>,
+    acts: &Actions,
+    followers: &FxHashMap<Aid, Vec<Aid>>,
+    rid: Rid,
+) -> Vec<Aid> {
+    let mut starts = acts.all(rid, Verb::Start);
+    let owner = world.instance_owner(rid).filter(|&owner| world.rscs[owner].is_clone());
+    // What needs the promoted instance begins when that is up, or when all have heard of it.
+    let ups = [Verb::Running, Verb::Promoted, Verb::Notice];
+    let ups = ups.into_iter().flat_map(|up| owner.map(|clone| acts.all(clone, up)));
+    starts.extend(ups.flatten());
+    let mut seen: FxHashSet<Aid> = starts.iter().copied().collect();
+    let mut stops = Vec::new();
+    while let Some(start) = starts.pop() {
+        for &then in followers.get(&start).into_iter().flatten() {
+            if seen.insert(then) {
+                starts.push(then);
+                let Some(rid) = acts.acts[then].rid else { continue };
+                starts.extend(acts.all(rid, Verb::Running));
+                stops.extend(acts.all(rid, Verb::Stop));
+            }
+        }
+    }
+    // A stop that stands for nothing is none.
+    stops.retain(|&stop| !acts.acts[stop].pseudo || acts.acts[stop].collect != Collect::No);
+    stops
+}
+
+/// For each start, and each point at which a group or clone is up, the starts of others that it
+/// makes necessary.
+fn followers(acts: &Actions) -> FxHashMap<Aid, Vec<Aid>> {
+    let mut found: FxHashMap<Aid, Vec<Aid>> = FxHashMap::default();
+    for e in acts.edges.iter().filter(|e| e.kind.has(edge::FORCES)) {
+        let (first, then) = (acts.acts[e.first].verb, acts.acts[e.then].verb);
+        let brings_up = matches!(
+            first,
+            Verb::Start | Verb::Running | Verb::Promote | Verb::Promoted | Verb::Notice
+        );
+        if brings_up && then == Verb::Start {
+            found.entry(e.first).or_default().push(e.then);
+        }
+    }
+    found
+}
+
+/// What comes after the stop of a resource, and so after the probes that may find it running;
+/// also where no stop is foreseen.
+fn after_stops(world: &Assignment<'_>, acts: &Actions) -> Vec<(Rid, Aid)> {
+    let mut found = Vec::new();
+    for e in &acts.edges {
+        let (first, then) = (&acts.acts[e.first], &acts.acts[e.then]);
+        let (Some(rid), Some(other)) = (first.rid, then.rid) else { continue };
+        let role = matches!(
+            then.verb,
+            Verb::Start | Verb::Stop | Verb::Stopped | Verb::Demote | Verb::MigrateTo
+        );
+        if first.verb == Verb::Stop && role && rid != other && world.rscs[rid].is_primitive() {
+            // What goes down itself waits before that, not before it comes up again.
+            let down = then.verb == Verb::Start && !acts.all(other, Verb::Stop).is_empty();
+            if world.rscs[rid].container != Some(other) && !down {
+                found.push((rid, e.then));
+            }
+            if then.verb == Verb::Stop {
+                // What is migrated leaves its place by that.
+                found.extend(acts.all(other, Verb::MigrateTo).into_iter().map(|to| (rid, to)));
+            }
+        }
+    }
+    for group in world.rscs.iter() {
+        if !matches!(group.kind, Kind::Group { ordered: true, .. }) {
+            continue;
+        }
+        for two in group.children.windows(2) {
+            found.extend(acts.all(two[0], Verb::Stop).into_iter().map(|then| (two[1], then)));
+        }
+    }
+    for clone in world.rscs.iter().filter(|r| r.clone_conf().is_some_and(|c| c.ordered)) {
+        let mut stops: Vec<Aid> = Vec::new();
+        for &instance in clone.children.iter().filter(|&&c| world.rscs[c].is_primitive()) {
+            found.extend(stops.iter().map(|&stop| (instance, stop)));
+            stops.extend(acts.all(instance, Verb::Stop));
+        }
+    }
+    for order in &world.constraints.orders {
+        if order.first_action == "stop" && world.rscs[order.first].is_primitive() {
+            let verb = Verb::parse(order.then_action).into_iter();
+            let thens = verb.flat_map(|verb| acts.all(order.then, verb));
+            found.extend(thens.map(|then| (order.first, then)));
+        }
+    }
+    found.sort_unstable();
+    found.dedup();
+    found
+}
+
+/// Starts on a node that wait until it is known whether a resource is there with which the one
+/// that starts must never be, or another replica of its bundle.
+fn apart(world: &Assignment<'_>, acts: &Actions) -> Vec<(Rid, Aid)> {
+    let mut found = Vec::new();
+    let mut pair = |goes: Rid, comes: Rid| {
+        found.extend(acts.all(comes, Verb::Start).into_iter().map(|then| (goes, then)));
+    };
+    for coloc in world.constraints.colocations.iter().filter(|c| c.score <= -crate::score::INF) {
+        let plain = |role: Option<Role>| role.is_none_or(|r| r == Role::Started);
+        if plain(coloc.dependent_role) && plain(coloc.primary_role) {
+            pair(coloc.primary, coloc.dependent);
+            pair(coloc.dependent, coloc.primary);
+        }
+    }
+    for conf in world.rscs.iter().filter_map(|r| r.bundle_conf()) {
+        for one in &conf.replicas {
+            for other in conf.replicas.iter().filter(|r| r.container != one.container) {
+                pair(one.container, other.container);
+            }
+        }
+    }
+    found
+}
