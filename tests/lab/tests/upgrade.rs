@@ -93,7 +93,7 @@ impl Upgrade<'_> {
         self.install(&[1], None);
         assert_eq!(self.level().0, first + 1);
         self.install(&[2], None);
-        let refused = life.cluster.run(life.host(1), "cluster timing 1s").expect_err("too soon");
+        let refused = life.cluster.run(life.host(1), "cluster rename new").expect_err("too soon");
         assert!(refused.to_string().contains("node3 runs an older Rota"), "{refused}");
         assert_eq!(life.lab.boots(), boots, "somebody was fenced");
         life.probe.only(life.holder().name(), from).expect("nothing has moved");
@@ -110,7 +110,7 @@ impl Upgrade<'_> {
         self.install(&[2], Some(older));
         self.install(&[2, 3], None);
         assert_eq!(self.level(), (first + 2, "[]".to_owned()));
-        life.run(life.host(1), "cluster timing 1s");
+        life.run(life.host(1), "cluster rename new");
         self.offer(3, Some(older), "cannot take over");
         assert_eq!(life.lab.boots(), boots, "somebody was fenced");
     }
