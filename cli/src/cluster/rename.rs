@@ -56,7 +56,9 @@ pub fn in_configuration(words: &Words<'_>) -> Result<(), Error> {
         return Ok(());
     }
     cib::push(&mut client, words, |now| Ok((renamed(words, &now.config)?, now)))?;
-    out!("Constraints, fencing levels and fence devices name {new} where they named {old}.");
+    out!(
+        "Constraints, fencing levels and fence devices name {new} where they named {old}; {new} hangs on the plugs of {old}."
+    );
     Ok(())
 }
 

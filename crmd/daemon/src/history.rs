@@ -1,6 +1,7 @@
 //! The history, for the command line.
 
 use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
 
 use rota_access::veil;
 use rota_eyes::history::{Place, Record, What};
@@ -19,6 +20,9 @@ pub type Records = ReceiverStream<Result<HistoryRecord, Status>>;
 /// Records that are read ahead of a slow client.
 const AHEAD: usize = 64;
 
+/// How long a client waits for the history of a daemon that has just begun, and answers all else already.
+const OPENS_WITHIN: Duration = Duration::from_secs(10);
+
 /// Reads what a client asks for.
 ///
 /// # Errors
@@ -28,6 +32,10 @@ pub async fn read(
     request: HistoryRequest,
     access: &Access,
 ) -> Result<Records, Status> {
+    let deadline = Instant::now() + OPENS_WITHIN;
+    while past.get().is_none() && Instant::now() < deadline {
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
     let past = past.get().cloned();
     let past = past.ok_or_else(|| Status::unavailable("the history is still being opened"))?;
     let wanted = Wanted {
