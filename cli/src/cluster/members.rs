@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::path::Path;
 
 use rota_node::links::NO_LINK;
 use rota_settings::{Member, Roster};
@@ -18,30 +19,60 @@ use crate::live::directory;
 pub fn show(words: &Words<'_>) -> Result<(), Error> {
     let place = directory(words.value("--config"));
     let (cluster, roster) = (place.settings()?.cluster, place.roster()?);
+    let agreed = Options::of(&place.settings()?.run_dir);
     match words.value("--output-format").unwrap_or("text") {
         "text" => {
             text(&cluster, &roster);
-            // The log knows that; the files do not.
-            let agreed = Client::connect_to(&place.settings()?.run_dir.join("rota.sock"));
-            let agreed = agreed.and_then(|mut client| client.agreed()).unwrap_or_default();
-            let priorities: BTreeMap<u32, u32> = agreed.link_priorities.into_iter().collect();
-            if !priorities.is_empty() {
-                out!("Links Options:");
-            }
-            for (link, priority) in priorities {
-                out!("  Link {link}:\n    link_priority: {priority}");
-            }
-            if let Some(token) = agreed.lost_after_ms {
-                out!("Totem Options:\n  token: {token}");
-            }
+            agreed.text();
         }
-        "json" => out!("{:#}", json(&cluster, &roster)),
-        "cmd" => out!("{}", command(&cluster, &roster, &witnesses(&cluster))),
+        "json" => out!("{:#}", json(&cluster, &roster, &agreed)),
+        "cmd" => {
+            out!("{}{}", command(&cluster, &roster, &witnesses(&cluster)), agreed.commands(&roster))
+        }
         other => {
             return Err(Error::Usage(format!("--output-format {other}: give text, json or cmd")));
         }
     }
     Ok(())
+}
+
+/// What the log knows, and the files do not.
+struct Options {
+    priorities: BTreeMap<u32, u32>,
+    lost_after_ms: Option<u64>,
+}
+
+impl Options {
+    /// None where no daemon answers.
+    fn of(run_dir: &Path) -> Self {
+        let client = Client::connect_to(&run_dir.join("rota.sock"));
+        let agreed = client.and_then(|mut client| client.agreed()).unwrap_or_default();
+        let priorities = agreed.link_priorities.into_iter().collect();
+        Self { priorities, lost_after_ms: agreed.lost_after_ms }
+    }
+
+    fn text(&self) {
+        if !self.priorities.is_empty() {
+            out!("Links Options:");
+        }
+        for (link, priority) in &self.priorities {
+            out!("  Link {link}:\n    link_priority: {priority}");
+        }
+        if let Some(token) = self.lost_after_ms {
+            out!("Totem Options:\n  token: {token}");
+        }
+    }
+
+    /// Each after a line break. A cluster that is founded anew numbers its links without gaps.
+    fn commands(&self, roster: &Roster) -> String {
+        let in_use = roster.members.first().into_iter().flat_map(links).enumerate();
+        let links = in_use.filter_map(|(anew, (link, _))| {
+            let priority = self.priorities.get(&u32::try_from(link).ok()?)?;
+            Some(format!("\nrota cluster link update {anew} options link_priority={priority}"))
+        });
+        let token = |token| format!("\nrota cluster config update totem token={token}");
+        links.chain(self.lost_after_ms.map(token)).collect()
+    }
 }
 
 /// Its links with their numbers; some may have been given up.
@@ -61,7 +92,7 @@ fn text(cluster: &str, roster: &Roster) {
     }
 }
 
-fn json(cluster: &str, roster: &Roster) -> serde_json::Value {
+fn json(cluster: &str, roster: &Roster, agreed: &Options) -> serde_json::Value {
     let nodes = roster.members.iter().map(|member| {
         let addresses = links(member).map(|(link, address)| {
             let kind = if address.is_ipv4() { "IPv4" } else { "IPv6" };
@@ -73,7 +104,17 @@ fn json(cluster: &str, roster: &Roster) -> serde_json::Value {
             "addrs": addresses.collect::<Vec<_>>(),
         })
     });
-    serde_json::json!({ "cluster_name": cluster, "nodes": nodes.collect::<Vec<_>>() })
+    let links = agreed.priorities.iter().map(|(link, priority)| {
+        let (link, priority) = (link.to_string(), priority.to_string());
+        (link.clone(), serde_json::json!({ "linknumber": link, "link_priority": priority }))
+    });
+    let totem = agreed.lost_after_ms.map(|token| ("token", token.to_string()));
+    serde_json::json!({
+        "cluster_name": cluster,
+        "nodes": nodes.collect::<Vec<_>>(),
+        "links_options": links.collect::<BTreeMap<_, _>>(),
+        "totem_options": totem.into_iter().collect::<BTreeMap<_, _>>(),
+    })
 }
 
 /// Who is here for a vote only. The daemon knows that; the files do not.

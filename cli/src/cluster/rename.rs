@@ -55,6 +55,11 @@ pub fn in_configuration(words: &Words<'_>) -> Result<(), Error> {
         out!("No constraint, fencing level or fence device names {old}. Nothing was changed.");
         return Ok(());
     }
+    // A slip of the pen would give the node another machine's plug.
+    if !mentions::names(&cib.config, old) {
+        let what = format!("nothing names {old}, and {new} would be fenced by the plug");
+        doubt(words, &what, &[old.to_owned()])?;
+    }
     cib::push(&mut client, words, |now| Ok((renamed(words, &now.config)?, now)))?;
     out!(
         "Constraints, fencing levels and fence devices name {new} where they named {old}; {new} hangs on the plugs of {old}."

@@ -104,6 +104,12 @@ pub(super) fn set(work: &mut Work<'_>, options: &[&str]) -> Result<(), UserError
     }
     idle::remark(work, &pairs);
     remark_on_watchdogs(work, &pairs);
+    if pairs.iter().any(|(name, _)| *name == "cluster-name") {
+        work.remark(
+            "warning: only rules and agents see that name; 'rota cluster rename NAME' renames the cluster"
+                .to_owned(),
+        );
+    }
     if is_about_fencing(&pairs) {
         let mut wanted = work.config.clone();
         set_in_first(&mut wanted.properties, SET, &pairs, &mut work.ids());

@@ -74,8 +74,11 @@ fn renamed(args: &[String], old: &[&str], new: &str) -> String {
 /// What is neither an option nor, as far as that is known without the command, the value of one.
 fn plain(args: &[String]) -> Vec<&str> {
     let takes = |name: &str| {
-        let mut options = super::verbs().flat_map(Verb::options);
-        options.any(|spec| spec.name == name && spec.takes == Takes::Value)
+        // To take all forms apart took longer than the cluster takes to agree on a change.
+        let mut options =
+            super::verbs().filter(|verb| verb.takes.contains(name)).flat_map(Verb::options);
+        ALWAYS.iter().all(|spec| spec.name != name)
+            && options.any(|spec| spec.name == name && spec.takes == Takes::Value)
     };
     let (mut plain, mut is_value) = (Vec::new(), false);
     for word in args.iter().map(String::as_str).take_while(|word| *word != "--") {

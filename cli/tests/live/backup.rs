@@ -46,6 +46,10 @@ fn slow_a_backup_tells_nothing_without_its_passphrase_and_makes_another_cluster_
     let port = std::net::UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     old.good(&format!("cluster link add n1={port} options link_priority=7"));
     old.good("cluster timing 3s");
+    let again = old.good("cluster config --output-format cmd --config etc");
+    assert!(again.contains("update 1 options link_priority=7") && again.contains("token=3000"));
+    let told = old.good("cluster config --output-format json --config etc");
+    assert!(told.contains(r#""link_priority": "7""#) && told.contains(r#""token": "3000""#));
     old.good(&format!(
         "stonith create f fence_rota_ipmi ip=127.0.0.1 username=u password={SECRET} pcmk_host_list=n1 --disabled"
     ));

@@ -250,6 +250,7 @@ fn tell(story: &Story) {
         | Story::Finished { .. }
         | Story::Ordered { .. }
         | Story::Ended { unexpected: false, .. }
+        | Story::StaysFor { .. }
         | Story::QuorumBack => tracing::info!("{story}"),
     }
 }

@@ -16,7 +16,7 @@ use rota_cib::Cib;
 use rota_cib::zone::Zone;
 use rota_ids::{Moment, NodeId, NodeName, Term, Text, WallTime};
 use rota_transition::executor::{Effect as Step, Input as StepInput};
-use rota_transition::{AbortReason, Action, ActionId, Executor, Task};
+use rota_transition::{AbortReason, ActionId, Executor};
 
 mod brake;
 mod carried;
@@ -38,7 +38,7 @@ use crate::proposals::Purpose;
 use crate::report::Restraint;
 use crate::state::ClusterState;
 use crate::story::Story;
-use brake::{Brake, Mercy, is_shot};
+use brake::{Brake, Mercy};
 use carried::Remainder;
 use planning::Planning;
 pub use relations::{Doing, Relations};
@@ -131,6 +131,8 @@ pub struct Controller {
     /// A node was fenced for the present plan: what it failed with is forgotten, so that there may
     /// be more to do when the plan, which nobody holds up for it, is carried out.
     fenced_for_it: Option<NodeId>,
+    /// Under which plan the last life of a node ended.
+    gone_in: BTreeMap<NodeName, u64>,
     /// Why another plan is needed.
     stale: Option<AbortReason>,
     /// The plan that is being made.
@@ -174,6 +176,7 @@ impl Controller {
             given: BTreeMap::new(),
             fencing: BTreeSet::new(),
             fenced_for_it: None,
+            gone_in: BTreeMap::new(),
             stale: Some(AbortReason::Membership),
             planning: None,
             next_ticket: 0,
@@ -385,14 +388,5 @@ impl Controller {
                 Step::Finished { .. } => {}
             }
         }
-    }
-
-    /// The fencing under way that the present plan asked for.
-    fn fencing_in_flight(&self) -> impl Iterator<Item = (&NodeName, &Action)> {
-        let in_flight = self.executor.iter().flat_map(Executor::in_flight);
-        in_flight.filter_map(|action| match &action.task {
-            Task::Fence { target, .. } if is_shot(action) => Some((target, action)),
-            _ => None,
-        })
     }
 }

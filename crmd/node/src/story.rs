@@ -127,6 +127,11 @@ pub enum Story {
         /// What the devices said.
         why: Text,
     },
+    /// This node could leave, but a device that it has driven may yet switch another one off.
+    StaysFor {
+        /// Which.
+        target: NodeName,
+    },
     /// A plan was refused by the checker. Nothing of it is carried out.
     PlanRefused {
         /// What the checker found.
@@ -209,11 +214,11 @@ impl fmt::Display for Story {
             Self::Proven { target, proof } => write!(f, "{target} is off: {proof}"),
             Self::Stuck { target, why } => stuck(f, target, why),
             Self::PlanRefused { why } => write!(f, "a plan was refused by its checker: {why}"),
-            Self::PlanIsSlow { since } => write!(
+            Self::StaysFor { target } => write!(
                 f,
-                "a plan has been in the making for {} s; what has begun goes on",
-                since.as_secs()
+                "this node stays for up to a minute: a device may yet switch {target} off"
             ),
+            Self::PlanIsSlow { since } => plan_is_slow(f, since.as_secs()),
             Self::QuorumLost => f.write_str("quorum is lost"),
             Self::QuorumBack => f.write_str("quorum is back"),
         }
@@ -233,6 +238,10 @@ fn stuck(f: &mut fmt::Formatter<'_>, target: &NodeName, why: &Text) -> fmt::Resu
         "{target} cannot be proven off: {why}. Nothing of it is recovered. If it is off for certain, say so with \
          'rota stonith confirm {target}'"
     )
+}
+
+fn plan_is_slow(f: &mut fmt::Formatter<'_>, seconds: u64) -> fmt::Result {
+    write!(f, "a plan has been in the making for {seconds} s; what has begun goes on")
 }
 
 struct Names<'a>(&'a [NodeName]);

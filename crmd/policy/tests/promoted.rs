@@ -194,3 +194,26 @@ fn who_is_promoted_is_not_told_of_one_that_hears_nothing() {
     assert_eq!(told("notify_slave_uname"), ["n1", "n3"]);
     assert_eq!(told("notify_active_uname"), ["n1", "n3"]);
 }
+
+/// A change of role had failed while nobody could plan, and had expired. What a watch had said before was believed.
+#[test]
+fn who_may_be_promoted_is_looked_at_when_its_failure_has_expired() {
+    let expires = r#"<nvpair id="t" name="failure-timeout" value="7s"/><nvpair id="m2""#;
+    let watch = r#"<lrm_rsc_op id="db_monitor_2000" operation="monitor" interval="2000" call-id="0" rc-code="0"
+        op-status="0" transition-key="1:1:0:x" last-rc-change="1699999980"/><lrm_rsc_op id="db_last_failure_0""#;
+    for operation in ["promote", "demote"] {
+        let failed: &[Done] =
+            if operation == "promote" { &[("promote", 1, 0)] } else { &[("demote", 1, 0)] };
+        let document = document([("", 1, failed), ("", 900, REPLICA), ("", 800, REPLICA)])
+            .replace(r#"<nvpair id="m2""#, expires)
+            .replace(r#"<lrm_rsc_op id="db_last_failure_0""#, watch);
+        let cib = rota_cib::xml::read(document.as_bytes()).unwrap();
+        let graph = plan(&cib, NOW, &Options::default()).graph;
+        let looks = operations(&graph, "monitor");
+        let is_it = |(node, op): &(&str, &ResourceOp)| {
+            *node == "n1" && op.leaf() == "db" && op.interval == 0
+        };
+        assert!(looks.iter().any(is_it), "{operation}");
+        assert_eq!(rota_check::check(&cib, &graph, true), [], "{operation}");
+    }
+}

@@ -127,6 +127,7 @@ impl Checks {
             | Story::Finished { .. }
             | Story::Ended { .. }
             | Story::PlanIsSlow { .. }
+            | Story::StaysFor { .. }
             | Story::QuorumBack => false,
         };
         if stirs {

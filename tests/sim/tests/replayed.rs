@@ -189,3 +189,27 @@ fn who_is_asked_again_is_told_that_the_host_is_to_stay_off() {
     let until = Some(120 * SECOND);
     fine(&run(&Plan { setup: Some(setup), profile, until, ..Plan::rough(seed, 10) }).world);
 }
+
+/// A rough world of so many hosts, till that second.
+fn replay(seed: u64, hosts: usize, until: u64, shape: fn(Setup, u64) -> Setup) {
+    let setup = Some(shape(Setup { hosts, ..Setup::rough(seed).with_habits(seed) }, seed));
+    fine(&run(&Plan { setup, until: Some(until * SECOND), ..Plan::rough(seed, 10) }).world);
+}
+
+/// A stop failed while somebody had another host switched off: four of seven votes were counted on, three were left.
+#[test]
+fn who_is_fenced_by_hand_is_nobody_to_count_on() {
+    replay(100_001_984, 7, 60, |setup, _| setup);
+}
+
+/// Of two one left, and a card that it had told before switched the other one off for good.
+#[test]
+fn who_has_told_a_slow_card_stays_for_what_comes_of_it() {
+    replay(100_003_000, 2, 130, |setup, _| setup);
+}
+
+/// A host was out of the view for 50 ms while a stop was announced, and was promoted without having heard of its end.
+#[test]
+fn who_is_back_in_a_moment_hears_what_was_done() {
+    replay(100_004_686, 3, 60, Setup::tangled);
+}

@@ -138,11 +138,18 @@ pub fn record(
         transition_magic: Some(format!("{}:{};{key}", status.number(), outcome.rc).into()),
         exit_reason: Some(outcome.reason.clone()),
         last_run: (op.interval == 0).then_some(outcome.started.0),
-        last_rc_change: Some(outcome.started.0),
+        last_rc_change: Some(changed_at(outcome)),
         exec_time_ms: Some(outcome.exec_ms),
         queue_time_ms: Some(outcome.queue_ms),
         ..blank_record(node, op, key)
     }
+}
+
+/// A failure is dated by its end. (One that had taken longer than `failure-timeout`, as a stop that hung, had expired
+/// when it was told: nobody was fenced, and nothing counted.)
+fn changed_at(outcome: &AgentOutcome) -> i64 {
+    let took = if outcome.rc == 0 { 0 } else { outcome.exec_ms / 1_000 };
+    outcome.started.0.saturating_add(took)
 }
 
 /// What stands for an order until it has ended; nothing for notifications and what is repeated.

@@ -234,6 +234,10 @@ impl Mercy {
         let unproven = state.lost_with_a_failed_stop().filter(|lost| !stuck.contains(*lost));
         let is_leaving = |id: &&NodeId| book::is_asked_to_leave(&state.cib, **id);
         let waiting = controller.executor.iter().flat_map(rota_transition::Executor::waiting);
+        // Whom somebody has asked to have switched off is about to be.
+        let asked = state.fence_asked.iter().filter(|(_, asked)| asked.wish.needs_off());
+        let doomed =
+            asked.map(|(name, _)| name).filter(is_at_it).filter_map(|name| there.get(name));
         Self {
             fencing: controller.fencing.iter().filter(is_at_it).chain(unproven).cloned().collect(),
             called_off: called_off.keys().filter(is_at_it).cloned().collect(),
@@ -241,7 +245,7 @@ impl Mercy {
             members: members.clone(),
             dc: state.name_of(controller.me).cloned(),
             has_shot: controller.fenced_for_it.is_some(),
-            of_no_help: controller.brake.learning.clone(),
+            of_no_help: controller.brake.learning.iter().chain(doomed).copied().collect(),
             leaving: alive.values().filter(is_leaving).copied().collect(),
             alive,
         }

@@ -2,11 +2,12 @@
 
 use rota_ids::{NodeId, NodeName, Text};
 use rota_transition::executor::Input as StepInput;
-use rota_transition::{AbortReason, Task};
+use rota_transition::{AbortReason, Action, Executor, Task};
 
 use crate::order::{OrderId, OrderTask};
 use crate::state::Ended;
 
+use super::brake::is_shot;
 use super::carried::is_single_look;
 use super::{Controller, Desk, Given, Place};
 
@@ -122,6 +123,15 @@ impl Controller {
                 }
             }
         }
+    }
+
+    /// The fencing under way that the present plan asked for.
+    pub(super) fn fencing_in_flight(&self) -> impl Iterator<Item = (&NodeName, &Action)> {
+        let in_flight = self.executor.iter().flat_map(Executor::in_flight);
+        in_flight.filter_map(|action| match &action.task {
+            Task::Fence { target, .. } if is_shot(action) => Some((target, action)),
+            _ => None,
+        })
     }
 }
 

@@ -1,7 +1,7 @@
 //! What the instances of a clone are to hear of its steps, whoever is the DC when these end.
 
 use rota_ids::NodeId;
-use rota_transition::{Action, Executor, InUnit, Part, ResourceOp, Task};
+use rota_transition::{Action, Executor, InUnit, Part, Progress, ResourceOp, Task};
 
 use crate::notices::{Notices, UnitName};
 use crate::order::OrderTask;
@@ -17,11 +17,16 @@ impl Controller {
         }
         let executor = self.executor_of(place.transition)?;
         let after = Some(InUnit { unit: at.unit, part: Part::After });
+        let is_to_hear = |other: &Action| match executor.progress(other.id) {
+            // Nobody waits for one that is lost, but it may be back in a moment, in the same life.
+            Some(Progress::Done) => other.node.as_ref().is_some_and(|node| {
+                self.gone_in.get(node).is_none_or(|plan| *plan < place.transition)
+            }),
+            progress => progress.is_some_and(|progress| !progress.is_over()),
+        };
         let told = executor.graph().actions.iter().filter_map(|other| match &other.task {
             Task::Resource(op)
-                if other.unit == after
-                    && op.is_notification()
-                    && executor.progress(other.id).is_some_and(|progress| !progress.is_over()) =>
+                if other.unit == after && op.is_notification() && is_to_hear(other) =>
             {
                 Some((other.node.clone()?, (**op).clone()))
             }

@@ -98,6 +98,7 @@ impl Controller {
         self.given.retain(|_, given| given.node != node);
         self.sync.answered.remove(&node);
         if let Some(name) = desk.state.name_of(node).cloned() {
+            self.gone_in.insert(name.clone(), self.transition);
             self.lose(&name, true, desk);
         }
     }

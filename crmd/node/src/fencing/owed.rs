@@ -26,6 +26,8 @@ pub struct Owed {
     next: u64,
     /// Since when nobody leads.
     unled: Option<Moment>,
+    /// Since when this node would have left.
+    stays_since: Option<Moment>,
 }
 
 struct Debt {
@@ -127,6 +129,24 @@ impl Owed {
     /// Whether this node owes nobody anything.
     pub fn is_empty(&self) -> bool {
         self.driven.is_empty()
+    }
+
+    /// For whom this node, which may leave, stays: a slow card may yet switch that one off, and who else would switch it
+    /// on? Not for longer than one card may take. Also says whether it has stayed before.
+    pub fn stays_for(
+        &mut self,
+        now: Moment,
+        is_heard: impl Fn(&NodeName) -> bool,
+    ) -> Option<(NodeName, bool)> {
+        let may_act = |debt: &Debt| debt.may_act_until.is_some_and(|until| now < until);
+        let mut debts = self.driven.iter().filter(|(_, debt)| may_act(debt));
+        let Some(((target, _), _)) = debts.find(|((target, _), _)| is_heard(target)) else {
+            self.stays_since = None;
+            return None;
+        };
+        let has_stayed = self.stays_since.is_some();
+        let since = *self.stays_since.get_or_insert(now);
+        (now.since(since) < SLOW_CARD_MAX).then(|| (target.clone(), has_stayed))
     }
 
     /// Forgets what would be done by orders that are of no use any more: a device is another one now, or its

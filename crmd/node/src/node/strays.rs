@@ -56,8 +56,9 @@ impl<S: LogStore> Node<S> {
     /// A goodbye says that nothing runs here. The plan that allows it did not know of a stray: if that is found,
     /// another plan follows, and if it is not, this one holds.
     pub(super) fn leave_unless_strays(&mut self, now: Now, plan: Token) {
+        let waits = self.waits_for_a_card(now);
         let (local, cib) = (&self.local, &self.state.cib);
-        if local.has_strays(cib) || self.put_off == Some(plan) && local.has_orphans(cib) {
+        if waits || local.has_strays(cib) || self.put_off == Some(plan) && local.has_orphans(cib) {
             self.put_off = Some(plan);
         } else {
             self.put_off = None;

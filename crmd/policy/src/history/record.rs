@@ -72,6 +72,9 @@ pub(super) fn record(
         // It says nothing of the node any more: if nothing else does, that is looked at again.
         if op.interval_ms > 0 {
             world.lapsed.insert((rid, nid, op.id.clone()));
+        } else if leaves_the_role_open(op, history) && is_asked(world, nid) {
+            reading.role = Role::Stopped;
+            world.rscs[rid].known_on.retain(|node| *node != nid);
         }
         return;
     }
@@ -83,6 +86,19 @@ pub(super) fn record(
         reading.role = role;
     }
     conclude(world, op, reading, result, history);
+}
+
+/// Whether a change of role was tried after all that is known, which is what watches have seen. (An old answer
+/// "unpromoted" was believed, and another one promoted.)
+fn leaves_the_role_open(op: &OperationRecord, history: &ResourceHistory) -> bool {
+    matches!(op.operation.as_str(), "promote" | "demote")
+        && history.operations.iter().all(|one| one.interval_ms > 0 || one.call_id == op.call_id)
+}
+
+/// Whether a node is asked for what is not known there.
+fn is_asked(world: &World<'_>, nid: Nid) -> bool {
+    let node = &world.nodes[nid];
+    node.found.online && node.discovery && world.opts.startup_probes
 }
 
 /// What follows from a record that counts, `result` being its status.
@@ -129,9 +145,7 @@ fn under_way(world: &mut World<'_>, op: &OperationRecord, reading: &mut Reading)
     let (rid, nid) = (reading.rid, reading.nid);
     // What has been under way for longer than failures count is no news any more; the node
     // is asked again, if it can be.
-    let node = &world.nodes[nid];
-    let asked = node.found.online && node.discovery && world.opts.startup_probes;
-    if asked && failure_expired(world, nid, rid, op, op.op_status, op.rc) {
+    if is_asked(world, nid) && failure_expired(world, nid, rid, op, op.op_status, op.rc) {
         return;
     }
     // Of what is under way only these say already what the state will be.

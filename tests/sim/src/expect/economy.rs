@@ -33,6 +33,7 @@ struct Failure {
     /// In which boot: whoever was shot for it has paid.
     boot: u64,
     is_stop: bool,
+    at: Time,
     why: String,
     /// Since when it is over: the service was stopped or started well, or somebody has cleaned up.
     over: Option<Time>,
@@ -139,6 +140,7 @@ impl World {
             let failure = Failure {
                 boot: self.hosts[place].boot.map_or(0, |boot| boot.0),
                 is_stop: op.operation == "stop",
+                at: self.now,
                 why: format!("{} failed", op.key),
                 over: None,
             };
@@ -381,7 +383,10 @@ impl World {
             let what = format!("n{} is shot ({why}), and is not the first one", target + 1);
             return self.violated(what);
         }
-        for (resource, _) in causes {
+        // A wreck that its host has lived with is not what it is shot for, when something else has just failed.
+        let is_news = |failure: &Failure| told_at < failure.at + CAUSE_COUNTS;
+        let has_news = causes.iter().any(|(_, failure)| is_news(failure));
+        for (resource, _) in causes.into_iter().filter(|(_, one)| is_news(one) || !has_news) {
             *self.expect.economy.costly.entry(resource).or_default() += 1;
         }
     }

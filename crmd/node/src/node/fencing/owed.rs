@@ -5,13 +5,28 @@ use rota_ids::{NodeName, WallTime};
 use rota_replica::LogStore;
 
 use crate::book;
-use crate::event::Now;
+use crate::event::{Effect, Now};
 use crate::fencing::Seen;
 use crate::limits::ON_AGAIN_WITHIN_S;
+use crate::story::Story;
 
 use crate::node::Node;
 
 impl<S: LogStore> Node<S> {
+    /// Whether this node's goodbye has to wait. (Of two one left, and a card that it had told ten seconds before
+    /// switched the other one off for good.)
+    pub(in crate::node) fn waits_for_a_card(&mut self, now: Now) -> bool {
+        let (state, neighbours) = (&self.state, &self.neighbours);
+        let is_heard = |target: &NodeName| {
+            state.node_named(target).is_some_and(|member| neighbours.talks(member.id))
+        };
+        let stays = self.owed.stays_for(now.moment, is_heard);
+        if let Some((target, false)) = &stays {
+            self.todo.push(Effect::Tale(Story::StaysFor { target: target.clone() }));
+        }
+        stays.is_some()
+    }
+
     /// Switches on what was switched off for a reboot and was left so.
     pub(in crate::node) fn switch_on_what_is_owed(&mut self, now: Now) {
         let first = AttemptId(u64::from(self.config.life.start.0) << 32);
