@@ -138,12 +138,15 @@ fn on_excerpt(client: &mut Client, words: &[String]) -> Result<Option<(Outcome, 
     Ok(outcome.filter(is_safe).map(|outcome| (outcome, cib)))
 }
 
-/// Whom the DC does not fence. Only where something has failed is that worth a second question.
+/// Whom the DC does not fence. Only where something has failed, or a node has left, is that worth a second question.
 fn restraint(client: &mut Client, cib: &Cib) -> Result<Restraint, Error> {
     let histories = cib.status.nodes.iter().flat_map(|node| &node.history);
     let mut records = histories.flat_map(|history| &history.operations);
     let has_failed = records.any(|record| record.id.ends_with("_last_failure_0"));
-    Ok(if has_failed { client.status()?.restraint } else { Restraint::default() })
+    let nodes = || cib.status.nodes.iter();
+    let has_left = nodes().any(|node| !node.history.is_empty())
+        && nodes().any(|node| node.expected.as_deref() == Some("down"));
+    Ok(if has_failed || has_left { client.status()?.restraint } else { Restraint::default() })
 }
 
 fn known((cib, via): (Cib, String)) -> (Cib, Option<String>) {

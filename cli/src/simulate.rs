@@ -3,6 +3,7 @@
 //! All other options are those of `crm_simulate`; without one that names a CIB the live cluster's
 //! is taken.
 
+use std::borrow::Cow;
 use std::fmt::Write;
 
 use rota_eyes::history::PlanId;
@@ -70,7 +71,7 @@ fn plan_id(text: &str) -> Result<PlanId, Error> {
 }
 
 fn show(args: &[String], format: Format, past: Option<PlanId>) -> Result<(), Error> {
-    let (mut kept, restraint) =
+    let (mut kept, mut restraint) =
         past.map(|past| Client::connect()?.plan_input(past)).transpose()?.unzip();
     let live = || {
         if let Some(cib) = kept.take() {
@@ -79,6 +80,7 @@ fn show(args: &[String], format: Format, past: Option<PlanId>) -> Result<(), Err
         let mut client = Client::connect().map_err(|error| {
             format!("{error}; name a CIB with --xml-file FILE to simulate without a cluster")
         })?;
+        restraint = client.status().ok().map(|report| report.restraint);
         client.cib().map_err(|error| error.to_string())
     };
     let (cib, now) = prepared_for_simulation(args, live).map_err(Error::Refused)?;
@@ -87,6 +89,8 @@ fn show(args: &[String], format: Format, past: Option<PlanId>) -> Result<(), Err
     }
     let scores = format == Format::Json;
     let zone = rota_settings::system_zone();
+    let cib =
+        restraint.as_ref().map_or(Cow::Borrowed(&cib), |known| known.foreseen(&cib, now, &zone));
     let options = match restraint {
         Some(restraint) => restraint.into_options(zone),
         None => Options { explain: true, zone, ..Options::default() },

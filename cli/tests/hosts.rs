@@ -567,3 +567,36 @@ fn a_daemon_outlives_the_terminal_in_which_it_was_started() {
     hosts.until("n1", "status", |said| said.contains("has quorum"));
     assert!(daemons.len() >= 2 && daemons.iter().all(|pid| kill(*pid, None).is_ok()));
 }
+
+/// `--dry-run` showed a start where the command had a host fenced, and a removal was refused when the node had left.
+#[test]
+fn slow_what_a_node_leaves_running_is_known_to_all_who_foretell() {
+    let Some(hosts) = Hosts::new() else { return };
+    if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
+        return eprintln!("skipped: there is no ocf:pacemaker:Dummy");
+    }
+    hosts.found();
+    let state = hosts.path("u.state");
+    for line in [
+        &format!(
+            "resource create u ocf:pacemaker:Dummy state={} --disabled --wait=60",
+            state.display()
+        ),
+        "constraint location u prefers n3=50",
+        "resource enable u --wait=60",
+        "resource unmanage u",
+    ] {
+        hosts.good("n1", line);
+    }
+    for line in ["cluster node remove n3", "cluster node rename n3 m3"] {
+        let (code, said) = hosts.run("n1", line);
+        assert!(code != 0 && said.contains("u runs on n3"), "{said}");
+    }
+    assert!(hosts.good("n1", "status").contains("3 of 3 nodes online"));
+    hosts.good("n1", "cluster stop n3");
+    for line in ["status", "resource why u"] {
+        hosts.until("n2", line, |said| said.contains("n3 has left with it running"));
+    }
+    let foretold = hosts.good("n2", "resource manage u --dry-run");
+    assert!(foretold.contains("Fence") && foretold.contains("n3"), "{foretold}");
+}

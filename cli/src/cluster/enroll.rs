@@ -278,6 +278,19 @@ pub(super) fn can_be_asked(report: &StatusReport, named: &[&str]) -> Result<(), 
         let node = report.nodes.iter().find(|node| node.name.as_str() == **name);
         node.is_some_and(|node| node.state == NodeCondition::Pending)
     };
+    // It would leave with that running, and could not be taken out.
+    for one in
+        report.resources.iter().filter(|one| !one.managed && !one.agent.starts_with("stonith"))
+    {
+        if let Some(node) = one.nodes.iter().find(|node| named.contains(&node.as_str())) {
+            return Err(Error::Refused(format!(
+                "{} runs on {node}, and nobody would stop it: it is not managed there, or blocked. Nothing was \
+                 done; 'rota resource why {}' says more",
+                one.id,
+                rota_ids::leaf(&one.id)
+            )));
+        }
+    }
     match named.iter().find(waits) {
         Some(name) => Err(Error::Refused(format!(
             "{name} runs and is no member yet: run 'rota cluster stop' there first, then this again"

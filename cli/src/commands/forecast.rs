@@ -93,7 +93,7 @@ fn after(cib: &Cib, outcome: &Outcome, now: WallTime) -> Result<Cib, UserError> 
 }
 
 fn planned(context: &Context<'_>, cib: &Cib) -> Plan {
-    rota_policy::plan(cib, moment(context), &context.planning())
+    rota_policy::plan(&context.foreseen(cib), moment(context), &context.planning())
 }
 
 /// Resources that a plan touches and that nobody named; `strict` as for [`affected`].

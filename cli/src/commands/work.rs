@@ -1,5 +1,7 @@
 //! What a command works on, and what comes out of it.
 
+use std::borrow::Cow;
+
 use rota_cib::change::{Author, Change, Configure, Edit, diff};
 use rota_cib::fresh::Ids;
 use rota_cib::validate::errors;
@@ -38,6 +40,12 @@ impl Context<'_> {
             Some(restraint) => restraint.clone().into_options(zone),
             None => Options { explain: true, zone, ..Options::default() },
         }
+    }
+
+    /// A Cib as the DC would plan with it.
+    pub(super) fn foreseen<'c>(&self, cib: &'c Cib) -> Cow<'c, Cib> {
+        let zone = rota_settings::system_zone();
+        self.restraint.map_or(Cow::Borrowed(cib), |known| known.foreseen(cib, self.now, &zone))
     }
 }
 

@@ -1,6 +1,7 @@
 //! `rota status NODE | RESOURCE | failures`: a part of the picture.
 
 use rota_cib::near::nearest;
+use rota_ids::leaf;
 use rota_node::report::{ResourceReport, StatusReport};
 
 use crate::error::Error;
@@ -28,7 +29,9 @@ pub fn narrow(report: &mut StatusReport, what: &str) -> Result<(), Error> {
         report.fencing_now.retain(|now| now.target.as_str() == what);
     } else if report.resources.iter().any(is_meant) {
         let ids: Vec<_> = report.resources.iter().filter(|one| is_meant(one)).cloned().collect();
-        report.failures.retain(|failure| ids.iter().any(|one| one.id == failure.resource));
+        // Instances of a clone fail under its name, or under the number that they had then.
+        let is_one = |id: &str| ids.iter().any(|one| leaf(&one.id) == leaf(id));
+        report.failures.retain(|failure| is_one(&failure.resource));
         report.resources = ids;
         report.fencing_history.clear();
     } else {

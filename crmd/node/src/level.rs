@@ -8,7 +8,7 @@ use crate::state::ClusterState;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = COMMON;
+pub const LEVEL: u32 = ARRIVALS;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -58,6 +58,9 @@ pub const TIMING: u32 = 14;
 
 /// Since then the cluster can be renamed, and links have priorities.
 pub const COMMON: u32 = 15;
+
+/// Since then what the target of a migration stops by itself is looked for there once more.
+pub const ARRIVALS: u32 = 16;
 
 /// The private attribute by which a member says its level. Programs from before there were levels keep it
 /// for the others, and have none.

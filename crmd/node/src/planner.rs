@@ -157,7 +157,12 @@ impl PlanJob {
     pub fn input(&self) -> (Cib, Restraint) {
         let (mut cib, _) = self.cib_to_plan_with();
         cib.header.execution_date = Some(self.now.0);
-        (cib, Restraint { spared: self.spared.clone(), needed: self.needed.clone() })
+        (cib, self.restraint())
+    }
+
+    fn restraint(&self) -> Restraint {
+        let (spared, needed) = (self.spared.clone(), self.needed.clone());
+        Restraint { spared, needed, left_behind: self.left_behind.clone() }
     }
 
     /// Makes the plan. It may take long: call it where nobody waits for anything else.
@@ -165,27 +170,15 @@ impl PlanJob {
         let (mut cib, settling) = self.cib_to_plan_with();
         self.lately = std::mem::take(&mut self.lately).and_now(&cib.config);
         let mut plan = self.plan(&cib);
-        let endangered = self.endangered(&plan.graph);
-        let mut left_alone = BTreeMap::new();
-        if !endangered.is_empty() {
-            // They are managed again: only their node's end makes them safe to start. A node in
-            // maintenance is not ended for that.
-            for (node, left) in endangered {
-                if book::is_in_maintenance(&self.cib, node) {
-                    let why = Text::from(format!("{node} has left with it, in maintenance"));
-                    let names = book::leave_alone(&mut cib, left).into_iter();
-                    left_alone.extend(names.map(|name| (name, why.clone())));
-                } else {
-                    book::write_left_behind(&mut cib, node, left);
-                }
-            }
+        let left_alone = book::heed_what_is_left(&mut cib, &self.left_behind, &plan.graph);
+        if left_alone.is_some() {
             plan = self.plan(&cib);
         }
         self.lately.moves = self.lately.moves.next(&plan);
         self.lately.recovers = std::mem::take(&mut plan.recovers);
         let stuck = plan.stuck.iter().map(|s| (s.resource.clone(), Text::from(s.line())));
         // That they are not managed is true of this plan alone.
-        let stuck = stuck.chain(left_alone);
+        let stuck = stuck.chain(left_alone.unwrap_or_default());
         let reasons = Reasons {
             actions: plan.explained.iter().map(|e| e.text.as_str().into()).collect(),
             stuck: stuck.collect(),
@@ -213,9 +206,8 @@ impl PlanJob {
     }
 
     fn plan(&self, cib: &Cib) -> Plan {
-        let restraint = Restraint { spared: self.spared.clone(), needed: self.needed.clone() };
         let recovering = self.lately.recovers.clone();
-        let options = Options { recovering, ..restraint.into_options(self.zone.clone()) };
+        let options = Options { recovering, ..self.restraint().into_options(self.zone.clone()) };
         let with =
             |options: &Options| plan_since(self.lately.before.as_deref(), cib, self.now, options);
         let (plan, moves) = (with(&options), &self.lately.moves);
@@ -233,21 +225,6 @@ impl PlanJob {
         let fences = rota_policy::fences(cib, self.now, &self.zone);
         let grave = check(cib, graph, fences).into_iter().find(Finding::is_grave)?;
         Some(grave.to_string().into())
-    }
-
-    /// Nodes that left something running which this graph brings up elsewhere.
-    fn endangered(&self, graph: &Graph) -> Vec<(&NodeName, &[ResourceHistory])> {
-        let comes_up = |left: &ResourceHistory| {
-            graph.actions.iter().any(|action| match &action.task {
-                Task::Resource(op) => book::is_one_too_many(&self.cib, op, left),
-                _ => false,
-            })
-        };
-        let nodes = self.left_behind.iter();
-        nodes
-            .filter(|(_, left)| left.iter().any(comes_up))
-            .map(|(node, left)| (node, left.as_slice()))
-            .collect()
     }
 
     /// The state as it will be when what is under way has ended well, and who is held for the best in it

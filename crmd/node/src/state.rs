@@ -96,6 +96,9 @@ pub struct ClusterState {
     /// Migrations of which only the source's history tells.
     #[serde(default)]
     pub migrations: BTreeSet<Migration>,
+    /// Resources that may have arrived on a node, which has answered no order about them since.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    may_have_arrived: BTreeSet<(Text, NodeName)>,
     /// Steps of clones that are done, and who has yet to hear of each.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unheard: Vec<Notices>,

@@ -30,6 +30,9 @@ pub struct Options {
     /// Whether a promoted instance that is well keeps its role from one that does not run yet, whatever prefers that
     /// one: it has copied nothing. (In Pacemaker it is promoted as soon as it is started.)
     pub serves_on: bool,
+    /// Whether a failure for which a node is to be fenced, or that of a migration, outlasts `failure-timeout` until
+    /// that has been seen to. (In Pacemaker it is forgotten on time.)
+    pub awaits_recovery: bool,
     /// Primaries that the plan before this one was about to bring up again where they had failed, with their nodes:
     /// agents are told that it is a recovery, though the first half of it is done.
     pub recovering: BTreeSet<(Text, NodeName)>,

@@ -69,6 +69,8 @@ pub struct Net {
     /// Letters overtake each other, come twice, get lost, and some come very late. (In truth they
     /// travel on streams; what relies on that is to be found.)
     pub rough: bool,
+    /// Services migrate on a network of their own, which no cut reaches.
+    pub migrates_apart: bool,
     /// Old orders that come again as new ones (a deliberate bug).
     pub dressed: BTreeSet<Vec<u8>>,
     last_letter: Vec<Time>,
@@ -85,6 +87,7 @@ impl Net {
             sent: Traffic::default(),
             no_bmc: vec![false; hosts],
             rough: false,
+            migrates_apart: false,
             dressed: BTreeSet::new(),
             last_letter: vec![0; hosts * hosts],
         }

@@ -30,6 +30,8 @@ pub struct Plan {
     pub minutes: u64,
     /// Whether the story is printed.
     pub verbose: bool,
+    /// See [`crate::net::Net::migrates_apart`].
+    pub migrates_apart: bool,
     /// A deliberate bug.
     pub bug: Option<Bug>,
     /// Faults other than the seed's own.
@@ -52,7 +54,17 @@ impl Plan {
     /// The plain run of a seed.
     pub fn of(seed: u64, minutes: u64) -> Self {
         let (bug, profile, setup, until, lost_after) = (None, None, None, None, None);
-        Self { seed, minutes, verbose: false, bug, profile, setup, until, lost_after }
+        Self {
+            seed,
+            minutes,
+            verbose: false,
+            migrates_apart: false,
+            bug,
+            profile,
+            setup,
+            until,
+            lost_after,
+        }
     }
 }
 
@@ -82,6 +94,7 @@ pub fn run(plan: &Plan) -> Outcome {
     let setup = plan.setup.clone().unwrap_or_else(|| Setup::of_seed(plan.seed));
     let mut world = World::new(plan.seed, setup);
     world.profile = plan.profile.clone().unwrap_or_else(|| Profile::of_seed(plan.seed));
+    world.net.migrates_apart = plan.migrates_apart;
     world.bug = plan.bug;
     world.verbose = plan.verbose;
     world.tell(format!("seed {}: {:?} {:?}", plan.seed, world.setup, world.profile));

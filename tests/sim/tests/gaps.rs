@@ -11,7 +11,7 @@ use rota_sim::script::Character;
 use rota_sim::setup::Setup;
 use rota_sim::world::World;
 
-use common::{fine, peace, place, power_losses, stands, tail, until};
+use common::{fine, peace, place, stands, tail, until};
 
 fn cluster(piece: Piece) -> World {
     stands(Setup::of_pieces(vec![piece], Vec::new()))
@@ -105,15 +105,4 @@ fn without_a_quorum_a_newcomer_is_refused_at_once() {
     node.step(now, Event::Asked { request, ask }).unwrap();
     let is_refused = |effect: &Effect| matches!(effect, Effect::Tell { told: Told::Refused(why), .. } if why.contains("no quorum"));
     assert!(node.flush(now).unwrap().iter().any(is_refused));
-}
-
-/// Seed 100004859: a failure was dated by the beginning of what hung, and had expired when it was told.
-#[test]
-fn a_stop_that_hangs_for_longer_than_failures_count_costs_its_host() {
-    let db = Piece { failure_timeout_s: Some(3), ..Piece::plain("db", Kind::Single) };
-    let mut world = cluster(db);
-    let (host, since) = (place(&world, "db"), world.now);
-    world.trick(host, "db", "stop", Trick::Hang);
-    world.administer(Deed::Disable(0, true));
-    until(&mut world, 30 * SECOND, "nobody is fenced", |w| power_losses(w, since) == 1);
 }

@@ -14,10 +14,13 @@ pub(super) fn why(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
         _ => return Err(UserError::Form),
     };
     let json = work.format(&[Format::Text, Format::Json])? == Format::Json;
-    let cib = work.context.cib;
+    let cib = &*work.context.foreseen(work.context.cib);
     // A stored CIB is explained as of the time when it was stored.
     let now = cib.header.execution_date.map_or(work.context.now, WallTime);
     let answer = explain(cib, now, work.context.planning(), resource, node).map_err(refusal)?;
+    if let Some(left) = work.context.restraint.and_then(|known| known.left_running(resource)) {
+        work.remark(left.to_string());
+    }
     work.out.text = match json {
         true => serde_json::to_string_pretty(&answer)
             .map_err(|error| UserError::refused(error.to_string(), "use text"))?,

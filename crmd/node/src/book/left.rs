@@ -1,12 +1,14 @@
 //! What a node left running when it said goodbye, in the Cib that a plan is made with.
 
+use std::collections::BTreeMap;
+
 use rota_cib::Cib;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::{CloneChild, Resource};
 use rota_cib::score::Score;
 use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_ids::{NodeName, Text, leaf};
-use rota_transition::ResourceOp;
+use rota_transition::{Graph, ResourceOp, Task};
 
 use super::{LOST, set_words};
 
@@ -18,9 +20,37 @@ pub fn always_look(cib: &mut Cib) {
     }
 }
 
+/// Where a graph brings up what a node has left running, that is managed again: only the node's end makes it safe to
+/// start. A node in maintenance is not ended for that. None if the graph is good as it is; else what is left alone, and
+/// why.
+pub fn heed_what_is_left(
+    cib: &mut Cib,
+    left_behind: &BTreeMap<NodeName, Vec<ResourceHistory>>,
+    graph: &Graph,
+) -> Option<BTreeMap<Text, Text>> {
+    let comes_up = |left: &ResourceHistory| {
+        graph.actions.iter().any(|action| match &action.task {
+            Task::Resource(op) => is_one_too_many(cib, op, left),
+            _ => false,
+        })
+    };
+    let endangered: Vec<_> =
+        left_behind.iter().filter(|(_, left)| left.iter().any(comes_up)).collect();
+    let mut left_alone = BTreeMap::new();
+    for (node, left) in &endangered {
+        if is_in_maintenance(cib, node) {
+            let why = Text::from(format!("{node} has left with it, in maintenance"));
+            left_alone.extend(leave_alone(cib, left).into_iter().map(|name| (name, why.clone())));
+        } else {
+            write_left_behind(cib, node, left);
+        }
+    }
+    (!endangered.is_empty()).then_some(left_alone)
+}
+
 /// Whether this step brings up elsewhere what may run only once, or is the promoted one, where it was
 /// left.
-pub fn is_one_too_many(cib: &Cib, op: &ResourceOp, left: &ResourceHistory) -> bool {
+fn is_one_too_many(cib: &Cib, op: &ResourceOp, left: &ResourceHistory) -> bool {
     op.leaf() == leaf(&left.id)
         && match op.operation.as_str() {
             "start" => !may_run_everywhere(cib, op.leaf()),
@@ -53,7 +83,7 @@ fn may_be_promoted(operations: &[OperationRecord]) -> bool {
 }
 
 /// Writes a node down as lost with what it left running: only its end makes that safe to start.
-pub fn write_left_behind(cib: &mut Cib, node: &NodeName, left: &[ResourceHistory]) {
+fn write_left_behind(cib: &mut Cib, node: &NodeName, left: &[ResourceHistory]) {
     let state = cib.status.nodes.iter_mut().find(|state| state.uname == node.0);
     let Some(state) = state else { return };
     set_words(state, LOST);
@@ -62,7 +92,7 @@ pub fn write_left_behind(cib: &mut Cib, node: &NodeName, left: &[ResourceHistory
 
 /// Nobody touches these: their node is in maintenance, and somebody works there while it is away. Their
 /// names; of a clone the other instances go on.
-pub fn leave_alone(cib: &mut Cib, left: &[ResourceHistory]) -> Vec<Text> {
+fn leave_alone(cib: &mut Cib, left: &[ResourceHistory]) -> Vec<Text> {
     let is_once = |one: &&ResourceHistory| {
         !may_run_everywhere(cib, leaf(&one.id)) || may_be_promoted(&one.operations)
     };

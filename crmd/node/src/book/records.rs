@@ -138,7 +138,7 @@ pub fn record(
         transition_magic: Some(format!("{}:{};{key}", status.number(), outcome.rc).into()),
         exit_reason: Some(outcome.reason.clone()),
         last_run: (op.interval == 0).then_some(outcome.started.0),
-        last_rc_change: Some(changed_at(outcome)),
+        last_rc_change: Some(changed_at(op, outcome)),
         exec_time_ms: Some(outcome.exec_ms),
         queue_time_ms: Some(outcome.queue_ms),
         ..blank_record(node, op, key)
@@ -147,8 +147,9 @@ pub fn record(
 
 /// A failure is dated by its end. (One that had taken longer than `failure-timeout`, as a stop that hung, had expired
 /// when it was told: nobody was fenced, and nothing counted.)
-fn changed_at(outcome: &AgentOutcome) -> i64 {
-    let took = if outcome.rc == 0 { 0 } else { outcome.exec_ms / 1_000 };
+fn changed_at(op: &ResourceOp, outcome: &AgentOutcome) -> i64 {
+    let is_as_expected = status::state_of_exit(outcome.rc) == op.expected_rc;
+    let took = if is_as_expected { 0 } else { outcome.exec_ms / 1_000 };
     outcome.started.0.saturating_add(took)
 }
 

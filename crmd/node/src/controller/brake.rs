@@ -146,7 +146,7 @@ impl Controller {
     /// What failed on a node that was needed or spared when the last plan was made may call for fencing now. (A
     /// replica came up as planned, and waited for ever behind a primary that could not be stopped.)
     pub(super) fn look_who_is_needed_no_more(&mut self, desk: &mut Desk<'_>) {
-        let Restraint { spared, needed } = &self.restraint_then;
+        let Restraint { spared, needed, .. } = &self.restraint_then;
         let is_needed_no_more =
             || !needed.is_empty() && !needed.is_subset(&self.needed(desk.state));
         let is_spared_no_more = || !spared.is_empty() && !spared.is_subset(&desk.state.spared());

@@ -80,8 +80,8 @@ impl Controller {
         self.next_ticket += 1;
         let ticket = Ticket { term: self.term, number: self.next_ticket };
         let lost = desk.state.unclean.keys().filter_map(|node| desk.state.name_of(*node));
-        self.restraint_then =
-            Restraint { spared: desk.state.spared(), needed: self.needed(desk.state) };
+        let (spared, needed) = (desk.state.spared(), self.needed(desk.state));
+        self.restraint_then = Restraint { spared, needed, ..Restraint::default() };
         let job = PlanJob {
             ticket,
             cib: Arc::clone(&desk.state.cib),
@@ -162,7 +162,11 @@ impl Controller {
                 "start" => book::has_failed_before(cib, node, &op.resource),
                 // It has come with a parameter that it has yet to take up.
                 "migrate_from" => op.digests.all != op.digests.start,
-                "stop" => !begun.contains(&op.resource),
+                // A failure that waited for this stop may expire now.
+                "stop" => {
+                    !begun.contains(&op.resource)
+                        || book::has_failed_before(cib, node, &op.resource)
+                }
                 _ => false,
             },
             _ => false,

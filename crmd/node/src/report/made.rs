@@ -70,7 +70,8 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
         let ids: Vec<&str> = left.iter().map(|one| one.id.as_str()).collect();
         Text::from(format!(
             "{node} has left with {} running, for nobody manages that there: elsewhere it starts \
-             only when {node} is back, fenced, or confirmed off ('rota stonith confirm {node}')",
+             only when {node} is back, fenced, or confirmed off ('rota stonith confirm {node}'). To manage it \
+             again before that has {node} fenced",
             ids.join(", ")
         ))
     }));
@@ -79,9 +80,10 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
 
 fn resource(sight: &Sight, restraint: &Restraint, found: rota_policy::Running) -> ResourceReport {
     let spared = restraint.blocks(&found);
+    let left = restraint.left_running(&found.id).filter(|_| found.nodes.is_empty());
     ResourceReport {
         blocked: found.blocked || spared.is_some(),
-        why: spared.or_else(|| sight.stuck.get(&found.id).cloned()),
+        why: spared.or(left).or_else(|| sight.stuck.get(&found.id).cloned()),
         doing: found.doing,
         id: found.id,
         agent: found.agent,

@@ -1,12 +1,16 @@
-//! Whom the DC does not fence though the Cib alone would have it. Whoever explains or foretells its plans has to know.
+//! Whom the DC fences otherwise than the Cib alone would have it. Whoever explains or foretells its plans has to know.
 
-use std::collections::BTreeSet;
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
 
+use rota_cib::Cib;
+use rota_cib::status::ResourceHistory;
 use rota_cib::zone::Zone;
-use rota_ids::{NodeName, Text, leaf};
+use rota_ids::{NodeName, Text, WallTime, leaf};
 use rota_policy::{Options, Running};
 use serde::{Deserialize, Serialize};
 
+use crate::book;
 use crate::sight::Sight;
 
 /// How the reason of an instance begins whose node is spared.
@@ -19,6 +23,9 @@ pub struct Restraint {
     pub spared: BTreeSet<(Text, NodeName)>,
     /// See [`Options::needed`].
     pub needed: BTreeSet<Text>,
+    /// What nodes that are away in peace left running, for it was not managed.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub left_behind: BTreeMap<NodeName, Vec<ResourceHistory>>,
 }
 
 impl Restraint {
@@ -29,12 +36,36 @@ impl Restraint {
         // Of two the one that is left goes on alone.
         let is_tight = votes != 2 && there().count() <= votes / 2 + 1;
         let needed = there().filter(|_| is_tight).filter_map(|node| state.name_of(*node));
-        Self { spared: state.spared(), needed: needed.map(|name| name.0.clone()).collect() }
+        let needed = needed.map(|name| name.0.clone()).collect();
+        // The configuration is what the one who asks may see.
+        let is_seen =
+            |one: &ResourceHistory| state.cib.config.resource_holding(leaf(&one.id)).is_some();
+        let mut left_behind = state.left_behind.clone();
+        left_behind.values_mut().for_each(|left| left.retain(is_seen));
+        Self { spared: state.spared(), needed, left_behind }
+    }
+
+    /// The Cib that the DC plans with, which knows what was left running. (`--dry-run` showed a start, and the command
+    /// had a host fenced.)
+    pub fn foreseen<'c>(&self, cib: &'c Cib, now: WallTime, zone: &Zone) -> Cow<'c, Cib> {
+        let mut cib = Cow::Borrowed(cib);
+        if !self.left_behind.is_empty() {
+            let plan = rota_policy::plan(&cib, now, &self.clone().into_options(zone.clone()));
+            book::heed_what_is_left(cib.to_mut(), &self.left_behind, &plan.graph);
+        }
+        cib
+    }
+
+    /// That a resource may still run on a node that has left, in words.
+    pub fn left_running(&self, resource: &str) -> Option<Text> {
+        let is_it = |one: &ResourceHistory| leaf(&one.id) == leaf(resource);
+        let (node, _) = self.left_behind.iter().find(|(_, left)| left.iter().any(is_it))?;
+        Some(format!("{node} has left with it running, and it may still run there").into())
     }
 
     /// What the DC plans with.
     pub fn into_options(self, zone: Zone) -> Options {
-        let Self { spared, needed } = self;
+        let Self { spared, needed, .. } = self;
         Options {
             explain: true,
             zone,
@@ -42,6 +73,7 @@ impl Restraint {
             needed,
             forgives: true,
             serves_on: true,
+            awaits_recovery: true,
             ..Options::default()
         }
     }

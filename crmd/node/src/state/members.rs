@@ -125,8 +125,8 @@ impl ClusterState {
             // Nobody would know any more that they may run there, and others would start them.
             let services: Vec<&str> = left.iter().map(|one| one.id.as_str()).collect();
             return Err(Text::from(format!(
-                "the node left with services that may still run there ({}); switch it off first with \
-                 'rota stonith fence', or vouch for it with 'rota stonith confirm'",
+                "the node left with services that may still run there ({}); start it, manage them \
+                 again and repeat this, or switch it off with 'rota stonith fence', or vouch for it with 'rota stonith confirm'",
                 services.join(", ")
             )));
         }
@@ -144,6 +144,7 @@ impl ClusterState {
         self.private.remove(&member.name);
         self.dampened.values_mut().for_each(|known| drop(known.waiting.remove(&node)));
         self.migrations.retain(|open| open.source != member.name && open.target != member.name);
+        self.may_have_arrived.retain(|(_, target)| *target != member.name);
         self.seen.remove(&node);
         self.seen_before.remove(&node);
         self.change_all(book::node_removed(&member), at)?;

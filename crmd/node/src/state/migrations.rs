@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::book;
 use crate::entry::OperationResult;
+use crate::level::ARRIVALS;
+use crate::order::OrderId;
 
 use super::{ClusterState, News};
 
@@ -31,9 +33,23 @@ impl ClusterState {
         news: &mut Vec<News>,
     ) -> Result<(), Text> {
         let operation = result.record.operation.as_str();
-        if matches!(operation, "start" | "stop" | "migrate_from") {
-            self.migrations
-                .retain(|open| open.resource != result.resource || open.target != result.node);
+        let is_to_here =
+            |open: &Migration| open.resource == result.resource && open.target == result.node;
+        let here = (result.resource.clone(), result.node.clone());
+        if self.level() >= ARRIVALS && result.order.is_none_or(OrderId::is_own) {
+            // A node without a quorum stops what may be on its way, and that may arrive afterwards. Whichever of
+            // the two tells first, the stop is not the last word. (It was started at its source as well.)
+            if self.may_have_arrived.contains(&here)
+                && operation == "stop"
+                && !result.is_unexpected()
+            {
+                self.look_at(&result.resource, &result.node, at, news)?;
+            }
+        } else {
+            self.may_have_arrived.remove(&here);
+            if matches!(operation, "start" | "stop" | "migrate_from") {
+                self.migrations.retain(|open| !is_to_here(open));
+            }
         }
         if operation == "stop" && result.record.rc == 0 {
             let is_from_here =
@@ -66,10 +82,24 @@ impl ClusterState {
         self.migrations = kept;
         let meant: BTreeSet<Migration> = meant;
         for Migration { resource, target, .. } in meant {
-            let Some(id) = self.node_named(&target).map(|member| member.id) else { continue };
-            self.change(&book::forget_history(id, &resource), at)?;
-            news.push(News::Doubt);
+            self.look_at(&resource, &target, at, news)?;
+            if self.level() >= ARRIVALS {
+                self.may_have_arrived.insert((resource, target));
+            }
         }
+        Ok(())
+    }
+
+    fn look_at(
+        &mut self,
+        resource: &Text,
+        node: &NodeName,
+        at: WallTime,
+        news: &mut Vec<News>,
+    ) -> Result<(), Text> {
+        let Some(id) = self.node_named(node).map(|member| member.id) else { return Ok(()) };
+        self.change(&book::forget_history(id, resource), at)?;
+        news.push(News::Doubt);
         Ok(())
     }
 }

@@ -5,7 +5,8 @@ use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_cib::value::lenient_integer;
 use rustc_hash::FxHashMap;
 
-use super::reading::{status, target_rc};
+use super::on_fail::on_fail;
+use super::reading::{OnFail, status, target_rc};
 use crate::model::{Chore, FailCount, Nid, OpConf, Rid, Rsc, World};
 use crate::values::get;
 
@@ -140,6 +141,21 @@ pub(super) fn stays(world: &World<'_>, rid: Rid, history: &ResourceHistory) -> b
                 && o.op_status != status::PENDING
                 && target_rc(o).is_some_and(|wanted| wanted != o.rc)
         })
+    })
+}
+
+/// Whether a failure has yet to be acted on, and would be forgotten with all that it calls for: the fencing of its
+/// node, which may take longer than failures count, or a stop on the target of a migration, which it alone names.
+pub(super) fn is_open(world: &World<'_>, nid: Nid, rid: Rid, history: &ResourceHistory) -> bool {
+    let once = history.operations.iter().filter(|op| op.interval_ms == 0);
+    let last_step = once.map(|op| op.call_id).max().unwrap_or_default();
+    let is_in_hand = world.rscs[rid].is_managed() && !world.nodes[nid].maintenance;
+    let mut open = history
+        .operations
+        .iter()
+        .filter(|op| op.call_id >= last_step && op.op_status != status::PENDING && op.has_failed());
+    open.any(|op| {
+        op.operation == "migrate_to" || is_in_hand && on_fail(world, nid, rid, op) == OnFail::Fence
     })
 }
 

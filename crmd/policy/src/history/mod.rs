@@ -207,9 +207,15 @@ fn resource_history(
     if world.rscs[rid].meta.failure_timeout_s > 0 && failure::stays(world, rid, history) {
         world.rscs[rid].failures_stay = true;
     }
+    // What is open keeps failures on this node alone.
+    let stay = world.rscs[rid].failures_stay;
+    let may_expire = world.rscs[rid].failure_timeout_s() > 0;
+    world.rscs[rid].failures_stay |=
+        may_expire && world.asked.awaits_recovery && failure::is_open(world, nid, rid, history);
     for op in &ops {
         record(world, nid, rid, op, &mut reading, history);
     }
+    world.rscs[rid].failures_stay = stay;
     place(world, nid, rid, &reading, old_role);
     reading.role > Role::Stopped
 }

@@ -67,6 +67,9 @@ struct Args {
     /// More ties: clones after and beside others, and services that must be apart.
     #[arg(long, requires = "rough")]
     tangled: bool,
+    /// Services migrate on a network of their own, which no cut reaches.
+    #[arg(long)]
+    migrates_apart: bool,
     /// Logs are replaced by snapshots all the time.
     #[arg(long)]
     short_logs: bool,
@@ -104,6 +107,7 @@ fn plan(args: &Args, seed: u64) -> Plan {
     Plan {
         verbose: args.verbose,
         bug: args.bug,
+        migrates_apart: args.migrates_apart,
         setup,
         profile,
         until,

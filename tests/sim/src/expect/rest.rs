@@ -3,7 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rota_cib::zone::Zone;
 use rota_ids::{NodeName, Text, leaf};
+use rota_node::report::Restraint;
 use rota_policy::{Options, plan};
 use rota_transition::{Action, Graph, Task};
 
@@ -62,7 +64,8 @@ impl World {
         let wall = clock::wall(before, self.hosts[place].run.services.wall_is_fast);
         let (spared, needed) = (node.state().spared(), node.needed());
         let options =
-            Options { spared, needed, forgives: true, serves_on: true, ..Options::default() };
+            Restraint { spared, needed, ..Restraint::default() }.into_options(Zone::default());
+        let options = Options { explain: false, ..options };
         let graph = plan(&cib, wall, &options).graph;
         let elsewhere = self.put_elsewhere(&graph);
         // What a node in maintenance went away with waits for its return.

@@ -110,7 +110,8 @@ impl World {
         let target = self.place_named(&target).filter(|target| {
             let host = &self.hosts[*target];
             // Who has lost its power on the way receives nothing, nor does its next boot.
-            host.boot.is_some() && !host.booting && self.net.reaches(place, *target)
+            let is_reached = self.net.migrates_apart || self.net.reaches(place, *target);
+            host.boot.is_some() && !host.booting && is_reached
         });
         if target.is_none() {
             self.hosts[place].run.services.spoil(run);
