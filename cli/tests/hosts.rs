@@ -195,7 +195,7 @@ fn slow_a_node_and_the_cluster_get_other_names_and_lose_nothing() {
     hosts.found();
     for line in [
         "stonith create f fence_rota_ipmi ip=127.0.0.1 username=u password=p pcmk_host_list=n3 --disabled",
-        "stonith create g fence_rota_ipmi ip=127.0.0.1 username=u password=p pcmk_host_check=none --disabled",
+        "stonith create g fence_rota_ipmi ip=127.0.0.1 username=u password=p pcmk_host_check=none --disabled --force",
         "stonith level add 1 n3 f",
         "constraint location f avoids n3",
         "node attribute n3 rack=a",
