@@ -59,7 +59,8 @@ pub const TIMING: u32 = 14;
 /// Since then the cluster can be renamed, and links have priorities.
 pub const COMMON: u32 = 15;
 
-/// Since then what the target of a migration stops by itself is looked for there once more.
+/// Since then what the target of a migration stops by itself is looked for there once more, a cleanup does not
+/// end a migration that is under way, and who leaves in the middle of one has left its resource running.
 pub const ARRIVALS: u32 = 16;
 
 /// The private attribute by which a member says its level. Programs from before there were levels keep it

@@ -99,6 +99,9 @@ pub struct ClusterState {
     /// Resources that may have arrived on a node, which has answered no order about them since.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     may_have_arrived: BTreeSet<(Text, NodeName)>,
+    /// Resources that a node has been told to migrate, and of which it has said nothing since.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    being_sent: BTreeSet<(Text, NodeName)>,
     /// Steps of clones that are done, and who has yet to hear of each.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unheard: Vec<Notices>,
@@ -298,7 +301,7 @@ impl ClusterState {
             }
             Entry::Migrating { resource, source, target } => {
                 let (resource, source) = (resource.clone(), source.clone());
-                self.migrations.insert(Migration { resource, source, target: target.clone() });
+                self.migration_begins(Migration { resource, source, target: target.clone() });
                 Ok(None)
             }
             Entry::View(view) => self.regroup(&self.of_nodes(view), at, news),

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use rota_cib::Cib;
+use rota_cib::constraint::Constraint;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::{CloneChild, Resource};
 use rota_cib::score::Score;
@@ -13,10 +14,17 @@ use rota_transition::{Graph, ResourceOp, Task};
 use super::{LOST, set_words};
 
 /// The log itself forgets a history that it is not sure of, so that it is looked for: nobody can do
-/// without that (`enable-startup-probes=false` would start it a second time).
+/// without that (`enable-startup-probes=false` would start it a second time). So `resource-discovery=never` counts
+/// only where its constraint keeps the resource away.
 pub fn always_look(cib: &mut Cib) {
     for set in &mut cib.config.properties {
         set.pairs.retain(|pair| pair.name.as_deref() != Some("enable-startup-probes"));
+    }
+    for constraint in &mut cib.config.constraints {
+        let Constraint::Location(location) = constraint else { continue };
+        let rules = location.rules.iter().map(|rule| rule.score);
+        let bans = rules.chain([location.score]).any(|score| score == Some(Score::NEG_INFINITY));
+        location.discovery.take_if(|discovery| discovery == "never" && !bans);
     }
 }
 

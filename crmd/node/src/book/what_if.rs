@@ -2,10 +2,10 @@
 
 use crate::order::Order;
 use crate::state::Migration;
-use rota_cib::Cib;
 use rota_cib::change::{Change, Recorded};
 use rota_cib::node::Node as NodeEntry;
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
+use rota_cib::{Cib, Config};
 use rota_ids::{NodeName, Text, WallTime, leaf};
 use rota_transition::{OpKey, ResourceOp};
 
@@ -170,7 +170,7 @@ pub fn is_up_by_history(cib: &Cib, node: &NodeName, resource: &Text) -> bool {
 }
 
 /// The last operation on record that was not repeated.
-fn last_once(operations: &[OperationRecord]) -> Option<&OperationRecord> {
+pub(super) fn last_once(operations: &[OperationRecord]) -> Option<&OperationRecord> {
     operations.iter().filter(|op| op.interval_ms == 0).max_by_key(|op| op.call_id)
 }
 
@@ -198,14 +198,6 @@ pub fn seems_active(operations: &[OperationRecord]) -> bool {
 /// Writes a resource down as found running on a node, whatever its history there says. A node of
 /// which the Cib knows nothing is written down, too.
 pub fn write_found(cib: &mut Cib, node: &NodeName, what: ResourceHistory) {
-    let found = OperationRecord {
-        id: format!("{}_last_0", what.id).into(),
-        key: Some(format!("{}_monitor_0", what.id).into()),
-        operation: "monitor".into(),
-        rc: found_at_worst(&cib.config, &what.id),
-        call_id: 1,
-        ..OperationRecord::default()
-    };
     let (id, uname) = (node.0.clone(), node.0.clone());
     if !cib.config.nodes.iter().any(|entry| entry.uname == node.0) {
         let entry = NodeEntry { id: id.clone(), uname: uname.clone(), ..NodeEntry::default() };
@@ -217,7 +209,20 @@ pub fn write_found(cib: &mut Cib, node: &NodeName, what: ResourceHistory) {
         states.len() - 1
     });
     states[at].history.retain(|history| history.id != what.id);
-    states[at].history.push(ResourceHistory { operations: vec![found], ..what });
+    states[at].history.push(found(&cib.config, what));
+}
+
+/// A history that says nothing but that the resource was found running.
+pub(super) fn found(config: &Config, what: ResourceHistory) -> ResourceHistory {
+    let found = OperationRecord {
+        id: format!("{}_last_0", what.id).into(),
+        key: Some(format!("{}_monitor_0", what.id).into()),
+        operation: "monitor".into(),
+        rc: found_at_worst(config, &what.id),
+        call_id: 1,
+        ..OperationRecord::default()
+    };
+    ResourceHistory { operations: vec![found], ..what }
 }
 
 /// Writes down whatever nobody has looked for on a node as found running there, or `all` that is

@@ -24,7 +24,9 @@ impl ClusterState {
         if let Change::ForgetOperations { resource, filter, .. } = change
             && matches!(filter, OperationFilter::All | OperationFilter::Failed)
         {
-            self.look_at_targets(|open| open.resource == *resource, at, news)?;
+            // What is still on its way would be looked for too soon, and never again.
+            let is_sent = self.being_sent.iter().all(|(sent, _)| sent != resource);
+            self.look_at_targets(|open| is_sent && open.resource == *resource, at, news)?;
         }
         if changed {
             news.extend(book::news_of(&self.cib, change));

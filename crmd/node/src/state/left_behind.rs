@@ -14,7 +14,12 @@ use super::ClusterState;
 impl ClusterState {
     /// A node says goodbye. Call it before its history is forgotten.
     pub(super) fn note_what_is_left(&mut self, node: &NodeName) {
-        let left: Vec<ResourceHistory> = self.may_run_on(node).cloned().collect();
+        let mut left: Vec<ResourceHistory> = self.may_run_on(node).cloned().collect();
+        for one in self.may_have_migrated(node) {
+            if left.iter().all(|known| known.id != one.id) {
+                left.push(one);
+            }
+        }
         if !left.is_empty() {
             self.left_behind.insert(node.clone(), left);
         }

@@ -144,7 +144,7 @@ impl ClusterState {
         self.private.remove(&member.name);
         self.dampened.values_mut().for_each(|known| drop(known.waiting.remove(&node)));
         self.migrations.retain(|open| open.source != member.name && open.target != member.name);
-        self.may_have_arrived.retain(|(_, target)| *target != member.name);
+        self.nothing_migrates_on(&member.name);
         self.seen.remove(&node);
         self.seen_before.remove(&node);
         self.change_all(book::node_removed(&member), at)?;

@@ -10,6 +10,9 @@ use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 use super::reading::{Reading, active_role, status};
 use crate::model::{Condition, Nid, Rid, World};
 
+/// How the name of one of our DCs begins. Its term follows, always with as many digits.
+const TERM: &str = "00000000-0000-4000-8000-";
+
 pub(super) fn state_of<'a>(world: &World<'a>, nid: Nid) -> Option<&'a NodeState> {
     let node = &world.nodes[nid];
     world.cib.status.nodes.iter().find(|s| s.id == node.id || s.uname == node.name)
@@ -37,6 +40,10 @@ fn after(op: &OperationRecord, other: &OperationRecord) -> bool {
         _ => {}
     }
     match (transition(op), transition(other)) {
+        // (A stop in the second in which a migration had failed was not believed of the next DC.)
+        (Some((a, x)), Some((b, y))) if x.starts_with(TERM) && y.starts_with(TERM) => {
+            (x, a) > (y, b)
+        }
         (Some((a, x)), Some((b, y))) => x == y && a > b,
         _ => false,
     }
@@ -130,7 +137,13 @@ pub(super) fn migrated_away(
             reading.role = Role::Started;
         }
         // Nothing is known of the target yet: it will be asked.
-        None if !known && world.nodes[t].found.online => reading.role = active_role(world, rid),
+        None if !known && world.nodes[t].found.online => {
+            reading.role = active_role(world, rid);
+            // Watched here meanwhile, it would be counted as dead.
+            if world.asked.awaits_recovery {
+                world.rscs[rid].condition.add(Condition::Broken);
+            }
+        }
         None if world.nodes[t].found.online && !newer_there => {
             // Still under way.
             world.add_running(rid, t);

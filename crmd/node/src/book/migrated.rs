@@ -1,0 +1,40 @@
+//! Migrations that did not end well: both ends may have the resource, and one history alone does not say so.
+
+use rota_cib::Cib;
+use rota_cib::status::ResourceHistory;
+use rota_ids::{NodeName, Text};
+
+use super::what_if::{found, last_once};
+
+/// Resources that a node has sent away without a word of their arrival, and those that were sent to it and whose
+/// migration `is_open`; each as if it had been found there.
+pub fn half_migrated(
+    cib: &Cib,
+    node: &NodeName,
+    is_open: impl Fn(&Text) -> bool,
+) -> Vec<ResourceHistory> {
+    let has_arrived = |resource: &Text, target: &Text| {
+        let there = cib.status.nodes.iter().filter(|state| state.uname == *target);
+        let known = there.flat_map(|state| &state.history).filter(|one| one.id == *resource);
+        let mut steps = known.filter_map(|one| last_once(&one.operations));
+        steps.any(|last| last.operation == "migrate_from" && !last.has_failed())
+    };
+    let mut all = Vec::new();
+    for state in &cib.status.nodes {
+        for history in &state.history {
+            let sent = last_once(&history.operations).filter(|op| op.operation == "migrate_to");
+            let Some(target) = sent.and_then(|op| op.migrate_target.as_ref()) else { continue };
+            let is_source = state.uname == node.0 && !has_arrived(&history.id, target);
+            if is_source || *target == node.0 && is_open(&history.id) {
+                all.push(found(&cib.config, history.clone()));
+            }
+        }
+    }
+    all
+}
+
+/// A resource as if it had been found running; none if no node knows of it.
+pub fn as_found(cib: &Cib, resource: &Text) -> Option<ResourceHistory> {
+    let mut histories = cib.status.nodes.iter().flat_map(|state| &state.history);
+    histories.find(|one| one.id == *resource).map(|known| found(&cib.config, known.clone()))
+}

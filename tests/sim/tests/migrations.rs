@@ -1,0 +1,137 @@
+//! Migrations that break off: both ends may have the resource.
+
+mod common;
+
+use rota_cib::change::{Change, Configure, Edit};
+use rota_sim::admin::Deed;
+use rota_sim::agents::Trick;
+use rota_sim::client::Step;
+use rota_sim::clock::{MS, SECOND, Time};
+use rota_sim::pieces::{Kind, Piece};
+use rota_sim::world::{What, World};
+
+use common::{cluster, cut_off, fine, place, tail, until};
+
+fn is_told(world: &World, since: Time, what: &str) -> bool {
+    world.story.iter().any(|(at, line)| *at >= since && line.contains(what))
+}
+
+/// A migration has just begun, and goes so. With its source and its target.
+fn migrating(trick: Trick, before: impl FnOnce(&mut World)) -> (World, usize, usize) {
+    let mut world = cluster(vec![Piece::plain("vm", Kind::Migrating)], Vec::new());
+    before(&mut world);
+    let (source, since) = (place(&world, "vm"), world.now);
+    world.trick(source, "vm", "migrate_to", trick);
+    world.administer(Deed::Ban(0, source, 3));
+    while !is_told(&world, since, "begins vm_migrate_to") {
+        assert!(world.now < since + 5 * SECOND, "it stays\n{}", tail(&world));
+        world.run_for(MS);
+    }
+    let state = world.hosts[source].daemon.as_ref().map(|daemon| daemon.node.state());
+    let open = state.and_then(|state| state.migrations.first()).expect("the log has it");
+    let target = (0..3).find(|host| world.name(*host) == open.target).expect("a host");
+    (world, source, target)
+}
+
+/// The target had stopped it for want of a quorum before it arrived, and that was taken for the last word.
+#[test]
+fn what_arrives_without_a_quorum_is_looked_for() {
+    for first_back in 0..3 {
+        let (mut world, ..) = migrating(Trick::Slow, |world| world.net.migrates_apart = true);
+        world.run_for(200 * MS);
+        (0..3).for_each(|host| cut_off(&mut world, host, true));
+        world.run_for(8 * SECOND);
+        assert!(is_told(&world, 0, "vm migrates from"), "{}", tail(&world));
+        // Who tells first what it did alone is chance.
+        cut_off(&mut world, first_back, false);
+        world.run_for(20 * MS);
+        (0..3).for_each(|host| cut_off(&mut world, host, false));
+        world.run_for(60 * SECOND);
+        fine(&world);
+        place(&world, "vm");
+    }
+}
+
+/// The next DC asked the target before it had arrived, and nobody asked again.
+#[test]
+fn a_refresh_does_not_end_a_migration_under_way() {
+    let ways = [(true, SECOND), (false, SECOND), (false, 2 * SECOND)];
+    for (dc, (crashes_first, pause)) in (0..3).flat_map(|dc| ways.map(|way| (dc, way))) {
+        let (mut world, _, target) = migrating(Trick::Slow, |world| lead(world, dc));
+        let mut deeds: [fn(&mut World); 2] = [
+            |world| world.administer(Deed::Refresh(0)),
+            |world| world.crash(world.leaders()[0].0, 200 * MS),
+        ];
+        if crashes_first {
+            deeds.reverse();
+        }
+        world.administer(Deed::Ban(0, target, 600));
+        for deed in deeds {
+            world.run_for(pause);
+            deed(&mut world);
+        }
+        world.run_for(30 * SECOND);
+        fine(&world);
+        place(&world, "vm");
+    }
+}
+
+/// Daemons are restarted until this host leads.
+fn lead(world: &mut World, host: usize) {
+    for _ in 0..20 {
+        let leader = world.leaders()[0].0;
+        if leader == host {
+            return;
+        }
+        world.crash(leader, 200 * MS);
+        world.run_for(15 * SECOND);
+    }
+}
+
+/// Its history said that nothing runs there.
+#[test]
+fn a_target_that_leaves_has_left_running_what_may_have_arrived() {
+    let (mut world, _, target) = migrating(Trick::Lie, |_| {});
+    world.administer(Deed::Maintenance(true));
+    world.run_for(3 * SECOND);
+    assert_eq!(place(&world, "vm"), target);
+    world.later(0, What::Client(Step::Leave(target)));
+    until(&mut world, 10 * SECOND, "it stays", |world| world.hosts[target].daemon.is_none());
+    world.administer(Deed::Maintenance(false));
+    world.run_for(60 * SECOND);
+    fine(&world);
+    place(&world, "vm");
+}
+
+/// Its source lost its power when it had arrived, and the target was never to be asked.
+#[test]
+fn a_target_is_asked_though_a_constraint_says_never() {
+    let never = |world: &mut World| {
+        let nodes = (0..3).map(|host| world.name(host).to_string());
+        let constraints: String = nodes
+            .map(|node| {
+                format!(r#"<rsc_location id="never-{node}" rsc="vm" node="{node}" score="0" resource-discovery="never"/>"#)
+            })
+            .collect();
+        let document = format!(
+            "<cib><configuration><constraints>{constraints}</constraints></configuration></cib>"
+        );
+        let more = rota_cib::xml::read(document.as_bytes()).expect("a CIB").config.constraints;
+        let before = world.cib().expect("a leader").config.clone();
+        let mut after = before.clone();
+        after.constraints.extend(more);
+        let edits: Vec<Edit> = rota_cib::change::diff(&before, &after);
+        world.change(Change::Configure(Configure { edits, ..Configure::default() }));
+        world.run_for(5 * SECOND);
+    };
+    let (mut world, source, target) = migrating(Trick::Slow, never);
+    world.administer(Deed::Ban(0, target, 600));
+    world.run_for(3_700 * MS);
+    // So nobody hears of the end.
+    world.hang(source, 5 * SECOND);
+    until(&mut world, SECOND, "it does not arrive", |world| is_told(world, 0, "vm migrates from"));
+    world.power_off(source);
+    world.run_for(60 * SECOND);
+    fine(&world);
+    place(&world, "vm");
+}
