@@ -41,7 +41,7 @@ fn what_arrives_without_a_quorum_is_looked_for() {
         world.run_for(200 * MS);
         (0..3).for_each(|host| cut_off(&mut world, host, true));
         world.run_for(8 * SECOND);
-        assert!(is_told(&world, 0, "vm migrates from"), "{}", tail(&world));
+        assert!(is_told(&world, 0, "ends vm_migrate_to"), "{}", tail(&world));
         // Who tells first what it did alone is chance.
         cut_off(&mut world, first_back, false);
         world.run_for(20 * MS);
@@ -129,7 +129,9 @@ fn a_target_is_asked_though_a_constraint_says_never() {
     world.run_for(3_700 * MS);
     // So nobody hears of the end.
     world.hang(source, 5 * SECOND);
-    until(&mut world, SECOND, "it does not arrive", |world| is_told(world, 0, "vm migrates from"));
+    until(&mut world, SECOND, "it does not arrive", |world| {
+        is_told(world, 0, "ends vm_migrate_to")
+    });
     world.power_off(source);
     world.run_for(60 * SECOND);
     fine(&world);
