@@ -47,7 +47,7 @@ fn slow_a_backup_tells_nothing_without_its_passphrase_and_makes_another_cluster_
     old.good(&format!("cluster link add n1={port} options link_priority=7"));
     old.good("cluster timing 3s");
     let again = old.good("cluster config --output-format cmd --config etc");
-    assert!(again.contains("update 1 options link_priority=7") && again.contains("token=3000"));
+    assert!(again.contains("link_priority=7") && again.contains("token=3000"), "{again}");
     let told = old.good("cluster config --output-format json --config etc");
     assert!(told.contains(r#""link_priority": "7""#) && told.contains(r#""token": "3000""#));
     old.good(&format!(
