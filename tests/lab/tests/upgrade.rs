@@ -15,6 +15,9 @@ use life::{Life, SOON};
 use rota_lab::{Founding, Host, Lab, wait_until};
 use skip::{skip, skipped};
 
+/// The latest level that has brought a command.
+const RENAMES: u64 = 15;
+
 struct Upgrade<'a> {
     life: Life<'a>,
     /// Where the writer asks: on a host to which nothing is being done.
@@ -88,13 +91,16 @@ impl Upgrade<'_> {
         self.install(&[2], Some(older));
         let (first, behind) = self.level();
         assert_eq!(behind, r#"["node2","node3"]"#);
+        if first < RENAMES {
+            let refused =
+                life.cluster.run(life.host(1), "cluster rename new").expect_err("too soon");
+            assert!(refused.to_string().contains("node3 runs an older Rota"), "{refused}");
+        }
         self.install(&[2, 1], Some(oldest));
         self.install(&[3, 2], Some(older));
         self.install(&[1], None);
         assert_eq!(self.level().0, first + 1);
         self.install(&[2], None);
-        let refused = life.cluster.run(life.host(1), "cluster rename new").expect_err("too soon");
-        assert!(refused.to_string().contains("node3 runs an older Rota"), "{refused}");
         assert_eq!(life.lab.boots(), boots, "somebody was fenced");
         life.probe.only(life.holder().name(), from).expect("nothing has moved");
         println!("seven daemons replaced: the longest gap is {:?}", life.probe.outage_since(from));
