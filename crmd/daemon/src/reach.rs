@@ -257,13 +257,18 @@ impl Reach {
     /// A device that shows a node off which is there does not switch that node.
     async fn judged(&self, reply: Reply, target: Option<&NodeName>) -> Reply {
         let Some(target) = target.filter(|_| reply == Reply::Off) else { return reply };
+        let boot = || {
+            let name = target.clone();
+            self.inputs.look(move |node, _| {
+                let id = node.state().node_named(&name)?.id;
+                let row = node.hearing().rows.get(&id).filter(|_| !node.is_quiet(id))?;
+                Some(row.incarnation.boot)
+            })
+        };
+        let then = boot().await.flatten();
         sleep(LOSS_NOTICED).await;
-        let name = target.clone();
-        let is_heard = self.inputs.look(move |node, _| {
-            let member = node.state().node_named(&name).map(|member| member.id);
-            member.is_some_and(|id| node.hearing().rows.contains_key(&id) && !node.is_quiet(id))
-        });
-        reach::judged(reply, target, is_heard.await == Some(true))
+        // A virtual machine that was off may be back by now: its device was right.
+        reach::judged(reply, target, then.is_some() && then == boot().await.flatten())
     }
 
     /// While this node is the DC, gives one node after the other its turn.
