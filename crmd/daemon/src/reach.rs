@@ -267,8 +267,7 @@ impl Reach {
         };
         let then = boot().await.flatten();
         sleep(LOSS_NOTICED).await;
-        // A virtual machine that was off may be back by now: its device was right.
-        reach::judged(reply, target, then.is_some() && then == boot().await.flatten())
+        reach::judged(reply, target, [then, boot().await.flatten()])
     }
 
     /// While this node is the DC, gives one node after the other its turn.

@@ -18,9 +18,11 @@ use rota_ids::{Moment, NodeId, NodeName, Term, Text, WallTime};
 use rota_transition::executor::{Effect as Step, Input as StepInput};
 use rota_transition::{AbortReason, ActionId, Executor};
 
+mod arrivals;
 mod brake;
 mod carried;
 mod ending;
+mod missed;
 mod news;
 mod notices;
 mod orders;
@@ -159,6 +161,8 @@ pub struct Controller {
     restraint_then: Restraint,
     zone: Zone,
     brake: Brake,
+    /// Members that are lost to this node ([`missed`]).
+    missed: BTreeSet<NodeId>,
 }
 
 impl Controller {
@@ -195,6 +199,7 @@ impl Controller {
             restraint_then: Restraint::default(),
             zone: Zone::default(),
             brake: Brake::default(),
+            missed: BTreeSet::new(),
         }
     }
 
@@ -307,7 +312,8 @@ impl Controller {
         let mut steps = Vec::new();
         executor.set_burden(self.burden(desk.state));
         let holds = self.holds(mercy, self.carried.len(), self.transition, desk);
-        executor.step_holding(input, &|action| holds.hold(action), &mut steps);
+        let targets = self.to_be_asked(&executor, desk.state);
+        executor.step_holding(input, &|one| targets.hold(one) || holds.hold(one), &mut steps);
         let held = holds.held_by_brake();
         drop(holds);
         self.brake.note(held);

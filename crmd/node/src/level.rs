@@ -8,7 +8,7 @@ use crate::state::ClusterState;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = ARRIVALS;
+pub const LEVEL: u32 = SIGHTINGS;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -62,6 +62,10 @@ pub const COMMON: u32 = 15;
 /// Since then what the target of a migration stops by itself is looked for there once more, a cleanup does not
 /// end a migration that is under way, and who leaves in the middle of one has left its resource running.
 pub const ARRIVALS: u32 = 16;
+
+/// Since then a resource may run where a monitor of the stopped role has failed, or where it is still being sent;
+/// and the arrival of one migration does not pass for that of the next one.
+pub const SIGHTINGS: u32 = 17;
 
 /// The private attribute by which a member says its level. Programs from before there were levels keep it
 /// for the others, and have none.

@@ -5,13 +5,13 @@
 //! engine plans no start, and the checker sees to it. A stop that fails is tried again: those who
 //! would fence this node for it are not there.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rota_cib::Cib;
 use rota_cib::nvset::remove_value;
 use rota_cib::zone::Zone;
-use rota_ids::{Moment, NodeName, WallTime};
+use rota_ids::{Moment, NodeName, Text, WallTime};
 use rota_transition::executor::{Effect as Step, Input as StepInput, Limits};
 use rota_transition::{ActionId, Executor, Graph, ResourceOp, Task};
 
@@ -43,6 +43,8 @@ struct Acting {
     due: Vec<Step>,
     /// What failed, and when.
     failed: Vec<(Moment, Attempt)>,
+    /// What is being sent here. It may arrive after its stop, so that none is the last one.
+    awaited: BTreeSet<Text>,
 }
 
 /// A stop or the like, begun or failed.
@@ -104,7 +106,8 @@ impl Minority {
                 acting.executor.step(StepInput::Confirmed(attempt.action), &mut acting.due);
             }
             let failed = outcome.rc != attempt.op.expected_rc && outcome.status != ExecStatus::Lost;
-            if failed && !acting.stops_what_was_demoted(&attempt) {
+            let may_arrive = acting.awaited.contains(&attempt.op.key.resource);
+            if may_arrive || failed && !acting.stops_what_was_demoted(&attempt) {
                 acting.failed.push((now.moment, attempt));
             }
         }
@@ -176,7 +179,9 @@ impl Acting {
         let mut due = Vec::new();
         executor.step(StepInput::Begin, &mut due);
         let (leaving, runs, failed) = (hands.leaving, BTreeMap::new(), Vec::new());
-        Self { leaving, executor, runs, due, failed }
+        // Who leaves does not wait for that: the others know what it may have.
+        let awaited = state.awaited_on(name).filter(|_| !leaving).cloned().collect();
+        Self { leaving, executor, runs, due, failed, awaited }
     }
 
     fn is_done(&self) -> bool {

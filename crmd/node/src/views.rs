@@ -155,6 +155,12 @@ impl Neighbours {
         others.copied().filter(|id| !self.talks(*id)).collect()
     }
 
+    /// Members of the present view that have been given up here.
+    pub fn lost(&self, state: &ClusterState) -> BTreeSet<NodeId> {
+        let is_lost = |id: &NodeId| self.standing.get(id) == Some(&Standing::Lost);
+        state.view.members.keys().copied().filter(is_lost).collect()
+    }
+
     /// Which life of the peer is heard now.
     pub fn life_of(&self, peer: NodeId) -> Option<Incarnation> {
         match self.standing.get(&peer) {

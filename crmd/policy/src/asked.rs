@@ -31,7 +31,8 @@ pub struct Options {
     /// one: it has copied nothing. (In Pacemaker it is promoted as soon as it is started.)
     pub serves_on: bool,
     /// Whether a failure for which a node is to be fenced, or that of a migration, outlasts `failure-timeout` until
-    /// that has been seen to. (In Pacemaker it is forgotten on time.) Nor is what was sent away taken for well.
+    /// that has been seen to. (In Pacemaker it is forgotten on time.) Nor is what was sent away taken for well,
+    /// nor the failure of what was deleted forgotten before its stop.
     pub awaits_recovery: bool,
     /// Primaries that the plan before this one was about to bring up again where they had failed, with their nodes:
     /// agents are told that it is a recovery, though the first half of it is done.

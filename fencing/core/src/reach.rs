@@ -7,7 +7,7 @@ mod words;
 
 use std::collections::BTreeMap;
 
-use rota_ids::{NodeName, Text, WallTime};
+use rota_ids::{BootId, NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 pub use agenda::{Turn, next_turn};
@@ -51,9 +51,11 @@ impl Look {
     }
 }
 
-/// What a device says of a node that is heard at that moment: if it shows that one off, it switches
-/// another host, and its "off" would pass for a proof.
-pub fn judged(reply: Reply, target: &NodeName, is_heard: bool) -> Reply {
+/// What a device says of a node, which was `heard` in these boots: at that moment, and when its loss would have been
+/// noticed. If it shows one off that has gone on, it switches another host, and its "off" would pass for a proof.
+pub fn judged(reply: Reply, target: &NodeName, heard: [Option<BootId>; 2]) -> Reply {
+    // A virtual machine that was off may be back by then: its device was right.
+    let is_heard = matches!(heard, [Some(then), Some(later)] if then == later);
     match reply {
         Reply::Off if is_heard => Reply::Refused {
             why: format!(

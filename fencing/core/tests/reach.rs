@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use common::{device, node, unreachable};
 use rota_fencing::reach::{Look, Reach, Turn, World, judged, learn, next_turn};
 use rota_fencing::{Device, DeviceId, Executor, Reply, Topology};
-use rota_ids::WallTime;
+use rota_ids::{BootId, WallTime};
 
 const HOUR: i64 = 3600;
 
@@ -110,10 +110,13 @@ fn two_supplies_of_one_level_may_be_switched_by_two_nodes_and_both_must_be() {
 
 #[test]
 fn a_device_that_shows_a_living_node_off_switches_another_host() {
-    let said = judged(Reply::Off, &"n2".into(), true);
+    let (one, next) = (Some(BootId(1)), Some(BootId(2)));
+    let said = judged(Reply::Off, &"n2".into(), [one, one]);
     assert!(matches!(said, Reply::Refused { .. }), "{said}");
-    assert_eq!(judged(Reply::Off, &"n2".into(), false), Reply::Off);
-    assert_eq!(judged(Reply::On, &"n2".into(), true), Reply::On);
+    assert_eq!(judged(Reply::On, &"n2".into(), [one, one]), Reply::On);
+    for heard in [[None, None], [one, None], [None, next], [one, next]] {
+        assert_eq!(judged(Reply::Off, &"n2".into(), heard), Reply::Off, "{heard:?}");
+    }
 }
 
 #[test]

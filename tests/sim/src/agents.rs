@@ -75,6 +75,8 @@ pub enum RunState {
 pub struct Services {
     /// Resources that are active. This is the truth that the checkers look at.
     pub active: BTreeSet<Text>,
+    /// What has migrated here, and no agent was asked about since.
+    pub unannounced: BTreeSet<Text>,
     /// Those of them that are promoted.
     pub promoted: BTreeSet<Text>,
     /// Runs whose end the daemon has not yet called reported.

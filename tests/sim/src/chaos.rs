@@ -10,6 +10,7 @@ mod hosts;
 mod ills;
 mod members;
 mod mend;
+mod migrations;
 mod nets;
 
 /// How often each kind of fault happens, as weights.
@@ -53,6 +54,8 @@ pub struct Profile {
     pub lies: u64,
     /// What hits the DC while a promotion or a fencing is under way.
     pub dc: u64,
+    /// Migrations, and what hits them while they are under way.
+    pub moves: u64,
     /// Whether logs are large, so that daemons need long to open them.
     pub logs: u64,
     /// Whether administrators take back what they have asked to be fenced.
@@ -81,6 +84,7 @@ impl Profile {
         memory: 0,
         lies: 0,
         dc: 0,
+        moves: 0,
         logs: 0,
         regrets: false,
     };
@@ -120,6 +124,11 @@ impl Profile {
         let plain = Self::of_seed(seed);
         Self { agents, edits, disk, post, members, memory, lies, dc, logs, ..plain }
     }
+
+    /// The same where every other deed is a migration, with time for it to get somewhere.
+    pub fn moving(self) -> Self {
+        Self { moves: 20, pace_ms: self.pace_ms.clamp(3_000, 6_000), ..self }
+    }
 }
 
 /// The end of something that chance did.
@@ -141,6 +150,8 @@ pub enum Undo {
     Packages,
     /// What lay in wait for the DC strikes.
     Ambush,
+    /// What was aimed at a migration from the one to the other strikes.
+    Migration(usize, usize),
     /// Whoever is no node any more joins again.
     Member(usize),
     /// The disk has room, and is quick.
@@ -174,7 +185,7 @@ impl World {
         let p = self.profile.clone();
         let weights = [
             p.power, p.crash, p.pause, p.cut, p.weather, p.cards, p.agents, p.admin, p.store,
-            p.change, p.walls, p.edits, p.disk, p.post, p.members, p.memory, p.lies, p.dc,
+            p.change, p.walls, p.edits, p.disk, p.post, p.members, p.memory, p.lies, p.dc, p.moves,
         ];
         let mut dice = self.rng.below(weights.iter().sum());
         let mut kind = 0;
@@ -204,6 +215,7 @@ impl World {
             15 => self.strike_memory(host),
             16 => self.strike_truth(host),
             17 => self.lie_in_wait(),
+            18 => self.strike_migrant(),
             _ => self.client_step(Step::Change),
         }
     }

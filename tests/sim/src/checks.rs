@@ -179,7 +179,11 @@ impl World {
             let says = |set: &NvSet| set.get("maintenance").is_some_and(|word| word == "true");
             is_in_maintenance(cib) || own.flat_map(|node| &node.attributes).any(says)
         });
-        if let Some(resource) = host.run.services.active.iter().next().filter(|_| !in_maintenance) {
+        // Alone it cannot know when a migration has ended. That nobody starts it elsewhere is checked all the same.
+        let is_alone = host.daemon.as_ref().is_some_and(|daemon| !daemon.node.is_quorate());
+        let is_known = |one: &&Text| !(is_alone && host.run.services.unannounced.contains(*one));
+        let left = host.run.services.active.iter().find(is_known);
+        if let Some(resource) = left.filter(|_| !in_maintenance) {
             let what = format!("{} says goodbye and leaves {resource} behind", host.name);
             return self.violated(what);
         }
@@ -312,7 +316,14 @@ impl World {
             // What cannot be stopped runs on until somebody shoots the host.
             let cannot = &self.expect.failed_to_stop;
             let can_stop = |resource: &&Text| !cannot.contains(&(place, (*resource).clone()));
-            let mut active = services.active.iter().filter(can_stop);
+            // Nor can it stop what has migrated to it without a word.
+            let is_told = |resource: &Text| {
+                let mut open =
+                    host.daemon.iter().flat_map(|daemon| &daemon.node.state().migrations);
+                open.any(|open| open.resource == *resource && open.target == host.name)
+            };
+            let is_known = |one: &&Text| !services.unannounced.contains(*one) || is_told(one);
+            let mut active = services.active.iter().filter(can_stop).filter(is_known);
             let found = match self.setup.no_quorum {
                 Some("freeze") => None,
                 // Whoever is not promoted may stay.

@@ -2,12 +2,15 @@
 
 mod common;
 
-use rota_cib::change::{Change, Configure, Edit};
+use rota_cib::change::{Change, Configure, Edit, List};
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
+use rota_sim::chaos::Profile;
 use rota_sim::client::Step;
 use rota_sim::clock::{MS, SECOND, Time};
 use rota_sim::pieces::{Kind, Piece};
+use rota_sim::run::{Plan, run};
+use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 
 use common::{cluster, cut_off, fine, place, tail, until};
@@ -136,4 +139,75 @@ fn a_target_is_asked_though_a_constraint_says_never() {
     world.run_for(60 * SECOND);
     fine(&world);
     place(&world, "vm");
+}
+
+/// The record of the first arrival passed for that of the second one.
+#[test]
+fn a_migration_is_not_over_because_an_earlier_one_went_the_same_way() {
+    let there_and_back = |world: &mut World| {
+        let home = place(world, "vm");
+        world.administer(Deed::Ban(0, home, 5));
+        world.run_for(10 * SECOND);
+        world.administer(Deed::Ban(0, place(world, "vm"), 5));
+        world.run_for(10 * SECOND);
+        assert_eq!(place(world, "vm"), home);
+    };
+    let (mut world, _, target) = migrating(Trick::Slow, there_and_back);
+    world.run_for(200 * MS);
+    world.crash(world.leaders()[0].0, 200 * MS);
+    world.run_for(SECOND);
+    world.administer(Deed::Ban(0, target, 20));
+    world.run_for(5 * SECOND);
+    world.administer(Deed::Edit(0));
+    world.run_for(60 * SECOND);
+    fine(&world);
+    place(&world, "vm");
+}
+
+#[test]
+fn a_minority_stops_what_arrives_after_it_has_stopped_everything() {
+    let (mut world, ..) = migrating(Trick::Slow, |world| world.net.migrates_apart = true);
+    world.run_for(200 * MS);
+    (0..3).for_each(|host| cut_off(&mut world, host, true));
+    world.run_for(30 * SECOND);
+    assert_eq!(world.active("vm"), [], "{}", tail(&world));
+}
+
+#[test]
+fn what_is_deleted_on_its_way_is_stopped_wherever_it_gets() {
+    let ways = [Trick::Slow, Trick::Lie].map(|trick| [(trick, false), (trick, true)]);
+    for (trick, dc_dies) in ways.concat() {
+        let (mut world, ..) = migrating(trick, |_| {});
+        let gone = [(List::Constraints, "ban-vm"), (List::Resources, "vm")];
+        let edits = gone.map(|(list, id)| Edit::Remove { list, id: id.into() }).into();
+        world.change(Change::Configure(Configure { edits, ..Configure::default() }));
+        world.run_for(100 * MS);
+        if dc_dies {
+            world.crash(world.leaders()[0].0, 200 * MS);
+        }
+        world.run_for(15 * SECOND);
+        assert_eq!(world.active("vm"), [], "{trick:?} {dc_dies}\n{}", tail(&world));
+    }
+}
+
+#[test]
+fn a_handful_of_worlds_survives_faults_that_are_aimed_at_migrations() {
+    for seed in [10_012, 10_057, 116_006, 116_014, 116_040] {
+        let setup = Setup { hosts: 3, ..Setup::rough(seed).with_habits(seed) }.with_a_migrant();
+        let (setup, profile) = (Some(setup), Some(Profile::rough(seed).moving()));
+        let (until, migrates_apart) = (Some(300 * SECOND), seed > 100_000);
+        fine(&run(&Plan { setup, profile, until, migrates_apart, ..Plan::of(seed, 10) }).world);
+    }
+}
+
+/// Its failure was forgotten first, and with it that anything had begun.
+#[test]
+fn what_is_deleted_while_its_start_fails_is_stopped() {
+    let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
+    (0..3).for_each(|host| world.trick(host, "extra", "start", Trick::Hang));
+    world.administer(Deed::Add);
+    until(&mut world, SECOND, "it does not begin", |world| is_told(world, 0, "begins extra_start"));
+    world.administer(Deed::Delete);
+    world.run_for(30 * SECOND);
+    assert!(is_told(&world, 0, "ends extra_stop"), "{}", tail(&world));
 }

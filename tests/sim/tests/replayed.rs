@@ -213,3 +213,19 @@ fn who_has_told_a_slow_card_stays_for_what_comes_of_it() {
 fn who_is_back_in_a_moment_hears_what_was_done() {
     replay(100_004_686, 3, 60, Setup::tangled);
 }
+
+fn with_a_witness(setup: Setup, _: u64) -> Setup {
+    Setup { witness: true, ..setup }
+}
+
+/// The link to the witness flapped, so that no view came, and raft had its majority all the same.
+#[test]
+fn a_dc_that_cannot_make_a_view_starts_nothing_behind_what_it_has_lost() {
+    replay(102_002_336, 3, 150, with_a_witness);
+}
+
+/// It was shot for that, the DC's daemon died, and the next DC held it for one that runs nothing: it stayed off.
+#[test]
+fn a_witness_on_which_a_monitor_has_failed_is_fenced_by_the_next_dc_as_well() {
+    replay(102_003_770, 3, 450, with_a_witness);
+}

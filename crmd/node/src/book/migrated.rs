@@ -5,6 +5,7 @@ use rota_cib::status::ResourceHistory;
 use rota_ids::{NodeName, Text};
 
 use super::what_if::{found, last_once};
+use crate::state::Migration;
 
 /// Resources that a node has sent away without a word of their arrival, and those that were sent to it and whose
 /// migration `is_open`; each as if it had been found there.
@@ -37,4 +38,16 @@ pub fn half_migrated(
 pub fn as_found(cib: &Cib, resource: &Text) -> Option<ResourceHistory> {
     let mut histories = cib.status.nodes.iter().flat_map(|state| &state.history);
     histories.find(|one| one.id == *resource).map(|known| found(&cib.config, known.clone()))
+}
+
+/// Takes the record of an earlier arrival out of the target's history. Nothing in it says which migration it was of.
+/// (The second one on the same way was held for complete and over, and the resource was started once more.)
+pub fn forget_arrival(cib: &mut Cib, next: &Migration) {
+    let there = cib.status.nodes.iter_mut().filter(|state| state.uname == next.target.0);
+    for known in there.flat_map(|state| &mut state.history).filter(|one| one.id == next.resource) {
+        let last = last_once(&known.operations).map(|last| last.call_id);
+        known.operations.retain(|op| {
+            op.operation != "migrate_from" || op.has_failed() || Some(op.call_id) == last
+        });
+    }
 }

@@ -195,6 +195,15 @@ pub fn seems_active(operations: &[OperationRecord]) -> bool {
     }
 }
 
+/// Whether a recurring look has failed since anything else was done, and not by finding nothing: one of the stopped
+/// role has found what somebody began by hand. (The host left with it, and it was started on another one.)
+pub fn was_sighted(operations: &[OperationRecord]) -> bool {
+    const NOT_RUNNING: i32 = 7;
+    let since = last_once(operations).map(|last| last.call_id);
+    let mut looks = operations.iter().filter(|op| op.interval_ms > 0 && Some(op.call_id) > since);
+    looks.any(|look| look.has_failed() && look.rc != NOT_RUNNING)
+}
+
 /// Writes a resource down as found running on a node, whatever its history there says. A node of
 /// which the Cib knows nothing is written down, too.
 pub fn write_found(cib: &mut Cib, node: &NodeName, what: ResourceHistory) {

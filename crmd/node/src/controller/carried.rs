@@ -17,6 +17,7 @@ use crate::planner::{Expected, ExpectedEnd};
 use crate::state::ClusterState;
 
 use super::brake::{Mercy, is_shot};
+use super::missed::Missed;
 use super::relations::Doing;
 use super::{Controller, Desk, Given, Place};
 
@@ -62,6 +63,7 @@ pub(super) struct Holds<'a> {
     state: &'a ClusterState,
     now: rota_ids::Moment,
     under_way: Vec<Doing>,
+    missed: Missed<'a>,
     mercy: RefCell<Mercy>,
     held_by_brake: RefCell<BTreeSet<Text>>,
 }
@@ -79,10 +81,11 @@ impl Holds<'_> {
                 }
                 let is_slowed = op.operation == "start"
                     && controller.brake.must_wait(&op.key.resource, &doing.node, self.now);
-                if is_slowed {
+                let is_held = is_slowed || self.missed.waits_for(action).is_some();
+                if is_held {
                     self.held_by_brake.borrow_mut().insert(op.key.resource.clone());
                 }
-                is_slowed
+                is_held
             }
             Task::ClearFailures { resource, .. }
             | Task::DeleteHistory { resource, .. }
@@ -140,6 +143,7 @@ impl Controller {
             state: desk.state,
             now: desk.now.moment,
             under_way,
+            missed: self.missed(desk.state),
             mercy: RefCell::new(mercy),
             held_by_brake: RefCell::default(),
         }

@@ -113,6 +113,15 @@ impl Relations {
                 && goes_away(&under_way.operation))
     }
 
+    /// What comes up only after this resource has.
+    pub(super) fn behind(&self, resource: &str) -> impl Iterator<Item = &Text> {
+        let rules = self.firsts.get(resource).into_iter().flatten();
+        let rules = rules.filter_map(|&number| self.rules.get(number));
+        rules
+            .filter(|rule| comes_up(&rule.first_action) && comes_up(&rule.then_action))
+            .flat_map(|rule| &rule.then)
+    }
+
     fn is_held_by_family(&self, wanted: &Doing, under_way: &Doing) -> bool {
         let (Some(own), Some(other)) =
             (self.families.get(&wanted.resource), self.families.get(&under_way.resource))
@@ -249,7 +258,7 @@ fn is(operation: &str, action: &str) -> bool {
             && matches!(action, "start" | "stop"))
 }
 
-fn comes_up(operation: &str) -> bool {
+pub(super) fn comes_up(operation: &str) -> bool {
     matches!(operation, "start" | "promote" | "migrate_to" | "migrate_from")
 }
 

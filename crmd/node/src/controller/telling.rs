@@ -30,8 +30,9 @@ impl Controller {
             others.push(because(format!("fencing of {target}"), self.reasons.of(action)));
         }
         let rest = self.carried.iter().map(|rest| &rest.executor);
+        let missed = self.missed(state);
         for action in self.executor.iter().chain(rest).flat_map(Executor::waiting) {
-            others.extend(self.waiting(action));
+            others.extend(self.waiting(action, missed.waits_for(action)));
         }
         let orders = self.given.values().map(|given| going(given, state)).collect();
         Doings { orders, others, fencing: Vec::new() }
@@ -60,10 +61,13 @@ impl Controller {
         desk.todo.push(Effect::Log(Logged::Planned { dc: dc.clone(), plan: Box::new(plan) }));
     }
 
-    fn waiting(&self, action: &Action) -> Option<Text> {
+    fn waiting(&self, action: &Action, missed: Option<&NodeName>) -> Option<Text> {
         let key = book::action_key(action)?;
         let why = self.reasons.of(action);
-        let what = match self.brake.why_held(action) {
+        let missed = missed.map(|node| {
+            format!("what it is ordered behind ran on {node}, which is not heard: waits")
+        });
+        let what = match missed.or_else(|| self.brake.why_held(action)) {
             Some(brake) => format!("{key} ({brake})"),
             None => format!("{key} (waits for the others)"),
         };

@@ -207,6 +207,7 @@ impl<S: LogStore> Node<S> {
             // Who has yet to learn the log helps nobody to a majority.
             let learns = |one: &rota_replica::Follower| one.has.0 == 0 || one.takes_snapshot;
             let learners = self.replica.followers().into_iter().filter(learns).map(|one| one.node);
+            controller.misses(self.neighbours.lost(&self.state));
             controller.count_without(silent, learners.collect());
             let is_stuck = |phase: &Phase| matches!(phase, Phase::Exhausted { .. });
             let stuck = self.fencer.jobs().filter(|job| is_stuck(&job.phase));

@@ -81,6 +81,7 @@ impl ClusterState {
         let (before, devices) = (self.cib.config.nodes.clone(), self.listing_devices());
         let changed = self.change(change, at)?;
         self.forget_hosts(devices);
+        self.find_deleted_arrivals(at)?;
         let strangers = strangers::leave_out(Arc::make_mut(&mut self.cib), &before, &self.roster);
         news.extend((!strangers.is_empty()).then_some(News::LeftOut(strangers)));
         Ok(changed)

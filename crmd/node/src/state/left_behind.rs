@@ -7,7 +7,7 @@ use rota_cib::status::ResourceHistory;
 use rota_ids::{NodeId, NodeName, Text, WallTime, leaf};
 
 use crate::book;
-use crate::level::RELOADS;
+use crate::level::{RELOADS, SIGHTINGS};
 
 use super::ClusterState;
 
@@ -26,13 +26,15 @@ impl ClusterState {
     }
 
     /// Services that are active on a node, or may be, by its history.
-    pub(super) fn may_run_on(&self, node: &NodeName) -> impl Iterator<Item = &ResourceHistory> {
+    pub(crate) fn may_run_on(&self, node: &NodeName) -> impl Iterator<Item = &ResourceHistory> {
         let states = self.cib.status.nodes.iter().filter(|state| state.uname == node.0);
         let knows_better = self.level() >= RELOADS;
+        let heeds_sightings = self.level() >= SIGHTINGS;
         states.flat_map(|state| &state.history).filter(move |one| {
+            let is_left_active = book::seems_active(&one.operations)
+                && !(knows_better && book::had_nothing_to_look_with(&one.operations));
             one.class.as_deref() != Some("stonith")
-                && book::seems_active(&one.operations)
-                && !(knows_better && book::had_nothing_to_look_with(&one.operations))
+                && (is_left_active || heeds_sightings && book::was_sighted(&one.operations))
         })
     }
 
@@ -45,13 +47,20 @@ impl ClusterState {
             .flatten()
             .filter(|one| self.cib.config.resource_holding(leaf(&one.id)).is_none())
             .collect();
-        for history in deleted {
-            for record in &history.operations {
-                let resource = history.clone();
-                let record = record.clone();
-                let recorded = Recorded { node: book::uuid(node), resource, record };
-                self.change(&Change::RecordOperation(Box::new(recorded)), at)?;
-            }
+        deleted.iter().try_for_each(|history| self.write_history(node, history, at))
+    }
+
+    /// Puts all of a history on a node's record.
+    pub(super) fn write_history(
+        &mut self,
+        node: NodeId,
+        history: &ResourceHistory,
+        at: WallTime,
+    ) -> Result<(), Text> {
+        for record in &history.operations {
+            let (resource, record) = (history.clone(), record.clone());
+            let recorded = Recorded { node: book::uuid(node), resource, record };
+            self.change(&Change::RecordOperation(Box::new(recorded)), at)?;
         }
         Ok(())
     }

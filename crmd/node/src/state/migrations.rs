@@ -1,14 +1,15 @@
 //! Migrations under way: what is known of them when the source's history is lost.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use rota_cib::status::ResourceHistory;
-use rota_ids::{NodeName, Text, WallTime};
+use rota_ids::{NodeName, Text, WallTime, leaf};
 use serde::{Deserialize, Serialize};
 
 use crate::book;
 use crate::entry::OperationResult;
-use crate::level::ARRIVALS;
+use crate::level::{ARRIVALS, SIGHTINGS};
 use crate::order::OrderId;
 
 use super::{ClusterState, News};
@@ -30,7 +31,15 @@ impl ClusterState {
         if self.level() >= ARRIVALS {
             self.being_sent.insert((migration.resource.clone(), migration.source.clone()));
         }
+        if self.level() >= SIGHTINGS {
+            book::forget_arrival(Arc::make_mut(&mut self.cib), &migration);
+        }
         self.migrations.insert(migration);
+    }
+
+    /// What may arrive on a node at any moment.
+    pub(crate) fn awaited_on(&self, node: &NodeName) -> impl Iterator<Item = &Text> {
+        self.migrations.iter().filter(move |open| open.target == *node).map(|open| &open.resource)
     }
 
     /// The life of a node is over: it sends nothing any more, and holds nothing that it was sent.
@@ -45,12 +54,13 @@ impl ClusterState {
         if self.level() < ARRIVALS {
             return Vec::new();
         }
-        let is_open = |resource: &Text| {
-            self.migrations.iter().any(|open| open.resource == *resource && open.target == *node)
-        };
+        let is_open = |resource: &Text| self.awaited_on(node).any(|open| open == resource);
         let mut found = book::half_migrated(&self.cib, node, is_open);
         let unasked = self.may_have_arrived.iter().filter(|(_, target)| target == node);
-        found.extend(unasked.filter_map(|(resource, _)| book::as_found(&self.cib, resource)));
+        // Of one that is under way no history says anything yet.
+        let awaited = self.awaited_on(node).filter(|_| self.level() >= SIGHTINGS);
+        let unknown = unasked.map(|(resource, _)| resource).chain(awaited);
+        found.extend(unknown.filter_map(|resource| book::as_found(&self.cib, resource)));
         found
     }
 
@@ -135,8 +145,28 @@ impl ClusterState {
         news: &mut Vec<News>,
     ) -> Result<(), Text> {
         let Some(id) = self.node_named(node).map(|member| member.id) else { return Ok(()) };
+        // What is deleted cannot be looked for, and what is off has nothing.
+        let is_there = self.is_deleted(resource) && self.view.members.contains_key(&id);
+        let known = book::as_found(&self.cib, resource).filter(|_| is_there);
         self.change(&book::forget_history(id, resource), at)?;
         news.push(News::Doubt);
+        known.map_or(Ok(()), |known| self.write_history(id, &known, at))
+    }
+
+    /// Nobody looks for what is not configured: it counts as found where it may have arrived, and is stopped there.
+    pub(super) fn find_deleted_arrivals(&mut self, at: WallTime) -> Result<(), Text> {
+        for (resource, target) in self.may_have_arrived.clone() {
+            let is_unknown =
+                self.is_deleted(&resource) && !book::has_history(&self.cib, &target, &resource);
+            let id = self.node_named(&target).map(|member| member.id).filter(|_| is_unknown);
+            if let Some((id, known)) = id.zip(book::as_found(&self.cib, &resource)) {
+                self.write_history(id, &known, at)?;
+            }
+        }
         Ok(())
+    }
+
+    fn is_deleted(&self, resource: &Text) -> bool {
+        self.level() >= SIGHTINGS && self.cib.config.resource_holding(leaf(resource)).is_none()
     }
 }

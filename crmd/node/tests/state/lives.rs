@@ -233,3 +233,28 @@ fn the_end_of_one_boot_does_not_answer_a_wish_for_the_next() {
         assert!(log.state.fence_asked.is_empty());
     }
 }
+
+/// Somebody began it by hand in maintenance, the monitor of the stopped role found it, and the host left.
+#[test]
+fn who_leaves_has_left_running_what_a_monitor_has_sighted() {
+    let leaves_something = |rc| {
+        let mut log = Log::new();
+        log.all_understand(rota_node::level::SIGHTINGS);
+        log.looked_for("n3", "vip");
+        let record = rota_cib::status::OperationRecord {
+            id: "vip_monitor_7000".into(),
+            operation: "monitor".into(),
+            transition_key: Some("1:1:7:dc".into()),
+            interval_ms: 7_000,
+            call_id: 2,
+            rc,
+            ..Default::default()
+        };
+        let resource = rota_cib::status::ResourceHistory { id: "vip".into(), ..Default::default() };
+        let looked = Box::new(rota_cib::change::Recorded { node: "3".into(), resource, record });
+        log.propose(Entry::Change(rota_cib::change::Change::RecordOperation(looked)));
+        log.view(&[(1, life(1, 1)), (2, life(2, 1))], &[(3, life(3, 1))]);
+        log.state.life_left_behind(NodeId(3)).is_some()
+    };
+    assert_eq!([0, 1, 7].map(leaves_something), [true, true, false]);
+}

@@ -67,6 +67,9 @@ struct Args {
     /// More ties: clones after and beside others, and services that must be apart.
     #[arg(long, requires = "rough")]
     tangled: bool,
+    /// A service migrates again and again, and faults are aimed at that.
+    #[arg(long, requires = "rough")]
+    moving: bool,
     /// Services migrate on a network of their own, which no cut reaches.
     #[arg(long)]
     migrates_apart: bool,
@@ -97,6 +100,9 @@ fn plan(args: &Args, seed: u64) -> Plan {
     }
     if args.short_logs {
         setup = setup.with_short_logs(seed);
+    }
+    if args.moving {
+        (setup, profile) = (setup.with_a_migrant(), profile.moving());
     }
     if args.walls {
         setup.forgets_failures = true;

@@ -33,6 +33,7 @@ impl World {
                 }
             }
             Undo::Ambush => self.strike_dc(),
+            Undo::Migration(source, target) => self.strike_migration(source, target),
             Undo::Member(host) => self.see_to_membership(host),
             Undo::Disk(host) => {
                 self.hosts[host].disk.log.fill(false);

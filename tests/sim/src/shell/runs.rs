@@ -23,6 +23,8 @@ impl World {
             return self.later(50 * MS, What::AgentSaid(place, serial, run, outcome));
         }
         self.expect_queued(place, &op);
+        self.aim_at_migration(place, &op);
+        self.hosts[place].run.services.unannounced.remove(&op.resource);
         let now = self.now;
         let begun = self.hosts[place].run.services.ask(&mut self.rng, now, run, op.clone());
         self.agent_begun(place, begun);
@@ -88,6 +90,7 @@ impl World {
             arrives.levels.remove(&resource);
             arrives.editions.extend(edition.map(|edition| (resource.clone(), edition)));
             arrives.levels.extend(level.map(|level| (resource.clone(), level)));
+            arrives.unannounced.insert(resource.clone());
             arrives.active.insert(resource);
             self.check_instances(target);
         }
