@@ -38,9 +38,14 @@ const FRAME_BYTES: u32 = 256 << 10;
 const SHADOW: &str = "CIB_shadow is set, and this would act on the cluster itself. Unset it, or work \
                       on the shadow copy: rota -f \"$(crm_shadow --file)\"";
 
-/// Where the daemon listens: `ROTA_SOCKET`, or the usual place.
+/// Where the daemon listens: `ROTA_SOCKET`, where the settings in `ROTA_CONFIG` have it, or the usual place.
 pub fn socket_path() -> PathBuf {
-    std::env::var_os("ROTA_SOCKET").map_or_else(|| "/run/rota/rota.sock".into(), PathBuf::from)
+    let of_settings = || {
+        std::env::var_os(crate::live::VARIABLE)?;
+        Some(crate::live::directory(None).settings().ok()?.run_dir.join("rota.sock"))
+    };
+    let named = std::env::var_os("ROTA_SOCKET").map(PathBuf::from);
+    named.or_else(of_settings).unwrap_or_else(|| "/run/rota/rota.sock".into())
 }
 
 /// Whether a CIB is to hold what agents did.

@@ -14,7 +14,8 @@ use crate::error::Error;
 /// Where a host keeps what it knows of its cluster, unless `--config` or this variable names another
 /// place.
 const DIRECTORY: &str = "/etc/rota";
-const VARIABLE: &str = "ROTA_CONFIG";
+/// See [`DIRECTORY`].
+pub const VARIABLE: &str = "ROTA_CONFIG";
 
 /// The directory that a command is about: `--config DIR`, if it was given.
 pub fn directory(config: Option<&str>) -> Directory {

@@ -107,6 +107,14 @@ pub fn stop_first(
 ) -> Result<bool, Error> {
     let Some(stopped) = &outcome.stopped_first else { return Ok(false) };
     let report = client.status()?;
+    if let Some((id, left)) =
+        outcome.deleted.iter().find_map(|id| Some((id, report.restraint.left_running(id)?)))
+    {
+        return Err(Error::Refused(format!(
+            "{id} cannot be stopped: {left}; nothing has changed. Start that node first; --force deletes it as it \
+             is, and it is stopped when the node is back"
+        )));
+    }
     if is_gone(&report, &outcome.deleted) {
         return Ok(false);
     }
@@ -143,14 +151,16 @@ pub fn stop_first(
     let why = ended.err().map_or_else(|| "it still runs".to_owned(), |error| error.to_string());
     Err(Error::Unsettled(format!(
         "{why}. So it is disabled and tied to nothing else, and still configured: mend that and delete it again, or \
-         with --force as it is; 'rota history' has what it was"
+         with --force as it is (--dry-run shows whether that has a node fenced); 'rota history' has what it was"
     )))
 }
 
 /// Whether nothing runs of what was or will be deleted.
 fn is_gone(report: &StatusReport, deleted: &[Text]) -> bool {
     let mut active = report.resources.iter().filter(|one| !one.nodes.is_empty());
-    !active.any(|one| is_among(&one.id, deleted))
+    // After a refresh nothing seems to run until the nodes have answered.
+    let mut looks = report.pending.iter().filter_map(|going| going.split_once("_monitor_0 on "));
+    !active.any(|one| is_among(&one.id, deleted)) && !looks.any(|(id, _)| is_among(id, deleted))
 }
 
 fn is_among(instance: &str, ids: &[Text]) -> bool {

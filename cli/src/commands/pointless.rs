@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use rota_cib::constraint::{Constraint, Role};
+use rota_cib::constraint::{Constraint, Location, Role};
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::{Operation, Resource};
 use rota_cib::rule::{Condition, DateTest, Rule};
@@ -81,6 +81,7 @@ pub(super) fn all(config: &Config) -> Vec<String> {
     for constraint in &config.constraints {
         if let Constraint::Location(location) = constraint {
             location.rules.iter().for_each(|rule| dates(rule, &mut found));
+            found.extend(discovery(location));
         }
     }
     config.all_sets(|_, _, set| set.rule.iter().for_each(|rule| dates(rule, &mut found)));
@@ -103,6 +104,16 @@ fn on_fail(resource: &str, op: &Operation) -> Option<String> {
         _ => return None,
     };
     Some(format!("'on-fail={word}' has no effect on the {} of {resource}: {why}", op.name))
+}
+
+fn discovery(location: &Location) -> Option<String> {
+    location.forbids_looks_in_vain().then(|| {
+        format!(
+            "'resource-discovery=never' has no effect in {}: where a resource may run it is looked for; it counts \
+             with the score -INFINITY",
+            location.id
+        )
+    })
 }
 
 fn clone_options(top: &Resource, id: &str, meta: &[NvSet]) -> Vec<String> {

@@ -101,6 +101,9 @@ fn quorum(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
     let policy = policy.to_owned();
     let (voters, majority) = (votes::voters(count), votes::majority(count));
     work.line(format!("Nodes: {count}; {voters} vote, and {majority} of them decide"));
+    if voters == 2 {
+        work.line("One goes on alone when the other one has left, or is proven off");
+    }
     work.line(format!("Without them: no-quorum-policy={policy}"));
     Ok(())
 }

@@ -3,7 +3,8 @@
 use rota_cib::Text;
 use rota_eyes::history::Record;
 use rota_eyes::history::availability::{Account, Outage};
-use rota_node::report::StatusReport;
+use rota_ids::NodeName;
+use rota_node::report::{NodeCondition, StatusReport};
 use serde_json::json;
 
 use super::{is_json, read, since};
@@ -72,9 +73,12 @@ fn account(
     time: (i64, i64),
     report: &StatusReport,
 ) -> Option<Account> {
+    let is_there = |name: &NodeName| {
+        report.nodes.iter().all(|node| node.name != *name || node.state != NodeCondition::Unclean)
+    };
     let serves = |id: &str| {
         let all = report.resources.iter().filter(|one| rota_ids::leaf(&one.id) == id);
-        all.into_iter().any(|one| !one.nodes.is_empty() && !one.failed)
+        all.into_iter().any(|one| one.nodes.iter().any(is_there) && !one.failed)
     };
     let accounts = members.iter().map(|id| Account::of(id, records.iter(), time, serves(id)));
     accounts.reduce(Account::together).map(Account::since_first_wanted)

@@ -34,15 +34,28 @@ impl<'w> Filter<'w> {
 
     fn takes(&self, record: &Record) -> bool {
         let text = || record.what.to_string();
-        let is_change =
-            matches!(record.what, What::Configured(_) | What::Timing { .. } | What::Agreed { .. });
+        let is_change = matches!(
+            record.what,
+            What::Configured(_) | What::Timing { .. } | What::Agreed { .. } | What::Altered { .. }
+        );
         self.since_ms.is_none_or(|since| record.at_ms >= since)
             && (!self.only_changes || is_change)
             && (self.words.is_empty() || {
                 let text = text();
-                self.words.iter().all(|word| text.contains(word))
+                self.words.iter().all(|word| names(&text, word))
             })
     }
+}
+
+/// Whether a text has this word, and not just a longer one: who asks for `n1` does not mean `n10`.
+fn names(text: &str, word: &str) -> bool {
+    let goes_on = |inner: Option<char>, outer: Option<char>| {
+        [inner, outer].iter().all(|letter| letter.is_some_and(char::is_alphanumeric))
+    };
+    text.match_indices(word).any(|(at, _)| {
+        !goes_on(word.chars().next(), text[..at].chars().next_back())
+            && !goes_on(word.chars().next_back(), text[at + word.len()..].chars().next())
+    })
 }
 
 /// A time that people give: how long ago, or a date.
@@ -262,5 +275,12 @@ mod tests {
         let told = as_value(Place::default(), &record)["what"].to_string();
         assert!(told.contains("10.0.0.1") && told.contains("********"), "{told}");
         assert!(!told.contains("abc"), "{told}");
+    }
+
+    #[test]
+    fn a_word_is_not_found_in_a_longer_one() {
+        let found = |word| names("web_start_0 on n10 failed, and db:1 on n2", word);
+        assert_eq!(["web", "n10", "db", "db:", "n2"].map(found), [true; 5]);
+        assert_eq!(["n1", "eb", "d"].map(found), [false; 3]);
     }
 }

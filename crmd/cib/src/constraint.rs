@@ -95,6 +95,16 @@ pub struct Location {
     pub other: Vec<(Text, Text)>,
 }
 
+impl Location {
+    /// Whether it says `resource-discovery=never` without a ban. Where a resource may run, a living cluster looks
+    /// for it all the same.
+    pub fn forbids_looks_in_vain(&self) -> bool {
+        let mut scores = self.rules.iter().map(|rule| rule.score).chain([self.score]);
+        self.discovery.as_deref() == Some("never")
+            && scores.all(|score| score != Some(Score::NEG_INFINITY))
+    }
+}
+
 /// Several resources in one constraint.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, anyhow, bail};
 use nix::errno::Errno;
 use nix::fcntl::{AT_FDCWD, RenameFlags, renameat2};
 use rota_ids::Term;
@@ -44,7 +44,13 @@ pub fn run(config: &Path, word: Word) -> Result<ExitCode> {
     let directory = Directory::at(config);
     let settings = directory.settings()?;
     end_what_was_interrupted(&settings.state_dir)?;
-    let Opened::Ready(store) = open_store(&directory, &settings)? else {
+    let opened = open_store(&directory, &settings).map_err(|error| match error.downcast_ref() {
+        Some(rota_store::Error::InUse) => {
+            anyhow!("the daemon runs here, and has the log: 'rota cluster stop' first")
+        }
+        _ => error,
+    });
+    let Opened::Ready(store) = opened? else {
         bail!("there is no good copy of the log here; try another host that is left");
     };
     let found = rota_replica::salvage(&store).context("reading the log")?;
@@ -54,8 +60,16 @@ pub fn run(config: &Path, word: Word) -> Result<ExitCode> {
     if !word.force {
         refuse_if_any_runs(&gone)?;
     }
+    if state.is_witness(me) {
+        println!(
+            "{} is a witness: no service runs until another host has joined.\n",
+            settings.node
+        );
+    }
     if !word.yes {
-        println!("{}", what_would_be(&settings.node, &state, &gone));
+        // To take the others out is a change, too: whichever host was asked last looked the newest.
+        let as_it_is = ClusterState::of_log(&found.snapshot, &found.entries)?;
+        println!("{}", what_would_be(&settings.node, &as_it_is, &gone));
         return Ok(ExitCode::FAILURE);
     }
     let kept = begin_log(&directory, &settings, state.encode()?, (found.last, found.term))?;

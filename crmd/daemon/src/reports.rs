@@ -143,6 +143,7 @@ fn reasons(state: &ClusterState, restraint: Restraint, dc: Option<NodeId>, zone:
         expected: Vec::new(),
         lost: lost.cloned().collect(),
         left_behind: state.left_behind.clone(),
+        doubted: restraint.doubted,
         spared: restraint.spared,
         needed: restraint.needed,
         now: now().wall,

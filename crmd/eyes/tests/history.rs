@@ -337,3 +337,22 @@ fn when_all_were_away_services_ended_when_this_host_was_last_awake() {
         ["n1 became a member", "n2 became a member", "n3 became a member"]
     );
 }
+
+#[test]
+fn what_was_lost_with_the_quorum_is_missed_from_then_on() {
+    let mut past = Past::new();
+    let step = past.small.configure(WEB);
+    past.keep(step);
+    let step = past.small.ended(2, ("web", "start", 0), 0, 0);
+    past.keep(step);
+    let seen = Seen::Missing(past.small.missing(&[2, 3]));
+    let then = Clock { now_ms: 30_000, ..CLOCK };
+    let records = past.keeper.records(&seen, past.small.watcher.state(), then);
+    assert_eq!(records[0].what.to_string(), "n2 is not heard, and there is no quorum");
+    let step = past.small.members(&[1, 3]);
+    let lost = past.keep(step).pop().unwrap();
+    assert_eq!(
+        (lost.at_ms, lost.what.to_string()),
+        (30_000, "web serves no more (n2 was lost)".into())
+    );
+}

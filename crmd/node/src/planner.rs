@@ -82,6 +82,8 @@ pub struct PlanJob {
     pub lost: Vec<NodeName>,
     /// What nodes that are away in peace left running, for it was not managed.
     pub left_behind: BTreeMap<NodeName, Vec<ResourceHistory>>,
+    /// See [`Options::doubted`].
+    pub doubted: BTreeSet<(Text, NodeName)>,
     /// Resources that have cost a node its life, and where they cost no other.
     pub spared: BTreeSet<(Text, NodeName)>,
     /// Members without which there would be no quorum: they are not fenced for what fails there.
@@ -162,7 +164,8 @@ impl PlanJob {
 
     fn restraint(&self) -> Restraint {
         let (spared, needed) = (self.spared.clone(), self.needed.clone());
-        Restraint { spared, needed, left_behind: self.left_behind.clone() }
+        let (left_behind, doubted) = (self.left_behind.clone(), self.doubted.clone());
+        Restraint { spared, needed, left_behind, doubted }
     }
 
     /// Makes the plan. It may take long: call it where nobody waits for anything else.
@@ -170,7 +173,8 @@ impl PlanJob {
         let (mut cib, settling) = self.cib_to_plan_with();
         self.lately = std::mem::take(&mut self.lately).and_now(&cib.config);
         let mut plan = self.plan(&cib);
-        let left_alone = book::heed_what_is_left(&mut cib, &self.left_behind, &plan.graph);
+        let when = (self.now, &self.zone);
+        let left_alone = book::heed_what_is_left(&mut cib, &self.left_behind, &plan.graph, when);
         if left_alone.is_some() {
             plan = self.plan(&cib);
         }

@@ -98,7 +98,10 @@ pub struct ClusterState {
     pub migrations: BTreeSet<Migration>,
     /// Resources that may have arrived on a node, which has answered no order about them since.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    may_have_arrived: BTreeSet<(Text, NodeName)>,
+    pub(crate) may_have_arrived: BTreeSet<(Text, NodeName)>,
+    /// What these and those of open migrations are: configuration and histories may be gone before that is needed.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    migrants: BTreeMap<Text, ResourceHistory>,
     /// Resources that a node has been told to migrate, and of which it has said nothing since.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     being_sent: BTreeSet<(Text, NodeName)>,

@@ -46,6 +46,7 @@ fn job(cib: &str, expected: Vec<Expected>) -> PlanJob {
         expected,
         lost: Vec::new(),
         left_behind: Default::default(),
+        doubted: Default::default(),
         spared: Default::default(),
         needed: std::collections::BTreeSet::new(),
         now: WallTime(1_700_000_000),
@@ -110,4 +111,24 @@ fn hours_in_rules_are_those_of_the_clocks_of_the_dc() {
     // It is 22:13 in UTC.
     assert!(starts(rota_cib::zone::Zone::default()));
     assert!(!starts(rota_cib::zone::Zone::fixed(3_600)));
+}
+
+/// Somebody had begun a second one by hand on a node that left. Both ran on when it was managed again.
+#[test]
+fn who_has_left_with_a_second_one_is_fenced_though_nothing_is_to_start() {
+    let away =
+        "<node_state id='2' uname='n2' in_ccm='false' crmd='offline' join='down' expected='down'/>";
+    let device = "<primitive id='bmc' class='stonith' type='fence_x'/></resources>";
+    let cib = CIB
+        .replace("</nodes>", "<node id='2' uname='n2'/></nodes>")
+        .replace("</status>", &format!("{away}</status>"))
+        .replace("</resources>", device)
+        .replace("rc-code='7'", "rc-code='0'");
+    let fenced = |property: &str| {
+        let mut job = job(&cib.replace("stonith-enabled' value='false", property), Vec::new());
+        job.left_behind.insert("n2".into(), job.cib.status.nodes[0].history.clone());
+        job.run().fences.len()
+    };
+    assert_eq!(fenced("maintenance-mode' value='true"), 0);
+    assert_eq!(fenced("maintenance-mode' value='false"), 1);
 }

@@ -30,6 +30,8 @@ fn a_node_in_standby_for_a_failure_is_not_just_online() {
     let well = condition(&sight);
     sight.state.cib = Arc::new(rota_cib::xml::read(CIB.as_bytes()).expect("a good document"));
     assert_eq!((well, condition(&sight)), (NodeCondition::Online, NodeCondition::Standby));
+    let warnings = status(&sight, &"n1".into(), NOW).warnings;
+    assert!(warnings.iter().any(|one| one.contains("cleanup node=n1")), "{warnings:?}");
 }
 
 /// The new keys were in the memory of one daemon alone, and nobody heard that they never came.

@@ -20,6 +20,11 @@ pub enum AbortReason {
         /// Its key, such as `vip_start_0`.
         key: Text,
     },
+    /// A first look did not find a resource stopped, which need be no failure.
+    Found {
+        /// The resource.
+        resource: Text,
+    },
     /// A result arrived that no graph asked for: a recurring monitor, an action of an older DC.
     UnexpectedResult {
         /// Its key.
@@ -41,6 +46,7 @@ impl fmt::Display for AbortReason {
             Self::Configuration => f.write_str("the configuration changed"),
             Self::Membership => f.write_str("the membership changed"),
             Self::ActionFailed { key } => write!(f, "{key} failed"),
+            Self::Found { resource } => write!(f, "{resource} was not found stopped"),
             Self::UnexpectedResult { key } => write!(f, "{key} ended unasked"),
             Self::Status => f.write_str("the status changed"),
             Self::Fenced(node) => write!(f, "node {node} was fenced"),

@@ -116,25 +116,12 @@ fn a_target_is_asked_though_a_constraint_says_never() {
                 format!(r#"<rsc_location id="never-{node}" rsc="vm" node="{node}" score="0" resource-discovery="never"/>"#)
             })
             .collect();
-        let document = format!(
-            "<cib><configuration><constraints>{constraints}</constraints></configuration></cib>"
-        );
-        let more = rota_cib::xml::read(document.as_bytes()).expect("a CIB").config.constraints;
-        let before = world.cib().expect("a leader").config.clone();
-        let mut after = before.clone();
-        after.constraints.extend(more);
-        let edits: Vec<Edit> = rota_cib::change::diff(&before, &after);
-        world.change(Change::Configure(Configure { edits, ..Configure::default() }));
+        constrain(world, &constraints);
         world.run_for(5 * SECOND);
     };
     let (mut world, source, target) = migrating(Trick::Slow, never);
     world.administer(Deed::Ban(0, target, 600));
-    world.run_for(3_700 * MS);
-    // So nobody hears of the end.
-    world.hang(source, 5 * SECOND);
-    until(&mut world, SECOND, "it does not arrive", |world| {
-        is_told(world, 0, "ends vm_migrate_to")
-    });
+    arrives_unheard(&mut world, source);
     world.power_off(source);
     world.run_for(60 * SECOND);
     fine(&world);
@@ -178,9 +165,7 @@ fn what_is_deleted_on_its_way_is_stopped_wherever_it_gets() {
     let ways = [Trick::Slow, Trick::Lie].map(|trick| [(trick, false), (trick, true)]);
     for (trick, dc_dies) in ways.concat() {
         let (mut world, ..) = migrating(trick, |_| {});
-        let gone = [(List::Constraints, "ban-vm"), (List::Resources, "vm")];
-        let edits = gone.map(|(list, id)| Edit::Remove { list, id: id.into() }).into();
-        world.change(Change::Configure(Configure { edits, ..Configure::default() }));
+        delete(&mut world);
         world.run_for(100 * MS);
         if dc_dies {
             world.crash(world.leaders()[0].0, 200 * MS);
@@ -210,4 +195,55 @@ fn what_is_deleted_while_its_start_fails_is_stopped() {
     world.administer(Deed::Delete);
     world.run_for(30 * SECOND);
     assert!(is_told(&world, 0, "ends extra_stop"), "{}", tail(&world));
+}
+
+fn constrain(world: &mut World, constraints: &str) {
+    let document = format!(
+        "<cib><configuration><constraints>{constraints}</constraints></configuration></cib>"
+    );
+    let more = rota_cib::xml::read(document.as_bytes()).expect("a CIB").config.constraints;
+    let before = world.cib().expect("a leader").config.clone();
+    let mut after = before.clone();
+    after.constraints.extend(more);
+    let edits: Vec<Edit> = rota_cib::change::diff(&before, &after);
+    world.change(Change::Configure(Configure { edits, ..Configure::default() }));
+}
+
+/// It has arrived, nobody has heard of it, and its source is about to lose its power.
+fn arrives_unheard(world: &mut World, source: usize) {
+    let since = world.story.iter().rfind(|(_, line)| line.contains("begins vm_migrate_to"));
+    world.run_until(since.expect("it has begun").0 + 3_700 * MS);
+    world.hang(source, 5 * SECOND);
+    until(world, SECOND, "it does not arrive", |world| is_told(world, 0, "ends vm_migrate_to"));
+}
+
+#[test]
+fn a_target_is_asked_though_it_is_banned_on_the_way_and_never_to_be_asked() {
+    let (mut world, source, target) = migrating(Trick::Slow, |_| {});
+    let node = world.name(target);
+    let ban = format!("node='{node}' score='-INFINITY' resource-discovery='never'");
+    constrain(&mut world, &format!("<rsc_location id='never' rsc='vm' {ban}/>"));
+    arrives_unheard(&mut world, source);
+    world.power_off(source);
+    world.run_for(20 * SECOND);
+    fine(&world);
+    assert_ne!(place(&world, "vm"), target);
+}
+
+#[test]
+fn what_is_deleted_and_forgotten_on_its_way_is_stopped_as_well() {
+    let (mut world, source, _) = migrating(Trick::Slow, |_| {});
+    delete(&mut world);
+    world.run_for(SECOND);
+    world.administer(Deed::Refresh(0));
+    arrives_unheard(&mut world, source);
+    world.power_off(source);
+    world.run_for(10 * SECOND);
+    assert_eq!(world.active("vm"), [], "{}", tail(&world));
+}
+
+fn delete(world: &mut World) {
+    let gone = [(List::Constraints, "ban-vm"), (List::Resources, "vm")];
+    let edits = gone.map(|(list, id)| Edit::Remove { list, id: id.into() }).into();
+    world.change(Change::Configure(Configure { edits, ..Configure::default() }));
 }

@@ -21,6 +21,12 @@ pub(super) fn why(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
     if let Some(left) = work.context.restraint.and_then(|known| known.left_running(resource)) {
         work.remark(left.to_string());
     }
+    if work.context.restraint.is_some() && work.context.cib.header.have_quorum == Some(false) {
+        work.remark(
+            "warning: there is no quorum, and this goes by what was agreed last; 'rota status' says who is heard now"
+                .to_owned(),
+        );
+    }
     work.out.text = match json {
         true => serde_json::to_string_pretty(&answer)
             .map_err(|error| UserError::refused(error.to_string(), "use text"))?,

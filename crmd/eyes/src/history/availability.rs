@@ -2,7 +2,7 @@
 
 use rota_ids::Text;
 
-use super::record::{Record, What};
+use super::record::{Passage, Record, What};
 
 /// Stands for the cause of the time before something was first wanted.
 const BEFORE: &str = "before";
@@ -21,6 +21,15 @@ pub struct Outage {
 }
 
 impl Outage {
+    fn unseen(from_ms: i64, to_ms: Option<i64>) -> Self {
+        Self {
+            from_ms,
+            to_ms,
+            why: "its node was not heard, and there was no quorum".into(),
+            wanted: false,
+        }
+    }
+
     fn end_ms(&self) -> i64 {
         self.to_ms.unwrap_or(i64::MAX)
     }
@@ -48,7 +57,18 @@ impl Account {
     ) -> Self {
         let mut outages: Vec<Outage> = Vec::new();
         let mut known = false;
+        // Since when nobody could say what became of it.
+        let mut blind_ms = None;
         for record in records {
+            match record.what {
+                What::Node { how: Passage::Unheard, .. } => {
+                    blind_ms = blind_ms.or(Some(record.at_ms));
+                }
+                What::Node { how: Passage::Heard | Passage::Came | Passage::Lost, .. } => {
+                    blind_ms = None;
+                }
+                _ => {}
+            }
             let What::Service { resource: of, up, why, wanted, still } = &record.what else {
                 continue;
             };
@@ -76,9 +96,14 @@ impl Account {
                 }
                 (false, None) if *still && !known => outages.extend([before(), begun()]),
                 (false, None) => outages.push(begun()),
-                (true, None) | (false, Some(_)) => {}
+                // Its node was given up by hand, and no view has ever lost it.
+                (true, None) => outages.extend(blind_ms.map(|ms| Outage::unseen(ms, Some(at_ms)))),
+                (false, Some(_)) => {}
             }
-            known = true;
+            (known, blind_ms) = (true, None);
+        }
+        if known && !serves_now && outages.last().is_none_or(|last| last.to_ms.is_some()) {
+            outages.extend(blind_ms.map(|ms| Outage::unseen(ms, None)));
         }
         if !known && !serves_now {
             let why = "it has not served since the records begin".into();
@@ -218,6 +243,19 @@ mod tests {
 
     fn account(resource: &str, records: &[Record]) -> Account {
         Account::of(resource, records.iter(), (0, DAY), true)
+    }
+
+    #[test]
+    fn a_time_without_a_quorum_counts_for_what_did_not_serve_at_its_end() {
+        let what = What::Node { node: "n2".into(), how: Passage::Unheard };
+        let mut records =
+            vec![turn(0, "web", true, false), Record { at_ms: 1_000, via: None, what }];
+        let down_ms = |records: &[Record], serves_now| {
+            Account::of("web", records.iter(), (0, 10_000), serves_now).down_ms(false)
+        };
+        assert_eq!([down_ms(&records, true), down_ms(&records, false)], [0, 9_000]);
+        records.push(turn(4_000, "web", true, false));
+        assert_eq!(down_ms(&records, true), 3_000);
     }
 
     #[test]

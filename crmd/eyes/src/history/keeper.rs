@@ -1,6 +1,6 @@
 //! Makes records of what the log tells.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use rota_cib::change::{Author, Change, diff};
 use rota_cib::resource::AgentClass;
@@ -11,11 +11,13 @@ use rota_ids::{Incarnation, NodeId, NodeName, Text};
 use rota_membership::ViewChange;
 use rota_node::PlanTold;
 use rota_node::entry::Entry;
+use rota_node::links::LinkWish;
 use rota_node::state::{ClusterState, News};
 
 use super::passwords;
 use super::record::{Configured, Passage, PlanId, Record, What};
 use super::services::{Services, Turn};
+use crate::happening::Happening;
 use crate::operation::Operation;
 use crate::watcher::{Before, Me, Seen, Step, epoch};
 
@@ -32,6 +34,8 @@ pub struct Keeper {
     plans: VecDeque<(PlanId, Box<PlanTold>)>,
     /// Resources that do not serve although people want them to, which the records say already.
     missed: BTreeSet<Text>,
+    /// Since when nodes are not heard of which no view could say so, in milliseconds since 1970.
+    unheard: BTreeMap<NodeId, i64>,
 }
 
 /// The time of what is seen.
@@ -46,8 +50,8 @@ pub struct Clock {
 impl Keeper {
     /// A keeper on this node that has seen nothing yet.
     pub fn new(me: Me) -> Self {
-        let (services, plans, missed) = Default::default();
-        Self { me, services, plans, missed }
+        let (services, plans, missed, unheard) = Default::default();
+        Self { me, services, plans, missed, unheard }
     }
 
     /// What is to be kept of what was seen; `state` is the one after it.
@@ -69,9 +73,23 @@ impl Keeper {
                 }
                 vec![Record { at_ms: clock.now_ms, via: Some(dc.clone()), what }]
             }
-            // The view that the quorum agrees on later says it.
-            Seen::Missing(_) => Vec::new(),
+            Seen::Missing(all) => all.iter().filter_map(|one| self.missing(one, clock)).collect(),
         }
+    }
+
+    /// What that means for services only a view can say: it may be this node that is cut off.
+    fn missing(&mut self, happening: &Happening, clock: Clock) -> Option<Record> {
+        let Happening::Node { node, id, is_member } = happening else { return None };
+        match is_member {
+            true => self.unheard.remove(id),
+            false => self.unheard.insert(*id, clock.now_ms),
+        };
+        let how = if *is_member { Passage::Heard } else { Passage::Unheard };
+        Some(Record {
+            at_ms: clock.now_ms,
+            via: None,
+            what: What::Node { node: node.clone(), how },
+        })
     }
 
     fn caught_up(
@@ -100,6 +118,7 @@ impl Keeper {
         let entry = &step.proposal.entry;
         let at_ms =
             if step.is_live { clock.now_ms } else { step.proposal.at.0.saturating_mul(1_000) };
+        let at_ms = done_alone_ms(entry).map_or(at_ms, |then| then.min(at_ms));
         let mut lost_ms = at_ms;
         let mut all: Vec<What> = Vec::new();
         if let Some(before) = &step.before {
@@ -117,6 +136,9 @@ impl Keeper {
                 if let Some(awake) = clock.awake_ms.filter(|_| were_all_away) {
                     lost_ms = awake;
                 }
+                // Without a quorum that view had to wait. (An hour without a majority was no outage.)
+                let since = change.lost.iter().filter_map(|(node, _)| self.unheard.remove(node));
+                lost_ms = since.min().filter(|_| step.is_live).unwrap_or(lost_ms);
                 all.extend(self.view(change, state));
             }
         }
@@ -242,6 +264,13 @@ impl Keeper {
     }
 }
 
+/// When a node has done something without a quorum, which the log hears of only afterwards.
+fn done_alone_ms(entry: &Entry) -> Option<i64> {
+    let Entry::Result(result) = entry else { return None };
+    let is_own = result.order.is_some_and(|order| order.is_own());
+    result.record.last_rc_change.filter(|_| is_own).map(|at| at.saturating_mul(1_000))
+}
+
 /// Whether somebody has a node leave: 'rota cluster stop' writes that into its state, and not into the
 /// configuration.
 fn is_asked_to_leave(cib: &Cib, node: &NodeName) -> bool {
@@ -303,11 +332,27 @@ fn word_of(step: &Step, state: &ClusterState) -> Option<What> {
             }
         }
         Entry::Agreed(common) => What::Agreed { common: common.clone() },
+        Entry::KeysMade(_) => What::Altered { words: "the cluster is given new keys".into() },
+        Entry::LinksWanted(wish) => What::Altered { words: link_wish(wish).into() },
         Entry::LostAfter(time) => {
             What::Timing { lost_after_ms: time.and_then(|time| time.as_millis().try_into().ok()) }
         }
         _ => return None,
     })
+}
+
+/// All nodes try it first, and one that cannot calls it off.
+fn link_wish(wish: &LinkWish) -> String {
+    let all = |addresses: &BTreeMap<NodeName, std::net::SocketAddr>| {
+        addresses.iter().map(|(node, address)| format!(" {node}={address}")).collect::<String>()
+    };
+    match wish {
+        LinkWish::Add(addresses) => format!("another link is asked for:{}", all(addresses)),
+        LinkWish::Remove(link) => format!("the end of link {link} is asked for"),
+        LinkWish::Update(link, addresses) => {
+            format!("other addresses on link {link} are asked for:{}", all(addresses))
+        }
+    }
 }
 
 fn fencing(note: &HistoryEntry, state: &ClusterState) -> What {

@@ -130,6 +130,11 @@ pub enum What {
         /// What.
         common: rota_node::common::Common,
     },
+    /// Somebody has asked for other links or keys.
+    Altered {
+        /// What, in words.
+        words: Text,
+    },
     /// A transient attribute changed.
     Attribute {
         /// Whose.
@@ -166,6 +171,10 @@ pub enum Passage {
     Left,
     /// It was lost.
     Lost,
+    /// It is not heard, and there is no quorum that could say more.
+    Unheard,
+    /// It is heard again.
+    Heard,
 }
 
 /// A change of the configuration, and the way back.

@@ -28,6 +28,8 @@ impl fmt::Display for What {
                     Passage::Restarted => "has a new daemon",
                     Passage::Left => "left",
                     Passage::Lost => "was lost",
+                    Passage::Unheard => "is not heard, and there is no quorum",
+                    Passage::Heard => "is heard again",
                 };
                 write!(f, "{node} {how}")
             }
@@ -47,6 +49,7 @@ impl fmt::Display for What {
             Self::Agreed { common: Common::LinkPriority { link, priority } } => {
                 write!(f, "link {link} has priority {priority}")
             }
+            Self::Altered { words } => f.write_str(words),
             Self::FenceAsked { target, by } => write!(f, "{by} wants {target} fenced"),
             Self::Attribute { node, name, value: Some(value) } => {
                 write!(f, "attribute {name} of {node} is {value}")

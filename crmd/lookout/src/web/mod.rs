@@ -80,13 +80,17 @@ fn kind(what: &What) -> Value {
         What::Operation { .. } => json!({ "is": "failure" }),
         What::Planned { .. } => json!({ "is": "plan" }),
         What::Node { node, how } => {
-            let is = if *how == Passage::Lost { "failure" } else { "node" };
+            let is =
+                if matches!(how, Passage::Lost | Passage::Unheard) { "failure" } else { "node" };
             json!({ "is": is, "node": node })
         }
         What::Fencing { target, .. } | What::FenceAsked { target, .. } => {
             json!({ "is": "fencing", "node": target })
         }
-        What::Attribute { .. } | What::Timing { .. } | What::Agreed { .. } => {
+        What::Attribute { .. }
+        | What::Timing { .. }
+        | What::Agreed { .. }
+        | What::Altered { .. } => {
             json!({ "is": "attribute" })
         }
         What::Service { resource, up, wanted, .. } => {

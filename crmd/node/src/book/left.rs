@@ -8,10 +8,11 @@ use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::{CloneChild, Resource};
 use rota_cib::score::Score;
 use rota_cib::status::{OperationRecord, ResourceHistory};
-use rota_ids::{NodeName, Text, leaf};
+use rota_cib::zone::Zone;
+use rota_ids::{NodeName, Text, WallTime, leaf};
 use rota_transition::{Graph, ResourceOp, Task};
 
-use super::{LOST, set_words};
+use super::{LOST, is_unique, set_words};
 
 /// The log itself forgets a history that it is not sure of, so that it is looked for: nobody can do
 /// without that (`enable-startup-probes=false` would start it a second time). So `resource-discovery=never` counts
@@ -22,25 +23,34 @@ pub fn always_look(cib: &mut Cib) {
     }
     for constraint in &mut cib.config.constraints {
         let Constraint::Location(location) = constraint else { continue };
-        let rules = location.rules.iter().map(|rule| rule.score);
-        let bans = rules.chain([location.score]).any(|score| score == Some(Score::NEG_INFINITY));
-        location.discovery.take_if(|discovery| discovery == "never" && !bans);
+        if location.forbids_looks_in_vain() {
+            location.discovery = None;
+        }
     }
 }
 
-/// Where a graph brings up what a node has left running, that is managed again: only the node's end makes it safe to
+/// Where a graph brings up what a node has left running, or leaves it up, that is managed again: only the node's end makes it safe to
 /// start. A node in maintenance is not ended for that. None if the graph is good as it is; else what is left alone, and
 /// why.
 pub fn heed_what_is_left(
     cib: &mut Cib,
     left_behind: &BTreeMap<NodeName, Vec<ResourceHistory>>,
     graph: &Graph,
+    (now, zone): (WallTime, &Zone),
 ) -> Option<BTreeMap<Text, Text>> {
+    if left_behind.is_empty() {
+        return None;
+    }
+    // Somebody may have begun a second one by hand, and the first one needs no start.
+    let mut up = rota_policy::running(cib, now, zone);
+    up.retain(|one| one.managed && !one.nodes.is_empty());
     let comes_up = |left: &ResourceHistory| {
-        graph.actions.iter().any(|action| match &action.task {
-            Task::Resource(op) => is_one_too_many(cib, op, left),
-            _ => false,
-        })
+        let is_up = up.iter().any(|one| one.id == left.id) && is_unique(cib, &left.id);
+        is_up
+            || graph.actions.iter().any(|action| match &action.task {
+                Task::Resource(op) => is_one_too_many(cib, op, left),
+                _ => false,
+            })
     };
     let endangered: Vec<_> =
         left_behind.iter().filter(|(_, left)| left.iter().any(comes_up)).collect();

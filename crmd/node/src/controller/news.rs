@@ -31,7 +31,13 @@ impl Controller {
         // The next plan was to take for done what was asked for.
         let is_undone = ended == Ended::Cancelled && matches!(given.order.task, OrderTask::Run(_));
         if unexpected {
-            self.stale(AbortReason::ActionFailed { key: key.clone() }, desk);
+            let why = match &given.order.task {
+                OrderTask::Run(op) if op.is_probe => {
+                    AbortReason::Found { resource: op.key.resource.clone() }
+                }
+                _ => AbortReason::ActionFailed { key: key.clone() },
+            };
+            self.stale(why, desk);
         } else if is_undone || is_sooner || is_unplanned_look(&given) {
             self.stale(AbortReason::UnexpectedResult { key: key.clone() }, desk);
         }

@@ -54,6 +54,7 @@ impl Planning {
             }
             AbortReason::Membership
             | AbortReason::ActionFailed { .. }
+            | AbortReason::Found { .. }
             | AbortReason::UnexpectedResult { .. }
             | AbortReason::Fenced(_)
             | AbortReason::NotLeader => Outdated::Wrong,
@@ -89,6 +90,7 @@ impl Controller {
             expected: self.expected(desk.state),
             lost: lost.cloned().collect(),
             left_behind: desk.state.left_behind.clone(),
+            doubted: desk.state.may_have_arrived.clone(),
             spared: self.restraint_then.spared.clone(),
             needed: self.restraint_then.needed.clone(),
             now: desk.now.wall,

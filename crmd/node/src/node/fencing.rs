@@ -55,6 +55,13 @@ impl<S: LogStore> Node<S> {
         let left = || self.state.life_left_behind(member.id);
         let rival = self.life_of_rival(member.id);
         let Some(life) = unclean.or_else(left).or(displaced).or(rival) else {
+            if heard.is_none() && !self.is_quorate() {
+                return Err(format!(
+                    "{target} is not unclean by the log, which takes no word without a quorum. Switch a lost \
+                     node on; if most are gone for good: 'rota cluster recover'"
+                )
+                .into());
+            }
             return Err(format!(
                 "{target} is not unclean: there is nothing to confirm ('rota status' shows it)"
             )

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use rota_cib::Cib;
 use rota_cib::constraint::Role;
 use rota_fencing::{DeviceProof, Outcome, Phase, Proof, Wish};
-use rota_ids::{NodeId, NodeName, Text, WallTime};
+use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 
 use super::warnings::{NO_LOG, warnings};
 use super::{
@@ -22,6 +22,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     let cib = &*sight.cib();
     let running = rota_policy::running(cib, now, &sight.zone);
     let restraint = Restraint::of(sight);
+    let failed = rota_policy::in_standby_by_failure(cib, now, &sight.zone);
     let mut report = StatusReport {
         cluster: state.name.clone(),
         via: via.clone(),
@@ -30,7 +31,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
         fencing: rota_policy::fences(cib, now, &sight.zone),
         term: sight.term.0,
         view: state.view.id.0,
-        nodes: nodes(sight, &rota_policy::in_standby_by_failure(cib, now, &sight.zone)),
+        nodes: nodes(sight, &failed),
         resources: running.into_iter().map(|found| resource(sight, &restraint, found)).collect(),
         failures: failures(cib),
         fencing_history: fencing_history(state),
@@ -55,6 +56,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
         .extend(spoiling.into_iter().map(|f| format!("wrong in the configuration: {f}").into()));
     report.warnings.extend(left_alone(sight, now));
     report.warnings.extend(leaving(sight));
+    report.warnings.extend(failed.iter().map(in_standby_by_failure));
     report.warnings.extend(fences::off_and_heard(sight));
     report.warnings.extend(fences::copies(sight));
     report.warnings.extend(fences::still_wanted(state));
@@ -162,11 +164,25 @@ fn condition(
 /// Who was told to stop and is still there: it goes without another word when what holds it is mended.
 fn leaving(sight: &Sight) -> impl Iterator<Item = Text> {
     let state = &sight.state;
-    let asked = state.view.members.keys().filter(|id| book::is_asked_to_leave(&state.cib, **id));
+    // Its next life has asked for nothing.
+    let is_it = |(id, life): &(&NodeId, &Incarnation)| {
+        sight.hearing.rows.get(id).is_none_or(|row| row.incarnation == **life)
+    };
+    let asked = state.view.members.iter().filter(is_it).map(|(id, _)| id);
+    let asked = asked.filter(|id| book::is_asked_to_leave(&state.cib, **id));
     asked.filter_map(|id| state.name_of(*id)).map(|name| {
         format!("{name} is shutting down: it takes nothing, and leaves when all has stopped there")
             .into()
     })
+}
+
+/// Nobody has typed it, and `unstandby` does not end it.
+fn in_standby_by_failure(node: &NodeName) -> Text {
+    format!(
+        "{node} is in standby for a failure there (on-fail=standby), until that expires or is cleaned up: rota \
+         resource cleanup node={node}"
+    )
+    .into()
 }
 
 /// What people forget to end: while it lasts nothing is recovered.

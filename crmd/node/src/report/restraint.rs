@@ -26,6 +26,9 @@ pub struct Restraint {
     /// What nodes that are away in peace left running, for it was not managed.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub left_behind: BTreeMap<NodeName, Vec<ResourceHistory>>,
+    /// See [`Options::doubted`].
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub doubted: BTreeSet<(Text, NodeName)>,
 }
 
 impl Restraint {
@@ -38,11 +41,12 @@ impl Restraint {
         let needed = there().filter(|_| is_tight).filter_map(|node| state.name_of(*node));
         let needed = needed.map(|name| name.0.clone()).collect();
         // The configuration is what the one who asks may see.
-        let is_seen =
-            |one: &ResourceHistory| state.cib.config.resource_holding(leaf(&one.id)).is_some();
+        let is_seen = |id: &Text| state.cib.config.resource_holding(leaf(id)).is_some();
         let mut left_behind = state.left_behind.clone();
-        left_behind.values_mut().for_each(|left| left.retain(is_seen));
-        Self { spared: state.spared(), needed, left_behind }
+        left_behind.values_mut().for_each(|left| left.retain(|one| is_seen(&one.id)));
+        let doubted =
+            state.may_have_arrived.iter().filter(|(id, _)| is_seen(id)).cloned().collect();
+        Self { spared: state.spared(), needed, left_behind, doubted }
     }
 
     /// The Cib that the DC plans with, which knows what was left running. (`--dry-run` showed a start, and the command
@@ -51,7 +55,7 @@ impl Restraint {
         let mut cib = Cow::Borrowed(cib);
         if !self.left_behind.is_empty() {
             let plan = rota_policy::plan(&cib, now, &self.clone().into_options(zone.clone()));
-            book::heed_what_is_left(cib.to_mut(), &self.left_behind, &plan.graph);
+            book::heed_what_is_left(cib.to_mut(), &self.left_behind, &plan.graph, (now, zone));
         }
         cib
     }
@@ -65,12 +69,13 @@ impl Restraint {
 
     /// What the DC plans with.
     pub fn into_options(self, zone: Zone) -> Options {
-        let Self { spared, needed, .. } = self;
+        let Self { spared, needed, doubted, .. } = self;
         Options {
             explain: true,
             zone,
             spared,
             needed,
+            doubted,
             forgives: true,
             serves_on: true,
             awaits_recovery: true,

@@ -28,6 +28,7 @@ impl ClusterState {
             let is_sent = self.being_sent.iter().all(|(sent, _)| sent != resource);
             self.look_at_targets(|open| is_sent && open.resource == *resource, at, news)?;
         }
+        self.find_deleted_arrivals(at)?;
         if changed {
             news.extend(book::news_of(&self.cib, change));
         }
@@ -81,7 +82,6 @@ impl ClusterState {
         let (before, devices) = (self.cib.config.nodes.clone(), self.listing_devices());
         let changed = self.change(change, at)?;
         self.forget_hosts(devices);
-        self.find_deleted_arrivals(at)?;
         let strangers = strangers::leave_out(Arc::make_mut(&mut self.cib), &before, &self.roster);
         news.extend((!strangers.is_empty()).then_some(News::LeftOut(strangers)));
         Ok(changed)

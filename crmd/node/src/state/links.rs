@@ -108,7 +108,7 @@ impl ClusterState {
             return Ok(());
         }
         let known: Vec<String> = known.iter().map(u8::to_string).collect();
-        Err(format!("there is no link {link}; there are {}", known.join(", ")).into())
+        Err(format!("there is no link {link}; the links are numbered {}", known.join(", ")).into())
     }
 
     fn may_do_without(&self, link: u8) -> Result<(), Text> {

@@ -33,6 +33,8 @@ impl ClusterState {
         }
         if self.level() >= SIGHTINGS {
             book::forget_arrival(Arc::make_mut(&mut self.cib), &migration);
+            let known = book::as_found(&self.cib, &migration.resource);
+            self.migrants.extend(known.map(|known| (migration.resource.clone(), known)));
         }
         self.migrations.insert(migration);
     }
@@ -60,7 +62,7 @@ impl ClusterState {
         // Of one that is under way no history says anything yet.
         let awaited = self.awaited_on(node).filter(|_| self.level() >= SIGHTINGS);
         let unknown = unasked.map(|(resource, _)| resource).chain(awaited);
-        found.extend(unknown.filter_map(|resource| book::as_found(&self.cib, resource)));
+        found.extend(unknown.filter_map(|resource| self.as_found(resource)));
         found
     }
 
@@ -99,6 +101,10 @@ impl ClusterState {
                 |open: &Migration| open.resource == result.resource && open.source == result.node;
             self.look_at_targets(is_from_here, at, news)?;
         }
+        self.migrants.retain(|id, _| {
+            let open = self.migrations.iter().map(|open| &open.resource);
+            open.chain(self.may_have_arrived.iter().map(|(id, _)| id)).any(|known| known == id)
+        });
         Ok(())
     }
 
@@ -147,7 +153,7 @@ impl ClusterState {
         let Some(id) = self.node_named(node).map(|member| member.id) else { return Ok(()) };
         // What is deleted cannot be looked for, and what is off has nothing.
         let is_there = self.is_deleted(resource) && self.view.members.contains_key(&id);
-        let known = book::as_found(&self.cib, resource).filter(|_| is_there);
+        let known = self.as_found(resource).filter(|_| is_there);
         self.change(&book::forget_history(id, resource), at)?;
         news.push(News::Doubt);
         known.map_or(Ok(()), |known| self.write_history(id, &known, at))
@@ -159,11 +165,15 @@ impl ClusterState {
             let is_unknown =
                 self.is_deleted(&resource) && !book::has_history(&self.cib, &target, &resource);
             let id = self.node_named(&target).map(|member| member.id).filter(|_| is_unknown);
-            if let Some((id, known)) = id.zip(book::as_found(&self.cib, &resource)) {
+            if let Some((id, known)) = id.zip(self.as_found(&resource)) {
                 self.write_history(id, &known, at)?;
             }
         }
         Ok(())
+    }
+
+    fn as_found(&self, resource: &Text) -> Option<ResourceHistory> {
+        book::as_found(&self.cib, resource).or_else(|| self.migrants.get(resource).cloned())
     }
 
     fn is_deleted(&self, resource: &Text) -> bool {

@@ -20,6 +20,18 @@ pub struct Gone {
 }
 
 impl ClusterState {
+    /// The state that a copy of the log leads to.
+    ///
+    /// # Errors
+    /// When the copy cannot be read.
+    pub fn of_log(snapshot: &[u8], entries: &[Vec<u8>]) -> Result<Self, CodecError> {
+        let mut state = Self::decode(snapshot)?;
+        for entry in entries {
+            state.apply(&Proposal::decode(entry)?);
+        }
+        Ok(state)
+    }
+
     /// The state that the copy of the log on node `me` leads to, with `me` as the cluster's only node,
     /// and who else was one. Configuration and constraints stay; what ran on the others is free to run
     /// here.
@@ -32,10 +44,7 @@ impl ClusterState {
         me: NodeId,
         at: WallTime,
     ) -> Result<(Self, Vec<Gone>), CodecError> {
-        let mut state = Self::decode(snapshot)?;
-        for entry in entries {
-            state.apply(&Proposal::decode(entry)?);
-        }
+        let mut state = Self::of_log(snapshot, entries)?;
         let own = state.view.members.get(&me).or_else(|| state.unclean.get(&me)).copied();
         let members = own.map(|life| (me, life)).into_iter().collect();
         state.view = state.view.next(members, &BTreeMap::new());

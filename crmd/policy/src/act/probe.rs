@@ -72,6 +72,7 @@ fn resource(
         Kind::Clone(conf) => {
             if world.choice[rid].exclusive_discover
                 && world.choice[rid].allowed[nid].discover != Discover::Exclusive
+                && world.asked.doubted.is_empty()
             {
                 return;
             }
@@ -180,7 +181,8 @@ fn is_wanted(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     let cand = world.choice[rid].allowed[nid];
     let exclusive = exclusive(world, rid);
     if cand.discover == Discover::Never || (exclusive && cand.discover != Discover::Exclusive) {
-        return false;
+        let mut doubted = world.asked.doubted.iter();
+        return doubted.any(|(id, on)| *id == rsc.history_id && on.as_str() == node.name);
     }
     // What lives inside another resource is there exactly when that is.
     if rsc.container.is_some() && rsc.serves.is_none() && !world.in_bundle(rid) {

@@ -39,7 +39,11 @@ impl World {
         let node = &daemon.node;
         let seen = (place, term, node.replica().applied().0, node.needed());
         let idle = node.is_idle() && node.fencing_jobs().is_empty();
-        let ready = idle && node.is_quorate() && self.hosts[place].is_working(self.now);
+        // Who misses a member waits for the next view, and plans then.
+        let hears_all =
+            node.state().view.members.keys().all(|id| node.hearing().rows.contains_key(id));
+        let ready =
+            idle && hears_all && node.is_quorate() && self.hosts[place].is_working(self.now);
         let rest = &mut self.expect.rest;
         if seen != rest.seen || !ready {
             rest.seen = seen;
