@@ -126,7 +126,7 @@ fn who_has_left_with_a_second_one_is_fenced_though_nothing_is_to_start() {
         .replace("rc-code='7'", "rc-code='0'");
     let fenced = |property: &str| {
         let mut job = job(&cib.replace("stonith-enabled' value='false", property), Vec::new());
-        job.left_behind.insert("n2".into(), job.cib.status.nodes[0].history.clone());
+        job.left_behind.insert("n2".into(), job.cib.status.nodes[0].history.to_vec());
         job.run().fences.len()
     };
     assert_eq!(fenced("maintenance-mode' value='true"), 0);

@@ -464,7 +464,7 @@ impl World {
     }
 }
 
-fn is_in_maintenance(cib: &rota_cib::Cib) -> bool {
+pub(crate) fn is_in_maintenance(cib: &rota_cib::Cib) -> bool {
     let sets = cib.config.properties.iter();
     sets.filter_map(|set| set.get("maintenance-mode")).any(|word| word == "true")
 }

@@ -39,11 +39,7 @@ impl World {
         let node = &daemon.node;
         let seen = (place, term, node.replica().applied().0, node.needed());
         let idle = node.is_idle() && node.fencing_jobs().is_empty();
-        // Who misses a member waits for the next view, and plans then.
-        let hears_all =
-            node.state().view.members.keys().all(|id| node.hearing().rows.contains_key(id));
-        let ready =
-            idle && hears_all && node.is_quorate() && self.hosts[place].is_working(self.now);
+        let ready = idle && node.is_quorate() && self.hosts[place].is_working(self.now);
         let rest = &mut self.expect.rest;
         if seen != rest.seen || !ready {
             rest.seen = seen;
@@ -75,8 +71,15 @@ impl World {
         // What a node in maintenance went away with waits for its return.
         let waits = node.state().left_behind.values().flatten();
         let waits: BTreeSet<&str> = waits.map(|left| leaf(&left.id)).collect();
+        // A node that would be fenced but for maintenance keeps its monitors. That it is needed a moment later, and would
+        // not be, makes no plan.
+        let has_become_needed = |action: &Action| {
+            crate::checks::is_in_maintenance(&cib)
+                && action.node.iter().any(|name| options.needed.contains(&name.0))
+        };
         let stays = |action: &&Action| match &action.task {
             Task::Pseudo { .. } => false,
+            Task::Cancel { .. } if has_become_needed(action) => false,
             Task::Cancel { resource, .. } => !elsewhere.contains(leaf(resource)),
             Task::Resource(op) => !elsewhere.contains(op.leaf()) && !waits.contains(op.leaf()),
             _ => true,
