@@ -1,0 +1,48 @@
+//! Somebody vouches that a host is off.
+
+use rota_fencing::Verdict;
+use rota_ids::{NodeName, Text};
+use rota_replica::LogStore;
+
+use crate::node::Node;
+
+impl<S: LogStore> Node<S> {
+    /// A word of an administrator counts for what is not alive: whoever is heard is not off.
+    pub(in crate::node) fn confirmation(
+        &self,
+        target: &NodeName,
+        by: Text,
+    ) -> Result<Verdict, Text> {
+        let Some(member) = self.state.node_named(target) else {
+            return Err(format!("{target} is not a node; 'rota status' lists them").into());
+        };
+        let heard = self.neighbours.audible_life_of(member.id);
+        let unclean = self.state.unclean.get(&member.id).copied();
+        let displaced = heard.and_then(|heard| self.state.displaced_by(member.id, heard));
+        let left = || self.state.life_left_behind(member.id);
+        let rival = self.life_of_rival(member.id);
+        let Some(life) = unclean.or_else(left).or(displaced).or(rival) else {
+            if heard.is_none() && !self.is_quorate() {
+                return Err(format!(
+                    "{target} is not unclean by the log, which takes no word without a quorum. Switch a lost \
+                     node on; if most are gone for good: 'rota cluster recover'"
+                )
+                .into());
+            }
+            return Err(format!(
+                "{target} is not unclean: there is nothing to confirm ('rota status' shows it)"
+            )
+            .into());
+        };
+        let is_itself = |heard| !self.state.is_copy(member.id, heard) && displaced != Some(life);
+        if heard.is_some_and(is_itself) {
+            return Err(format!(
+                "{target} is heard at this moment: it is not off. Switch it off first"
+            )
+            .into());
+        }
+        let proof = rota_fencing::Proof::Administrator { who: by };
+        let in_place_of = heard.filter(|_| displaced == Some(life));
+        Ok(Verdict { in_place_of, ..Verdict::new(target.clone(), Some(life), proof) })
+    }
+}
