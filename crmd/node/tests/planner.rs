@@ -123,7 +123,7 @@ fn who_has_left_with_a_second_one_is_fenced_though_nothing_is_to_start() {
         .replace("</nodes>", "<node id='2' uname='n2'/></nodes>")
         .replace("</status>", &format!("{away}</status>"))
         .replace("</resources>", device)
-        .replace("rc-code='7'", "rc-code='0'");
+        .replace("rc-code='7'", "rc-code='0' op-digest='f2317cad3d54cec5d7d7aa7d0bf35cf8'");
     let fenced = |property: &str| {
         let mut job = job(&cib.replace("stonith-enabled' value='false", property), Vec::new());
         job.left_behind.insert("n2".into(), job.cib.status.nodes[0].history.to_vec());

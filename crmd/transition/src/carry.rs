@@ -75,6 +75,7 @@ impl Executor {
     fn begun_units(&self) -> BTreeSet<UnitId> {
         let has_begun = |action: &&Action| {
             matches!(action.task, Task::Resource(_))
+                && !self.skipped.contains(&action.id)
                 && matches!(
                     self.progress[action.id.index()],
                     Progress::InFlight | Progress::Done | Progress::Failed

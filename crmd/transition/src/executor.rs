@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rota_ids::NodeName;
 
 use crate::action::Progress;
-use crate::graph::{Action, ActionId, Graph, Part, Task, UnitId};
+use crate::graph::{Action, ActionId, Graph, Part, Task};
 use crate::may_begin::{is_delayed, is_migration};
 
 /// What the loss of a node means for a graph.
@@ -90,7 +90,9 @@ pub struct Executor {
     pub(crate) delayed: u32,
     pub(crate) limits: Limits,
     pub(crate) burden: Burden,
-    draining: bool,
+    /// What was written off before anybody was asked for it.
+    pub(crate) skipped: BTreeSet<ActionId>,
+    pub(crate) draining: bool,
     finished: bool,
 }
 
@@ -117,6 +119,7 @@ impl Executor {
             delayed: 0,
             limits,
             burden: Burden::default(),
+            skipped: BTreeSet::new(),
             draining: false,
             finished: false,
         };
@@ -211,55 +214,6 @@ impl Executor {
         self.look_for_the_end(todo);
     }
 
-    /// A node answers no more. What it was to begin it will not; a notification under way there
-    /// has had its time, and nobody looks at a resource there any more. With `is_off` nothing of it is
-    /// under way there any more, either. What follows comes with the next step.
-    pub fn lose(&mut self, node: &NodeName, is_off: bool) -> Loss {
-        let mut is_missed = false;
-        for index in 0..self.graph.actions.len() {
-            let action = &self.graph.actions[index];
-            let is_look_ended = matches!(action.task, Task::Cancel { .. });
-            if action.performer() != Some(node)
-                || !(is_look_ended || matches!(action.task, Task::Resource(_)))
-                || self.progress[index].is_over()
-            {
-                continue;
-            }
-            let (id, is_notification) = (action.id, action.is_notification());
-            let begun = matches!(self.progress[index], Progress::InFlight);
-            if is_notification || is_look_ended {
-                self.enter_ended(id, Progress::Done);
-            } else {
-                is_missed = true;
-                if is_off || !begun {
-                    self.enter_ended(id, Progress::Failed);
-                }
-            }
-        }
-        Loss { is_missed, is_broken: self.draining && self.drain() }
-    }
-
-    /// Somebody wants primitives left alone from now on: what they have not begun they will not, whatever was announced,
-    /// but for the rest of a migration. The next plan knows what is still to be done. What follows comes
-    /// with the next step.
-    pub fn hold_off(&mut self, is_meant: &dyn Fn(&str) -> bool) {
-        let unit_of = |action: &Action| action.unit.map(|place| place.unit);
-        let migrations = self.graph.actions.iter().filter(|action| is_migration(action));
-        let migrations: BTreeSet<UnitId> = migrations.filter_map(unit_of).collect();
-        for index in 0..self.graph.actions.len() {
-            let action = &self.graph.actions[index];
-            let is_main = action.unit.is_some_and(|place| place.part == Part::Main);
-            let moves = unit_of(action).is_some_and(|unit| migrations.contains(&unit));
-            let has_begun =
-                self.progress[index].is_over() || self.progress[index] == Progress::InFlight;
-            let is_meant = matches!(&action.task, Task::Resource(op) if is_meant(op.leaf()));
-            if is_main && !moves && !has_begun && is_meant {
-                self.enter_ended(action.id, Progress::Failed);
-            }
-        }
-        self.drain();
-    }
-
     /// What belongs to no unit of work that has begun will not be done. Whether that takes away
     /// anything that an agent was to do.
     pub(crate) fn drain(&mut self) -> bool {
@@ -343,7 +297,7 @@ impl Executor {
         }
     }
 
-    fn enter_ended(&mut self, id: ActionId, end: Progress) {
+    pub(crate) fn enter_ended(&mut self, id: ActionId, end: Progress) {
         let Some(action) = self.graph.actions.get(id.index()) else { return };
         // The log may speak of an action twice (a result told again after a change of DC), and
         // of one that was held back here but had been done by an older order.

@@ -213,3 +213,12 @@ fn what_was_only_announced_is_not_done_any_more_when_all_is_to_be_left_alone() {
     e.hold_off(&|_| true);
     assert_eq!(step(&mut e, done(3)), [5, 6]);
 }
+
+/// It waited for a demotion of an older plan, went on when that had failed, and two were promoted.
+#[test]
+fn a_unit_has_not_begun_because_somebody_is_lost_who_was_to_hear_of_it() {
+    let mut e = promotion();
+    e.step_holding(Input::Begin, &|_| true, &mut Vec::new());
+    e.lose(&NodeName::from("b"), false);
+    assert!(e.into_carried().is_none());
+}

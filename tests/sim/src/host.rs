@@ -55,6 +55,8 @@ pub struct Host {
     pub off_by_card: bool,
     /// A boot is under way.
     pub booting: bool,
+    /// When it was switched on last.
+    pub on_since: Time,
     /// Since when the host cannot talk to a majority (as the checker sees it).
     pub alone_since: Option<Time>,
 }

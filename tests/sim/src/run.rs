@@ -13,7 +13,7 @@ use crate::setup::Setup;
 use crate::world::{World, seconds};
 
 /// How long after its beginning a cluster must stand.
-const FOUNDING: Time = 40 * SECOND;
+pub(crate) const FOUNDING: Time = 40 * SECOND;
 
 /// How long after the end of all faults a cluster must be as it should be, and quiet.
 const HEALING: Time = 150 * SECOND;

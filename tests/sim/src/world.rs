@@ -427,6 +427,7 @@ impl World {
         host.clock = Clock::new(now, skew);
         host.run = host.run.after_power_cut();
         host.booting = true;
+        host.on_since = now;
         host.off_by_card = false;
         host.departed = false;
         self.tell(format!("* {} is switched on", self.hosts[place].name));
@@ -527,6 +528,7 @@ fn new_host(rng: &mut Rng, place: usize) -> Host {
         deferred_loop: Vec::new(),
         off_by_card: false,
         booting: false,
+        on_since: 0,
         alone_since: None,
     }
 }

@@ -229,3 +229,9 @@ fn a_dc_that_cannot_make_a_view_starts_nothing_behind_what_it_has_lost() {
 fn a_witness_on_which_a_monitor_has_failed_is_fenced_by_the_next_dc_as_well() {
     replay(102_003_770, 3, 450, with_a_witness);
 }
+
+/// The first order was refused, and came again behind the second one.
+#[test]
+fn a_monitor_that_is_ordered_twice_has_the_later_parameters() {
+    replay(105_000_663, 3, 380, with_a_witness);
+}

@@ -222,7 +222,8 @@ impl Controller {
         let Some(hands_off) = book::hands_off(then, now) else { return };
         let rests = self.carried.iter_mut().map(|rest| &mut rest.executor);
         for executor in rests.chain(&mut self.executor) {
-            executor.hold_off(&|primitive| hands_off.concerns(primitive));
+            executor
+                .hold_off(&|one| doing(one).is_some_and(|one| hands_off.concerns(&one.resource)));
         }
         self.made_of = Some(Arc::clone(now));
         self.go_on(desk);
@@ -362,7 +363,7 @@ fn expect(node: &NodeName, what: ExpectedEnd, state: &ClusterState) -> Expected 
     Expected { node: node.clone(), what, order: None, is_there }
 }
 
-fn doing(action: &Action) -> Option<Doing> {
+pub(super) fn doing(action: &Action) -> Option<Doing> {
     match (&action.task, &action.node) {
         (Task::Resource(op), Some(node)) => Some(Doing {
             resource: op.leaf().into(),
@@ -381,7 +382,7 @@ fn stopped(given: &Given) -> Option<(NodeId, Text)> {
     }
 }
 
-fn doing_of(given: &Given, state: &ClusterState) -> Option<Doing> {
+pub(super) fn doing_of(given: &Given, state: &ClusterState) -> Option<Doing> {
     let OrderTask::Run(op) = &given.order.task else { return None };
     let node = state.name_of(given.node)?.clone();
     Some(Doing { resource: op.leaf().into(), node, operation: op.operation.clone() })

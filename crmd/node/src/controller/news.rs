@@ -9,6 +9,8 @@ use crate::state::Ended;
 
 use super::brake::is_shot;
 use super::carried::is_single_look;
+use super::carried::{doing, doing_of};
+use super::relations::comes_up;
 use super::{Controller, Desk, Given, Place};
 
 impl Controller {
@@ -38,6 +40,7 @@ impl Controller {
                 _ => AbortReason::ActionFailed { key: key.clone() },
             };
             self.stale(why, desk);
+            self.give_up_what_waited_for(&given, desk);
         } else if is_undone || is_sooner || is_unplanned_look(&given) {
             self.stale(AbortReason::UnexpectedResult { key: key.clone() }, desk);
         }
@@ -47,6 +50,26 @@ impl Controller {
         match given.place {
             Some(place) => self.walk_at(place, outcome(unexpected), desk),
             None => self.go_on(desk),
+        }
+    }
+
+    /// Other plans have taken it for done, and may have announced what comes up behind it. Within its own plan the
+    /// graph sees to that.
+    fn give_up_what_waited_for(&mut self, given: &Given, desk: &Desk<'_>) {
+        let Some(failed) = doing_of(given, desk.state) else { return };
+        if matches!(&given.order.task, OrderTask::Run(op) if op.is_notification()) {
+            return;
+        }
+        let relations = &self.relations;
+        let has_waited = |action: &Action| {
+            doing(action)
+                .is_some_and(|one| comes_up(&one.operation) && relations.must_wait(&one, &failed))
+        };
+        let is_later = |transition| given.place.is_none_or(|place| place.transition < transition);
+        let rests = self.carried.iter_mut().filter(|rest| is_later(rest.transition()));
+        let present = self.executor.iter_mut().filter(|_| is_later(self.transition));
+        for executor in rests.map(|rest| &mut rest.executor).chain(present) {
+            executor.hold_off(&has_waited);
         }
     }
 

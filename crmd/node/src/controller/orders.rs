@@ -208,14 +208,14 @@ impl Controller {
                 self.brake.started(&op.key.resource, &member.name, desk.now.moment);
             }
         }
-        let overtaken = self.cancels_overtaken_by(&task, member.id);
+        let overtaken = self.orders_overtaken_by(&task, member.id);
         self.hand_over(member, task, Some((action, place)), desk);
         overtaken.into_iter().for_each(|order| self.end_is_void(order, desk));
     }
 
-    /// Orders to end the very monitor that this begins, which its node has not taken yet: said once more, they
-    /// would end the new one.
-    fn cancels_overtaken_by(&self, task: &OrderTask, node: NodeId) -> Vec<OrderId> {
+    /// Orders about the very monitor that this begins, which its node has not taken yet: said once more, they
+    /// would end the new one, or put older parameters in its place.
+    fn orders_overtaken_by(&self, task: &OrderTask, node: NodeId) -> Vec<OrderId> {
         let OrderTask::Run(op) = task else { return Vec::new() };
         if op.interval == 0 {
             return Vec::new();
@@ -223,7 +223,10 @@ impl Controller {
         let OpKey { resource, operation, interval } = op.key.clone();
         let cancel = OrderTask::Cancel { resource, operation, interval };
         let open = self.given.values().filter(|given| given.node == node && !given.taken);
-        open.filter(|given| given.order.task == cancel).map(|given| given.order.id).collect()
+        let is_it = |task: &OrderTask| {
+            *task == cancel || matches!(task, OrderTask::Run(older) if older.key == op.key)
+        };
+        open.filter(|given| is_it(&given.order.task)).map(|given| given.order.id).collect()
     }
 
     /// Gives an order; for which action, if it is one of a plan of this term.

@@ -43,7 +43,10 @@ impl World {
 
     /// An agent begins. If that is a migration, something is about to happen.
     pub(crate) fn aim_at_migration(&mut self, source: usize, op: &ResourceOp) {
-        if self.profile.moves == 0 || op.operation != "migrate_to" {
+        if self.profile.moves == 0
+            || self.now < crate::run::FOUNDING
+            || op.operation != "migrate_to"
+        {
             return;
         }
         let Some(target) = op.migrate_target.as_ref().and_then(|name| self.place_named(name))

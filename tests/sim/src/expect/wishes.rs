@@ -24,6 +24,10 @@ impl World {
         let Some(node) = node.filter(|node| node.is_quorate() && host.is_working(self.now)) else {
             return;
         };
+        // Its verdict may wait for a majority that takes long letters.
+        if node.replica().commit_index() < node.replica().last_index() {
+            return;
+        }
         let jobs = node.fencing_jobs();
         let is_forgotten = |wished: &&NodeName| jobs.iter().all(|(target, _)| target != *wished);
         let forgotten = node.state().fence_asked.keys().filter(is_forgotten);

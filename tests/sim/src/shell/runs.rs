@@ -110,11 +110,13 @@ impl World {
     /// What leaves this host and arrives at another in the moment when this run ends.
     fn migrates(&mut self, place: usize, run: RunId) -> Option<(rota_ids::Text, usize)> {
         let (resource, target) = self.hosts[place].run.services.migrates_to(run)?;
+        let state = &self.hosts[place].run.services.runs.get(&run)?.state;
+        let &RunState::Running { since, .. } = state else { return None };
         let target = self.place_named(&target).filter(|target| {
             let host = &self.hosts[*target];
             // Who has lost its power on the way receives nothing, nor does its next boot.
             let is_reached = self.net.migrates_apart || self.net.reaches(place, *target);
-            host.boot.is_some() && !host.booting && is_reached
+            host.boot.is_some() && !host.booting && host.on_since <= since && is_reached
         });
         if target.is_none() {
             self.hosts[place].run.services.spoil(run);
