@@ -29,9 +29,9 @@ pub fn always_look(cib: &mut Cib) {
     }
 }
 
-/// Where a graph brings up what a node has left running, or leaves it up, that is managed again: only the node's end makes it safe to
-/// start. A node in maintenance is not ended for that. None if the graph is good as it is; else what is left alone, and
-/// why.
+/// Where a graph brings up what a node has left running, or leaves it up, that is managed again: only the node's end
+/// makes that safe. A node in maintenance is not ended for that. None if the graph is good as it is; else what is
+/// left alone, and why.
 pub fn heed_what_is_left(
     cib: &mut Cib,
     left_behind: &BTreeMap<NodeName, Vec<ResourceHistory>>,

@@ -8,8 +8,7 @@ use crate::order::{OrderId, OrderTask};
 use crate::state::Ended;
 
 use super::brake::is_shot;
-use super::carried::is_single_look;
-use super::carried::{doing, doing_of};
+use super::carried::{doing, doing_of, is_single_look};
 use super::relations::comes_up;
 use super::{Controller, Desk, Given, Place};
 
