@@ -10,6 +10,9 @@ use crate::error::Error;
 /// How long a host may be silent until it counts as out of reach.
 const SILENT_FOR: Duration = Duration::from_secs(10);
 
+/// How long a daemon that has said goodbye may take to end.
+const ENDS_WITHIN: Duration = Duration::from_secs(15);
+
 /// Between two looks.
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
 
@@ -51,6 +54,19 @@ pub(super) fn until_ended(members: &[Member], patience: Duration) -> Result<(), 
     let parts: Vec<String> =
         parts.map(|(names, what)| format!("{}: {what}", names.join(", "))).collect();
     if parts.is_empty() { Ok(()) } else { Err(Error::TimedOut(parts.join("\n"))) }
+}
+
+/// Waits for the end of a daemon that has said goodbye; whether it came. What is typed next on that host must not
+/// meet it.
+pub(super) fn ends_soon(member: &Member) -> bool {
+    let began = Instant::now();
+    // Each knock at a daemon that runs takes its time.
+    while member.look() == Seen::Runs {
+        if began.elapsed() > ENDS_WITHIN {
+            return false;
+        }
+    }
+    true
 }
 
 #[cfg(test)]

@@ -33,8 +33,9 @@ pub(super) fn runs_on(socket: &Path) -> bool {
             }
             Ok(_) | Err(_) => {}
         }
-        let Ok(mut client) = Client::connect_to(socket) else { return true };
-        let is_member = client.status().is_ok_and(|report| {
+        // It may have ended between these two calls: the next round says so.
+        let report = Client::connect_to(socket).and_then(|mut client| client.status());
+        let is_member = report.is_ok_and(|report| {
             let own = report.nodes.iter().find(|node| node.name == report.via);
             own.is_some_and(|n| !matches!(n.state, NodeCondition::Offline | NodeCondition::Pending))
         });

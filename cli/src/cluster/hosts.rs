@@ -166,8 +166,22 @@ pub fn stop(words: &Words<'_>) -> Result<(), Error> {
             shot.target, shot.outcome
         )));
     }
-    meant.others.iter().for_each(|name| out!("{name} has left and its daemon has ended."));
+    say_who_has_ended(&meant.others, &others);
     Ok(())
+}
+
+/// The cluster knows of a goodbye before the daemon that said it has ended.
+fn say_who_has_ended(meant: &[String], asked: &[String]) {
+    // Not everybody who may stop a node can read this.
+    let members = directory(None).roster().unwrap_or_default().members;
+    for name in meant {
+        let member = members.iter().find(|member| member.name == *name && asked.contains(name));
+        if member.is_none_or(away::ends_soon) {
+            out!("{name} has left and its daemon has ended.");
+        } else {
+            out!("{name} has left, but a daemon still listens there.");
+        }
+    }
 }
 
 /// Waits for hosts that leave together with this one, whose daemon has ended.
