@@ -258,7 +258,9 @@ fn parts(dir: &Path, names: &[&str]) -> Result<(), Error> {
 fn is_named(path: &Path, name: &str) -> bool {
     let Some(found) = path.file_name().and_then(OsStr::to_str) else { return false };
     let rest = found.trim_start_matches('.').strip_prefix(name);
-    rest.is_some_and(|rest| rest.is_empty() || rest == ".new" || rest.starts_with(".damaged-"))
+    let is_aside =
+        |rest: &str| [".damaged-", ".before-recovery-"].iter().any(|why| rest.starts_with(why));
+    rest.is_some_and(|rest| rest.is_empty() || rest == ".new" || is_aside(rest))
 }
 
 fn refused(path: &Path, error: &std::io::Error) -> Error {
@@ -301,6 +303,7 @@ mod tests {
         parts(root.path(), &BESIDE_SETTINGS).expect("done");
         assert_eq!(names(root.path()), ["log", "logbook", "notes.txt"]);
         put("log.damaged-1/1");
+        put("log.before-recovery-1/1");
         put("gone-on-without-us");
         parts(root.path(), &KEPT).expect("done");
         assert_eq!(names(root.path()), ["logbook", "notes.txt"]);

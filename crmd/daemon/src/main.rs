@@ -119,7 +119,11 @@ fn main() -> ExitCode {
         Some(Mode::Supervise) => supervise::run(&args.config),
         Some(Mode::Check { understands }) => start::check(&args.config, understands),
         Some(Mode::Recover { yes, force }) => {
-            recover::run(&args.config, recover::Word { yes, force })
+            // A person reads it, not a log.
+            recover::run(&args.config, recover::Word { yes, force }).or_else(|error| {
+                eprintln!("rota: [refused] {error:#}");
+                Ok(ExitCode::FAILURE)
+            })
         }
         None => start::run(&args.config),
     };

@@ -192,7 +192,7 @@ fn begin_log(
 /// Puts a log in the place of another one, which is kept; says where. There is a log at each moment: a
 /// daemon that starts after a power-cut in between would begin an empty one, and hide both.
 fn replace(log: &Path, new: &Path) -> Result<PathBuf> {
-    let kept = rota_store::place_aside(log)?;
+    let kept = rota_store::place_aside(log, "before-recovery")?;
     std::fs::rename(new, &kept)?;
     match renameat2(AT_FDCWD, log, AT_FDCWD, &kept, RenameFlags::RENAME_EXCHANGE) {
         Ok(()) => {}
@@ -219,7 +219,7 @@ mod tests {
         assert!(end_what_was_interrupted(state).is_err());
         assert!(!state.join("log").exists(), "no empty log is begun");
         std::fs::create_dir_all(state.join("recovering/log")).unwrap();
-        std::fs::create_dir(state.join("log.damaged-1")).unwrap();
+        std::fs::create_dir(state.join("log.before-recovery-1")).unwrap();
         end_what_was_interrupted(state).unwrap();
         assert!(state.join("log").exists());
     }

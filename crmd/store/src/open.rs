@@ -115,19 +115,19 @@ fn create<K: Kv>(dir: &Path, id: StoreId, key: Option<&Key>) -> Result<KvLog<K>,
 /// # Errors
 /// When there are too many already, or the disk does not let it.
 pub fn set_aside(dir: &Path) -> Result<PathBuf, Error> {
-    let place = place_aside(dir)?;
+    let place = place_aside(dir, "damaged")?;
     fs::rename(dir, &place)?;
     File::open(parent_of(dir))?.sync_all()?;
     Ok(place)
 }
 
-/// The next free name of the form `<dir>.damaged-<n>`.
+/// The next free name of the form `<dir>.<why>-<n>`.
 ///
 /// # Errors
 /// When there are too many already, or the disk cannot be read.
-pub fn place_aside(dir: &Path) -> Result<PathBuf, Error> {
+pub fn place_aside(dir: &Path, why: &str) -> Result<PathBuf, Error> {
     for n in 1..=limits::DAMAGED_MAX {
-        let place = with_suffix(dir, &format!(".damaged-{n}"));
+        let place = with_suffix(dir, &format!(".{why}-{n}"));
         if !place.try_exists()? {
             return Ok(place);
         }
