@@ -7,7 +7,6 @@ use rota_cib::change::{Author, Change, ReplaceConfig};
 use rota_cib::node::{Node, NodeKind};
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::{Cib, Config, xml};
-use rota_node::is_witness;
 
 use crate::client::{Client, Histories};
 use crate::commands::{VEIL, Words, objection_for_lost_nodes, pointless};
@@ -272,7 +271,7 @@ pub fn has_nothing_to_lose(config: &Config) -> bool {
     let is_bare = |node: &Node| {
         // A witness has one: it is in standby.
         let said: usize = node.attributes.iter().map(|set| set.pairs.len()).sum();
-        node.utilization.is_empty() && said <= usize::from(is_witness(node))
+        node.utilization.is_empty() && said <= usize::from(node.is_witness())
     };
     let known = Config {
         properties: config.properties.clone(),

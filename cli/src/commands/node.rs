@@ -101,7 +101,7 @@ fn entry<'w>(work: &'w mut Work<'_>, name: &str) -> Result<&'w mut Node, UserErr
 /// The nodes whose attribute of this name is meant: the named ones, all, or the local one.
 fn named(work: &Work<'_>, nodes: &[&str], name: &str) -> Result<Vec<String>, UserError> {
     // Nobody means a witness by that: it would be refused each time that nothing else is to be done.
-    let is_meant = |node: &&Node| name != "standby" || !rota_node::is_witness(node);
+    let is_meant = |node: &&Node| name != "standby" || !node.is_witness();
     Ok(match (nodes, work.has("--all"), work.context.local_node) {
         ([], true, _) => {
             let all = work.config.nodes.iter().filter(is_meant);

@@ -27,6 +27,18 @@ pub struct Node {
     pub other: Vec<(Text, Text)>,
 }
 
+/// The id of the set of attributes that keeps a witness in standby, without the node's number: who reads the
+/// configuration sees by it why the node is.
+pub const WITNESS: &str = "witness-";
+
+impl Node {
+    /// Whether it is there for its vote alone.
+    pub fn is_witness(&self) -> bool {
+        let mut ids = self.attributes.iter().filter_map(|set| set.id.as_deref());
+        ids.any(|id| id.starts_with(WITNESS))
+    }
+}
+
 /// What a node can do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum NodeKind {

@@ -42,7 +42,6 @@ pub mod unreachable;
 mod views;
 pub mod watchdog;
 
-pub use book::is_witness;
 pub use event::{
     AgentOutcome, Ask, Effect, Event, ExecStatus, Followed, NOT_WRITTEN_ALONE, Now, RequestId,
     RunId, Shown, Told,

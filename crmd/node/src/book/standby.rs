@@ -1,23 +1,13 @@
 //! Witnesses are in standby, whatever people write.
 
 use rota_cib::Cib;
-use rota_cib::node::Node;
+use rota_cib::node::WITNESS;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_ids::{NodeId, Text};
 
 use super::uuid;
 
 const STANDBY: &str = "standby";
-
-/// The id of the set that keeps a witness in standby, without its number: who reads the configuration sees by it
-/// why the node is.
-const WITNESS: &str = "witness-";
-
-/// Whether this entry of the configuration is a witness's.
-pub fn is_witness(entry: &Node) -> bool {
-    let mut ids = entry.attributes.iter().filter_map(|set| set.id.as_deref());
-    ids.any(|id| id.starts_with(WITNESS))
-}
 
 /// The attributes of a witness.
 pub fn standby(node: NodeId) -> NvSet {

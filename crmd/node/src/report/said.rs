@@ -3,8 +3,6 @@
 use rota_cib::node::Node;
 use rota_cib::nvset::NvSet;
 
-use crate::book::is_witness;
-
 /// What was said of these nodes, as commands that say it again: rules ask for it, and a host that joins under
 /// its old name without it may run nothing. None if nothing was said.
 pub fn lost<'a>(entries: impl IntoIterator<Item = &'a Node>) -> Option<String> {
@@ -28,7 +26,7 @@ pub fn lost<'a>(entries: impl IntoIterator<Item = &'a Node>) -> Option<String> {
 
 /// The commands that say again what was said of a node, indented.
 pub fn again(entry: &Node) -> Vec<String> {
-    let witness = is_witness(entry);
+    let witness = entry.is_witness();
     let command = |what: &str, sets: &[NvSet]| {
         let pairs = sets.iter().flat_map(|set| &set.pairs);
         let pairs = pairs.filter_map(|pair| Some((pair.name.as_ref()?, pair.value.as_ref()?)));

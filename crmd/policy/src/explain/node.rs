@@ -33,7 +33,9 @@ pub(super) fn states(world: &Assignment<'_>, nid: Nid) -> Vec<Reason> {
     if node.standby_by_failure {
         states.push(NodeState::StandbyByFailure);
     } else if node.standby {
-        states.push(NodeState::Standby);
+        let mut entries = world.cib.config.nodes.iter();
+        let is_witness = entries.any(|entry| entry.uname == node.name && entry.is_witness());
+        states.push(if is_witness { NodeState::Witness } else { NodeState::Standby });
     }
     if node.maintenance {
         states.push(NodeState::Maintenance);

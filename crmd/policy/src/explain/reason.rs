@@ -15,6 +15,8 @@ pub enum NodeState {
     Standby,
     /// In standby since an operation failed there (`on-fail=standby`).
     StandbyByFailure,
+    /// There for its vote alone.
+    Witness,
     /// In maintenance: what runs stays untouched, nothing new begins.
     Maintenance,
     /// Heard, and not yet a member.

@@ -37,6 +37,7 @@ pub(super) fn node_words(node: &str, state: NodeState, why: Option<&str>) -> Str
         (NodeState::StandbyByFailure, _) => {
             format!("{node} is in standby because of a failure there (on-fail=standby)")
         }
+        (NodeState::Witness, _) => format!("{node} is a witness, and runs no services"),
         (NodeState::Maintenance, _) => format!("{node} is in maintenance"),
         (NodeState::Joining, _) => format!("{node} is heard but not yet a member"),
         (NodeState::Leaving, _) => format!("{node} is shutting down"),
@@ -155,7 +156,10 @@ pub(super) fn command(reason: &Reason, score: Option<i32>, about: About<'_>) -> 
             NodeState::Maintenance => format!("rota node unmaintenance {node}"),
             NodeState::Unclean => format!("rota stonith confirm {node}   (only if it is off)"),
             NodeState::Offline => format!("rota cluster start   (on {node})"),
-            NodeState::Joining | NodeState::Leaving | NodeState::Unconnected => return None,
+            NodeState::Witness
+            | NodeState::Joining
+            | NodeState::Leaving
+            | NodeState::Unconnected => return None,
         },
         Reason::Location { resource, manual: true, .. } => {
             format!("rota resource clear {resource}")
