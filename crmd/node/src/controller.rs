@@ -15,7 +15,7 @@ use std::time::Duration;
 use rota_cib::Cib;
 use rota_cib::zone::Zone;
 use rota_ids::{Moment, NodeId, NodeName, Term, Text, WallTime};
-use rota_transition::executor::{Effect as Step, Input as StepInput};
+use rota_transition::executor::Input as StepInput;
 use rota_transition::{AbortReason, ActionId, Executor};
 
 mod arrivals;
@@ -30,6 +30,7 @@ mod overdue;
 mod planning;
 mod relations;
 mod telling;
+mod walking;
 
 use crate::entry::Entry;
 use crate::event::{Effect, Now};
@@ -39,8 +40,7 @@ use crate::planner::{Lately, Reasons};
 use crate::proposals::Purpose;
 use crate::report::Restraint;
 use crate::state::ClusterState;
-use crate::story::Story;
-use brake::{Brake, Mercy};
+use brake::Brake;
 use carried::Remainder;
 use planning::Planning;
 pub use relations::{Doing, Relations};
@@ -303,96 +303,5 @@ impl Controller {
         }
         self.repeat_orders(desk);
         self.look_after_the_overdue(desk);
-    }
-
-    /// Takes a step in the present plan.
-    fn walk(&mut self, input: StepInput, desk: &mut Desk<'_>) {
-        let mercy = Mercy::of(self, desk.state);
-        let Some(mut executor) = self.executor.take() else { return };
-        let mut steps = Vec::new();
-        executor.set_burden(self.burden(desk.state));
-        let holds = self.holds(mercy, self.carried.len(), self.transition, desk);
-        let targets = self.to_be_asked(&executor, desk.state);
-        executor.step_holding(input, &|one| targets.hold(one) || holds.hold(one), &mut steps);
-        let held = holds.held_by_brake();
-        drop(holds);
-        self.brake.note(held);
-        self.executor = Some(executor);
-        self.carry_out(self.transition, &steps, desk);
-    }
-
-    /// Takes a step in the plan that an action is of.
-    fn walk_at(&mut self, place: Place, input: fn(ActionId) -> StepInput, desk: &mut Desk<'_>) {
-        if place.transition == self.transition && self.executor.is_some() {
-            self.walk(input(place.action), desk);
-            // What is left of older plans may have waited for this.
-            if !self.carried.is_empty() {
-                self.go_on(desk);
-            }
-            return;
-        }
-        self.walk_rest(place.transition, |rest| rest.id_now(place.action).map(input), desk);
-        self.go_on(desk);
-    }
-
-    /// Takes a step in what is left of an older plan. What it has in common with still older ones
-    /// waits for these.
-    fn walk_rest(
-        &mut self,
-        transition: u64,
-        input: impl FnOnce(&Remainder) -> Option<StepInput>,
-        desk: &mut Desk<'_>,
-    ) {
-        let Some(at) = self.carried.iter().position(|rest| rest.is_of(transition)) else { return };
-        let mut rest = self.carried.remove(at);
-        let mut steps = Vec::new();
-        if let Some(input) = input(&rest) {
-            let holds = self.holds(Mercy::of(self, desk.state), at, transition, desk);
-            rest.executor.step_holding(input, &|action| holds.hold(action), &mut steps);
-            let held = holds.held_by_brake();
-            drop(holds);
-            self.brake.note(held);
-        }
-        self.carried.insert(at, rest);
-        self.carry_out(transition, &steps, desk);
-    }
-
-    /// Whatever waited for something that has ended may begin.
-    fn go_on(&mut self, desk: &mut Desk<'_>) {
-        self.brake.forget_what_is_held();
-        self.tell_for_earlier_dcs(desk);
-        let rests: Vec<u64> = self.carried.iter().map(Remainder::transition).collect();
-        for transition in rests {
-            self.walk_rest(transition, |_| Some(StepInput::Begin), desk);
-        }
-        self.let_go_of_what_ended();
-        self.walk(StepInput::Begin, desk);
-    }
-
-    fn carry_out(&mut self, transition: u64, steps: &[Step], desk: &mut Desk<'_>) {
-        for step in steps {
-            match step {
-                Step::Perform(action) => {
-                    if let Some((action, place)) = self.action_in(transition, *action) {
-                        self.perform(&action, place, desk);
-                    }
-                }
-                Step::Finished { complete } if transition == self.transition => {
-                    let complete = *complete;
-                    desk.todo.push(Effect::Tale(Story::Finished { transition, complete }));
-                    let fenced = self.fenced_for_it.take();
-                    // The plan that is being made knows of both.
-                    if self.planning.is_some() {
-                        continue;
-                    }
-                    if let Some(node) = fenced {
-                        self.stale.get_or_insert(AbortReason::Fenced(node));
-                    } else if self.leaves_something(&desk.state.cib) {
-                        self.stale.get_or_insert(AbortReason::Status);
-                    }
-                }
-                Step::Finished { .. } => {}
-            }
-        }
     }
 }

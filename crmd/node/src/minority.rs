@@ -306,6 +306,10 @@ fn alone(state: &ClusterState, name: &NodeName, local: &Local, now: WallTime) ->
     for open in state.migrations.iter().filter(|open| open.target == *name) {
         book::write_arrived(&mut cib, open);
     }
+    // Its source is gone or has stopped it, and nobody has looked here since. (It left with that.)
+    for doubted in state.unasked_on(name) {
+        book::write_found(&mut cib, name, doubted);
+    }
     let is_held_for_over = local.is_held_for_over(state);
     local.write_what_was_begun(&mut cib, is_held_for_over);
     // What an earlier life of this daemon has begun, and nobody has looked for since, may be there. (A

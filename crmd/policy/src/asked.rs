@@ -41,6 +41,11 @@ pub struct Options {
     pub recovering: BTreeSet<(Text, NodeName)>,
     /// Resources that are stopped only while something else moves, with their nodes: they stick there as if they ran.
     pub returning: BTreeSet<(Text, NodeName)>,
+    /// Whether what is to move and cannot be stopped stays where it is, rather than have others stop for a move that
+    /// does not come. (In Pacemaker they stop.)
+    pub stays_if_held: bool,
+    /// Resources that stick to their nodes whatever would rather have them elsewhere, short of a ban.
+    pub held: BTreeSet<Text>,
     /// Whether all resources are left alone where fencing is on and nothing could fence, as Pacemaker
     /// does it. (It makes people switch fencing off. Here they start; nothing is recovered from a
     /// lost node, and nothing stopped because of it.)

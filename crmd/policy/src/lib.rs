@@ -15,6 +15,7 @@ pub mod explain;
 mod facts;
 mod graph;
 mod history;
+mod left_out;
 mod model;
 pub mod picture;
 mod plan;

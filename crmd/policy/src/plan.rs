@@ -62,7 +62,17 @@ pub fn plan_since(
     now: WallTime,
     options: &Options,
 ) -> Plan {
-    of(state(cib, now, options), before, options)
+    let with = |options: &Options| of(state(cib, now, options), before, options);
+    let plan = with(options);
+    if !options.stays_if_held {
+        return plan;
+    }
+    let left_out = plan.left_out();
+    if left_out.stranded.is_empty() || left_out.held.is_empty() {
+        return plan;
+    }
+    let staying = with(&Options { held: left_out.held, ..options.clone() });
+    if staying.left_out().stranded.len() < left_out.stranded.len() { staying } else { plan }
 }
 
 /// The same for a state that has been read.

@@ -294,6 +294,11 @@ impl ResourceOp {
         self.operation == "monitor"
     }
 
+    /// Whether it is of an instance that could be promoted.
+    pub fn is_promotable(&self) -> bool {
+        self.meta.iter().any(|(name, _)| name.ends_with("promoted_max"))
+    }
+
     /// Whether its first run is yet to come: `start-delay` is a matter of monitors that are repeated.
     pub fn is_delayed(&self) -> bool {
         self.start_delay_ms > 0 && self.interval > 0

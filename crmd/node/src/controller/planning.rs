@@ -156,12 +156,20 @@ impl Controller {
                 _ => None,
             })
             .collect();
+        let promoted: BTreeSet<&str> = actions()
+            .filter_map(|action| match &action.task {
+                Task::Resource(op) if op.operation == "promote" => Some(op.leaf()),
+                _ => None,
+            })
+            .collect();
+        // Nobody is promoted while the start of another instance cannot be done; once nothing else starts, one is.
+        let may_rise = |op: &ResourceOp| op.is_promotable() && !promoted.contains(op.leaf());
         actions().any(|action| match (&action.task, &action.node) {
             (Task::Cancel { .. } | Task::ClearFailures { .. } | Task::DeleteHistory { .. }, _) => {
                 true
             }
             (Task::Resource(op), Some(node)) => match op.operation.as_str() {
-                "start" => book::has_failed_before(cib, node, &op.resource),
+                "start" => may_rise(op) || book::has_failed_before(cib, node, &op.resource),
                 // It has come with a parameter that it has yet to take up.
                 "migrate_from" => op.digests.all != op.digests.start,
                 // A failure that waited for this stop may expire now.

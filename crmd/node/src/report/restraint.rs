@@ -79,6 +79,7 @@ impl Restraint {
             forgives: true,
             serves_on: true,
             awaits_recovery: true,
+            stays_if_held: true,
             ..Options::default()
         }
     }

@@ -58,12 +58,17 @@ impl ClusterState {
         }
         let is_open = |resource: &Text| self.awaited_on(node).any(|open| open == resource);
         let mut found = book::half_migrated(&self.cib, node, is_open);
-        let unasked = self.may_have_arrived.iter().filter(|(_, target)| target == node);
+        found.extend(self.unasked_on(node));
         // Of one that is under way no history says anything yet.
         let awaited = self.awaited_on(node).filter(|_| self.level() >= SIGHTINGS);
-        let unknown = unasked.map(|(resource, _)| resource).chain(awaited);
-        found.extend(unknown.filter_map(|resource| self.as_found(resource)));
+        found.extend(awaited.filter_map(|resource| self.as_found(resource)));
         found
+    }
+
+    /// What may have arrived on a node and has not been looked for since, as if it had been found.
+    pub(crate) fn unasked_on(&self, node: &NodeName) -> impl Iterator<Item = ResourceHistory> {
+        let unasked = self.may_have_arrived.iter().filter(move |(_, target)| target == node);
+        unasked.filter_map(|(resource, _)| self.as_found(resource))
     }
 
     /// A migration is over when its target tells of it itself; when the source stops the resource
@@ -96,6 +101,7 @@ impl ClusterState {
                 self.migrations.retain(|open| !is_to_here(open));
             }
         }
+        self.sent_late(result, at, news)?;
         if operation == "stop" && result.record.rc == 0 {
             let is_from_here =
                 |open: &Migration| open.resource == result.resource && open.source == result.node;
@@ -105,6 +111,26 @@ impl ClusterState {
             let open = self.migrations.iter().map(|open| &open.resource);
             open.chain(self.may_have_arrived.iter().map(|(id, _)| id)).any(|known| known == id)
         });
+        Ok(())
+    }
+
+    /// A source has gone on sending after its migration was held for over, as one does that was given up without
+    /// fencing. What was seen at the target meanwhile is not the last word.
+    fn sent_late(
+        &mut self,
+        result: &OperationResult,
+        at: WallTime,
+        news: &mut Vec<News>,
+    ) -> Result<(), Text> {
+        let is_sent = result.record.operation == "migrate_to" && self.level() >= SIGHTINGS;
+        let Some(target) = result.record.migrate_target.clone().filter(|_| is_sent) else {
+            return Ok(());
+        };
+        let (resource, source) = (result.resource.clone(), result.node.clone());
+        let late = Migration { resource, source, target: NodeName(target) };
+        if self.migrations.insert(late.clone()) {
+            self.look_at_targets(|open| *open == late, at, news)?;
+        }
         Ok(())
     }
 

@@ -245,7 +245,8 @@ fn stick_one(world: &mut Assignment<'_>, rid: Rid) {
         [nid] => Some(nid),
         _ => None,
     };
-    let stickiness = rsc.meta.stickiness;
+    let is_held = world.asked.held.contains(&rsc.id);
+    let stickiness = if is_held { INF } else { rsc.meta.stickiness };
     let Some(nid) = home.filter(|_| rsc.is_managed() && stickiness != 0) else { return };
     if world.choice[rid].allowed[nid].present || world.opts.symmetric {
         world.add_score(rid, nid, stickiness);

@@ -1,0 +1,30 @@
+//! Seeds that once found a fault in the engine, with the words by which `rota-sim` was called.
+
+use std::process::Command;
+
+#[track_caller]
+fn holds(words: &str) {
+    let mut sim = Command::new(env!("CARGO_BIN_EXE_rota-sim"));
+    let done = sim.arg("--rough").args(words.split(' ')).output().expect("it is built");
+    assert!(done.status.success(), "{words}:\n{}", String::from_utf8_lossy(&done.stdout));
+}
+
+#[test]
+fn a_clone_with_a_start_that_cannot_be_done_is_promoted_all_the_same() {
+    holds("--hosts 3 --witness --seed 107002255 --until 200");
+}
+
+#[test]
+fn nothing_is_stopped_for_a_move_that_a_blocked_service_prevents() {
+    holds("--hosts 3 --tangled --seed 105000611 --until 460");
+}
+
+#[test]
+fn a_lone_target_stops_what_a_lost_source_has_sent() {
+    holds("--hosts 3 --moving --migrates-apart --seed 107000720 --until 90");
+}
+
+#[test]
+fn what_a_source_sends_after_it_was_given_up_is_looked_for() {
+    holds("--hosts 3 --moving --migrates-apart --seed 107000220 --until 380");
+}
