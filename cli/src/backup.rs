@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::net::SocketAddr;
 use std::path::Path;
 
+use rota_node::common::LinkMode;
 use rota_settings::Roster;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{LinkChange, LinkPriority, NewTiming};
@@ -30,6 +31,9 @@ struct Backup {
     lost_after_ms: Option<u64>,
     #[serde(default)]
     link_priorities: BTreeMap<u32, u32>,
+    /// Empty where it is the usual one.
+    #[serde(default)]
+    link_mode: String,
     /// The host on which it was made, and its `rotad.toml`.
     node: String,
     settings: String,
@@ -78,6 +82,7 @@ fn gather(words: &Words<'_>) -> Result<Backup, Error> {
         witnesses: members::witnesses(&settings.cluster),
         lost_after_ms: client.agreed()?.lost_after_ms,
         link_priorities: client.agreed()?.link_priorities.into_iter().collect(),
+        link_mode: client.agreed()?.link_mode,
         settings: String::from_utf8_lossy(&cib::read(&file)?).into_owned(),
         cib: String::from_utf8_lossy(&cib).into_owned(),
         cluster: settings.cluster,
@@ -153,7 +158,7 @@ pub fn restore(words: &Words<'_>) -> Result<(), Error> {
     })?;
     out!("The configuration is that of {}.", cib::as_of(&wanted));
     restore_the_rest(&mut client, &backup, &roster)?;
-    restore_priorities(&mut client, &backup, &directory(words.value("--config")).roster()?)?;
+    restore_use_of_links(&mut client, &backup, &directory(words.value("--config")).roster()?)?;
     let name = client.status()?.cluster;
     if name != backup.cluster {
         out!(
@@ -186,8 +191,12 @@ fn restore_the_rest(client: &mut Client, backup: &Backup, roster: &Roster) -> Re
     Ok(())
 }
 
-/// Links have the priorities of then. One that was put back may have another number.
-fn restore_priorities(client: &mut Client, backup: &Backup, roster: &Roster) -> Result<(), Error> {
+/// Links have the priorities and the mode of then. One that was put back may have another number.
+fn restore_use_of_links(
+    client: &mut Client,
+    backup: &Backup,
+    roster: &Roster,
+) -> Result<(), Error> {
     let addresses = |roster: &Roster| -> BTreeMap<SocketAddr, u32> {
         let links = roster.members.iter().flat_map(members::links);
         links.filter_map(|(link, address)| Some((*address, link.try_into().ok()?))).collect()
@@ -203,6 +212,10 @@ fn restore_priorities(client: &mut Client, backup: &Backup, roster: &Roster) -> 
             client.alter(What::Priority(LinkPriority { link, priority }))?;
             out!("Link {link} has priority {priority}.");
         }
+    }
+    if client.agreed()?.link_mode != backup.link_mode {
+        let mode = LinkMode::named(&backup.link_mode).unwrap_or_default();
+        crate::cluster::links::use_mode(client, mode)?;
     }
     Ok(())
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 
+use rota_node::common::LinkMode;
 use rota_node::report::LinkReport;
 use rota_settings::DEFAULT_PORT;
 use rota_wire::admin::alter_request::What;
@@ -13,11 +14,11 @@ use crate::commands::Words;
 use crate::error::Error;
 use crate::live::directory;
 
-/// Why there are no modes, and no other options.
-pub(super) const NO_OPTIONS: &str = "heartbeats go over all links, sealed, and all else over one at a time, as with \
-                                     link_mode=passive. Which: rota cluster link update LINK options \
-                                     link_priority=N. To keep the cluster off a network: rota cluster link \
-                                     remove LINK";
+/// Why there are no other options.
+pub(super) const NO_OPTIONS: &str = "heartbeats go over all links, sealed, and all else as 'rota cluster config \
+                                     update transport link_mode=passive|active|rr' says. To prefer one: rota \
+                                     cluster link update LINK options link_priority=N. To keep the cluster off \
+                                     a network: rota cluster link remove LINK";
 
 /// `rota cluster link add NODE=ADDRESS… [options link_priority=N]`
 ///
@@ -97,6 +98,25 @@ fn prefer(link: u32, priority: u8) -> Result<(), Error> {
     Client::connect()?.alter(What::Priority(LinkPriority { link, priority: priority.into() }))
 }
 
+/// Has all nodes use their links in another way.
+///
+/// # Errors
+/// When the cluster refuses it.
+pub fn use_mode(client: &mut Client, mode: LinkMode) -> Result<(), Error> {
+    client.alter(What::LinkMode(mode.name().to_owned()))?;
+    out!("{}", said(mode));
+    Ok(())
+}
+
+fn said(mode: LinkMode) -> String {
+    let how = match mode {
+        LinkMode::Passive => "over the best one",
+        LinkMode::Active => "does, too",
+        LinkMode::RoundRobin => "over one after the other",
+    };
+    format!("link_mode is {}: heartbeats go over each link, and all else {how}.", mode.name())
+}
+
 fn change(change: LinkChange) -> Result<(), Error> {
     Client::connect()?.alter(What::Link(change))
 }
@@ -130,14 +150,19 @@ fn addresses(words: &[&str]) -> Result<std::collections::HashMap<String, String>
 /// When the daemon does not answer.
 pub fn show() -> Result<(), Error> {
     let mut client = Client::connect()?;
-    let report = client.status_with_all_links()?;
+    let mut report = client.status_with_all_links()?;
+    let agreed = client.agreed()?;
+    let mode = LinkMode::named(&agreed.link_mode).filter(|mode| !mode.is_passive());
+    report.links.iter_mut().for_each(|link| link.used &= mode.is_none());
     let names: Vec<&str> = report.nodes.iter().map(|node| node.name.as_str()).collect();
     out_part!("{}", matrix(&names, &report.links));
     if report.links.iter().any(|link| link.used) {
         out!("* carries all but the heartbeats, which go over each link.");
     }
-    for (link, priority) in client.agreed()?.link_priorities.into_iter().collect::<BTreeMap<_, _>>()
-    {
+    if let Some(mode) = mode {
+        out!("{}", said(mode));
+    }
+    for (link, priority) in agreed.link_priorities.into_iter().collect::<BTreeMap<_, _>>() {
         out!("Link {link} has priority {priority}.");
     }
     Ok(())

@@ -39,6 +39,8 @@ pub fn show(words: &Words<'_>) -> Result<(), Error> {
 /// What the log knows, and the files do not.
 struct Options {
     priorities: BTreeMap<u32, u32>,
+    /// None where it is the usual one.
+    link_mode: Option<String>,
     lost_after_ms: Option<u64>,
 }
 
@@ -48,7 +50,8 @@ impl Options {
         let client = Client::connect_to(&run_dir.join("rota.sock"));
         let agreed = client.and_then(|mut client| client.agreed()).unwrap_or_default();
         let priorities = agreed.link_priorities.into_iter().collect();
-        Self { priorities, lost_after_ms: agreed.lost_after_ms }
+        let link_mode = Some(agreed.link_mode).filter(|mode| !mode.is_empty());
+        Self { priorities, link_mode, lost_after_ms: agreed.lost_after_ms }
     }
 
     fn text(&self) {
@@ -57,6 +60,9 @@ impl Options {
         }
         for (link, priority) in &self.priorities {
             out!("  Link {link}:\n    link_priority: {priority}");
+        }
+        if let Some(mode) = &self.link_mode {
+            out!("Transport Options:\n  link_mode: {mode}");
         }
         if let Some(token) = self.lost_after_ms {
             out!("Totem Options:\n  token: {token}");
@@ -71,7 +77,11 @@ impl Options {
             Some(format!("\nrota cluster link update {anew} options link_priority={priority}"))
         });
         let token = |token| format!("\nrota cluster config update totem token={token}");
-        links.chain(self.lost_after_ms.map(token)).collect()
+        let mode = |mode| format!("\nrota cluster config update transport link_mode={mode}");
+        links
+            .chain(self.link_mode.as_ref().map(mode))
+            .chain(self.lost_after_ms.map(token))
+            .collect()
     }
 }
 
@@ -109,8 +119,10 @@ fn json(cluster: &str, roster: &Roster, agreed: &Options) -> serde_json::Value {
         (link.clone(), serde_json::json!({ "linknumber": link, "link_priority": priority }))
     });
     let totem = agreed.lost_after_ms.map(|token| ("token", token.to_string()));
+    let transport = agreed.link_mode.iter().map(|mode| ("link_mode", mode));
     serde_json::json!({
         "cluster_name": cluster,
+        "transport_options": transport.collect::<BTreeMap<_, _>>(),
         "nodes": nodes.collect::<Vec<_>>(),
         "links_options": links.collect::<BTreeMap<_, _>>(),
         "totem_options": totem.into_iter().collect::<BTreeMap<_, _>>(),

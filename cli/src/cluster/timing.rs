@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use rota_node::common::LinkMode;
 use rota_node::report::LinkReport;
 use rota_node::timing::LOST_AFTER_MAX;
 use rota_wire::admin::alter_request::What;
@@ -13,6 +14,8 @@ use crate::error::Error;
 
 const TOKEN_ALONE: &str = "one time is all there is here, and the others follow from it: rota cluster config \
                            update totem token=MILLISECONDS";
+
+const MODES: &str = "give rota cluster config update transport link_mode=passive|active|rr";
 
 const SEALED: &str = "all that nodes say to each other is sealed, always in the same way, and nothing is \
                       compressed. For new keys: rota cluster keys rotate";
@@ -31,12 +34,15 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
     change(wanted)
 }
 
-/// `rota cluster config update totem token=MILLISECONDS`
+/// `rota cluster config update [transport link_mode=MODE] [totem token=MILLISECONDS]`
 ///
 /// # Errors
 /// For all other options, with why; nothing is changed then.
 pub fn update(words: &Words<'_>) -> Result<(), Error> {
-    change(token(words.words())?)
+    let Wanted { token, mode } = wanted(words.words())?;
+    // What the cluster may refuse comes first.
+    token.map_or(Ok(()), change)?;
+    mode.map_or(Ok(()), |mode| super::links::use_mode(&mut Client::connect()?, mode))
 }
 
 fn change(lost_after_ms: Option<u64>) -> Result<(), Error> {
@@ -56,9 +62,16 @@ fn time(word: &str) -> Result<u64, Error> {
     })
 }
 
-/// What the words of `pcs` want of the detection time.
-fn token(words: &[&str]) -> Result<Option<u64>, Error> {
-    let (mut section, mut wanted) = ("", None);
+/// What the words of `pcs` want changed.
+#[derive(Debug, Default, PartialEq)]
+struct Wanted {
+    /// The detection time, or that there be none for all.
+    token: Option<Option<u64>>,
+    mode: Option<LinkMode>,
+}
+
+fn wanted(words: &[&str]) -> Result<Wanted, Error> {
+    let (mut section, mut wanted) = ("", Wanted::default());
     for word in words {
         let why = match (section, word.split_once('=')) {
             (_, None) if matches!(*word, "totem" | "transport" | "crypto" | "compression") => {
@@ -66,21 +79,30 @@ fn token(words: &[&str]) -> Result<Option<u64>, Error> {
                 continue;
             }
             ("totem", Some(("token", ""))) => {
-                wanted = Some(None);
+                wanted.token = Some(None);
                 continue;
             }
             ("totem", Some(("token", value))) if value.parse::<u64>().is_ok() => {
-                wanted = Some(value.parse().ok());
+                wanted.token = Some(value.parse().ok());
                 continue;
             }
             ("totem", Some(("token", _))) => "give MILLISECONDS, without a unit",
+            ("transport", Some(("link_mode", name))) if LinkMode::named(name).is_some() => {
+                wanted.mode = LinkMode::named(name);
+                continue;
+            }
+            (_, Some(("link_mode", _))) => MODES,
             ("transport", Some(_)) => super::links::NO_OPTIONS,
             ("crypto" | "compression", Some(_)) => SEALED,
             _ => TOKEN_ALONE,
         };
         return Err(Error::Usage(format!("{word}: {why}. Nothing was changed")));
     }
-    wanted.ok_or_else(|| Error::Usage(TOKEN_ALONE.to_owned()))
+    if wanted == Wanted::default() {
+        let way = if section == "transport" { MODES } else { TOKEN_ALONE };
+        return Err(Error::Usage(way.to_owned()));
+    }
+    Ok(wanted)
 }
 
 /// Says how long a silent node is waited for.
@@ -151,19 +173,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn of_the_words_of_pcs_the_token_is_taken_and_all_else_refused() {
-        let token = |line: &str| token(&line.split_whitespace().collect::<Vec<_>>());
-        assert_eq!(token("totem token=5000").ok(), Some(Some(5_000)));
-        assert_eq!(token("totem token=").ok(), Some(None));
+    fn of_the_words_of_pcs_token_and_mode_are_taken_and_all_else_refused() {
+        let read = |line: &str| wanted(&line.split_whitespace().collect::<Vec<_>>());
+        for (line, token, mode) in [
+            ("totem token=5000", Some(Some(5_000)), None),
+            ("totem token=", Some(None), None),
+            ("transport link_mode=rr totem token=", Some(None), Some(LinkMode::RoundRobin)),
+            ("transport link_mode=", None, Some(LinkMode::Passive)),
+        ] {
+            assert_eq!(read(line).ok(), Some(Wanted { token, mode }), "{line}");
+        }
         for (line, way) in [
             ("totem token=5000 consensus=6000", "totem token="),
             ("totem token=5s", "MILLISECONDS"),
             ("token=5000", "totem token="),
             ("totem", "totem token="),
-            ("totem token=5000 transport link_mode=active", "link remove"),
+            ("totem token=5000 transport ip_version=ipv4", "link remove"),
+            ("transport link_mode=all", "passive|active|rr"),
+            ("totem link_mode=rr", "transport link_mode="),
             ("crypto cipher=none", "keys rotate"),
         ] {
-            assert!(token(line).is_err_and(|why| why.to_string().contains(way)), "{line}");
+            assert!(read(line).is_err_and(|why| why.to_string().contains(way)), "{line}");
         }
     }
 

@@ -136,8 +136,9 @@ pub(super) const VERBS: &[Verb] = &[
     ),
     Verb::live(
         "cluster config update",
-        "totem token=MILLISECONDS…",
-        "'cluster timing' in the words of pcs; without a value the default",
+        "[transport link_mode=passive|active|rr] [totem token=MILLISECONDS]…",
+        "whether messages take the best link, all links or one after the other; and 'cluster timing' in the \
+         words of pcs. Without a value the default",
         Live::ConfigUpdate,
     ),
     Verb::live(

@@ -34,7 +34,7 @@ fn what_is_not_built_is_refused_with_the_way() {
         ("cluster node rename-corosync n1 n9", "node rename OLD NEW"),
         ("cluster link update 0 options transport=sctp", "link_priority"),
         ("cluster link add n1=127.0.0.2 options ping_interval=5", "link remove"),
-        ("cluster config update transport link_mode=rr", "link remove"),
+        ("cluster config update transport ip_version=ipv4", "link remove"),
     ] {
         cluster.bad(line, way);
     }
@@ -46,6 +46,7 @@ fn slow_a_backup_tells_nothing_without_its_passphrase_and_makes_another_cluster_
     let port = std::net::UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     old.good(&format!("cluster link add n1={port} options link_priority=7"));
     old.good("cluster timing 3s");
+    old.good("cluster config update transport link_mode=active");
     let again = old.good("cluster config --output-format cmd --config etc");
     assert!(again.contains("link_priority=7") && again.contains("token=3000"), "{again}");
     let told = old.good("cluster config --output-format json --config etc");
@@ -77,4 +78,5 @@ fn slow_a_backup_tells_nothing_without_its_passphrase_and_makes_another_cluster_
     assert_eq!(new.good("config --show-secrets --output-format cmd"), config);
     let links = new.good("cluster config --config etc");
     assert!(links.contains(&port.to_string()) && links.contains("token: 3000"), "{links}");
+    assert!(links.contains("link_mode: active") && again.contains("link_mode=active"), "{links}");
 }

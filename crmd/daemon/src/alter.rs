@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use rota_ids::NodeName;
-use rota_node::common::Common;
+use rota_node::common::{Common, LinkMode};
 use rota_node::level::KEYS;
 use rota_node::links::{LinkOutcome, LinkWish, NO_LINK};
 use rota_node::{Ask, Node, Told};
@@ -50,6 +50,10 @@ pub fn read(request: AlterRequest, cluster: &str) -> Result<Ask, Status> {
             (Ok(link), Ok(priority)) => Ok(Ask::Agree(Common::LinkPriority { link, priority })),
             _ => Err(Status::invalid_argument("links and their priorities go up to 255")),
         },
+        Some(What::LinkMode(name)) => match LinkMode::named(&name) {
+            Some(mode) => Ok(Ask::Agree(Common::LinkMode(mode))),
+            None => Err(Status::invalid_argument(format!("there is no link_mode {name:?}"))),
+        },
         None => Err(Status::invalid_argument(
             "this daemon does not know what is to be changed; is it older than 'rota'?",
         )),
@@ -67,7 +71,9 @@ pub fn agreed(node: &Node<Store>, effects: &Effects) -> AgreedReply {
         NodeLevel { name: one.name.to_string(), level, member }
     });
     let priorities = state.link_priorities.iter();
+    let mode = Some(state.link_mode).filter(|mode| !mode.is_passive());
     AgreedReply {
+        link_mode: mode.map(LinkMode::name).unwrap_or_default().to_owned(),
         link_priorities: priorities.map(|(link, high)| (link.0.into(), (*high).into())).collect(),
         lost_after_ms: state.lost_after.map(millis),
         own_lost_after_ms: millis(own.unwrap_or(rota_membership::Timing::default().silence)),

@@ -93,6 +93,7 @@ impl Effects {
                 Report::PeerAbsent { peer } => tracing::warn!(%peer, "was not heard at all"),
                 Report::LinkChanged { peer, link, state } => {
                     tracing::info!(%peer, %link, ?state, "link");
+                    self.peers.note_link(*peer, *link, *state);
                 }
                 Report::Overslept { by } => tracing::warn!(?by, "was not scheduled in time"),
                 Report::StillTalking(_)
@@ -138,6 +139,7 @@ impl Effects {
             Effect::KeepLevel(level) => older::keep_level(&self.settings.state_dir, level),
             Effect::LostAfter(time) => self.retime(time),
             Effect::Prefer(priorities) => self.prefer(priorities),
+            Effect::LinkMode(mode) => self.peers.use_mode(mode),
             Effect::Named(name) => self.keep_name(&name),
             Effect::Remember(memory) => self.remember(&memory),
             Effect::FeedWatchdog { timeout_s, until } => {

@@ -22,6 +22,42 @@ pub enum Common {
         /// 0 is what all have at first.
         priority: u8,
     },
+    /// How the links are used.
+    LinkMode(LinkMode),
+}
+
+/// Which links carry all but the heartbeats, as with `link_mode` in `corosync.conf(5)`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LinkMode {
+    /// The best one.
+    #[default]
+    Passive,
+    /// Each one carries everything.
+    Active,
+    /// One after the other.
+    RoundRobin,
+}
+
+impl LinkMode {
+    /// What people call it.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Passive => "passive",
+            Self::Active => "active",
+            Self::RoundRobin => "rr",
+        }
+    }
+
+    /// The one of that name; without a name it is the usual one.
+    pub fn named(name: &str) -> Option<Self> {
+        let mut all = [Self::Passive, Self::Active, Self::RoundRobin].into_iter();
+        if name.is_empty() { Some(Self::default()) } else { all.find(|mode| mode.name() == name) }
+    }
+
+    /// Whether it is the usual one.
+    pub fn is_passive(&self) -> bool {
+        *self == Self::Passive
+    }
 }
 
 impl ClusterState {
@@ -38,6 +74,10 @@ impl ClusterState {
                 self.has_link(*link)?;
                 self.link_priorities.insert(LinkId(*link), *priority);
                 self.link_priorities.retain(|_, priority| *priority > 0);
+                Ok(())
+            }
+            Common::LinkMode(mode) => {
+                self.link_mode = *mode;
                 Ok(())
             }
         }

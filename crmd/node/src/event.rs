@@ -352,6 +352,8 @@ pub enum Effect {
     LostAfter(Option<std::time::Duration>),
     /// Heartbeats prefer these links from now on.
     Prefer(std::collections::BTreeMap<rota_ids::LinkId, u8>),
+    /// Messages go over the links in this way from now on.
+    LinkMode(crate::common::LinkMode),
     /// The cluster is called so: the host writes it down, if it knows another name.
     Named(Text),
     /// Arm the host's watchdog, or feed it; [`Event::Followed`] says when it does otherwise than before.

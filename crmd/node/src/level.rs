@@ -3,12 +3,13 @@
 
 use rota_ids::{NodeName, Text};
 
+use crate::common::Common;
 use crate::entry::Entry;
 use crate::state::ClusterState;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = SIGHTINGS;
+pub const LEVEL: u32 = MODES;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -67,6 +68,9 @@ pub const ARRIVALS: u32 = 16;
 /// and the arrival of one migration does not pass for that of the next one.
 pub const SIGHTINGS: u32 = 17;
 
+/// Since then messages can go over all links, at once or in turns.
+pub const MODES: u32 = 18;
+
 /// The private attribute by which a member says its level. Programs from before there were levels keep it
 /// for the others, and have none.
 pub const ATTRIBUTE: &str = "#rota-level";
@@ -83,7 +87,8 @@ impl Entry {
             Self::Admitted { witness: true, .. } => WITNESSES,
             Self::Watchdog { .. } | Self::FenceTakenBack { .. } => WATCHDOGS,
             Self::LostAfter(_) => TIMING,
-            Self::Agreed(_) => COMMON,
+            Self::Agreed(Common::LinkMode(_)) => MODES,
+            Self::Agreed(Common::Name(_) | Common::LinkPriority { .. }) => COMMON,
             Self::Found { .. }
             | Self::Change(_)
             | Self::Private { .. }

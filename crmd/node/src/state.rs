@@ -140,6 +140,9 @@ pub struct ClusterState {
     /// Links that are preferred to others, and how much (see [`crate::common`]).
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub link_priorities: BTreeMap<rota_ids::LinkId, u8>,
+    /// How the links are used.
+    #[serde(default, skip_serializing_if = "crate::common::LinkMode::is_passive")]
+    pub link_mode: crate::common::LinkMode,
     /// What all nodes have understood together (see [`crate::level`]); 0 before that was said.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub reached: u32,

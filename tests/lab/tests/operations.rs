@@ -1,39 +1,16 @@
 //! What administrators change while everything runs: keys, links. Nobody may notice.
 
 mod common;
+mod writer;
 
 use std::time::{Duration, Instant};
 
 use common::{ready, skipped};
 use rota_lab::{Cluster, Host, Lab, Link, wait_until};
+use writer::{words, write_all_the_time};
 
 /// Below this nothing was touched.
 const GAP_MAX: Duration = Duration::from_millis(300);
-
-fn words(line: &str) -> Vec<String> {
-    line.split_whitespace().map(str::to_owned).collect()
-}
-
-/// Writes into the configuration until it is told to stop; what it wrote, and how long the slowest took.
-fn write_all_the_time(cluster: &Cluster<'_>, host: &Host, act: impl FnOnce()) -> (u32, Duration) {
-    let (stop, stopped) = std::sync::mpsc::channel::<()>();
-    std::thread::scope(|scope| {
-        let writer = scope.spawn(move || {
-            let (mut count, mut slowest) = (0, Duration::ZERO);
-            while stopped.try_recv() == Err(std::sync::mpsc::TryRecvError::Empty) {
-                let begun = Instant::now();
-                let line = format!("property set --force written={count}");
-                cluster.rota(host, &words(&line)).expect("no write fails");
-                slowest = slowest.max(begun.elapsed());
-                count += 1;
-            }
-            (count, slowest)
-        });
-        act();
-        drop(stop);
-        writer.join().expect("the writer")
-    })
-}
 
 fn is_changing(cluster: &Cluster<'_>, host: &Host) -> bool {
     let status = cluster.status(host).expect("its daemon answers");

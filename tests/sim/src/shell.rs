@@ -367,8 +367,8 @@ impl World {
             }
             Effect::Keys(change) => self.follow_keys(place, &change),
             Effect::TryLinks(trial) => self.try_links(place, &trial),
-            // No host here goes back to an older program.
-            Effect::KeepLevel(_) | Effect::Named(_) => {}
+            // No host here goes back to an older program; and a rough net does more to letters than any mode.
+            Effect::KeepLevel(_) | Effect::Named(_) | Effect::LinkMode(_) => {}
             Effect::Prefer(priorities) => self.member_step(place, MemberInput::Prefer(priorities)),
             Effect::LostAfter(time) => self.member_step(place, MemberInput::Retime(options(time))),
             Effect::Remember(memory) => self.hosts[place].run.memory = Some(memory),

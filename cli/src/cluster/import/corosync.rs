@@ -13,7 +13,11 @@ const ONE_VOTE: &str = "each node has one vote";
 const NOT_HONOURED: [(&str, &str, &str); 10] = [
     ("totem.token", "", TIMING),
     ("totem.consensus", "", TIMING),
-    ("totem.link_mode", "passive", "heartbeats go over all links, all else over the best one"),
+    (
+        "totem.link_mode",
+        "passive",
+        "say it anew: rota cluster config update transport link_mode=MODE",
+    ),
     (
         "totem.interface.knet_link_priority",
         "",

@@ -49,6 +49,9 @@ impl fmt::Display for What {
             Self::Agreed { common: Common::LinkPriority { link, priority } } => {
                 write!(f, "link {link} has priority {priority}")
             }
+            Self::Agreed { common: Common::LinkMode(mode) } => {
+                write!(f, "link_mode is {}", mode.name())
+            }
             Self::Altered { words } => f.write_str(words),
             Self::FenceAsked { target, by } => write!(f, "{by} wants {target} fenced"),
             Self::Attribute { node, name, value: Some(value) } => {

@@ -31,6 +31,8 @@ pub(super) struct Asked {
     lost_after: Option<Duration>,
     /// The links that they were told to prefer.
     priorities: BTreeMap<LinkId, u8>,
+    /// How it uses the links.
+    mode: crate::common::LinkMode,
     /// The cluster's name, as it was told.
     name: Text,
     /// New keys for all but one who is being removed, for each, and since when that could be done.
@@ -75,6 +77,10 @@ impl<S: LogStore> Node<S> {
         if self.host_asked.priorities != self.state.link_priorities {
             self.host_asked.priorities.clone_from(&self.state.link_priorities);
             self.todo.push(Effect::Prefer(self.state.link_priorities.clone()));
+        }
+        if self.host_asked.mode != self.state.link_mode {
+            self.host_asked.mode = self.state.link_mode;
+            self.todo.push(Effect::LinkMode(self.state.link_mode));
         }
         // A log that is read from its beginning has the older names first.
         if self.host_asked.name != self.state.name

@@ -1,0 +1,59 @@
+//! `link_mode`: which cables carry the messages, and what it costs a writer when one is cut.
+
+mod common;
+mod writer;
+
+use std::thread::sleep;
+use std::time::Duration;
+
+use common::{ready, skipped};
+use rota_lab::{Host, Lab, Link};
+use writer::{words, write_all_the_time};
+
+/// What a host has sent on the streams that it has opened, on each of the two networks.
+fn sent(host: &Host) -> [u64; 2] {
+    [0, 1].map(|ring| {
+        let told = host.sh(&format!("ss -Htin dst 10.10.{ring}.0/24 dport = :7610")).unwrap();
+        let sums = told.split_whitespace().filter_map(|word| word.strip_prefix("bytes_sent:"));
+        sums.map(|bytes| bytes.parse::<u64>().unwrap()).sum()
+    })
+}
+
+#[test]
+fn each_mode_uses_the_links_that_it_names_and_outlives_the_loss_of_either() {
+    if skipped() {
+        return;
+    }
+    let lab = Lab::up(3).unwrap();
+    let (cluster, _probe, _) = ready(&lab);
+    let host = lab.hosts()[2].as_ref();
+    let (view, boots) = (cluster.view(host).unwrap(), lab.boots());
+    for mode in ["active", "rr", "passive"] {
+        let line = format!("cluster config update transport link_mode={mode}");
+        cluster.rota(host, &words(&line)).unwrap();
+        sleep(Duration::from_secs(1));
+        let before = sent(host);
+        write_all_the_time(&cluster, host, || sleep(Duration::from_secs(2)));
+        let after = sent(host);
+        let carried = [0, 1].map(|ring| after[ring].saturating_sub(before[ring]));
+        let streams = host.sh("ss -Htn state established dport = :7610").unwrap().lines().count();
+        println!("{mode}: {streams} streams carried {carried:?} bytes");
+        if mode == "passive" {
+            assert_eq!(streams, 2, "one to each peer");
+        } else {
+            let sum: u64 = carried.iter().sum();
+            assert!(carried.iter().all(|one| one * 10 > sum), "{mode}: {carried:?}");
+        }
+        for link in [Link::Ring0, Link::Ring1] {
+            let (count, slowest) = write_all_the_time(&cluster, host, || {
+                lab.cut(host, link).unwrap();
+                sleep(Duration::from_secs(2));
+                lab.heal().unwrap();
+                sleep(Duration::from_secs(2));
+            });
+            println!("{mode}, {link:?} is cut: {count} writes, the slowest {slowest:?}");
+        }
+        assert_eq!(cluster.view(host).unwrap(), view, "{mode}: the membership changed");
+    }
+    assert_eq!(lab.boots(), boots, "somebody was fenced");
+}

@@ -1,0 +1,35 @@
+//! Somebody who changes the configuration while things are done to the cluster.
+
+use std::time::{Duration, Instant};
+
+use rota_lab::{Cluster, Host};
+
+/// A command as it is typed.
+pub fn words(line: &str) -> Vec<String> {
+    line.split_whitespace().map(str::to_owned).collect()
+}
+
+/// Writes into the configuration until it is told to stop; what it wrote, and how long the slowest took.
+pub fn write_all_the_time(
+    cluster: &Cluster<'_>,
+    host: &Host,
+    act: impl FnOnce(),
+) -> (u32, Duration) {
+    let (stop, stopped) = std::sync::mpsc::channel::<()>();
+    std::thread::scope(|scope| {
+        let writer = scope.spawn(move || {
+            let (mut count, mut slowest) = (0, Duration::ZERO);
+            while stopped.try_recv() == Err(std::sync::mpsc::TryRecvError::Empty) {
+                let begun = Instant::now();
+                let line = format!("property set --force written={count}");
+                cluster.rota(host, &words(&line)).expect("no write fails");
+                slowest = slowest.max(begun.elapsed());
+                count += 1;
+            }
+            (count, slowest)
+        });
+        act();
+        drop(stop);
+        writer.join().expect("the writer")
+    })
+}
