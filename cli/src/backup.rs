@@ -128,6 +128,12 @@ pub fn restore(words: &Words<'_>) -> Result<(), Error> {
         if let Some(ms) = backup.lost_after_ms {
             out!("A silent node is lost after {ms} ms.");
         }
+        if !backup.link_mode.is_empty() {
+            out!("link_mode is {}.", backup.link_mode);
+        }
+        for (link, priority) in &backup.link_priorities {
+            out!("Link {link} has priority {priority}.");
+        }
         out!("\nThis founds it anew:\n{founding}\nrota config restore {path}");
         out!("\nrotad.toml of {}, which is not put back:\n{}", backup.node, backup.settings);
         return Ok(());

@@ -2,6 +2,7 @@
 
 mod away;
 pub mod boot;
+mod claim;
 mod daemon;
 pub mod destroy;
 pub mod enroll;

@@ -190,6 +190,20 @@ fn slow_hosts_are_founded_stopped_and_started_from_one_of_them() {
 }
 
 #[test]
+fn slow_of_two_who_stop_at_the_same_moment_one_is_refused() {
+    let Some(hosts) = Hosts::new() else { return };
+    hosts.found();
+    let said = std::thread::scope(|scope| {
+        let stop = |host| (host, hosts.run(host, "cluster stop"));
+        ["n2", "n3"].map(|host| scope.spawn(move || stop(host))).map(|one| one.join().unwrap())
+    });
+    let refused =
+        said.iter().filter(|(_, (code, said))| *code != 0 && said.contains("no majority"));
+    assert!(refused.count() >= 1, "{said:?}");
+    assert!(!hosts.good("n1", "status").contains("no quorum"), "{said:?}");
+}
+
+#[test]
 fn slow_a_node_and_the_cluster_get_other_names_and_lose_nothing() {
     let Some(hosts) = Hosts::new() else { return };
     hosts.found();

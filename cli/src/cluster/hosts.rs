@@ -5,10 +5,10 @@ use std::time::{Duration, Instant};
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_cib::status::NodeState;
 use rota_node::report::{NodeCondition, NodeReport};
-use rota_settings::Directory;
+use rota_settings::{Directory, Member, Seen};
 
-use super::{away, remote, stopped};
-use crate::client::{Client, Histories};
+use super::{away, claim, remote, stopped};
+use crate::client::Client;
 use crate::commands::Words;
 use crate::error::Error;
 use crate::live::directory;
@@ -95,9 +95,11 @@ pub(super) fn wait_for_members(words: &Words<'_>, names: &[String]) -> Result<()
 
 /// Waits until nodes are members.
 pub(super) fn until_online(names: &[String], patience: Duration) -> Result<(), Error> {
-    until_all(names, patience, "online", |state| {
-        !matches!(state, NodeCondition::Offline | NodeCondition::Pending | NodeCondition::Unclean)
-    })
+    until_all(names, patience, "online", is_there)
+}
+
+const fn is_there(state: NodeCondition) -> bool {
+    !matches!(state, NodeCondition::Offline | NodeCondition::Pending | NodeCondition::Unclean)
 }
 
 /// This host's name in the cluster, and those of all nodes as this host last heard of them.
@@ -128,8 +130,10 @@ pub fn stop(words: &Words<'_>) -> Result<(), Error> {
         (meant.here && name == report.via.as_str()) || meant.others.iter().any(|one| one == name)
     };
     if report.quorum && !words.has("--force") {
-        let (cib, _) = client.cib_and_name(Histories::LeftOut)?;
-        keeps_quorum(&report.nodes, leaves, &leaving(&cib.status.nodes))?;
+        let up = report.nodes.iter().filter(|node| is_there(node.state));
+        let names: Vec<&str> = up.map(|node| node.name.as_str()).filter(|n| leaves(n)).collect();
+        let may = |nodes: &[NodeReport], leaving: &[String]| keeps_quorum(nodes, leaves, leaving);
+        claim::claim(&mut client, &report, &names, may)?;
     }
     // Those that are down already need not be asked.
     let is_up = |name: &String| {
@@ -193,17 +197,23 @@ fn wait_for_others(
     if names.is_empty() {
         return Ok(());
     }
-    // Who stands at the door obeys nobody yet.
-    let waits = |name: &str| {
-        nodes.iter().any(|node| node.name.as_str() == name && node.state == NodeCondition::Pending)
+    // Who stands at the door obeys nobody yet, nor does one that was lost and runs.
+    let is_deaf = |member: &Member| {
+        let node = nodes.iter().find(|node| node.name.as_str() == member.name);
+        match node.map(|node| node.state) {
+            Some(NodeCondition::Pending) => true,
+            Some(NodeCondition::Unclean) => member.look() == Seen::Runs,
+            _ => false,
+        }
     };
     let mut members = directory(None).roster()?.members;
-    members.retain(|member| names.contains(&member.name) && !waits(&member.name));
+    members.retain(|member| names.contains(&member.name));
+    let (deaf, members): (Vec<_>, Vec<_>) = members.into_iter().partition(is_deaf);
     away::until_ended(&members, patience)?;
-    match names.iter().find(|name| waits(name)) {
+    match deaf.first() {
         None => Ok(()),
-        Some(name) => Err(Error::Refused(format!(
-            "{name} runs on, since it was no member yet: run 'rota cluster stop' there"
+        Some(Member { name, .. }) => Err(Error::Refused(format!(
+            "{name} may run on, since it was no member at that moment: run 'rota cluster stop' there"
         ))),
     }
 }
@@ -227,11 +237,8 @@ fn besides(leaving: &[String]) -> String {
 
 /// Of the voters: how many would be up without those that leave, and how many there are.
 fn votes_without(nodes: &[NodeReport], leaves: impl Fn(&str) -> bool) -> (usize, usize) {
-    let is_up = |state: NodeCondition| {
-        !matches!(state, NodeCondition::Offline | NodeCondition::Unclean | NodeCondition::Pending)
-    };
     let voters: Vec<_> = nodes.iter().filter(|node| node.votes).collect();
-    let stay = voters.iter().filter(|node| is_up(node.state) && !leaves(node.name.as_str()));
+    let stay = voters.iter().filter(|node| is_there(node.state) && !leaves(node.name.as_str()));
     (stay.count(), voters.len())
 }
 

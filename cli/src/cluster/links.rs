@@ -27,16 +27,11 @@ pub(super) const NO_OPTIONS: &str = "heartbeats go over all links, sealed, and a
 pub fn add(words: &Words<'_>) -> Result<(), Error> {
     let (given, priority) = with_options(words.words())?;
     let addresses = addresses(given)?;
-    let in_use = || -> Result<BTreeSet<u8>, Error> {
-        let roster = directory(None).roster()?;
-        let links = roster.members.iter().flat_map(super::members::links);
-        Ok(links.filter_map(|(link, _)| u8::try_from(link).ok()).collect())
-    };
     // It takes the first number that is free.
     let before = priority.map(|_| in_use()).transpose()?.unwrap_or_default();
-    let link = (0..=u8::MAX).find(|link| !before.contains(link)).unwrap_or_default();
+    let link = (0..=u8::MAX.into()).find(|link| !before.contains(link)).unwrap_or_default();
     change(LinkChange { link: None, addresses })?;
-    priority.map_or(Ok(()), |priority| prefer(link.into(), priority))?;
+    priority.map_or(Ok(()), |priority| prefer(link, priority))?;
     show()
 }
 
@@ -48,11 +43,31 @@ pub fn remove(words: &Words<'_>) -> Result<(), Error> {
     if words.words().is_empty() {
         return Err(Error::Usage("rota cluster link remove LINK…".to_owned()));
     }
-    for link in words.words() {
-        change(LinkChange { link: Some(number(link)?), addresses: Default::default() })?;
+    let links: BTreeSet<u32> = words.words().iter().map(|w| number(w)).collect::<Result<_, _>>()?;
+    if links.len() > 1 {
+        can_go_together(&links, &in_use()?)?;
+    }
+    for link in links {
+        change(LinkChange { link: Some(link), addresses: Default::default() })?;
         out!("Link {link} is no longer used.");
     }
     Ok(())
+}
+
+/// They go one by one, and the refusal of a later one would leave the cluster with fewer than it had.
+fn can_go_together(links: &BTreeSet<u32>, in_use: &BTreeSet<u32>) -> Result<(), Error> {
+    let why = match links.difference(in_use).next() {
+        Some(link) => format!("there is no link {link}"),
+        None if links == in_use => "no link would be left".to_owned(),
+        None => return Ok(()),
+    };
+    Err(Error::Refused(format!("{why}. Nothing was changed")))
+}
+
+fn in_use() -> Result<BTreeSet<u32>, Error> {
+    let roster = directory(None).roster()?;
+    let links = roster.members.iter().flat_map(super::members::links);
+    Ok(links.filter_map(|(link, _)| link.try_into().ok()).collect())
 }
 
 /// `rota cluster link update LINK [NODE=ADDRESS]… [options link_priority=N]`
@@ -163,7 +178,8 @@ pub fn show() -> Result<(), Error> {
         out!("{}", said(mode));
     }
     for (link, priority) in agreed.link_priorities.into_iter().collect::<BTreeMap<_, _>>() {
-        out!("Link {link} has priority {priority}.");
+        let idle = if mode.is_some() { ", which counts with link_mode=passive only" } else { "" };
+        out!("Link {link} has priority {priority}{idle}.");
     }
     Ok(())
 }
@@ -245,6 +261,14 @@ mod tests {
         for odd in ["", " link_priority=256", " transport=sctp", " link_priority=1 mcastport=1"] {
             assert_eq!(priority(&format!("options{odd}")), None, "{odd}");
         }
+    }
+
+    #[test]
+    fn links_go_together_only_if_all_of_them_can() {
+        let go = |links: [u32; 2], in_use: &[u32]| {
+            can_go_together(&links.into(), &in_use.iter().copied().collect()).is_ok()
+        };
+        assert!(go([0, 1], &[0, 1, 2]) && !go([0, 1], &[0, 1]) && !go([0, 5], &[0, 1, 2]));
     }
 
     #[test]

@@ -6,6 +6,7 @@ use std::path::Path;
 
 use rota_node::links::NO_LINK;
 use rota_settings::{Member, Roster};
+use rota_wire::admin::AgreedReply;
 
 use crate::client::Client;
 use crate::commands::Words;
@@ -20,14 +21,15 @@ pub fn show(words: &Words<'_>) -> Result<(), Error> {
     let place = directory(words.value("--config"));
     let (cluster, roster) = (place.settings()?.cluster, place.roster()?);
     let agreed = Options::of(&place.settings()?.run_dir);
+    let witnesses = witnesses(&cluster);
     match words.value("--output-format").unwrap_or("text") {
         "text" => {
-            text(&cluster, &roster);
+            text(&cluster, &roster, &witnesses);
             agreed.text();
         }
-        "json" => out!("{:#}", json(&cluster, &roster, &agreed)),
+        "json" => out!("{:#}", json(&cluster, &roster, &witnesses, &agreed)),
         "cmd" => {
-            out!("{}{}", command(&cluster, &roster, &witnesses(&cluster)), agreed.commands(&roster))
+            out!("{}{}", command(&cluster, &roster, &witnesses), agreed.commands(&roster))
         }
         other => {
             return Err(Error::Usage(format!("--output-format {other}: give text, json or cmd")));
@@ -48,7 +50,10 @@ impl Options {
     /// None where no daemon answers.
     fn of(run_dir: &Path) -> Self {
         let client = Client::connect_to(&run_dir.join("rota.sock"));
-        let agreed = client.and_then(|mut client| client.agreed()).unwrap_or_default();
+        let agreed = client.and_then(|mut client| client.agreed()).unwrap_or_else(|_| {
+            eprintln!("no daemon answers here: link_mode, priorities and token are left out");
+            AgreedReply::default()
+        });
         let priorities = agreed.link_priorities.into_iter().collect();
         let link_mode = Some(agreed.link_mode).filter(|mode| !mode.is_empty());
         Self { priorities, link_mode, lost_after_ms: agreed.lost_after_ms }
@@ -90,7 +95,7 @@ pub fn links(member: &Member) -> impl Iterator<Item = (usize, &SocketAddr)> {
     member.links.iter().enumerate().filter(|(_, address)| **address != NO_LINK)
 }
 
-fn text(cluster: &str, roster: &Roster) {
+fn text(cluster: &str, roster: &Roster, witnesses: &[String]) {
     out!("Cluster Name: {cluster}");
     out!("Nodes:");
     for member in &roster.members {
@@ -99,10 +104,18 @@ fn text(cluster: &str, roster: &Roster) {
             out!("    Link {link} address: {address}");
         }
         out!("    nodeid: {}", member.node_id.0);
+        if witnesses.contains(&member.name) {
+            out!("    witness: yes");
+        }
     }
 }
 
-fn json(cluster: &str, roster: &Roster, agreed: &Options) -> serde_json::Value {
+fn json(
+    cluster: &str,
+    roster: &Roster,
+    witnesses: &[String],
+    agreed: &Options,
+) -> serde_json::Value {
     let nodes = roster.members.iter().map(|member| {
         let addresses = links(member).map(|(link, address)| {
             let kind = if address.is_ipv4() { "IPv4" } else { "IPv6" };
@@ -111,6 +124,7 @@ fn json(cluster: &str, roster: &Roster, agreed: &Options) -> serde_json::Value {
         serde_json::json!({
             "name": member.name,
             "nodeid": member.node_id.0.to_string(),
+            "witness": witnesses.contains(&member.name),
             "addrs": addresses.collect::<Vec<_>>(),
         })
     });
@@ -150,6 +164,8 @@ pub fn command(cluster: &str, roster: &Roster, witnesses: &[String]) -> String {
     let is_witness = |member: &&Member| witnesses.contains(&member.name);
     let (apart, others): (Vec<_>, Vec<_>) = roster.members.iter().partition(is_witness);
     let others: String = others.into_iter().map(host).collect();
+    // A witness founds nothing.
+    let others = if others.is_empty() { " NODE addr=ADDRESS" } else { &others };
     let apart = apart.into_iter().map(host);
     let apart = apart.map(|host| format!("\nrota cluster node add{host} --witness"));
     format!("rota cluster setup {cluster}{others}{}", apart.collect::<String>())

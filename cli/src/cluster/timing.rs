@@ -99,8 +99,7 @@ fn wanted(words: &[&str]) -> Result<Wanted, Error> {
         return Err(Error::Usage(format!("{word}: {why}. Nothing was changed")));
     }
     if wanted == Wanted::default() {
-        let way = if section == "transport" { MODES } else { TOKEN_ALONE };
-        return Err(Error::Usage(way.to_owned()));
+        return Err(Error::Usage(format!("{MODES}, or totem token=MILLISECONDS")));
     }
     Ok(wanted)
 }

@@ -83,8 +83,8 @@ pub fn undo(words: &Words<'_>) -> Result<(), Error> {
     let Way { after, change, later } = back_to(&mut client, wanted, &now)?;
     let Some(change) = change else {
         return Err(Error::Refused(format!(
-            "{number} is no change of the configuration; 'rota history --changes' lists them. Timing, links and \
-             names are set again with 'rota cluster'"
+            "{number} is no change of the configuration of resources and nodes; 'rota history --changes' lists them. \
+             Timing, links and names, which it lists as well, are set again with 'rota cluster'"
         )));
     };
     needs_no_hidden_password(&change, &later)?;

@@ -32,6 +32,10 @@ const NO_NODE: &str = "you are no node of this cluster any more";
 /// Where a caller says its name: who refuses it has forgotten that.
 const NAME: &str = "rota-node";
 
+/// How long a node counts as without a log: it says so all the time. (Who had just joined, and was lost, was said to
+/// have lost it.)
+const ASKS_AGAIN: Duration = rota_node::limits::RESEND_SEAT.saturating_mul(5);
+
 /// How long a caller that was refused is spoken of: it tries again all the time.
 const CALLS_AGAIN: Duration = Duration::from_secs(10);
 
@@ -180,7 +184,7 @@ impl GoneOn {
             seen.other_keys.take_if(|(_, met)| met.elapsed() >= CALLS_AGAIN);
             seen.wrong_clock.take_if(|(_, _, met)| met.elapsed() >= CALLS_AGAIN);
             seen.callers.retain(|_, (_, called)| called.elapsed() < CALLS_AGAIN);
-            seen.without_log.retain(|_, asked| asked.elapsed() < CALLS_AGAIN);
+            seen.without_log.retain(|_, asked| asked.elapsed() < ASKS_AGAIN);
             Told {
                 without_us: seen.without_us.clone(),
                 other_keys: seen.other_keys.map(|(peer, _)| peer),

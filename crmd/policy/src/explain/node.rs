@@ -20,6 +20,16 @@ pub(super) fn why_fenced(world: &Assignment<'_>, why: &str) -> Text {
 /// Why a node can run nothing, all that applies.
 pub(super) fn states(world: &Assignment<'_>, nid: Nid) -> Vec<Reason> {
     let node = &world.nodes[nid];
+    let mut entries = world.cib.config.nodes.iter();
+    let is_idle = node.standby && !world.presence[nid].unclean;
+    if is_idle && entries.any(|entry| entry.uname == node.name && entry.is_witness()) {
+        // Whatever else it is, no remedy would let it run anything.
+        return vec![Reason::Node {
+            node: node.name.clone(),
+            state: NodeState::Witness,
+            why: None,
+        }];
+    }
     let mut states = Vec::new();
     if world.presence[nid].unclean {
         states.push(NodeState::Unclean);
@@ -33,9 +43,7 @@ pub(super) fn states(world: &Assignment<'_>, nid: Nid) -> Vec<Reason> {
     if node.standby_by_failure {
         states.push(NodeState::StandbyByFailure);
     } else if node.standby {
-        let mut entries = world.cib.config.nodes.iter();
-        let is_witness = entries.any(|entry| entry.uname == node.name && entry.is_witness());
-        states.push(if is_witness { NodeState::Witness } else { NodeState::Standby });
+        states.push(NodeState::Standby);
     }
     if node.maintenance {
         states.push(NodeState::Maintenance);

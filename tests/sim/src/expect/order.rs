@@ -20,19 +20,21 @@ pub(super) struct Bases {
     up_at: BTreeMap<usize, Time>,
 }
 
-/// When a DC has ordered what, by node and key.
+/// When a DC has ordered what, by node and key; and whether by its present plan, which within one moment comes after
+/// what older plans have announced.
 #[derive(Debug, Default)]
-pub(super) struct Ordered(BTreeMap<(NodeName, Text), Time>);
+pub(super) struct Ordered(BTreeMap<(NodeName, Text), (Time, bool)>);
 
 impl Ordered {
     /// Takes the word of a DC.
     pub(super) fn note(&mut self, now: Time, story: &Story) {
-        if let Story::Ordered { node, key, .. } = story {
-            self.0.insert((node.clone(), key.clone()), now);
+        if let Story::Ordered { node, key, why } = story {
+            // Only the present plan gives reasons.
+            self.0.insert((node.clone(), key.clone()), (now, why.is_some()));
         }
     }
 
-    fn at(&self, node: &NodeName, op: &ResourceOp) -> Option<Time> {
+    fn at(&self, node: &NodeName, op: &ResourceOp) -> Option<(Time, bool)> {
         self.0.get(&(node.clone(), Text::from(op.key.to_string()))).copied()
     }
 }
