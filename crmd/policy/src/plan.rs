@@ -12,7 +12,7 @@ use crate::assign::Assignment;
 use crate::facts::{Facts, state};
 use crate::graph::{emit, recovery, summary};
 use crate::model::World;
-use crate::{act, assign};
+use crate::{act, assign, held};
 
 /// Where an instance will be and in which role.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,17 +62,8 @@ pub fn plan_since(
     now: WallTime,
     options: &Options,
 ) -> Plan {
-    let with = |options: &Options| of(state(cib, now, options), before, options);
-    let plan = with(options);
-    if !options.stays_if_held {
-        return plan;
-    }
-    let left_out = plan.left_out();
-    if left_out.stranded.is_empty() || left_out.held.is_empty() {
-        return plan;
-    }
-    let staying = with(&Options { held: left_out.held, ..options.clone() });
-    if staying.left_out().stranded.len() < left_out.stranded.len() { staying } else { plan }
+    let first = of(state(cib, now, options), before, options);
+    held::better(&first, before, cib, now, options).map_or(first, |(staying, _)| staying)
 }
 
 /// The same for a state that has been read.

@@ -253,3 +253,29 @@ fn a_monitor_of_the_stopped_role_takes_up_new_parameters() {
     assert!(!is_begun_anew(""));
     assert!(is_begun_anew(r#"<nvpair id="i1" name="fake" value="new"/>"#));
 }
+
+/// A service that depends on another one was not brought back after the loss of its node.
+#[test]
+fn a_base_that_cannot_leave_keeps_nothing_down() {
+    let text = include_str!("base-before-blocked.xml");
+    let is_up = |line: &&str| !line.contains("ga_last_0");
+    let stopped: String = text.lines().filter(is_up).collect();
+    let live = Options { stays_if_held: true, ..Options::default() };
+    let steps = |text: &str, options: &Options| {
+        let graph = plan(&rota_cib::xml::read(text.as_bytes()).unwrap(), NOW, options).graph;
+        let steps = graph.actions.into_iter().filter_map(|action| match action.task {
+            Task::Resource(op) if !op.is_look() => Some(op.key.to_string()),
+            _ => None,
+        });
+        steps.collect::<Vec<_>>()
+    };
+    assert_eq!(steps(text, &Options::default()), ["ga_stop_0"], "as in Pacemaker");
+    assert!(steps(text, &live).is_empty());
+    assert!(steps(&stopped, &Options::default()).is_empty(), "as in Pacemaker");
+    assert_eq!(steps(&stopped, &live), ["ga_start_0"]);
+
+    let cib = rota_cib::xml::read(text.as_bytes()).unwrap();
+    let why = |id| rota_policy::explain::why(&cib, NOW, live.clone(), id, None).unwrap();
+    assert!(format!("{:?}", why("vip")).contains("cannot leave"));
+    assert!(!format!("{:?}", why("ga")).contains("stops on"));
+}

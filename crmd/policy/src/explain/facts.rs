@@ -329,6 +329,7 @@ impl Found<'_, '_> {
                     Reason::Blocked { failure, why: rsc.control.why_spared().into() }
                 }
                 Source::Stickiness if !rsc.is_managed() => whole::unmanaged(world, self.rid),
+                Source::Stickiness if world.asked.held.contains(&rsc.id) => Reason::Held,
                 Source::Stickiness => Reason::Stickiness,
                 Source::NotOnItself => Reason::Unsuitable,
                 Source::WantedBy(i) => {

@@ -55,6 +55,8 @@ pub enum Reason {
     },
     /// It stays gladly where it is.
     Stickiness,
+    /// It would rather be elsewhere, and cannot be stopped here.
+    Held,
     /// A colocation in which it depends.
     Colocation {
         /// The constraint.

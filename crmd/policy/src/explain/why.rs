@@ -16,7 +16,7 @@ use crate::graph::emit;
 use crate::model::{Nid, NodeSort, Rid};
 use crate::read::nodes::by_name;
 use crate::score::INF;
-use crate::{act, assign};
+use crate::{act, assign, held};
 
 /// What a node means for a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -111,7 +111,7 @@ pub fn why(
     id: &str,
     node: Option<&str>,
 ) -> Result<Why, Error> {
-    let options = Options { explain: true, ..options };
+    let options = Options { explain: true, ..held::heeded(cib, now, options) };
     let facts = Facts::gather(state(cib, now, &options), &options);
     let (world, acts) = act::run(assign::run(&facts).0);
     let targets = target::find(&world, id)

@@ -60,6 +60,7 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
             location(constraint, resource, *manual, rule.as_ref(), against, about)
         }
         Reason::Stickiness => "stickiness: it is active here".into(),
+        Reason::Held => "it cannot leave: something that has to stop before it is blocked".into(),
         Reason::Colocation { constraint, with, with_role, with_node, score } => {
             let how = company(*score, with_role.as_ref());
             format!("colocation {constraint}: {how} {with}, which {}", at(with_node))
@@ -213,6 +214,7 @@ pub(super) fn command(reason: &Reason, score: Option<i32>, about: About<'_>) -> 
         }
         Reason::Location { .. }
         | Reason::Stickiness
+        | Reason::Held
         | Reason::WantedBy { .. }
         | Reason::NodeScore
         | Reason::Unsuitable

@@ -31,7 +31,9 @@ pub fn status_and_plan(
 ) -> ((Option<String>, String), Plan) {
     let world = state(cib, now, options);
     let picture = picture::of(&world);
-    ((render::head(&picture), render::status(&picture)), crate::plan::of(world, None, options))
+    let first = crate::plan::of(world, None, options);
+    let staying = crate::held::better(&first, None, cib, now, options);
+    ((render::head(&picture), render::status(&picture)), staying.map_or(first, |(plan, _)| plan))
 }
 
 /// The status after a simulated transition: what was under way when it began is not shown any

@@ -1,0 +1,70 @@
+//! What is to move and cannot be stopped, because something after it is blocked, stays: else all that depends on it
+//! would stop, or not start, for a move that does not come.
+
+use std::collections::BTreeSet;
+
+use rota_cib::{Cib, Config, Text};
+use rota_ids::{NodeName, WallTime, leaf};
+use rota_transition::Task;
+
+use crate::asked::Options;
+use crate::facts::state;
+use crate::plan::{Plan, of};
+
+/// A plan that leaves such resources where they are, with its options, if more runs by it than by the first one.
+pub(crate) fn better(
+    first: &Plan,
+    before: Option<&Config>,
+    cib: &Cib,
+    now: WallTime,
+    options: &Options,
+) -> Option<(Plan, Options)> {
+    let held = Some(first).filter(|_| options.stays_if_held).map(held)?;
+    if held.is_empty() {
+        return None;
+    }
+    let options = Options { held, ..options.clone() };
+    let staying = of(state(cib, now, &options), before, &options);
+    (gain(&staying) > gain(first)).then_some((staying, options))
+}
+
+/// The options of the plan that counts, for whoever looks into its making.
+pub(crate) fn heeded(cib: &Cib, now: WallTime, options: Options) -> Options {
+    let first = options.stays_if_held.then(|| of(state(cib, now, &options), None, &options));
+    let found = first.and_then(|first| better(&first, None, cib, now, &options));
+    found.map_or(options, |(_, options)| options)
+}
+
+/// Primitives and instances that have another place, and no action that takes them there.
+fn held(plan: &Plan) -> BTreeSet<Text> {
+    let places_of = |names: [&'static str; 2]| -> BTreeSet<(&str, &NodeName)> {
+        steps(plan).filter(|(step, ..)| names.contains(step)).map(|(_, id, at)| (id, at)).collect()
+    };
+    let (ends, begins) = (places_of(["stop", "migrate_to"]), places_of(["start", "migrate_from"]));
+    let held = plan.placements.iter().filter(|one| {
+        let (id, [from], Some(to)) = (leaf(&one.resource), &one.from[..], &one.node) else {
+            return false;
+        };
+        from != to && !ends.contains(&(id, from)) && !begins.contains(&(id, to))
+    });
+    held.map(|one| one.resource.clone()).collect()
+}
+
+/// How much more is up after a plan than before.
+fn gain(plan: &Plan) -> i64 {
+    let gains = steps(plan).map(|(step, ..)| match step {
+        // The source of a migration is stopped, too.
+        "start" | "promote" | "migrate_from" => 1,
+        "stop" | "demote" => -1,
+        _ => 0,
+    });
+    gains.sum()
+}
+
+/// Operation, resource and node of all that agents are to do.
+fn steps(plan: &Plan) -> impl Iterator<Item = (&str, &str, &NodeName)> {
+    plan.graph.actions.iter().filter_map(|action| match &action.task {
+        Task::Resource(op) => Some((op.operation.as_str(), op.leaf(), action.node.as_ref()?)),
+        _ => None,
+    })
+}
