@@ -42,7 +42,7 @@ struct Debt {
 #[derive(Clone, Debug)]
 struct Peer {
     life: Incarnation,
-    /// Whether this life began while this node led: its heart beats before its log is open.
+    /// Whether this life began a moment ago: its heart beats before its log is open.
     is_new: bool,
     /// Whether it has a seat in the log.
     has_seat: bool,
@@ -94,12 +94,13 @@ pub struct Following {
 }
 
 impl Following {
-    /// Takes in what the leader knows now: who is heard, and how far each has the log. Who has
-    /// fallen behind just now, and why.
+    /// Takes in what the leader knows now: who is heard, with which lives the view has them, and how far each has
+    /// the log. Who has fallen behind just now, and why.
     pub fn observe(
         &mut self,
         now: Now,
         heard: impl Iterator<Item = (NodeId, Incarnation)>,
+        members: &BTreeMap<NodeId, Incarnation>,
         followers: &[Follower],
         log: Log,
     ) -> Vec<(NodeId, Text)> {
@@ -111,7 +112,10 @@ impl Following {
         let mut fallen = Vec::new();
         for (node, life) in heard {
             let last = self.lives.insert(node, life);
-            let is_new = last.map_or(clock > STANDS_STILL, |last| last != life);
+            // A DC that was started again has begun that life before the next one led. (It was shot while it read its
+            // log.)
+            let is_restarted = members.get(&node).is_some_and(|known| *known != life);
+            let is_new = last.map_or(is_restarted || clock > STANDS_STILL, |last| last != life);
             let follower = followers.iter().find(|follower| follower.node == node);
             let mut peer = before
                 .remove(&node)
@@ -267,5 +271,29 @@ impl Peer {
             }
         }
         None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rota_ids::{BootId, StartId, WallTime};
+
+    use super::*;
+
+    #[test]
+    fn a_dc_that_was_started_again_has_the_time_to_read_its_log() {
+        let life = |start| Incarnation { boot: BootId(1), start: StartId(start) };
+        let falls_after = |heard: Incarnation| {
+            let (node, mut following) = (NodeId(2), Following::default());
+            let log =
+                Log { last: LogIndex(9), committed: LogIndex(9), more_patience: Duration::ZERO };
+            (0..1_000).map(|tick| Duration::from_millis(50) * tick).find(|time| {
+                let now = Now { moment: Moment::ORIGIN + *time, wall: WallTime(0) };
+                let members = [(node, life(1))].into();
+                !following.observe(now, [(node, heard)].into_iter(), &members, &[], log).is_empty()
+            })
+        };
+        assert_eq!(falls_after(life(1)), Some(STANDS_STILL));
+        assert_eq!(falls_after(life(2)), Some(LEARNS_STILL));
     }
 }

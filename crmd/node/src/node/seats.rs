@@ -160,8 +160,8 @@ impl<S: LogStore> Node<S> {
         }
         let (last, committed) = (self.replica.last_index(), self.replica.commit_index());
         let log = Log { last, committed, more_patience: self.state.more_patience() };
-        let heard = self.neighbours.lives();
-        let fallen = self.following.observe(now, heard, &self.replica.followers(), log);
+        let (heard, members) = (self.neighbours.lives(), &self.state.view.members);
+        let fallen = self.following.observe(now, heard, members, &self.replica.followers(), log);
         if fallen.is_empty() {
             return;
         }
