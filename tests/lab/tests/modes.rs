@@ -4,7 +4,7 @@ mod common;
 mod writer;
 
 use std::thread::sleep;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use common::{ready, skipped};
 use rota_lab::{Host, Lab, Link};
@@ -55,5 +55,37 @@ fn each_mode_uses_the_links_that_it_names_and_outlives_the_loss_of_either() {
         }
         assert_eq!(cluster.view(host).unwrap(), view, "{mode}: the membership changed");
     }
+    assert_eq!(lab.boots(), boots, "somebody was fenced");
+}
+
+/// Healthy nodes were fenced: the link had its turn again as soon as the small packets of a greeting had passed.
+#[test]
+fn a_link_that_swallows_large_packets_loses_its_turn() {
+    if skipped() {
+        return;
+    }
+    let lab = Lab::up(3).unwrap();
+    let (cluster, _probe, _) = ready(&lab);
+    let host = lab.hosts()[2].as_ref();
+    // Shared machines are slow enough without that.
+    let line = "cluster config update transport link_mode=rr totem token=2000";
+    cluster.rota(host, &words(line)).unwrap();
+    sleep(Duration::from_secs(1));
+    let (view, boots) = (cluster.view(host).unwrap(), lab.boots());
+    for one in lab.hosts() {
+        let chain =
+            "add table ip hole; add chain ip hole in { type filter hook input priority 0; }";
+        let rule = "add rule ip hole in ip daddr 10.10.1.0/24 meta length gt 1400 drop";
+        one.sh(&format!("nft '{chain}; {rule}'")).unwrap();
+    }
+    let (began, mut slowest) = (Instant::now(), Duration::ZERO);
+    for count in (0..).take_while(|_| began.elapsed() < Duration::from_secs(20)) {
+        let line = format!("property set --force written={count}{}", "x".repeat(2_000));
+        let asked = Instant::now();
+        cluster.rota(host, &words(&line)).unwrap();
+        slowest = slowest.max(asked.elapsed());
+    }
+    println!("the slowest change took {slowest:?}");
+    assert_eq!(cluster.view(host).unwrap(), view, "the membership changed");
     assert_eq!(lab.boots(), boots, "somebody was fenced");
 }

@@ -2,7 +2,7 @@
 
 use std::error::Error;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use rota_ids::NodeId;
@@ -46,7 +46,14 @@ pub(super) struct Caller {
 pub(super) struct Stream {
     queue: mpsc::Sender<Envelope>,
     target: watch::Sender<Vec<Way>>,
-    is_open: Arc<AtomicBool>,
+    health: Arc<Health>,
+}
+
+/// What is seen of a stream from outside.
+#[derive(Default)]
+struct Health {
+    is_open: AtomicBool,
+    breaks: AtomicU32,
 }
 
 /// What it means when a stream breaks.
@@ -77,7 +84,12 @@ impl Stream {
 
     /// Whether it is connected.
     pub fn is_open(&self) -> bool {
-        self.is_open.load(Ordering::Relaxed)
+        self.health.is_open.load(Ordering::Relaxed)
+    }
+
+    /// How often it broke after it had been connected.
+    pub fn breaks(&self) -> u32 {
+        self.health.breaks.load(Ordering::Relaxed)
     }
 
     /// Sends a message, unless too many wait.
@@ -92,15 +104,15 @@ impl Caller {
     pub fn open(&self, ways: Vec<Way>, duty: Duty) -> Stream {
         let (queue, waiting) = mpsc::channel(QUEUE_MAX);
         let (target, aim) = watch::channel(ways);
-        let is_open = Arc::new(AtomicBool::new(false));
-        tokio::spawn(self.clone().keep_line(duty, Arc::clone(&is_open), waiting, aim));
-        Stream { queue, target, is_open }
+        let health = Arc::default();
+        tokio::spawn(self.clone().keep_line(duty, Arc::clone(&health), waiting, aim));
+        Stream { queue, target, health }
     }
 
     async fn keep_line(
         self,
         duty: Duty,
-        is_open: Arc<AtomicBool>,
+        health: Arc<Health>,
         mut waiting: mpsc::Receiver<Envelope>,
         mut aim: watch::Receiver<Vec<Way>>,
     ) {
@@ -115,9 +127,9 @@ impl Caller {
             {
                 tracing::debug!(peer = %self.peer, address = %way.to, "connected");
                 turn.connected = Some(Instant::now());
-                is_open.store(true, Ordering::Relaxed);
+                health.is_open.store(true, Ordering::Relaxed);
                 let end = talk(client, &self.me, &mut waiting, &mut aim, &mut calls).await;
-                is_open.store(false, Ordering::Relaxed);
+                health.is_open.store(false, Ordering::Relaxed);
                 match end {
                     End::Unwanted => return,
                     // What waits goes the new way.
@@ -125,6 +137,7 @@ impl Caller {
                     End::Refused(status) => self.refused(&status),
                     End::Broken => {}
                 }
+                health.breaks.fetch_add(1, Ordering::Relaxed);
             }
             turn.broke();
             if duty == Duty::Main {
