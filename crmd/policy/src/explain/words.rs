@@ -46,13 +46,18 @@ pub(super) fn node_words(node: &str, state: NodeState, why: Option<&str>) -> Str
     }
 }
 
-/// A reason in words.
-pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> String {
-    let at = |node: &Option<Text>| match node {
+/// Where another resource is, seen from the node that is spoken of.
+fn whereabouts(node: Option<&Text>, about: About<'_>) -> String {
+    match node {
         Some(node) if node == about.node => "is here".to_owned(),
         Some(node) => format!("is on {node}"),
         None => "has no node".to_owned(),
-    };
+    }
+}
+
+/// A reason in words.
+pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> String {
+    let at = |node: &Option<Text>| whereabouts(node.as_ref(), about);
     let against = score.is_some_and(|s| s < 0);
     match reason {
         Reason::Node { node, state, why } => node_words(node, *state, why.as_deref()),
@@ -146,22 +151,26 @@ fn list(parts: &[Text]) -> String {
     if parts.is_empty() { "none".into() } else { parts.join(", ") }
 }
 
+/// The command that would let a node run things, if there is one.
+fn node_command(node: &str, state: NodeState) -> Option<String> {
+    Some(match state {
+        NodeState::Standby => format!("rota node unstandby {node}"),
+        NodeState::StandbyByFailure => format!("rota resource cleanup node={node}"),
+        NodeState::Maintenance => format!("rota node unmaintenance {node}"),
+        NodeState::Unclean => format!("rota stonith confirm {node}   (only if it is off)"),
+        NodeState::Offline => format!("rota cluster start   (on {node})"),
+        NodeState::Witness | NodeState::Joining | NodeState::Leaving | NodeState::Unconnected => {
+            return None;
+        }
+    })
+}
+
 /// The command that would change it, if there is one. Never a higher `promoted-max`: most services lose data with
 /// two masters.
 pub(super) fn command(reason: &Reason, score: Option<i32>, about: About<'_>) -> Option<String> {
     let resource = about.resource;
     Some(match reason {
-        Reason::Node { node, state, .. } => match state {
-            NodeState::Standby => format!("rota node unstandby {node}"),
-            NodeState::StandbyByFailure => format!("rota resource cleanup node={node}"),
-            NodeState::Maintenance => format!("rota node unmaintenance {node}"),
-            NodeState::Unclean => format!("rota stonith confirm {node}   (only if it is off)"),
-            NodeState::Offline => format!("rota cluster start   (on {node})"),
-            NodeState::Witness
-            | NodeState::Joining
-            | NodeState::Leaving
-            | NodeState::Unconnected => return None,
-        },
+        Reason::Node { node, state, .. } => return node_command(node, *state),
         Reason::Location { resource, manual: true, .. } => {
             format!("rota resource clear {resource}")
         }
