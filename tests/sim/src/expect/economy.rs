@@ -7,6 +7,7 @@ use rota_ids::Text;
 use rota_transition::ResourceOp;
 
 use crate::clock::{SECOND, Time};
+use crate::host::Host;
 use crate::pieces::Kind;
 use crate::world::World;
 
@@ -108,10 +109,14 @@ impl World {
         self.expect.economy.stays_off.remove(&place);
     }
 
-    /// A card is about to switch a host on, as it was asked at `told_at`.
-    pub(crate) fn expect_switched_on(&mut self, target: usize, told_at: Time) {
+    /// A card is about to switch a host on, as one host asked at `told_at`.
+    pub(crate) fn expect_switched_on(&mut self, executor: usize, target: usize, told_at: Time) {
         let wanted_off = self.expect.economy.stays_off.get(&target);
-        let is_against_it = wanted_off.is_some_and(|at| told_at > *at + HEARD_WITHIN);
+        // Who stands still in the middle of a reboot hears nothing, and ends it when it wakes.
+        let Host { paused_until, hung_until, .. } = self.hosts[executor];
+        let woke = [paused_until, hung_until].into_iter().filter(|at| *at <= told_at).max();
+        let knows = |at: &Time| told_at > woke.unwrap_or(0).max(*at) + HEARD_WITHIN;
+        let is_against_it = wanted_off.is_some_and(knows);
         if is_against_it && self.hosts[target].boot.is_none() {
             self.violated(format!("n{} is switched on, and somebody wants it off", target + 1));
         }

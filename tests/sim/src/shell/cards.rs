@@ -102,7 +102,7 @@ impl World {
             Action::On => {
                 // What a card hits by mistake nobody has asked for.
                 if !hits_another {
-                    self.expect_switched_on(target, told_at);
+                    self.expect_switched_on(executor, target, told_at);
                 }
                 let boots_for = self.rng.between(3 * SECOND, 12 * SECOND);
                 if !self.has(Bug::NeverSwitchesOn) && !does_nothing {
