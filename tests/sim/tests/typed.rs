@@ -28,3 +28,8 @@ fn a_lone_target_stops_what_a_lost_source_has_sent() {
 fn what_a_source_sends_after_it_was_given_up_is_looked_for() {
     holds("--hosts 3 --moving --migrates-apart --seed 107000220 --until 380");
 }
+
+#[test]
+fn what_a_broken_migration_has_left_takes_up_parameters_that_were_changed_meanwhile() {
+    holds("--hosts 3 --witness --seed 109001045");
+}

@@ -1,7 +1,7 @@
 //! Migrations that did not end well: both ends may have the resource, and one history alone does not say so.
 
 use rota_cib::Cib;
-use rota_cib::status::ResourceHistory;
+use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_ids::{NodeName, Text};
 
 use super::what_if::{found, last_once};
@@ -38,6 +38,26 @@ pub fn half_migrated(
 pub fn as_found(cib: &Cib, resource: &Text) -> Option<ResourceHistory> {
     let mut histories = cib.status.nodes.iter().flat_map(|state| &state.history);
     histories.find(|one| one.id == *resource).map(|known| found(&cib.config, known.clone()))
+}
+
+/// The same of what is about to be sent, with the parameters that it runs by.
+pub fn as_sent(cib: &Cib, next: &Migration) -> Option<ResourceHistory> {
+    let mut sent = as_found(cib, &next.resource)?;
+    let here = cib.status.nodes.iter().filter(|state| state.uname == next.source.0);
+    let mut known = here.flat_map(|state| &state.history).filter(|one| one.id == next.resource);
+    if let Some(last) = known.find_map(|known| last_once(&known.operations)) {
+        sent.operations.iter_mut().for_each(|found| take_parameters(found, last));
+    }
+    Some(sent)
+}
+
+/// Has a record say that its resource runs by the parameters of another record, if that one knows them.
+pub fn take_parameters(record: &mut OperationRecord, from: &OperationRecord) {
+    if from.digest.is_some() {
+        record.digest.clone_from(&from.digest);
+        record.restart_digest.clone_from(&from.restart_digest);
+        record.force_restart.clone_from(&from.force_restart);
+    }
 }
 
 /// Takes the record of an earlier arrival out of the target's history. Nothing in it says which migration it was of.

@@ -1,5 +1,6 @@
 //! Migrations under way: what is known of them when the source's history is lost.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -33,7 +34,7 @@ impl ClusterState {
         }
         if self.level() >= SIGHTINGS {
             book::forget_arrival(Arc::make_mut(&mut self.cib), &migration);
-            let known = book::as_found(&self.cib, &migration.resource);
+            let known = book::as_sent(&self.cib, &migration);
             self.migrants.extend(known.map(|known| (migration.resource.clone(), known)));
         }
         self.migrations.insert(migration);
@@ -69,6 +70,23 @@ impl ClusterState {
     pub(crate) fn unasked_on(&self, node: &NodeName) -> impl Iterator<Item = ResourceHistory> {
         let unasked = self.may_have_arrived.iter().filter(move |(_, target)| target == node);
         unasked.filter_map(|(resource, _)| self.as_found(resource))
+    }
+
+    /// A look that finds what a broken migration has left says nothing of its parameters: they are those that it was sent
+    /// with. (They had been changed meanwhile, and nobody told the service.)
+    pub(super) fn as_it_was_sent<'r>(
+        &self,
+        result: &'r OperationResult,
+    ) -> Cow<'r, OperationResult> {
+        let record = &result.record;
+        let is_found = record.operation == "monitor" && record.interval_ms == 0 && record.rc == 0;
+        let here = (result.resource.clone(), result.node.clone());
+        let sent = self.migrants.get(&result.resource).and_then(|sent| sent.operations.first());
+        let mut result = Cow::Borrowed(result);
+        if let Some(sent) = sent.filter(|_| is_found && self.may_have_arrived.contains(&here)) {
+            book::take_parameters(&mut result.to_mut().record, sent);
+        }
+        result
     }
 
     /// A migration is over when its target tells of it itself; when the source stops the resource
