@@ -13,9 +13,10 @@ use writer::{words, write_all_the_time};
 /// What a host has sent on the streams that it has opened, on each of the two networks.
 fn sent(host: &Host) -> [u64; 2] {
     [0, 1].map(|ring| {
-        let told = host.sh(&format!("ss -Htin dst 10.10.{ring}.0/24 dport = :7610")).unwrap();
+        let told =
+            host.sh(&format!("ss -Htin dst 10.10.{ring}.0/24 dport = :7610")).expect("ss counts");
         let sums = told.split_whitespace().filter_map(|word| word.strip_prefix("bytes_sent:"));
-        sums.map(|bytes| bytes.parse::<u64>().unwrap()).sum()
+        sums.map(|bytes| bytes.parse::<u64>().expect("ss counts")).sum()
     })
 }
 
