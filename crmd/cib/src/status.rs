@@ -289,7 +289,22 @@ pub const fn state_of_exit(rc: i32) -> i32 {
     }
 }
 
+/// Rota's own attribute of a record; see [`OperationRecord::says_recovered`].
+const RECOVERED: &str = "rota-recovered";
+
 impl OperationRecord {
+    /// Whether the failures on record had been got over before this, by an operation whose record it has replaced.
+    pub fn says_recovered(&self) -> bool {
+        self.other.iter().any(|(name, _)| name == RECOVERED)
+    }
+
+    /// Has it say so.
+    pub fn say_recovered(&mut self) {
+        if !self.says_recovered() {
+            self.other.push((RECOVERED.into(), "true".into()));
+        }
+    }
+
     /// The exit code that was expected, from the transition key; 0 if there is none.
     pub fn expected_rc(&self) -> i32 {
         let key = self.transition_key.as_deref().unwrap_or_default();

@@ -9,7 +9,7 @@ use crate::state::ClusterState;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = MODES;
+pub const LEVEL: u32 = RECOVERIES;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -70,6 +70,10 @@ pub const SIGHTINGS: u32 = 17;
 
 /// Since then messages can go over all links, at once or in turns.
 pub const MODES: u32 = 18;
+
+/// Since then a demotion does not bring back a failure that was got over, and without fencing the target of a
+/// migration is looked at when its source is lost.
+pub const RECOVERIES: u32 = 19;
 
 /// The private attribute by which a member says its level. Programs from before there were levels keep it
 /// for the others, and have none.

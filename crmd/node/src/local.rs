@@ -367,7 +367,7 @@ impl Local {
             self.tell(&op, order.as_ref(), &outcome, entries);
             return None;
         }
-        let op = self.running.as_begun(op);
+        let op = if self.follows_a_reload(&op) { op } else { self.running.as_begun(op) };
         self.running.begins(&op);
         if matches!(op.operation.as_str(), "start" | "migrate_from") || op.is_probe {
             self.stopped_alone.remove(&op.key.resource);

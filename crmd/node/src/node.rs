@@ -121,6 +121,8 @@ pub struct Node<S: LogStore> {
     knows_itself: bool,
     retries: Retries,
     fencer_is_behind: bool,
+    /// What the fencer wanted done while this node did not hear its majority.
+    held_shots: Vec<rota_fencing::Effect>,
     /// The latest orders whose end this node has seen in the log: whoever is behind may still
     /// report them as in flight.
     ended_orders: BTreeSet<OrderId>,
@@ -173,6 +175,7 @@ impl<S: LogStore> Node<S> {
             knows_itself,
             retries: Retries::default(),
             fencer_is_behind: false,
+            held_shots: Vec::new(),
             ended_orders: BTreeSet::new(),
             zone: Zone::default(),
             waits: dampening::Waits::default(),

@@ -33,3 +33,28 @@ fn what_a_source_sends_after_it_was_given_up_is_looked_for() {
 fn what_a_broken_migration_has_left_takes_up_parameters_that_were_changed_meanwhile() {
     holds("--hosts 3 --witness --seed 109001045");
 }
+
+#[test]
+fn a_dc_does_not_leave_by_a_plan_that_is_over() {
+    holds("--hosts 3 --witness --seed 109001420 --until 320");
+}
+
+#[test]
+fn a_promotion_behind_a_reload_has_the_new_parameters() {
+    holds("--hosts 3 --seed 109002081 --until 110");
+}
+
+#[test]
+fn without_fencing_the_target_of_a_lost_source_is_looked_at() {
+    holds("--hosts 3 --moving --migrates-apart --seed 109002824 --until 400");
+}
+
+#[test]
+fn a_demotion_brings_no_old_failure_back() {
+    holds("--hosts 5 --seed 109003989 --until 215");
+}
+
+#[test]
+fn a_dc_that_wakes_without_a_majority_shoots_nobody() {
+    holds("--hosts 5 --seed 109004573 --until 285");
+}

@@ -132,6 +132,31 @@ pub(super) fn keep_through_reload(history: &ResourceHistory, record: &mut Operat
     }
 }
 
+/// A demotion takes the place of the promotion on record, which may be all that says that a failure was got over.
+/// (An instance that had been well for long was recovered once more, and its node fenced for it.)
+pub fn keep_recovered(cib: &Cib, changes: &mut [Change]) {
+    for change in changes {
+        let Change::RecordOperation(recorded) = change else { continue };
+        let is_demoted = recorded.record.operation == "demote" && !recorded.record.has_failed();
+        let states = cib.status.nodes.iter().filter(|state| state.id == recorded.node);
+        let mut known = states.flat_map(|state| &state.history);
+        if is_demoted && known.any(|one| one.id == recorded.resource.id && has_recovered(one)) {
+            recorded.record.say_recovered();
+        }
+    }
+}
+
+/// Whether it has failed, and has been brought up well since.
+fn has_recovered(history: &ResourceHistory) -> bool {
+    let (failed, well): (Vec<_>, Vec<_>) =
+        history.operations.iter().partition(|op| op.has_failed());
+    let Some(failure) = failed.iter().map(|op| op.call_id).max() else { return false };
+    let ends_it = |op: &OperationRecord| {
+        matches!(op.operation.as_str(), "start" | "promote") || op.says_recovered()
+    };
+    well.into_iter().any(|op| op.call_id > failure && ends_it(op))
+}
+
 /// The last operation on record that tells of an instance's role, and whether it may be promoted.
 pub(super) fn last_role(history: &ResourceHistory) -> Option<(&OperationRecord, bool)> {
     let telling = history.operations.iter().filter_map(|record| Some((record, role_told(record)?)));

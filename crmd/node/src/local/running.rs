@@ -256,6 +256,17 @@ impl Local {
         self.running.ended(op, rc)
     }
 
+    /// Whether this is a promotion that waits behind a reload: when its turn comes, the new parameters are those
+    /// that the resource runs by. (It was recorded with the old ones, and the reload looked undone.)
+    pub(super) fn follows_a_reload(&self, op: &ResourceOp) -> bool {
+        let reloads = |run: &Run| {
+            !run.ended
+                && run.op.key.resource == op.key.resource
+                && run.op.operation == "reload-agent"
+        };
+        op.operation == "promote" && self.runs.values().any(reloads)
+    }
+
     /// Whether anything was begun here that may run.
     pub fn has_begun_something(&self) -> bool {
         !self.running.0.is_empty()

@@ -251,6 +251,11 @@ impl<S: LogStore> Node<S> {
     pub(super) fn fencer_effect(&mut self, now: Now, effect: rota_fencing::Effect) {
         use rota_fencing::Effect as E;
         match effect {
+            run @ E::Run { action: rota_fencing::Action::Off, .. }
+                if !self.replica.is_quorate() =>
+            {
+                self.held_shots.push(run);
+            }
             run @ E::Run { .. } => {
                 let Some(controller) = &self.controller else { return };
                 let token = controller.token(&self.state);
@@ -264,6 +269,8 @@ impl<S: LogStore> Node<S> {
                 }
             }
             E::Cancel { attempt, executor } => {
+                self.held_shots
+                    .retain(|held| !matches!(held, E::Run { attempt: it, .. } if *it == attempt));
                 if executor == self.config.me {
                     self.take_back_device(now, attempt);
                 } else {
@@ -286,6 +293,16 @@ impl<S: LogStore> Node<S> {
                 self.proposals.submit(now, Entry::FencingNote(entry), Purpose::Plain);
             }
             E::WakeAt(_) => {}
+        }
+    }
+
+    /// A DC that does not hear its majority switches nobody off until it does: another one may have seen to it long
+    /// ago. (It woke after a minute, and shot a host that had booted and served since.)
+    pub(super) fn release_held_shots(&mut self, now: Now) {
+        if self.replica.is_quorate() {
+            for shot in std::mem::take(&mut self.held_shots) {
+                self.fencer_effect(now, shot);
+            }
         }
     }
 

@@ -59,6 +59,7 @@ impl<S: LogStore> Node<S> {
         self.races.led_last = leader.or(self.races.led_last);
         if self.controller.as_ref().is_none_or(|led| role != Role::Leader || led.term() != term) {
             self.proposals.forget_decisions();
+            self.held_shots.clear();
         }
         if !matches!(role, Role::Leader) {
             self.following = Following::default();

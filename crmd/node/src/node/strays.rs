@@ -84,7 +84,10 @@ impl<S: LogStore> Node<S> {
         if !self.is_in_doubt() {
             self.local.knows_itself_again();
         }
-        if let Some(plan) = self.put_off.filter(|plan| *plan >= self.local.newest()) {
+        // Others hear of it again for as long as it holds; a DC tells itself once. (Maintenance had ended
+        // meanwhile, and it went by a plan of a minute ago.)
+        let present = self.controller.as_ref().map(|controller| controller.token(&self.state));
+        if let Some(plan) = self.put_off.filter(|plan| Some(*plan) == present) {
             self.leave_unless_strays(now, plan);
         }
         if !quorate || !self.retries.take_turn(Retry::LookForStrays, now.moment) {

@@ -28,6 +28,7 @@ impl ClusterState {
             let is_sent = self.being_sent.iter().all(|(sent, _)| sent != resource);
             self.look_at_targets(|open| is_sent && open.resource == *resource, at, news)?;
         }
+        self.give_up_lost_sources(at, news)?;
         self.find_deleted_arrivals(at)?;
         if changed {
             news.extend(book::news_of(&self.cib, change));

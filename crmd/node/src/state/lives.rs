@@ -78,6 +78,7 @@ impl ClusterState {
             self.unclean.remove(node);
             self.change_all(book::node_joined(*node, &name, true), at)?;
         }
+        self.give_up_lost_sources(at, news)?;
         self.note_who_starves();
         news.push(News::View(change));
         Ok(None)

@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use rota_cib::status::ResourceHistory;
+use rota_cib::zone;
 use rota_ids::{NodeName, Text, WallTime, leaf};
 use serde::{Deserialize, Serialize};
 
 use crate::book;
 use crate::entry::OperationResult;
-use crate::level::{ARRIVALS, SIGHTINGS};
+use crate::level::{ARRIVALS, RECOVERIES, SIGHTINGS};
 use crate::order::OrderId;
 
 use super::{ClusterState, News};
@@ -161,6 +162,25 @@ impl ClusterState {
     ) -> Result<(), Text> {
         self.nothing_migrates_on(node);
         self.look_at_targets(|open| open.source == *node, at, news)
+    }
+
+    /// Without fencing no proof will come for a source that is lost, and plans go on as if it had ended. (What it had
+    /// sent ran at the target, and nobody knew.)
+    pub(super) fn give_up_lost_sources(
+        &mut self,
+        at: WallTime,
+        news: &mut Vec<News>,
+    ) -> Result<(), Text> {
+        // Every node must come to the same result, wherever its clocks are: hence UTC.
+        if self.level() < RECOVERIES
+            || self.migrations.is_empty()
+            || rota_policy::fences(&self.cib, at, &zone::UTC)
+        {
+            return Ok(());
+        }
+        let lost = self.unclean.keys().filter_map(|node| self.name_of(*node));
+        let lost: BTreeSet<NodeName> = lost.cloned().collect();
+        self.look_at_targets(|open| lost.contains(&open.source), at, news)
     }
 
     /// The targets' histories of the resource are forgotten: before it is started anywhere they

@@ -6,7 +6,7 @@ use rota_transition::ResourceOp;
 
 use crate::book;
 use crate::entry::{Member, OperationResult};
-use crate::level::{DISPLACED, LOCKS, RELOADS, ROLES, STAYS, SUCCESSORS};
+use crate::level::{DISPLACED, LOCKS, RECOVERIES, RELOADS, ROLES, STAYS, SUCCESSORS};
 
 use super::{ClusterState, Ended, News};
 
@@ -34,6 +34,9 @@ impl ClusterState {
         let mut changes = book::changes_of_result(&self.cib, node, result);
         if self.level() >= RELOADS {
             book::keep_promoted(&self.cib, &mut changes);
+        }
+        if self.level() >= RECOVERIES {
+            book::keep_recovered(&self.cib, &mut changes);
         }
         if self.level() >= ROLES && book::says_too_little(&self.cib, node, result) {
             changes.clear();

@@ -312,7 +312,7 @@ pub(super) fn success(
         }
         "demote" => {
             // It ends a failure of the promoted role, not one of the resource itself.
-            clears = reading.on_fail == OnFail::Demote;
+            clears = reading.on_fail == OnFail::Demote || op.says_recovered();
             reading.role = Role::Unpromoted;
             world.rscs[rid].just_started = false;
         }

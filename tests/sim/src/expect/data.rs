@@ -106,6 +106,13 @@ impl World {
             let lost = lost.into_iter().map(|host| (host, op.resource.clone()));
             self.expect.data.failed_to_follow.extend(lost);
         }
+        // Nor does one that was given up without fencing, and runs on without its daemon.
+        if op.operation == "promote" && !self.setup.fences {
+            let away = self.active(&op.resource).into_iter();
+            let away = away.filter(|host| self.hosts[*host].daemon.is_none());
+            let away: Vec<_> = away.map(|host| (host, op.resource.clone())).collect();
+            self.expect.data.failed_to_follow.extend(away);
+        }
         let failed = match op.key.operation.as_str() {
             "start" => &mut self.expect.data.failed_to_start,
             "post_notify_promote" | "post_notify_start" => &mut self.expect.data.failed_to_follow,
