@@ -1,5 +1,6 @@
 //! What the agents on this host say of themselves, asked when a command needs it.
 
+use std::cell::OnceCell;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -10,13 +11,20 @@ use crate::commands::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
 
 /// Agents below `OCF_ROOT` and the fence agents of the host.
 pub struct HostAgents {
-    ocf: PathBuf,
+    /// Looked up when it is first needed: most commands ask no agent.
+    ocf: OnceCell<PathBuf>,
     root: PathBuf,
 }
 
 impl Default for HostAgents {
     fn default() -> Self {
-        Self { ocf: ocf_root().join("resource.d"), root: "/".into() }
+        Self { ocf: OnceCell::new(), root: "/".into() }
+    }
+}
+
+impl HostAgents {
+    fn ocf(&self) -> &Path {
+        self.ocf.get_or_init(|| ocf_root().join("resource.d"))
     }
 }
 
@@ -40,10 +48,10 @@ impl AgentMetadata for HostAgents {
             agent,
         };
         let mut found: Vec<AgentSpec> = match class {
-            "ocf" => names(&self.ocf)
+            "ocf" => names(self.ocf())
                 .iter()
                 .flat_map(|provider| {
-                    let agents = programs(&self.ocf.join(provider)).into_iter();
+                    let agents = programs(&self.ocf().join(provider)).into_iter();
                     agents.map(|agent| spec(Some(provider), agent)).collect::<Vec<_>>()
                 })
                 .collect(),
@@ -74,7 +82,7 @@ impl AgentMetadata for HostAgents {
     fn objection(&self, agent: &AgentSpec, parameters: &[(&str, &str)]) -> Option<String> {
         match (agent.class.as_str(), &agent.provider) {
             ("ocf", Some(provider)) => {
-                let program = self.ocf.join(provider).join(&agent.agent);
+                let program = self.ocf().join(provider).join(&agent.agent);
                 ocf_objection(&program, parameters)
             }
             ("stonith", _) => fence_objection(&agent.agent, parameters),
@@ -83,7 +91,7 @@ impl AgentMetadata for HostAgents {
     }
 
     fn find(&self, agent: &str) -> Vec<AgentSpec> {
-        let Ok(providers) = std::fs::read_dir(&self.ocf) else { return Vec::new() };
+        let Ok(providers) = std::fs::read_dir(self.ocf()) else { return Vec::new() };
         let mut found: Vec<AgentSpec> = providers
             .flatten()
             .filter(|provider| provider.path().join(agent).is_file())
@@ -99,7 +107,7 @@ impl AgentMetadata for HostAgents {
 
     fn describe(&self, agent: &AgentSpec) -> Option<AgentInfo> {
         match (agent.class.as_str(), &agent.provider) {
-            ("ocf", Some(provider)) => ocf(&self.ocf.join(provider).join(&agent.agent)),
+            ("ocf", Some(provider)) => ocf(&self.ocf().join(provider).join(&agent.agent)),
             ("stonith", _) => fence_agent(&agent.agent),
             // As the runner does: a unit if there is one.
             ("systemd" | "service", None) if self.has_unit(&agent.agent) => {
@@ -344,7 +352,7 @@ mod tests {
         }
         let run = std::fs::Permissions::from_mode(0o755);
         std::fs::set_permissions(scripts.join("haproxy"), run).expect("a program");
-        let agents = HostAgents { ocf: root.path().into(), root: root.path().into() };
+        let agents = HostAgents { ocf: root.path().to_owned().into(), root: root.path().into() };
         let start = |class: &str, agent: &str| {
             let (class, agent) = (class.to_owned(), agent.to_owned());
             let known = agents.describe(&AgentSpec { class, provider: None, agent })?;
@@ -383,7 +391,7 @@ mod tests {
         symlink("/lib/systemd/system/web.service", wants.join("web.service")).expect("a link");
         symlink("../init.d/haproxy", level.join("S01haproxy")).expect("a link");
         symlink("../init.d/redis", level.join("K01redis")).expect("a link");
-        let agents = HostAgents { ocf: root.path().into(), root: root.path().into() };
+        let agents = HostAgents { ocf: root.path().to_owned().into(), root: root.path().into() };
         assert_eq!(agents.unit_at_boot("web").as_deref(), Some("systemctl disable web.service"));
         assert_eq!(agents.unit_at_boot("db@main"), None);
         let script = agents.script_at_boot("haproxy");

@@ -252,8 +252,17 @@ impl Verb {
         self.takes.lines().flat_map(|form| next(form, given)).collect()
     }
 
+    /// Whether that is plain without taking its name apart: hundreds of them are asked, several times a command.
+    fn is_of_another_area(&self, word: &str) -> bool {
+        let mut area = self.name.bytes().take_while(|byte| *byte != b' ');
+        !self.name.starts_with(word) && area.all(|byte| !matches!(byte, b'|' | b'['))
+    }
+
     /// How many of the words are its name; none if they name something else.
     fn named_by(&self, words: &[&str]) -> Option<usize> {
+        if words.first().is_some_and(|word| self.is_of_another_area(word)) {
+            return None;
+        }
         let mut count = 0;
         for part in parts(self.name) {
             match words.get(count) {
