@@ -348,6 +348,14 @@ impl World {
         // Who decides knows who follows it, and not whether these could follow each other.
         let dc = self.leaders().first().map_or(executor, |(place, _)| *place);
         let voters = self.voters();
+        // Who votes alone did not when a slow card was told: the other one has fallen since.
+        let has_fallen = |place: usize| {
+            let shot = economy.shot_at.get(&place);
+            place != target && shot.is_some_and(|at| *at > told_at)
+        };
+        if voters.len() == 1 && (0..self.hosts.len()).any(has_fallen) {
+            return;
+        }
         let is_left = |place: &usize| {
             *place != target && (*place == dc || self.counts(*place, dc) || seemed_well(*place))
         };
