@@ -26,6 +26,9 @@ const FOR_OTHERS: Duration = Duration::from_secs(120);
 /// How often a move looks whether it waits for others only.
 const LOOK_AROUND: Duration = Duration::from_secs(10);
 
+/// The same where a role is moved: nobody has it while its promotion fails.
+const LOOK_AT_ROLE: Duration = Duration::from_secs(1);
+
 /// How often the cluster is looked at: for so long a service is down for nothing.
 const LOOK_AGAIN: Duration = Duration::from_millis(200);
 
@@ -54,7 +57,9 @@ pub fn wait_and_remove(
     put.role.clone_from(&outcome.moved_role);
     let mut told = BTreeSet::new();
     let ended = loop {
-        if let Some(ended) = ended(&ends, LOOK_AROUND) {
+        let ended = ended(&ends, if put.role.is_some() { LOOK_AT_ROLE } else { LOOK_AROUND });
+        give_up_a_failed_role(client, &put)?;
+        if let Some(ended) = ended {
             break ended;
         }
         tell_who_holds_up(client, &mut told);
@@ -80,6 +85,16 @@ pub fn wait_and_remove(
     let left = asked.map_or(FOR_OTHERS, |asked| asked.saturating_sub(begun.elapsed()));
     client.wait_idle(left)?;
     check(client)
+}
+
+/// A promotion that fails is tried again without end, and the move would keep the role from all others meanwhile.
+fn give_up_a_failed_role(client: &mut Client, put: &Standing) -> Result<(), Error> {
+    let failed = put.role.as_ref().and_then(|role| role.has_failed(&client.cib().ok()?));
+    let Some((id, node)) = failed else { return Ok(()) };
+    put.take_back(client)?;
+    Err(Error::Unsettled(format!(
+        "{id} has failed to be promoted on {node}, and the move is taken back   -> rota status {id}"
+    )))
 }
 
 /// Names, once each, the lost nodes that may be waited for: that can take until somebody acts.

@@ -65,6 +65,7 @@ pub fn found(
     let asked = Asked { verb, words: &words, before: &View::new(before.cib.clone(), None) };
     let mut found = asked.judge(&view, &reasons).map_err(Error::Unsettled)?;
     found.extend(asked.paid(&view, &fenced));
+    found.extend(asked.left_blocked(&view));
     Ok(found)
 }
 
@@ -154,6 +155,14 @@ impl Asked<'_> {
             named.iter().flat_map(|id| self.places(self.before, id)).collect();
         let hosts = places.into_iter().filter(|host| fenced.contains(host));
         hosts.map(|host| was_fenced(host)).collect()
+    }
+
+    /// A line for whatever else was to go along, and is blocked where it was.
+    fn left_blocked(&self, view: &View) -> Vec<String> {
+        let moves = matches!(self.verb, "move" | "move-with-constraint" | "ban");
+        let was = |id: &Text| self.before.instances().any(|one| one.id == *id && one.blocked);
+        let new = view.instances().filter(|one| moves && one.blocked && !was(&one.id));
+        new.map(|one| format!("{0} was blocked meanwhile   -> rota status {0}", one.id)).collect()
     }
 
     /// Several can be switched on or off at once; else the first name is what the command is about.

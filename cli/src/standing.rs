@@ -4,12 +4,12 @@
 
 use std::time::Instant;
 
-use rota_cib::change::{Author, Change, Configure, diff};
+use rota_cib::change::{Author, Change, Configure, NewValue, diff};
 use rota_cib::constraint::Constraint;
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::Resource;
 use rota_cib::rule::Condition;
-use rota_cib::{Config, Text, date};
+use rota_cib::{Cib, Config, Text, date};
 
 use crate::client::{Client, Histories};
 use crate::commands::{MovedRole, PASSING};
@@ -94,10 +94,20 @@ impl Standing {
     /// When the cluster refuses it. It ends by itself.
     pub fn remove(&self, client: &mut Client) -> Result<(), Error> {
         if let Some(role) = &self.role {
-            for score in role.follow(&client.cib()?, now()) {
+            let cib = client.cib()?;
+            for score in role.follow(&cib, now()) {
                 client.change(&score)?;
+                told(&cib, &score).inspect(|line| out!("{line}"));
             }
         }
+        self.take_back(client)
+    }
+
+    /// The same without a care where anything goes then.
+    ///
+    /// # Errors
+    /// As [`Self::remove`].
+    pub fn take_back(&self, client: &mut Client) -> Result<(), Error> {
         change(client, &|config| {
             config.constraints.retain(|constraint| !self.constraints.contains(constraint));
             for primitive in config.resources.iter_mut().flat_map(Resource::primitives_mut) {
@@ -105,6 +115,18 @@ impl Standing {
             }
         })
     }
+}
+
+/// What is said of a promotion score that is written in the agent's place.
+fn told(cib: &Cib, change: &Change) -> Option<String> {
+    let Change::SetAttribute(score) = change else { return None };
+    let NewValue::Set(value) = &score.value else { return None };
+    let node = &cib.status.nodes.iter().find(|state| state.id == score.node)?.uname;
+    Some(format!(
+        "So that the role stays, {} on {node} is now {value}. If the agent rates its instances anew, the role \
+         follows that; 'move-with-constraint' holds it.",
+        score.name
+    ))
 }
 
 /// The sets of meta attributes of all services.

@@ -5,11 +5,13 @@
 //! MariaDB's gives one to a single instance, after a vote: the role went on to a third host. PostgreSQL's rates all
 //! anew when it first looks at a new primary; its scores last, and by that it is known.
 
+use std::collections::BTreeSet;
+
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue, apply};
 use rota_cib::constraint::Role;
 use rota_cib::nvset::NvSet;
 use rota_cib::value::lenient_score;
-use rota_cib::{Cib, Config, Score, Text};
+use rota_cib::{Cib, Config, Score, Text, failures};
 use rota_ids::WallTime;
 
 use super::{find, forecast};
@@ -22,7 +24,12 @@ const ONLY: Score = Score::new(100);
 pub struct MovedRole {
     resource: String,
     rated: Vec<Rated>,
+    /// See [`failed_promotions`].
+    failed: BTreeSet<Failed>,
 }
+
+/// A node, a primitive, and how often that has failed to be promoted there.
+type Failed = (Text, Text, Text);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Rated {
@@ -45,7 +52,17 @@ impl MovedRole {
             let count = states.count();
             (lasts || count > 0).then_some(Rated { name, is_alone: !lasts && count == 1, lasts })
         });
-        Self { resource: resource.to_owned(), rated: rated.collect() }
+        Self {
+            resource: resource.to_owned(),
+            rated: rated.collect(),
+            failed: failed_promotions(cib, resource),
+        }
+    }
+
+    /// What has failed to be promoted since the move began, and on which node.
+    pub fn has_failed(&self, cib: &Cib) -> Option<(Text, Text)> {
+        let mut now = failed_promotions(cib, &self.resource).into_iter();
+        now.find(|one| !self.failed.contains(one)).map(|(node, id, _)| (id, node))
     }
 
     /// What makes whoever is promoted now the one whom the agent prefers.
@@ -65,6 +82,18 @@ impl MovedRole {
             drop(apply(cib, &change, now));
         }
     }
+}
+
+fn failed_promotions(cib: &Cib, resource: &str) -> BTreeSet<Failed> {
+    let mut all = BTreeSet::new();
+    for id in find::primitives_of(&cib.config, resource) {
+        let name = failures::count_name(&id, "promote", 0);
+        for state in &cib.status.nodes {
+            let count = state.attributes.iter().find_map(|set| set.get(&name));
+            all.extend(count.map(|count| (state.uname.clone(), Text::from(&*id), count.clone())));
+        }
+    }
+    all
 }
 
 impl Rated {

@@ -74,3 +74,22 @@ fn where_one_instance_is_rated_it_is_the_promoted_one() {
     assert_eq!(written([Some(100), None, None], [None, None, Some(100)]), ["2=100", "3 has none"]);
     assert_eq!(written([Some(100), None, None], [None, None, None]), ["2=100"]);
 }
+
+#[test]
+fn only_a_promotion_that_fails_after_the_move_began_counts_against_it() {
+    let failed = |times: u32| {
+        let text = String::from_utf8(xml::write(&database([Some(9), Some(1), Some(1)], 1)).into())
+            .expect("text");
+        let count = format!(
+            "<nvpair id=\"f\" name=\"fail-count-db#promote_0\" value=\"{times}\"/><nvpair id=\"s2\""
+        );
+        xml::read(text.replace("<nvpair id=\"s2\"", &count).as_bytes()).expect("a readable Cib")
+    };
+    let cib = failed(1);
+    let context =
+        Context { cib: &cib, agents: &ByHeart, local_node: Some("n1"), now: NOW, restraint: None };
+    let outcome = run(&words("resource move db-clone n2 --promoted"), &context);
+    let role: MovedRole = outcome.expect("it may move").moved_role.expect("it is a role");
+    assert_eq!(role.has_failed(&cib), None);
+    assert_eq!(role.has_failed(&failed(2)), Some(("db".into(), "n2".into())));
+}

@@ -289,19 +289,34 @@ pub const fn state_of_exit(rc: i32) -> i32 {
     }
 }
 
-/// Rota's own attribute of a record; see [`OperationRecord::says_recovered`].
-const RECOVERED: &str = "rota-recovered";
+/// What a record can say by an attribute of Rota's own.
+#[derive(Clone, Copy, Debug)]
+pub enum Mark {
+    /// The failures on record had been got over before it, by an operation whose record it has replaced.
+    Recovered,
+    /// It is that of a reload, which stands for the start.
+    Reloaded,
+}
+
+impl Mark {
+    const fn attribute(self) -> &'static str {
+        match self {
+            Self::Recovered => "rota-recovered",
+            Self::Reloaded => "rota-reloaded",
+        }
+    }
+}
 
 impl OperationRecord {
-    /// Whether the failures on record had been got over before this, by an operation whose record it has replaced.
-    pub fn says_recovered(&self) -> bool {
-        self.other.iter().any(|(name, _)| name == RECOVERED)
+    /// Whether it has this mark.
+    pub fn is_marked(&self, mark: Mark) -> bool {
+        self.other.iter().any(|(name, _)| name == mark.attribute())
     }
 
-    /// Has it say so.
-    pub fn say_recovered(&mut self) {
-        if !self.says_recovered() {
-            self.other.push((RECOVERED.into(), "true".into()));
+    /// Gives it this mark.
+    pub fn mark(&mut self, mark: Mark) {
+        if !self.is_marked(mark) {
+            self.other.push((mark.attribute().into(), "true".into()));
         }
     }
 

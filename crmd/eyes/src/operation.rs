@@ -37,10 +37,12 @@ impl Operation {
         match entry {
             Entry::Result(result) => {
                 let record = &result.record;
+                // As a start it would end the time in which an instance is promoted.
+                let is_reload = record.is_marked(status::Mark::Reloaded);
                 Some(Self {
                     node: result.node.clone(),
                     instance: result.resource.clone(),
-                    task: record.operation.clone(),
+                    task: if is_reload { "reload-agent".into() } else { record.operation.clone() },
                     interval_ms: record.interval_ms,
                     rc: record.rc,
                     expected_rc: result.expected_rc,

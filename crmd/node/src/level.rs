@@ -9,7 +9,7 @@ use crate::state::ClusterState;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = RECOVERIES;
+pub const LEVEL: u32 = IGNORED;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -74,6 +74,9 @@ pub const MODES: u32 = 18;
 /// Since then a demotion does not bring back a failure that was got over, and without fencing the target of a
 /// migration is looked at when its source is lost.
 pub const RECOVERIES: u32 = 19;
+
+/// Since then an error that is to be ignored leaves nothing behind when its node leaves.
+pub const IGNORED: u32 = 20;
 
 /// The private attribute by which a member says its level. Programs from before there were levels keep it
 /// for the others, and have none.

@@ -312,3 +312,22 @@ fn a_new_dc_shoots_nobody_else_for_the_same_stop() {
     world.run_for(10 * SECOND);
     assert_eq!(power_losses(&world, since), 2, "{}", tail(&world));
 }
+
+/// The record of its promotion was all that said that it had recovered, and that of the demotion took its place.
+#[test]
+fn a_primary_that_was_recovered_long_ago_is_only_demoted() {
+    let mut world = cluster(Piece::promotable("pg", Character::Stateful));
+    // Each in turn, until one that has failed is promoted.
+    let mut failed = Vec::new();
+    while !failed.contains(&world.promoted("pg")[0]) {
+        failed.push(world.promoted("pg")[0]);
+        world.kill_service(world.promoted("pg")[0], "pg");
+        world.run_for(30 * SECOND);
+    }
+    let (old, since) = (world.promoted("pg")[0], world.now);
+    world.administer(Deed::Demote(0, old, 600));
+    world.run_for(30 * SECOND);
+    assert_ne!(world.promoted("pg"), [old], "{}", tail(&world));
+    assert_eq!(told(&world, since, "begins pg_stop"), 0, "{}", tail(&world));
+    peace(&world);
+}

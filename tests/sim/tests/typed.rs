@@ -58,3 +58,13 @@ fn a_demotion_brings_no_old_failure_back() {
 fn a_dc_that_wakes_without_a_majority_shoots_nobody() {
     holds("--hosts 5 --seed 109004573 --until 285");
 }
+
+#[test]
+fn who_was_let_go_is_not_shot_for_an_error_that_is_to_be_ignored() {
+    holds("--hosts 3 --witness --seed 110003666 --until 410");
+}
+
+#[test]
+fn an_older_reboot_switches_on_nobody_who_is_to_stay_off() {
+    holds("--hosts 3 --tangled --seed 110004863 --until 270");
+}

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use rota_cib::Cib;
 use rota_cib::constraint::Constraint;
 use rota_cib::nvset::{NvPair, NvSet};
-use rota_cib::resource::{CloneChild, Resource};
+use rota_cib::resource::{CloneChild, Operation, Resource};
 use rota_cib::score::Score;
-use rota_cib::status::{OperationRecord, ResourceHistory};
+use rota_cib::status::{OperationRecord, ResourceHistory, state_of_exit};
 use rota_cib::zone::Zone;
 use rota_ids::{NodeName, Text, WallTime, leaf};
 use rota_transition::{Graph, ResourceOp, Task};
@@ -98,6 +98,23 @@ fn may_be_promoted(operations: &[OperationRecord]) -> bool {
         "demote" => op.has_failed(),
         _ => PROMOTED.contains(&op.rc),
     })
+}
+
+/// Whether the monitors of the stopped role have only erred, and the configuration says to ignore that, as plans
+/// do. One that says that it runs is believed. (A host was let go, and fenced for the error when it had left.)
+pub fn is_error_ignored(cib: &Cib, history: &ResourceHistory) -> bool {
+    const RUNS: [i32; 3] = [0, 8, 9];
+    let says = |op: &Operation, name: &str, word: &str| {
+        let own = op.attributes.iter().filter(|(key, _)| key == name).map(|(_, value)| value);
+        own.chain(op.meta.iter().filter_map(|set| set.get(name))).any(|value| value == word)
+    };
+    let own = cib.config.all_primitives().filter(|one| one.id == leaf(&history.id));
+    let is_of_stopped = |op: &&Operation| says(op, "role", "Stopped");
+    let mut looks = own.flat_map(|one| &one.operations.ops).filter(is_of_stopped).peekable();
+    let mut failed = history.operations.iter().filter(|op| op.interval_ms > 0 && op.has_failed());
+    looks.peek().is_some()
+        && looks.all(|op| says(op, "on-fail", "ignore"))
+        && failed.all(|look| !RUNS.contains(&state_of_exit(look.rc)))
 }
 
 /// Writes a node down as lost with what it left running: only its end makes that safe to start.

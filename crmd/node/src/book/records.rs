@@ -130,8 +130,8 @@ pub fn record(
         other => other,
     };
     let key = transition_key(op, order);
-    let op = &as_recorded(op, outcome);
-    OperationRecord {
+    let (was, op) = (&op.operation, &as_recorded(op, outcome));
+    let mut record = OperationRecord {
         rc: outcome.rc,
         op_status: status.number(),
         call_id: call,
@@ -142,7 +142,11 @@ pub fn record(
         exec_time_ms: Some(outcome.exec_ms),
         queue_time_ms: Some(outcome.queue_ms),
         ..blank_record(node, op, key)
+    };
+    if *was != op.operation {
+        record.mark(status::Mark::Reloaded);
     }
+    record
 }
 
 /// A failure is dated by its end. (One that had taken longer than `failure-timeout`, as a stop that hung, had expired

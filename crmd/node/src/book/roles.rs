@@ -5,7 +5,7 @@
 use rota_cib::change::{Change, Recorded};
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::{Clone_, CloneChild, Resource};
-use rota_cib::status::{self, OperationRecord, ResourceHistory, state_of_exit};
+use rota_cib::status::{self, Mark, OperationRecord, ResourceHistory, state_of_exit};
 use rota_cib::value::parse_bool;
 use rota_cib::{Cib, Config};
 use rota_ids::{NodeId, leaf};
@@ -141,7 +141,7 @@ pub fn keep_recovered(cib: &Cib, changes: &mut [Change]) {
         let states = cib.status.nodes.iter().filter(|state| state.id == recorded.node);
         let mut known = states.flat_map(|state| &state.history);
         if is_demoted && known.any(|one| one.id == recorded.resource.id && has_recovered(one)) {
-            recorded.record.say_recovered();
+            recorded.record.mark(Mark::Recovered);
         }
     }
 }
@@ -152,7 +152,7 @@ fn has_recovered(history: &ResourceHistory) -> bool {
         history.operations.iter().partition(|op| op.has_failed());
     let Some(failure) = failed.iter().map(|op| op.call_id).max() else { return false };
     let ends_it = |op: &OperationRecord| {
-        matches!(op.operation.as_str(), "start" | "promote") || op.says_recovered()
+        matches!(op.operation.as_str(), "start" | "promote") || op.is_marked(Mark::Recovered)
     };
     well.into_iter().any(|op| op.call_id > failure && ends_it(op))
 }

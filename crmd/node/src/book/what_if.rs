@@ -11,7 +11,7 @@ use rota_transition::{OpKey, ResourceOp};
 
 use super::members::{GONE, MEMBER, set_words};
 use super::records::{blank_record, is_watched_at_most, name_reload, transition_key};
-use super::roles::{found_at_worst, keep_through_reload};
+use super::roles::{found_at_worst, keep_recovered, keep_through_reload};
 
 /// Writes an operation that may be under way into a Cib that is to be planned with, as pending.
 ///
@@ -85,7 +85,8 @@ pub fn write_done(
         agent: Some(op.agent.clone()),
         ..ResourceHistory::default()
     };
-    let change = Change::RecordOperation(Box::new(Recorded { node: id, resource, record }));
+    let mut change = Change::RecordOperation(Box::new(Recorded { node: id, resource, record }));
+    keep_recovered(cib, std::slice::from_mut(&mut change));
     // A record is never refused.
     let _ = rota_cib::change::apply(cib, &change, now);
 }

@@ -377,7 +377,10 @@ impl<S: LogStore> Node<S> {
     }
 
     /// Takes an order for a device, ours or that of another leader.
-    pub(super) fn drive(&mut self, now: Now, asker: rota_ids::NodeId, order: Box<DeviceOrder>) {
+    pub(super) fn drive(&mut self, now: Now, asker: rota_ids::NodeId, mut order: Box<DeviceOrder>) {
+        // The leader may have sent it for an older request, before it had read this one.
+        let asked = self.state.fence_asked.get(&order.target);
+        order.then_on &= asked.is_none_or(|asked| asked.wish != rota_fencing::Wish::Off);
         self.owed.led(&order, now.moment);
         self.driven_devices.take(asker, order, &mut self.todo);
     }

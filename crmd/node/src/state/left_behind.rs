@@ -7,7 +7,7 @@ use rota_cib::status::ResourceHistory;
 use rota_ids::{NodeId, NodeName, Text, WallTime, leaf};
 
 use crate::book;
-use crate::level::{RELOADS, SIGHTINGS};
+use crate::level::{IGNORED, RELOADS, SIGHTINGS};
 
 use super::ClusterState;
 
@@ -33,8 +33,10 @@ impl ClusterState {
         states.flat_map(|state| &state.history).filter(move |one| {
             let is_left_active = book::seems_active(&one.operations)
                 && !(knows_better && book::had_nothing_to_look_with(&one.operations));
-            one.class.as_deref() != Some("stonith")
-                && (is_left_active || heeds_sightings && book::was_sighted(&one.operations))
+            let was_sighted = heeds_sightings
+                && book::was_sighted(&one.operations)
+                && !(self.level() >= IGNORED && book::is_error_ignored(&self.cib, one));
+            one.class.as_deref() != Some("stonith") && (is_left_active || was_sighted)
         })
     }
 

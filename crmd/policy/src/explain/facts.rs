@@ -216,7 +216,7 @@ impl Found<'_, '_> {
             let count = fail_count(world, leaf, self.nid);
             if limit > 0 && count >= limit && !is_ignored(world, leaf) {
                 let last = rsc.fail_counts.iter().find(|(n, _)| *n == self.nid).map(|(_, c)| c);
-                let timeout = rsc.meta.failure_timeout_s;
+                let timeout = rsc.failure_timeout_s();
                 let expires = last
                     .filter(|c| timeout > 0 && c.last_failure > 0)
                     .map(|c| c.last_failure + timeout);

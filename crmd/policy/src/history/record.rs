@@ -1,7 +1,7 @@
 //! Records one by one: what each says of role and failure.
 
 use rota_cib::constraint::Role;
-use rota_cib::status::{OperationRecord, ResourceHistory};
+use rota_cib::status::{Mark, OperationRecord, ResourceHistory};
 
 use super::failure::failure_expired;
 use super::migrated::{migrated_away, state_of};
@@ -312,7 +312,7 @@ pub(super) fn success(
         }
         "demote" => {
             // It ends a failure of the promoted role, not one of the resource itself.
-            clears = reading.on_fail == OnFail::Demote || op.says_recovered();
+            clears = reading.on_fail == OnFail::Demote || op.is_marked(Mark::Recovered);
             reading.role = Role::Unpromoted;
             world.rscs[rid].just_started = false;
         }

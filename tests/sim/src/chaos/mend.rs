@@ -86,8 +86,8 @@ impl World {
             self.later(0, What::Undo(Undo::Disk(host)));
             self.later(0, What::Undo(Undo::Return(host)));
             self.later(0, What::Undo(Undo::PowerOn(host)));
-            // Who leaves or is switched off only now is brought back as well.
-            for late in [20, 40, 60] {
+            // Who leaves or is switched off only now is brought back as well; it may stay a minute for a slow card.
+            for late in [20, 40, 60, 80] {
                 self.later(late * SECOND, What::Undo(Undo::Return(host)));
                 self.later(late * SECOND, What::Undo(Undo::PowerOn(host)));
             }

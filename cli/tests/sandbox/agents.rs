@@ -1,0 +1,116 @@
+//! Agents of a test's own making in the sandbox: one that reloads, and one with roles.
+
+use super::*;
+
+/// An agent that takes up `tone` while it runs, and needs a restart for anything else.
+const MODES: &str = r#"#!/bin/sh
+if [ "$1" = meta-data ]; then
+    cat <<'END'
+<?xml version="1.0"?>
+<resource-agent name="modes" version="1.0"><version>1.1</version>
+<longdesc lang="en">writes down what it is told</longdesc><shortdesc lang="en">modes</shortdesc>
+<parameters>
+<parameter name="log"><longdesc lang="en">where</longdesc><shortdesc lang="en">where</shortdesc>
+<content type="string"/></parameter>
+<parameter name="tone" reloadable="1"><longdesc lang="en">how</longdesc><shortdesc lang="en">how</shortdesc>
+<content type="string"/></parameter>
+</parameters>
+<actions><action name="start" timeout="5s"/><action name="stop" timeout="5s"/>
+<action name="monitor" timeout="5s" interval="10s"/><action name="reload-agent" timeout="5s"/>
+<action name="meta-data" timeout="5s"/></actions></resource-agent>
+END
+    exit 0
+fi
+on=$OCF_RESKEY_log.on-$OCF_RESKEY_CRM_meta_on_node
+if [ "$1" = monitor ]; then [ -e "$on" ] || exit 7; exit 0; fi
+echo "$1 $OCF_RESKEY_tone" >> "$OCF_RESKEY_log"
+case $1 in start) : > "$on" ;; stop) rm -f "$on" ;; esac
+exit 0
+"#;
+
+#[test]
+fn slow_a_changed_parameter_is_taken_up_by_an_agent_that_can_and_else_needs_a_restart() {
+    let sandbox = Sandbox::new();
+    sandbox.say(&["up"]);
+    let agent = sandbox.dir.join("ocf/resource.d/rota-sandbox/modes");
+    write_program(&agent, MODES);
+    let log = sandbox.dir.join("modes.log");
+    let told = |log: &Path| std::fs::read_to_string(log).unwrap_or_default();
+    let on_n1 = |words: &[&str]| sandbox.say(&[&["exec", "n1"], words].concat());
+
+    let at = format!("log={}", log.display());
+    let create = ["resource", "create", "m", "ocf:rota-sandbox:modes", &at, "tone=low"];
+    on_n1(&[&create[..], &["op", "monitor", "interval=10s", "--wait"]].concat());
+    on_n1(&["resource", "update", "m", "tone=high", "--force", "--wait"]);
+    on_n1(&["resource", "update", "m", "tone=higher", "--force", "--wait"]);
+    assert_eq!(told(&log), "start low\nreload-agent high\nreload-agent higher\n");
+    let history = on_n1(&["history", "m"]);
+    assert_eq!(history.matches("reload-agent of m").count(), 2, "a reload is no start: {history}");
+
+    // The daemon that ordered it may die: what was taken up is on record.
+    sandbox.say(&["crash", "n1"]);
+    on_n1(&["wait"]);
+    assert_eq!(told(&log), "start low\nreload-agent high\nreload-agent higher\n");
+
+    let other = sandbox.dir.join("other.log");
+    on_n1(&["resource", "update", "m", &format!("log={}", other.display()), "--force", "--wait"]);
+    assert_eq!(told(&other), "start higher\n");
+    assert!(told(&log).ends_with("stop higher\n"), "stopped as what it was: {}", told(&log));
+
+    on_n1(&["resource", "delete", "m"]);
+    on_n1(&["wait"]);
+    assert_eq!(told(&other), "start higher\nstop higher\n", "its definition is gone");
+}
+
+/// An agent with roles that rates n1 highest, and cannot be promoted on n3.
+const ROLES: &str = r#"#!/bin/sh
+if [ "$1" = meta-data ]; then
+    cat <<'END'
+<?xml version="1.0"?>
+<resource-agent name="roles" version="1.0"><version>1.1</version>
+<longdesc lang="en">has roles</longdesc><shortdesc lang="en">roles</shortdesc>
+<parameters><parameter name="state"><longdesc lang="en">where</longdesc><shortdesc lang="en">where</shortdesc>
+<content type="string"/></parameter></parameters>
+<actions><action name="start" timeout="9s"/><action name="stop" timeout="9s"/>
+<action name="promote" timeout="9s"/><action name="demote" timeout="9s"/>
+<action name="monitor" timeout="9s" interval="10s"/><action name="meta-data" timeout="5s"/></actions>
+</resource-agent>
+END
+    exit 0
+fi
+node=$OCF_RESKEY_CRM_meta_on_node
+state=$OCF_RESKEY_state.$node
+case $1 in
+monitor) exit "$(cat "$state" 2>/dev/null || echo 7)" ;;
+start) echo 0 > "$state"; crm_master -l reboot -v "$((100 - ${node#n}))" ;;
+promote) [ "$node" != n3 ] && echo 8 > "$state" ;;
+demote) echo 0 > "$state" ;;
+stop) rm -f "$state" ;;
+esac
+"#;
+
+/// The move had kept the role for a host that could not take it, for as long as somebody waited.
+#[test]
+fn slow_a_role_is_moved_with_a_word_on_its_score_and_not_to_where_promotions_fail() {
+    let sandbox = Sandbox::new();
+    sandbox.say(&["up"]);
+    write_program(&sandbox.dir.join("ocf/resource.d/rota-sandbox/roles"), ROLES);
+    let on_n1 = |words: &str| sandbox.run(&Vec::from_iter(format!("exec n1 {words}").split(' ')));
+    let said = |words: &str| {
+        let done = on_n1(words);
+        String::from_utf8_lossy(&[done.stdout, done.stderr].concat()).into_owned()
+    };
+    let state = sandbox.dir.join("db");
+    let create = format!("resource create db ocf:rota-sandbox:roles state={}", state.display());
+    let created = said(&format!("{create} promotable --wait"));
+    assert!(created.contains("is promoted on n1"), "{created}");
+
+    let moved = said("resource move db-clone n2 --promoted");
+    assert!(moved.contains("master-db on n2 is now 100"), "{moved}");
+
+    let failed = said("resource move db-clone n3 --promoted --wait=60");
+    assert!(failed.contains("db has failed to be promoted on n3"), "{failed}");
+    assert!(on_n1("wait --timeout=60").status.success());
+    let status = said("resource status db-clone");
+    assert!(status.contains(" Promoted n2"), "{status}");
+}
