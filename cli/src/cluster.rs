@@ -19,6 +19,7 @@ pub mod remote;
 pub mod rename;
 mod stopped;
 pub mod timing;
+mod unmanaged;
 pub mod upgrade;
 
 use std::net::{IpAddr, SocketAddr};

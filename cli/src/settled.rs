@@ -143,6 +143,9 @@ impl Asked<'_> {
                 promoted.flat_map(|one| &one.nodes).map(Text::as_str).collect();
             if !places.is_empty() {
                 lines.push(format!("{id} is promoted on {}.", Vec::from_iter(places).join(", ")));
+            } else if instances.iter().any(|one| one.promotable && one.is_active()) {
+                // No error: many an agent gives its scores with a later monitor.
+                lines.push(format!("{id} is not promoted anywhere   -> rota resource why {id}"));
             }
         }
         Ok(lines)

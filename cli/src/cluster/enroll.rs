@@ -279,17 +279,13 @@ pub(super) fn can_be_asked(report: &StatusReport, named: &[&str]) -> Result<(), 
         node.is_some_and(|node| node.state == NodeCondition::Pending)
     };
     // It would leave with that running, and could not be taken out.
-    for one in
-        report.resources.iter().filter(|one| !one.managed && !one.agent.starts_with("stonith"))
-    {
-        if let Some(node) = one.nodes.iter().find(|node| named.contains(&node.as_str())) {
-            return Err(Error::Refused(format!(
-                "{} runs on {node}, and nobody would stop it: it is not managed there, or blocked. Nothing was \
-                 done; 'rota resource why {}' says more",
-                one.id,
-                rota_ids::leaf(&one.id)
-            )));
-        }
+    if let Some((one, node)) = super::unmanaged::on(report, |node| named.contains(&node)).first() {
+        return Err(Error::Refused(format!(
+            "{} runs on {node}, and nobody would stop it: it is not managed there, or blocked. Nothing was \
+             done; 'rota resource why {}' says more",
+            one.id,
+            rota_ids::leaf(&one.id)
+        )));
     }
     match named.iter().find(waits) {
         Some(name) => Err(Error::Refused(format!(

@@ -7,7 +7,7 @@ use rota_cib::status::NodeState;
 use rota_node::report::{NodeCondition, NodeReport};
 use rota_settings::{Directory, Member, Seen};
 
-use super::{away, claim, remote, stopped};
+use super::{away, claim, remote, stopped, unmanaged};
 use crate::client::Client;
 use crate::commands::Words;
 use crate::error::Error;
@@ -135,6 +135,7 @@ pub fn stop(words: &Words<'_>) -> Result<(), Error> {
         let may = |nodes: &[NodeReport], leaving: &[String]| keeps_quorum(nodes, leaves, leaving);
         claim::claim(&mut client, &report, &names, may)?;
     }
+    unmanaged::say(&report, leaves);
     // Those that are down already need not be asked.
     let is_up = |name: &String| {
         let node = report.nodes.iter().find(|node| node.name.as_str() == name);

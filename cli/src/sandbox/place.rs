@@ -2,7 +2,9 @@
 
 use std::fs;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
+use std::os::linux::net::SocketAddrExt;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};
+use std::os::unix::net::{self, UnixDatagram};
 use std::path::{Path, PathBuf};
 
 use crate::error::Error;
@@ -126,11 +128,12 @@ impl Place {
         Ok(Self { dir, network })
     }
 
-    /// Makes the directory for a new one and picks addresses that nobody uses.
+    /// Makes the directory for a new one and picks addresses that nobody uses. No other sandbox picks them
+    /// while the [`Claim`] is kept.
     ///
     /// # Errors
     /// When the directory cannot be made, or no network is free.
-    pub fn create() -> Result<Self, Error> {
+    pub fn create() -> Result<(Self, Claim), Error> {
         let dir = Self::directory();
         if dir.as_os_str().len() > SOCKET_PATH_MAX || !dir.is_absolute() {
             return Err(Error::Usage(format!(
@@ -146,7 +149,7 @@ impl Place {
             .mode(0o700)
             .create(&dir)
             .map_err(|error| file("creating", &dir, &error))?;
-        let network = NETWORKS.into_iter().find(|network| is_free(*network)).ok_or_else(|| {
+        let (network, claim) = free_network().ok_or_else(|| {
             Error::Refused(
                 "no network below 127.0.0.0/8 is free: do many sandboxes run here?".to_owned(),
             )
@@ -157,7 +160,7 @@ impl Place {
             let dir = place.host_dir(host);
             fs::create_dir(&dir).map_err(|error| file("creating", &dir, &error))?;
         }
-        Ok(place)
+        Ok((place, claim))
     }
 
     /// Its directory.
@@ -285,6 +288,20 @@ pub fn check_ours(dir: &Path) -> Result<bool, Error> {
     }
 }
 
+/// Keeps a network for a sandbox until that listens there. (Two that came up at once took the same.)
+pub struct Claim {
+    /// Its name is known as far as the addresses are, and goes with the process.
+    _socket: UnixDatagram,
+}
+
+fn free_network() -> Option<(u8, Claim)> {
+    NETWORKS.into_iter().find_map(|network| {
+        let name = net::SocketAddr::from_abstract_name(format!("rota-sandbox-{network}")).ok()?;
+        let claim = Claim { _socket: UnixDatagram::bind_addr(&name).ok()? };
+        is_free(network).then_some((network, claim))
+    })
+}
+
 fn is_free(network: u8) -> bool {
     let place = Place { dir: PathBuf::new(), network };
     TcpListener::bind(place.known(Host(1), 0)).is_ok()
@@ -295,6 +312,12 @@ fn is_free(network: u8) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn two_that_come_up_at_once_get_different_networks() {
+        let (first, second) = (free_network().unwrap(), free_network().unwrap());
+        assert_ne!(first.0, second.0);
+    }
 
     #[test]
     fn every_address_is_another_one_and_cables_know_their_host() {

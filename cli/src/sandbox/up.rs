@@ -47,7 +47,7 @@ pub fn up(crew: Crew) -> Result<(), Error> {
         }
     }
     let began = Instant::now();
-    let place = Place::create()?;
+    let (place, _claim) = Place::create()?;
     build(&place, crew).map_err(|error| {
         Error::Refused(format!(
             "the sandbox does not come up: {error}\n'rota sandbox log' shows what its daemons \

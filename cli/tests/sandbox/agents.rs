@@ -114,3 +114,30 @@ fn slow_a_role_is_moved_with_a_word_on_its_score_and_not_to_where_promotions_fai
     let status = said("resource status db-clone");
     assert!(status.contains(" Promoted n2"), "{status}");
 }
+
+/// "db runs on n1, n2, n3." was all that somebody heard who waited for a database that takes writes.
+#[test]
+fn slow_whoever_waits_is_told_that_nothing_is_promoted() {
+    let sandbox = Sandbox::new();
+    sandbox.say(&["up"]);
+    let unrated = ROLES.replace("crm_master", ":");
+    write_program(&sandbox.dir.join("ocf/resource.d/rota-sandbox/roles"), &unrated);
+    let state = format!("state={}", sandbox.dir.join("db").display());
+    let create = ["exec", "n1", "resource", "create", "db", "ocf:rota-sandbox:roles", &state];
+    let said = sandbox.say(&[&create[..], &["promotable", "--wait"]].concat());
+    assert!(said.contains("db is not promoted anywhere"), "{said}");
+}
+
+#[test]
+fn slow_a_node_that_leaves_says_what_it_leaves_running() {
+    let sandbox = Sandbox::new();
+    sandbox.say(&["up"]);
+    write_program(&sandbox.dir.join("ocf/resource.d/rota-sandbox/modes"), MODES);
+    let on_n1 = |words: &str| sandbox.say(&Vec::from_iter(format!("exec n1 {words}").split(' ')));
+    let log = sandbox.dir.join("modes.log");
+    on_n1(&format!("resource create m ocf:rota-sandbox:modes log={} clone --wait", log.display()));
+    on_n1("resource unmanage m --wait");
+    let said = on_n1("cluster stop n2");
+    assert!(said.contains("left running on n2: m") && !said.contains("on n3"), "{said}");
+    assert!(sandbox.dir.join("modes.log.on-n2").exists(), "it was stopped after all");
+}

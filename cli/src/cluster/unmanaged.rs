@@ -1,0 +1,34 @@
+//! What a node that leaves does not stop, since nobody manages it there.
+
+use rota_ids::NodeName;
+use rota_node::report::{ResourceReport, StatusReport};
+
+/// Each service that would stay behind on a node that goes, with that node.
+pub(super) fn on(
+    report: &StatusReport,
+    goes: impl Fn(&str) -> bool,
+) -> Vec<(&ResourceReport, &NodeName)> {
+    // Where a fence device is watched from is nothing that a host keeps.
+    let unmanaged =
+        report.resources.iter().filter(|one| !one.managed && !one.agent.starts_with("stonith"));
+    let places = unmanaged.flat_map(|one| one.nodes.iter().map(move |node| (one, node)));
+    places.filter(|(_, node)| goes(node.as_str())).collect()
+}
+
+/// Says what stays behind, a line for each node. (Hosts were switched off with a database running, and others
+/// were fenced when the maintenance ended.)
+pub(super) fn say(report: &StatusReport, goes: impl Fn(&str) -> bool) {
+    let left = on(report, goes);
+    for node in &report.nodes {
+        let there = left.iter().filter(|(_, place)| **place == node.name);
+        let ids: Vec<&str> = there.map(|(one, _)| one.id.as_str()).collect();
+        if !ids.is_empty() {
+            out!(
+                "Not managed, and so left running on {0}: {1}. Start {0} again before that is managed: \
+                 else it has to be fenced.",
+                node.name,
+                ids.join(", ")
+            );
+        }
+    }
+}
