@@ -141,3 +141,27 @@ fn slow_a_node_that_leaves_says_what_it_leaves_running() {
     assert!(said.contains("left running on n2: m") && !said.contains("on n3"), "{said}");
     assert!(sandbox.dir.join("modes.log.on-n2").exists(), "it was stopped after all");
 }
+
+/// "Not installed" was taken for "stopped": it was started elsewhere as well.
+#[test]
+fn slow_an_agent_that_cannot_look_any_more_has_not_found_its_service_stopped() {
+    let sandbox = Sandbox::new();
+    sandbox.say(&["up"]);
+    let blind = r#"[ "$1" = monitor ] && [ -e "$on" ] && rm "$OCF_RESKEY_log.blind" && exit 5"#;
+    let agent =
+        MODES.replace("if [ \"$1\" = monitor ]", &format!("{blind}\nif [ \"$1\" = monitor ]"));
+    write_program(&sandbox.dir.join("ocf/resource.d/rota-sandbox/modes"), &agent);
+    let on_n1 = |words: &str| sandbox.say(&Vec::from_iter(format!("exec n1 {words}").split(' ')));
+    let log = sandbox.dir.join("modes.log");
+    let create = format!("resource create m ocf:rota-sandbox:modes log={}", log.display());
+    on_n1(&format!("{create} op monitor interval=1h --wait"));
+    let is_on = |node: &&str| sandbox.dir.join(format!("modes.log.on-{node}")).exists();
+    let home = ["n1", "n2", "n3"].into_iter().find(is_on).unwrap();
+    on_n1(&format!("constraint location m prefers {home}"));
+    std::fs::write(sandbox.dir.join("modes.log.blind"), "").unwrap();
+    on_n1("resource refresh m");
+    on_n1("wait --timeout=60");
+    let told = std::fs::read_to_string(log).unwrap();
+    assert!(told.starts_with("start \nstop \n"), "{told}");
+    assert_eq!(["n1", "n2", "n3"].into_iter().filter(is_on).count(), 1, "{told}");
+}

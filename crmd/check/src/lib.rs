@@ -80,6 +80,21 @@ pub enum Finding {
 }
 
 impl Finding {
+    /// The action that it is about, if it is about one.
+    pub const fn action(&self) -> Option<ActionId> {
+        match self {
+            Self::Malformed(action)
+            | Self::Circle(action)
+            | Self::NotOnline { action, .. }
+            | Self::StartOnFenced { action, .. }
+            | Self::MayBeActive { action, .. }
+            | Self::MayBePromoted { action, .. }
+            | Self::StartOnStandby { action, .. }
+            | Self::WrongCompany { action, .. } => Some(*action),
+            Self::OrderLost { .. } => None,
+        }
+    }
+
     /// Whether doing nothing at all is better than such a plan. An order or a place that is not
     /// as wished is not worth a standstill; two masters are.
     pub const fn is_grave(&self) -> bool {

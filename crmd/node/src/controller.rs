@@ -154,6 +154,8 @@ pub struct Controller {
     idle_askers: VecDeque<(NodeId, u64)>,
     relations: Relations,
     reasons: Reasons,
+    /// What people are told while the present plan stands for one that its checker refused.
+    refused: Option<rota_ids::Text>,
     lately: Lately,
     /// Whom the present plan holds for the best until its first monitor has answered.
     settling: BTreeSet<(NodeName, Text)>,
@@ -194,6 +196,7 @@ impl Controller {
             idle_askers: VecDeque::new(),
             relations: Relations::default(),
             reasons: Reasons::default(),
+            refused: None,
             lately: Lately::default(),
             settling: BTreeSet::new(),
             restraint_then: Restraint::default(),

@@ -23,6 +23,9 @@ pub struct Doings {
     pub others: Vec<Text>,
     /// Nodes that are being fenced.
     pub fencing: Vec<FencingNow>,
+    /// What is not done since a plan was refused by its checker, for people. That is nothing to wait for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refused: Option<Text>,
 }
 
 /// An order on its way.
@@ -107,7 +110,7 @@ impl Teller {
             return None;
         }
         let doings = if is_idle { Doings::default() } else { doings().cut() };
-        let is_old = !doings.is_empty() && age.is_none_or(|age| age >= DOINGS_REPEAT);
+        let is_old = doings != Doings::default() && age.is_none_or(|age| age >= DOINGS_REPEAT);
         if doings == self.last && !is_old {
             return None;
         }
@@ -140,7 +143,7 @@ impl Heard {
 
     /// A DC that has something going on repeats it: one that is silent is none any more.
     pub(crate) fn forget_what_is_old(&mut self, now: Moment) {
-        if !self.doings.is_empty() && now.since(self.at) >= DOINGS_HOLD {
+        if self.doings != Doings::default() && now.since(self.at) >= DOINGS_HOLD {
             self.doings = Doings::default();
         }
     }

@@ -103,6 +103,9 @@ pub enum Entry {
         source: NodeName,
         /// Where it goes.
         target: NodeName,
+        /// The operation that is to receive it: it has the parameters that it comes with.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        arrival: Option<Box<rota_transition::ResourceOp>>,
     },
     /// Who belongs together from now on.
     View(View),

@@ -9,7 +9,7 @@ use crate::state::ClusterState;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = IGNORED;
+pub const LEVEL: u32 = SENT_AS;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -78,6 +78,9 @@ pub const RECOVERIES: u32 = 19;
 /// Since then an error that is to be ignored leaves nothing behind when its node leaves.
 pub const IGNORED: u32 = 20;
 
+/// Since then the target of a migration knows with which parameters its resource comes.
+pub const SENT_AS: u32 = 21;
+
 /// The private attribute by which a member says its level. Programs from before there were levels keep it
 /// for the others, and have none.
 pub const ATTRIBUTE: &str = "#rota-level";
@@ -94,6 +97,7 @@ impl Entry {
             Self::Admitted { witness: true, .. } => WITNESSES,
             Self::Watchdog { .. } | Self::FenceTakenBack { .. } => WATCHDOGS,
             Self::LostAfter(_) => TIMING,
+            Self::Migrating { arrival: Some(_), .. } => SENT_AS,
             Self::Agreed(Common::LinkMode(_)) => MODES,
             Self::Agreed(Common::Name(_) | Common::LinkPriority { .. }) => COMMON,
             Self::Found { .. }

@@ -5,12 +5,12 @@
 //! it has ended well. Ends it otherwise, the log says so and there is another plan.
 
 mod moves;
+mod refusal;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use rota_check::{Finding, check};
 use rota_cib::status::ResourceHistory;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config};
@@ -24,6 +24,7 @@ use crate::controller::Relations;
 use crate::limits::FAILED_PLANNER_PAUSE;
 use crate::order::Order;
 use crate::report::Restraint;
+pub use refusal::Refusal;
 
 /// Names a piece of planning: the term of the DC that asks, and a number within it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -101,8 +102,10 @@ pub struct PlanJob {
 pub struct PlanMade {
     /// Which one.
     pub ticket: Ticket,
-    /// What is to be done; none when the checker refuses it.
+    /// What is to be done; none when the checker refuses all that could be planned.
     pub graph: Result<Graph, Text>,
+    /// What the checker held against the first one.
+    pub refusal: Option<Refusal>,
     /// Whom it wants fenced.
     pub fences: BTreeSet<NodeName>,
     /// Limits of its execution.
@@ -144,7 +147,8 @@ impl PlanJob {
     pub fn failed(ticket: Ticket, why: Text) -> PlanMade {
         PlanMade {
             ticket,
-            graph: Err(why),
+            graph: Err(why.clone()),
+            refusal: Some(Refusal { why, left_alone: BTreeSet::new() }),
             fences: BTreeSet::new(),
             limits: Limits::DEFAULT,
             relations: Relations::default(),
@@ -178,11 +182,16 @@ impl PlanJob {
         if left_alone.is_some() {
             plan = self.plan(&cib);
         }
+        let fences = rota_policy::fences(&cib, self.now, &self.zone);
+        let (mut plan, refusal) = refusal::accepted(plan, &mut cib, fences, |cib| self.plan(cib));
         self.lately.moves = self.lately.moves.next(&plan);
         self.lately.recovers = std::mem::take(&mut plan.recovers);
         let stuck = plan.stuck.iter().map(|s| (s.resource.clone(), Text::from(s.line())));
         // That they are not managed is true of this plan alone.
         let stuck = stuck.chain(left_alone.unwrap_or_default());
+        let refused = refusal.iter().flat_map(|it| &it.left_alone);
+        let why = || Text::from("a plan for it was refused by its checker");
+        let stuck = stuck.chain(refused.map(|id| (id.clone(), why())));
         let reasons = Reasons {
             actions: plan.explained.iter().map(|e| e.text.as_str().into()).collect(),
             stuck: stuck.collect(),
@@ -199,10 +208,11 @@ impl PlanJob {
             limits: book::limits(&cib, self.now, &self.zone).unwrap_or(Limits::DEFAULT),
             relations: Relations::of(&cib),
             recheck_every: rota_policy::recheck_interval(&cib, self.now, &self.zone),
-            graph: match self.reason_to_refuse(&cib, &plan.graph) {
-                Some(why) => Err(why),
-                None => Ok(plan.graph),
+            graph: match &refusal {
+                Some(Refusal { why, left_alone }) if left_alone.is_empty() => Err(why.clone()),
+                _ => Ok(plan.graph),
             },
+            refusal,
             reasons,
             lately: self.lately,
             settling,
@@ -220,15 +230,6 @@ impl PlanJob {
         }
         let steady = with(&Options { returning: moves.stopped_meanwhile(&plan), ..options });
         if moves.are_called_off_by(&steady) { plan } else { steady }
-    }
-
-    /// What the checker, which shares no code with the planner, holds against a plan. Doing nothing
-    /// and saying so is better than two masters; an order or a place that is not as wished is not
-    /// worth that.
-    fn reason_to_refuse(&self, cib: &Cib, graph: &Graph) -> Option<Text> {
-        let fences = rota_policy::fences(cib, self.now, &self.zone);
-        let grave = check(cib, graph, fences).into_iter().find(Finding::is_grave)?;
-        Some(grave.to_string().into())
     }
 
     /// The state as it will be when what is under way has ended well, and who is held for the best in it

@@ -102,6 +102,9 @@ pub struct ClusterState {
     /// What these and those of open migrations are: configuration and histories may be gone before that is needed.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     migrants: BTreeMap<Text, ResourceHistory>,
+    /// The operations that were to receive them.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    arrivals: BTreeMap<Text, rota_transition::ResourceOp>,
     /// Resources that a node has been told to migrate, and of which it has said nothing since.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     being_sent: BTreeSet<(Text, NodeName)>,
@@ -305,7 +308,8 @@ impl ClusterState {
                 });
                 Ok(None)
             }
-            Entry::Migrating { resource, source, target } => {
+            Entry::Migrating { resource, source, target, arrival } => {
+                self.arrivals.extend(arrival.iter().map(|op| (resource.clone(), (**op).clone())));
                 let (resource, source) = (resource.clone(), source.clone());
                 self.migration_begins(Migration { resource, source, target: target.clone() });
                 Ok(None)

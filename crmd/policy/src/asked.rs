@@ -28,11 +28,12 @@ pub struct Options {
     /// was needed then. (In Pacemaker it is fenced for that in any case.)
     pub forgives: bool,
     /// Whether a promoted instance that is well keeps its role from one that does not run yet, whatever prefers that
-    /// one: it has copied nothing. (In Pacemaker it is promoted as soon as it is started.)
+    /// one: it has copied nothing. (In Pacemaker it is promoted as soon as it is started.) And whether one whose
+    /// promotion has failed comes last for as long as that counts. (In Pacemaker it is tried for ever.)
     pub serves_on: bool,
     /// Whether a failure for which a node is to be fenced, or that of a migration, outlasts `failure-timeout` until
     /// that has been seen to. (In Pacemaker it is forgotten on time.) Nor is what was sent away taken for well,
-    /// nor the failure of what was deleted forgotten before its stop.
+    /// nor the failure of what was deleted forgotten before its stop, nor that of a demotion ignored.
     pub awaits_recovery: bool,
     /// Resources that may have migrated to a node: they are looked for there, whatever `resource-discovery` says.
     pub doubted: BTreeSet<(Text, NodeName)>,

@@ -54,6 +54,8 @@ impl Pieces {
         let mut rng = Rng::new(seed ^ 0x000a_b175);
         for piece in &mut self.pieces {
             piece.habits = Habits::of(&mut rng, piece.kind);
+            // Not by the dice, which would give all later pieces of known seeds other habits.
+            piece.habits.literal |= piece.kind == Kind::Migrating && seed % 2 == 1;
         }
     }
 }

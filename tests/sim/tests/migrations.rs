@@ -13,7 +13,7 @@ use rota_sim::run::{Plan, run};
 use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 
-use common::{cluster, cut_off, fine, place, tail, until};
+use common::{cluster, constrain, cut_off, fine, place, tail, until};
 
 fn is_told(world: &World, since: Time, what: &str) -> bool {
     world.story.iter().any(|(at, line)| *at >= since && line.contains(what))
@@ -21,7 +21,9 @@ fn is_told(world: &World, since: Time, what: &str) -> bool {
 
 /// A migration has just begun, and goes so. With its source and its target.
 fn migrating(trick: Trick, before: impl FnOnce(&mut World)) -> (World, usize, usize) {
-    let mut world = cluster(vec![Piece::plain("vm", Kind::Migrating)], Vec::new());
+    let mut vm = Piece::plain("vm", Kind::Migrating);
+    vm.habits.literal = true;
+    let mut world = cluster(vec![vm], Vec::new());
     before(&mut world);
     let (source, since) = (place(&world, "vm"), world.now);
     world.trick(source, "vm", "migrate_to", trick);
@@ -197,18 +199,6 @@ fn what_is_deleted_while_its_start_fails_is_stopped() {
     assert!(is_told(&world, 0, "ends extra_stop"), "{}", tail(&world));
 }
 
-fn constrain(world: &mut World, constraints: &str) {
-    let document = format!(
-        "<cib><configuration><constraints>{constraints}</constraints></configuration></cib>"
-    );
-    let more = rota_cib::xml::read(document.as_bytes()).expect("a CIB").config.constraints;
-    let before = world.cib().expect("a leader").config.clone();
-    let mut after = before.clone();
-    after.constraints.extend(more);
-    let edits: Vec<Edit> = rota_cib::change::diff(&before, &after);
-    world.change(Change::Configure(Configure { edits, ..Configure::default() }));
-}
-
 /// It has arrived, nobody has heard of it, and its source is about to lose its power.
 fn arrives_unheard(world: &mut World, source: usize) {
     let since = world.story.iter().rfind(|(_, line)| line.contains("begins vm_migrate_to"));
@@ -246,4 +236,35 @@ fn delete(world: &mut World) {
     let gone = [(List::Constraints, "ban-vm"), (List::Resources, "vm")];
     let edits = gone.map(|(list, id)| Edit::Remove { list, id: id.into() }).into();
     world.change(Change::Configure(Configure { edits, ..Configure::default() }));
+}
+
+/// The target was asked, and told to stop, by the new parameters: what had arrived ran on beside its successor.
+#[test]
+fn what_is_edited_on_its_way_is_stopped_as_what_was_sent() {
+    let faults: [fn(&mut World, usize); 3] = [
+        |_, _| {},
+        |world, _| world.crash(world.leaders()[0].0, 200 * MS),
+        |world, source| {
+            arrives_unheard(world, source);
+            world.power_off(source);
+        },
+    ];
+    for (fault, goes_well) in [(0, false), (1, true), (2, true)] {
+        let (mut world, source, target) = migrating(Trick::Slow, |_| {});
+        world.administer(Deed::Edit(0));
+        world.administer(Deed::Ban(0, source, 600));
+        world.run_for(100 * MS);
+        if !goes_well {
+            world.trick(target, "vm", "migrate_from", Trick::Fail);
+        }
+        faults[fault](&mut world, source);
+        world.run_for(30 * SECOND);
+        fine(&world);
+        let runs_as = &world.hosts[place(&world, "vm")].run.services.editions;
+        assert_eq!(runs_as.get("vm").map(|edition| edition.as_str()), Some("2"), "fault {fault}");
+        // It is not started over what has arrived.
+        world.administer(Deed::Disable(0, true));
+        world.run_for(10 * SECOND);
+        assert_eq!(world.active("vm"), [], "fault {fault}\n{}", tail(&world));
+    }
 }

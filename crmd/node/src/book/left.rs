@@ -132,8 +132,14 @@ fn leave_alone(cib: &mut Cib, left: &[ResourceHistory]) -> Vec<Text> {
         !may_run_everywhere(cib, leaf(&one.id)) || may_be_promoted(&one.operations)
     };
     let names: Vec<Text> = left.iter().filter(is_once).map(|one| leaf(&one.id).into()).collect();
+    unmanage(cib, |id| names.contains(id));
+    names
+}
+
+/// Has a plan that is made of this Cib touch none of these primitives.
+pub fn unmanage(cib: &mut Cib, is_meant: impl Fn(&Text) -> bool) {
     for one in cib.config.resources.iter_mut().flat_map(Resource::primitives_mut) {
-        if names.contains(&one.id) {
+        if is_meant(&one.id) {
             let (name, value) = (Some("is-managed".into()), Some("false".into()));
             let pair = NvPair { name, value, ..NvPair::default() };
             let id = Some(Text::from(format!("{}-left-alone", one.id)));
@@ -141,7 +147,6 @@ fn leave_alone(cib: &mut Cib, left: &[ResourceHistory]) -> Vec<Text> {
             one.meta.insert(0, NvSet { id, score, pairs: vec![pair], ..NvSet::default() });
         }
     }
-    names
 }
 
 /// Whether a node's attributes put it into maintenance.

@@ -143,7 +143,7 @@ impl Controller {
         let Place { transition, action: id } = place;
         let order = match &action.task {
             Task::Pseudo { .. } => return,
-            Task::Resource(op) => match migrating(op, action) {
+            Task::Resource(op) => match self.migrating(op, action, place, desk.state) {
                 Some(entry) => {
                     let purpose = Purpose::Before { transition, action: id };
                     desk.wants.push(Want::Propose(Box::new(entry), purpose));
@@ -310,12 +310,27 @@ impl Controller {
             }
         }
     }
-}
 
-/// What the log must hold before this operation begins: should the source of a migration be lost
-/// in the middle of it, the target's own history would not say that it may be active there.
-fn migrating(op: &ResourceOp, action: &Action) -> Option<Entry> {
-    let (source, target) = (action.node.clone()?, op.migrate_target.clone()?);
-    let resource = op.key.resource.clone();
-    (op.operation == "migrate_to").then_some(Entry::Migrating { resource, source, target })
+    /// What the log must hold before this operation begins: should the source of a migration be lost
+    /// in the middle of it, the target's own history would not say that it may be active there.
+    fn migrating(
+        &self,
+        op: &ResourceOp,
+        action: &Action,
+        place: Place,
+        state: &ClusterState,
+    ) -> Option<Entry> {
+        let target = op.migrate_target.clone().filter(|_| op.operation == "migrate_to")?;
+        let (resource, source) = (op.key.resource.clone(), action.node.clone()?);
+        let plan =
+            self.executor_of(place.transition).filter(|_| state.level() >= crate::level::SENT_AS);
+        let mut actions = plan.iter().flat_map(|executor| &executor.graph().actions);
+        let arrival = actions.find_map(|other| match &other.task {
+            Task::Resource(op) if op.operation == "migrate_from" && op.key.resource == resource => {
+                Some(op.clone())
+            }
+            _ => None,
+        });
+        Some(Entry::Migrating { resource, source, target, arrival })
+    }
 }

@@ -12,7 +12,7 @@ use crate::book;
 use crate::event::{Effect, Now};
 use crate::limits::PLAN_PATIENCE;
 use crate::order::OrderTask;
-use crate::planner::{PlanJob, PlanMade, Ticket};
+use crate::planner::{PlanJob, PlanMade, Refusal, Ticket};
 use crate::report::Restraint;
 use crate::story::Story;
 
@@ -200,13 +200,9 @@ impl Controller {
             self.stale.get_or_insert(AbortReason::Status);
         }
         self.recheck_every = made.recheck_every;
-        let graph = match made.graph {
-            Ok(graph) => graph,
-            Err(why) => {
-                desk.todo.push(Effect::Tale(Story::PlanRefused { why }));
-                return;
-            }
-        };
+        self.refused = made.refusal.as_ref().map(Refusal::warning);
+        desk.todo.extend(made.refusal.map(|it| Effect::Tale(Story::PlanRefused { why: it.why })));
+        let Ok(graph) = made.graph else { return };
         self.call_off(|target| !made.fences.contains(target), desk.now.moment);
         desk.wants.push(Want::FenceOnly(made.fences));
         self.all_leave = lets_all_go(&graph, desk.state);

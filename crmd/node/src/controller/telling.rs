@@ -29,13 +29,16 @@ impl Controller {
         for (target, action) in self.fencing_in_flight() {
             others.push(because(format!("fencing of {target}"), self.reasons.of(action)));
         }
-        let rest = self.carried.iter().map(|rest| &rest.executor);
         let missed = self.missed(state);
-        for action in self.executor.iter().chain(rest).flat_map(Executor::waiting) {
-            others.extend(self.waiting(action, missed.waits_for(action)));
+        for action in self.executor.iter().flat_map(Executor::waiting) {
+            others.extend(self.waiting(action, missed.waits_for(action), self.reasons.of(action)));
+        }
+        // The reasons are those of the present plan: an action of an older one would get that of a stranger.
+        for action in self.carried.iter().flat_map(|rest| rest.executor.waiting()) {
+            others.extend(self.waiting(action, missed.waits_for(action), None));
         }
         let orders = self.given.values().map(|given| going(given, state)).collect();
-        Doings { orders, others, fencing: Vec::new() }
+        Doings { orders, others, fencing: Vec::new(), refused: self.refused.clone() }
     }
 
     /// Tells the members of a plan in which there is something to do: each keeps a history.
@@ -61,9 +64,13 @@ impl Controller {
         desk.todo.push(Effect::Log(Logged::Planned { dc: dc.clone(), plan: Box::new(plan) }));
     }
 
-    fn waiting(&self, action: &Action, missed: Option<&NodeName>) -> Option<Text> {
+    fn waiting(
+        &self,
+        action: &Action,
+        missed: Option<&NodeName>,
+        why: Option<&Text>,
+    ) -> Option<Text> {
         let key = book::action_key(action)?;
-        let why = self.reasons.of(action);
         let missed = missed.map(|node| {
             format!("what it is ordered behind ran on {node}, which is not heard: waits")
         });
@@ -72,6 +79,11 @@ impl Controller {
             None => format!("{key} (waits for the others)"),
         };
         Some(because(what, why))
+    }
+
+    /// Whether the present plan stands for one that its checker refused.
+    pub const fn was_refused(&self) -> bool {
+        self.refused.is_some()
     }
 
     /// What holds each resource that does not run, or must not be touched.

@@ -20,6 +20,9 @@ use crate::order::OrderTask;
 
 use super::{Local, Run};
 
+/// The exit code of an agent that finds its service stopped (OCF resource agent API 1.1).
+const NOT_RUNNING: i32 = 7;
+
 /// Agent and parameters with which something was begun.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Begun {
@@ -33,6 +36,9 @@ struct Begun {
     /// Of the parameters, as the history has them.
     #[serde(default)]
     digests: Digests,
+    /// Whether it has been seen to run, and not to have ended since.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_run: bool,
 }
 
 impl From<&ResourceOp> for Begun {
@@ -44,6 +50,7 @@ impl From<&ResourceOp> for Begun {
             agent: op.agent.clone(),
             params: op.params.clone(),
             digests: op.digests.clone(),
+            has_run: false,
         }
     }
 }
@@ -67,7 +74,6 @@ impl Begun {
 
     /// The operation that looks whether it runs; `name` is that of the resource or instance.
     fn look(&self, name: &Text) -> ResourceOp {
-        const NOT_RUNNING: i32 = 7;
         let operation = Text::from("monitor");
         ResourceOp {
             resource: self.resource.clone(),
@@ -87,12 +93,18 @@ impl Begun {
 
 /// All that was begun here and is not known to have ended, by resource or instance.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct Running(BTreeMap<Text, Begun>);
+#[serde(transparent)]
+pub(super) struct Running {
+    begun: BTreeMap<Text, Begun>,
+    /// What others may have sent here, as the log says.
+    #[serde(skip)]
+    awaited: BTreeMap<Text, Begun>,
+}
 
 impl Running {
     /// The names of all.
     pub(super) fn names(&self) -> Vec<Text> {
-        self.0.keys().cloned().collect()
+        self.begun.keys().cloned().collect()
     }
 
     /// The operation as it must be run: what takes a resource down goes to the agent, and with the
@@ -100,8 +112,12 @@ impl Running {
     /// should; it is recorded as that, or nobody would know any more that a restart is wanted. And so does a
     /// first look: with the new parameters it would not find what runs. (A file system was mounted on
     /// two hosts.)
-    pub(super) fn as_begun(&self, mut op: ResourceOp) -> ResourceOp {
-        let Some(begun) = self.0.get(&op.key.resource) else { return op };
+    pub(super) fn as_begun(&mut self, mut op: ResourceOp) -> ResourceOp {
+        // So it is with what a migration has left here. (It ran on beside its successor.)
+        if (op.is_probe || op.operation == "stop") && self.awaited.contains_key(&op.key.resource) {
+            self.learn(&op);
+        }
+        let Some(begun) = self.begun.get(&op.key.resource) else { return op };
         let looks_for_it = op.is_probe && begun.is_outdated(&op);
         let changes_role = matches!(op.operation.as_str(), "promote" | "demote");
         let is_outdated = changes_role && begun.is_outdated(&op);
@@ -123,7 +139,7 @@ impl Running {
     /// What a first look has found, as its record shall say: it may run with other parameters than it
     /// should, and whoever forgot its history cannot know.
     fn as_found(&self, op: &ResourceOp, rc: i32) -> Option<ResourceOp> {
-        let begun = self.0.get(&op.key.resource).filter(|begun| begun.is_outdated(op))?;
+        let begun = self.begun.get(&op.key.resource).filter(|begun| begun.is_outdated(op))?;
         (op.is_probe && !finds_nothing(rc)).then(|| ResourceOp {
             params: begun.params.clone(),
             digests: begun.digests.clone(),
@@ -135,34 +151,41 @@ impl Running {
     /// forgotten then, and somebody has to look for what the definition says now.
     pub(super) fn is_gone(&mut self, asked: &ResourceOp, rc: i32) -> bool {
         let name = &asked.key.resource;
-        let is_other = self.0.get(name).is_some_and(|begun| begun.is_outdated(asked));
+        let is_other = self.begun.get(name).is_some_and(|begun| begun.is_outdated(asked));
         let is_gone = asked.is_probe && finds_nothing(rc) && is_other;
         if is_gone {
-            self.0.remove(name);
+            self.begun.remove(name);
         }
         is_gone
     }
 
     /// Whether a first look tells nothing: the agent is missing that has begun it here, and it may run on. (A
-    /// package was removed and the failure forgotten: the service was started elsewhere beside this one.)
-    fn is_blind(&self, asked: &ResourceOp, status: ExecStatus) -> bool {
-        let begun = self.0.get(&asked.key.resource);
-        asked.is_probe
-            && status == ExecStatus::NotInstalled
-            && begun.is_some_and(|begun| !begun.is_another(asked))
+    /// package was removed and the failure forgotten: the service was started elsewhere beside this one.) Or the
+    /// agent says that it cannot look, which plans take for "stopped", and it has been seen to run.
+    fn is_blind(&self, asked: &ResourceOp, outcome: &AgentOutcome) -> bool {
+        /// Invalid parameter, not installed (OCF resource agent API 1.1).
+        const CANNOT_LOOK: [i32; 2] = [2, 5];
+        let begun = self.begun.get(&asked.key.resource).filter(|begun| !begun.is_another(asked));
+        begun.filter(|_| asked.is_probe).is_some_and(|begun| match outcome.status {
+            ExecStatus::NotInstalled => true,
+            ExecStatus::Done => begun.has_run && CANNOT_LOOK.contains(&outcome.rc),
+            _ => false,
+        })
     }
 
     /// An operation begins. A start counts from here on: one that fails has to be undone too.
     pub(super) fn begins(&mut self, op: &ResourceOp) {
         if matches!(op.operation.as_str(), "start" | "migrate_from") {
-            self.0.insert(op.key.resource.clone(), op.into());
+            self.begun.insert(op.key.resource.clone(), op.into());
         }
     }
 
     /// This runs here or may, and would be stopped with the parameters of this operation; what is known better
     /// stays.
     fn learn(&mut self, like: &ResourceOp) {
-        self.0.entry(like.key.resource.clone()).or_insert_with(|| like.into());
+        let name = &like.key.resource;
+        let known = || self.awaited.get(name).cloned().unwrap_or_else(|| like.into());
+        self.begun.entry(name.clone()).or_insert_with(known);
     }
 
     /// Looks for whatever no configuration names and no history on this node knows.
@@ -170,7 +193,7 @@ impl Running {
         let own = cib.status.nodes.iter().filter(|state| state.uname == node.0);
         let known: BTreeSet<&Text> =
             own.flat_map(|state| &state.history).map(|history| &history.id).collect();
-        let begun = self.0.iter().filter(|(_, begun)| !known.contains(&begun.resource));
+        let begun = self.begun.iter().filter(|(_, begun)| !known.contains(&begun.resource));
         let strays = begun.filter(|(_, begun)| begun.is_orphan(cib));
         strays.map(|(name, begun)| begun.look(name)).collect()
     }
@@ -179,7 +202,7 @@ impl Running {
     /// history does not say to be up. The last results may be in the log and not known to be committed, after
     /// a restart without a leader. (What had been started last was left running without a quorum.)
     pub(super) fn write_down(&self, cib: &mut Cib, node: &NodeName, all: bool) {
-        for begun in self.0.values().filter(|begun| !begun.resource.is_empty()) {
+        for begun in self.begun.values().filter(|begun| !begun.resource.is_empty()) {
             if !all && book::is_up_by_history(cib, node, &begun.resource) {
                 continue;
             }
@@ -203,18 +226,28 @@ impl Running {
         let recorded = self.as_found(op, rc).unwrap_or_else(|| op.clone());
         match op.operation.as_str() {
             "stop" if rc == OK => {
-                self.0.remove(&op.key.resource);
+                self.begun.remove(&op.key.resource);
             }
             "monitor" if op.is_probe && finds_nothing(rc) => {
-                self.0.remove(&op.key.resource);
+                self.begun.remove(&op.key.resource);
             }
             // Begun by hand, or by the cluster manager before this one: it is taken down as what it was found as.
             // (A file system stayed mounted under its old definition, and was mounted elsewhere by the new one.)
             "monitor" if FOUND.contains(&rc) && op.class != "stonith" => self.learn(op),
             "reload-agent" if rc == OK => {
-                self.0.insert(op.key.resource.clone(), op.into());
+                self.begun.insert(op.key.resource.clone(), op.into());
             }
             _ => {}
+        }
+        if let Some(begun) = self.begun.get_mut(&op.key.resource).filter(|_| op.class != "stonith")
+        {
+            match op.operation.as_str() {
+                "start" | "migrate_from" | "reload-agent" | "monitor" if FOUND.contains(&rc) => {
+                    begun.has_run = true;
+                }
+                "monitor" if rc == NOT_RUNNING => begun.has_run = false,
+                _ => {}
+            }
         }
         recorded
     }
@@ -224,15 +257,17 @@ impl Running {
 /// looked for by it for ever, and the new one never started it.)
 const fn finds_nothing(rc: i32) -> bool {
     const NOT_INSTALLED: i32 = 5;
-    const NOT_RUNNING: i32 = 7;
     matches!(rc, NOT_INSTALLED | NOT_RUNNING)
 }
 
 /// The end of a look that tells nothing.
 fn unknown(outcome: &AgentOutcome) -> AgentOutcome {
     const UNKNOWN_ERROR: i32 = 1;
-    let reason =
-        format!("it was started here and may run; install its agent again ({})", outcome.reason);
+    let advice = match outcome.status {
+        ExecStatus::Done => format!("its agent cannot look at it, exit code {}", outcome.rc),
+        _ => "install its agent again".to_owned(),
+    };
+    let reason = format!("it was started here and may run; {advice} ({})", outcome.reason);
     AgentOutcome {
         rc: UNKNOWN_ERROR,
         status: ExecStatus::Error,
@@ -267,14 +302,19 @@ impl Local {
         op.operation == "promote" && self.runs.values().any(reloads)
     }
 
+    /// These operations were to receive what may have been sent here.
+    pub fn awaits<'o>(&mut self, arrivals: impl Iterator<Item = &'o ResourceOp>) {
+        self.running.awaited = arrivals.map(|op| (op.key.resource.clone(), op.into())).collect();
+    }
+
     /// Whether anything was begun here that may run.
     pub fn has_begun_something(&self) -> bool {
-        !self.running.0.is_empty()
+        !self.running.begun.is_empty()
     }
 
     /// The same of services alone: a fence device runs nowhere.
     pub fn may_run_a_service(&self) -> bool {
-        self.running.0.values().any(|begun| begun.class != "stonith")
+        self.running.begun.values().any(|begun| begun.class != "stonith")
     }
 
     /// Looks once more, for what the definition says now, when what was begun with other parameters has ended.
@@ -291,7 +331,7 @@ impl Local {
         let Some(OrderTask::Run(asked)) = run.order.as_ref().map(|order| &order.task) else {
             return false;
         };
-        if run.looks_for.is_none() && self.running.is_blind(asked, outcome.status) {
+        if run.looks_for.is_none() && self.running.is_blind(asked, outcome) {
             *outcome = unknown(outcome);
             return false;
         }
@@ -315,7 +355,7 @@ impl Local {
 
     /// Whether something was begun here that no configuration names any more.
     pub fn has_orphans(&self, cib: &Cib) -> bool {
-        self.running.0.values().any(|begun| begun.is_orphan(cib))
+        self.running.begun.values().any(|begun| begun.is_orphan(cib))
     }
 
     /// Whether no history knows of it either, though it may be looked for by now.

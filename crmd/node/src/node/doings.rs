@@ -42,7 +42,9 @@ impl<S: LogStore> Node<S> {
     pub(super) fn tell_doings(&mut self, now: Now) {
         self.heard.forget_what_is_old(now.moment);
         let Some(controller) = &self.controller else { return };
-        let is_idle = controller.is_idle() && self.fencer.jobs().next().is_none();
+        let is_idle = controller.is_idle()
+            && !controller.was_refused()
+            && self.fencer.jobs().next().is_none();
         let mut teller = std::mem::take(&mut self.teller);
         let told = teller.due(now.moment, is_idle, || self.doings());
         self.teller = teller;

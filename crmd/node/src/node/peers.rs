@@ -144,6 +144,7 @@ impl<S: LogStore> Node<S> {
         }
         let (key, term) = (book::order_key(&order), order.token.term);
         let mut entries = Vec::new();
+        self.local.awaits(self.state.arrivals_on(&self.config.name));
         let message = match self.local.take(now, order, &mut entries, &mut self.todo) {
             Taken::Yes => Message::OrderTaken(id),
             Taken::Refused(newest) => {

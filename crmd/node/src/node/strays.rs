@@ -24,6 +24,7 @@ impl<S: LogStore> Node<S> {
     /// It does so as soon as this life is a member, be it known by a view or by a snapshot. (A DC that had
     /// learned of it by one planned nothing any more.)
     pub(super) fn look_for_itself(&mut self, now: Now) {
+        self.local.awaits(self.state.arrivals_on(&self.config.name));
         if self.knows_itself || !self.state.is_member(self.config.me, self.config.life) {
             return;
         }

@@ -54,6 +54,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     report
         .warnings
         .extend(spoiling.into_iter().map(|f| format!("wrong in the configuration: {f}").into()));
+    report.warnings.extend(sight.doings.refused.clone());
     report.warnings.extend(left_alone(sight, now));
     report.warnings.extend(leaving(sight));
     report.warnings.extend(failed.iter().map(in_standby_by_failure));

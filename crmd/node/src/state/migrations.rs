@@ -7,6 +7,7 @@ use std::sync::Arc;
 use rota_cib::status::ResourceHistory;
 use rota_cib::zone;
 use rota_ids::{NodeName, Text, WallTime, leaf};
+use rota_transition::ResourceOp;
 use serde::{Deserialize, Serialize};
 
 use crate::book;
@@ -44,6 +45,11 @@ impl ClusterState {
     /// What may arrive on a node at any moment.
     pub(crate) fn awaited_on(&self, node: &NodeName) -> impl Iterator<Item = &Text> {
         self.migrations.iter().filter(move |open| open.target == *node).map(|open| &open.resource)
+    }
+
+    /// The operations that were to receive what may arrive on a node, or may have.
+    pub(crate) fn arrivals_on(&self, node: &NodeName) -> impl Iterator<Item = &ResourceOp> {
+        self.arrivals.values().filter(move |op| op.migrate_target.as_ref() == Some(node))
     }
 
     /// The life of a node is over: it sends nothing any more, and holds nothing that it was sent.
@@ -130,6 +136,7 @@ impl ClusterState {
             let open = self.migrations.iter().map(|open| &open.resource);
             open.chain(self.may_have_arrived.iter().map(|(id, _)| id)).any(|known| known == id)
         });
+        self.arrivals.retain(|id, _| self.migrants.contains_key(id));
         Ok(())
     }
 

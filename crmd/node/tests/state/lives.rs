@@ -159,7 +159,7 @@ fn who_loses_the_source_of_a_migration_looks_at_its_target() {
     let (source, target) = (NodeName::from("n2"), NodeName::from("n3"));
     log.view(&[(1, life(1, 1)), (2, life(2, 1)), (3, life(3, 1))], &[]);
     log.looked_for("n3", "vm");
-    log.propose(Entry::Migrating { resource: "vm".into(), source, target });
+    log.propose(Entry::Migrating { resource: "vm".into(), source, target, arrival: None });
     assert!(log.has_history("n3", "vm"));
     log.view(&[(1, life(1, 1)), (3, life(3, 1))], &[]);
     assert!(log.has_history("n3", "vm"), "the source may still be at it");

@@ -222,6 +222,17 @@ fn forget_failures(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Ni
     }
 }
 
+/// Whether it was sent away from a node with parameters that it has to be restarted for by now.
+pub(crate) fn was_sent_as_another(world: &Assignment<'_>, rid: Rid, source: Nid) -> bool {
+    let here = world.records.iter().filter(|(of, on, _)| (*of, *on) == (rid, source));
+    let ops = here.flat_map(|(.., history)| &history.operations);
+    let sent = ops.filter(|op| op.operation == "migrate_to").max_by_key(|op| op.call_id);
+    sent.is_some_and(|op| {
+        let now = world.digest(world.planned(rid, Some(source), "migrate_to", 0));
+        op.digest.as_ref().is_some_and(|then| *then != now) && !reloadable(world, rid, source, op)
+    })
+}
+
 /// Whether only parameters changed that the agent can take up without a restart.
 fn reloadable(world: &Assignment<'_>, rid: Rid, nid: Nid, op: &OperationRecord) -> bool {
     let (Some(recorded), Some(names)) = (&op.restart_digest, &op.force_restart) else {

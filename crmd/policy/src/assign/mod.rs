@@ -9,7 +9,7 @@ mod group;
 mod ledger;
 mod limits;
 mod primitive;
-mod promote;
+pub(crate) mod promote;
 
 mod scratch;
 mod sort;

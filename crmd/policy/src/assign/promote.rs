@@ -88,6 +88,7 @@ pub(crate) fn set_roles(world: &mut Assignment<'_>, state: &mut Assign, clone: R
     world.mark_ranks(&order);
     order.sort_by_key(|&(score, r)| (-score, std::cmp::Reverse(world.rscs[r].role)));
     the_well_first(world, &mut order);
+    order.sort_by_key(|&(_, child)| comes_last(world, child));
     for &(score, child) in &order {
         let line = {
             let rsc = &world.rscs[child];
@@ -158,6 +159,20 @@ fn the_well_first(world: &Assignment<'_>, order: &mut [(i32, Rid)]) {
     let is_stopped = |child: Rid| world.asked.serves_on && world.rscs[child].role <= Role::Stopped;
     order[..=last]
         .sort_by_key(|&(_, child)| is_stopped(child) || is_promoted(child) && has_failed(child));
+}
+
+/// Whether an instance is promoted only if no other can be, since that has failed on its node. (It was tried for
+/// ever, and whoever had got the role meanwhile was demoted for each try.)
+pub(crate) fn comes_last(world: &Assignment<'_>, child: Rid) -> bool {
+    if !world.asked.serves_on || world.failed_promotions.is_empty() {
+        return false;
+    }
+    let Some(nid) = world.choice[child].assigned else { return false };
+    let has_failed = |&leaf: &Rid| {
+        let rsc = &world.rscs[leaf];
+        rsc.role != Role::Promoted && world.failed_promotions.contains(&(rsc.conf_id.clone(), nid))
+    };
+    world.leaves(child).iter().any(has_failed) && !promoted_for_good(world, child)
 }
 
 /// Whether an instance is promoted on a node that is still joining. Nobody can demote it yet, so its place

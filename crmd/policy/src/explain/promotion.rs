@@ -96,6 +96,9 @@ pub(super) fn better(world: &Assignment<'_>, clone: Rid, leaf: Rid) -> Option<Re
             && world.choice[other].next_role == Some(Role::Promoted)
     })?;
     let name = |rid: Rid| world.choice[rid].assigned.map(|n| world.nodes[n].name.clone());
+    if crate::assign::promote::comes_last(world, instance_of(world, clone, leaf)) {
+        return Some(Reason::PromotionFailed { resource: rsc.conf_id.clone(), on: name(leaf)? });
+    }
     let score = |rid: Rid| total(world, clone, rid).unwrap_or(-crate::score::INF);
     Some(Reason::BetterPromoted {
         clone: world.rscs[clone].conf_id.clone(),

@@ -88,6 +88,8 @@ fn configured(world: &World<'_>, rid: Rid, op: &OperationRecord) -> OnFail {
         Some("fence") if task == "stop" => Some(OnFail::Block),
         Some("fence") => Some(OnFail::Stop),
         Some("standby") if task != "stop" => Some(OnFail::Standby),
+        // Another one would be promoted beside it.
+        Some("ignore" | "nothing") if task == "demote" && world.asked.awaits_recovery => None,
         Some("ignore" | "nothing") => Some(OnFail::Ignore),
         Some("migrate" | "ban") => Some(OnFail::Ban),
         Some("stop") => Some(OnFail::Stop),
@@ -149,6 +151,8 @@ pub(super) fn failure(
         "promote" => {
             reading.role = Role::Promoted;
             reading.promotion_failed = true;
+            let id = world.rscs[rid].conf_id.clone();
+            world.failed_promotions.insert((id, nid));
         }
         "demote" => {
             if severity == OnFail::Block {

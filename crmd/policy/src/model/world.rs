@@ -59,6 +59,8 @@ pub(crate) struct World<'a> {
     pub recorded_names: FxHashMap<Rid, (Option<Text>, Option<Text>)>,
     /// Records of failures that count no more: what they watch for is begun anew.
     pub lapsed: rustc_hash::FxHashSet<(Rid, Nid, Text)>,
+    /// Where a promotion has failed that still counts, by the id of the primitive: instances change places.
+    pub failed_promotions: rustc_hash::FxHashSet<(Text, Nid)>,
     /// Histories as found, with the instance that each was given to.
     pub records: Vec<(Rid, Nid, &'a rota_cib::status::ResourceHistory)>,
     /// For members of anonymous clones: nodes whose state is known.

@@ -43,6 +43,7 @@ pub(crate) fn world<'a>(cib: &'a Cib, now: i64, zone: &Zone) -> World<'a> {
         chores: Vec::new(),
         recorded_names: FxHashMap::default(),
         lapsed: rustc_hash::FxHashSet::default(),
+        failed_promotions: rustc_hash::FxHashSet::default(),
         records: Vec::new(),
         known_by_name: FxHashMap::default(),
         implied: Vec::new(),

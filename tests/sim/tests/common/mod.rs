@@ -1,6 +1,7 @@
 //! What stories share: a cluster that stands, and what must be so.
 #![allow(dead_code, reason = "each test file uses its own part")]
 
+use rota_cib::change::{Change, Configure, Edit};
 use rota_sim::chaos::Profile;
 use rota_sim::clock::{SECOND, Time};
 use rota_sim::pieces::{Piece, Tie};
@@ -74,4 +75,17 @@ pub fn cut_off(world: &mut World, host: usize, cut: bool) {
         world.net.cut(host, other, cut);
         world.net.cut(other, host, cut);
     }
+}
+
+/// Adds constraints, given as XML.
+pub fn constrain(world: &mut World, constraints: &str) {
+    let document = format!(
+        "<cib><configuration><constraints>{constraints}</constraints></configuration></cib>"
+    );
+    let more = rota_cib::xml::read(document.as_bytes()).expect("a CIB").config.constraints;
+    let before = world.cib().expect("a leader").config.clone();
+    let mut after = before.clone();
+    after.constraints.extend(more);
+    let edits: Vec<Edit> = rota_cib::change::diff(&before, &after);
+    world.change(Change::Configure(Configure { edits, ..Configure::default() }));
 }

@@ -4,6 +4,7 @@ use rota_cib::constraint::Role;
 
 use super::make::act;
 use crate::act::actions::{Actions, Outdated, Verb, edge};
+use crate::act::changes::was_sent_as_another;
 use crate::assign::Assignment;
 use crate::model::{Multiple, Nid, Requires, Rid};
 
@@ -141,6 +142,8 @@ fn continue_migration(
         && places.contains(&source)
         && places.contains(&target)
         && rsc.meta.allow_migrate
+        // Its arrival would say that it runs with the new ones.
+        && !(world.asked.awaits_recovery && was_sent_as_another(world, rid, source))
         && world.choice[rid].is_to_run())
     .then_some((source, target))
 }

@@ -1,0 +1,60 @@
+//! Changes of role that fail.
+
+mod common;
+
+use rota_sim::admin::Deed;
+use rota_sim::agents::Trick;
+use rota_sim::clock::SECOND;
+use rota_sim::pieces::{Kind, Piece};
+use rota_sim::script::Character;
+use rota_sim::world::World;
+
+use common::{cluster, fine, place, tail};
+
+fn promoted(world: &World) -> usize {
+    let [host] = world.promoted("db")[..] else { panic!("one is promoted\n{}", tail(world)) };
+    host
+}
+
+/// Each plan promoted another one beside it and was refused by its checker: nothing was recovered any more,
+/// and nobody fenced.
+#[test]
+fn a_demotion_that_fails_is_not_ignored() {
+    let db = Piece {
+        on_fail: vec![("demote", "ignore")],
+        ..Piece::promotable("db", Character::Stateful)
+    };
+    let mut world = cluster(vec![db, Piece::plain("vip", Kind::Single)], Vec::new());
+    let old = promoted(&world);
+    world.trick(old, "db", "demote", Trick::Fail);
+    world.administer(Deed::Demote(0, old, 600));
+    world.run_for(20 * SECOND);
+    fine(&world);
+    assert_ne!(promoted(&world), old);
+    place(&world, "vip");
+}
+
+/// The best one was tried again for ever, and whoever had got the role meanwhile was demoted for that.
+#[test]
+fn who_cannot_be_promoted_does_not_keep_others_from_it() {
+    let mut world = cluster(vec![Piece::promotable("db", Character::Stateful)], Vec::new());
+    let best = promoted(&world);
+    let wish = format!("node='{}' role='Promoted' score='500'", world.name(best));
+    common::constrain(&mut world, &format!("<rsc_location id='wish' rsc='db-clone' {wish}/>"));
+    let broken = &mut world.hosts[best].run.services.broken;
+    broken.insert(("db".into(), "promote".into()), Trick::Fail);
+    world.trick(best, "db", "monitor", Trick::Fail);
+    world.run_for(30 * SECOND);
+    let (successor, since) = (promoted(&world), world.now);
+    assert_ne!(successor, best);
+    world.run_for(60 * SECOND);
+    let changes = |(at, line): &(_, String)| *at > since && line.contains("mote_0");
+    assert!(!world.story.iter().any(changes), "the role stays\n{}", tail(&world));
+
+    // Somebody has mended it, and says so.
+    world.hosts[best].run.services.broken.clear();
+    world.administer(Deed::Refresh(0));
+    world.run_for(30 * SECOND);
+    fine(&world);
+    assert_eq!(promoted(&world), best);
+}
