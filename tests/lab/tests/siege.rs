@@ -76,7 +76,11 @@ impl Target {
             let line = self.call(None).await.expect("the port answers");
             all.spawn(async move {
                 if number % 2 == 0 {
-                    let letter = Envelope { from: 2, body: Some(Body::Raft(vec![0; 1 << 20])) };
+                    let letter = Envelope {
+                        from: 2,
+                        body: Some(Body::Raft(vec![0; 1 << 20])),
+                        ..Envelope::default()
+                    };
                     let letters = tokio_stream::iter(std::iter::repeat(letter));
                     return PeerClient::new(line).deliver(letters).await.is_err();
                 }

@@ -17,13 +17,14 @@ impl Setup {
     /// The same with more ties, as a seed has them.
     pub fn tangled(mut self, seed: u64) -> Self {
         let mut rng = Rng::new(seed ^ 0x007a_6613);
-        self.pieces.iter_mut().for_each(|pieces| pieces.tangle(&mut rng));
+        let hosts = self.serving();
+        self.pieces.iter_mut().for_each(|pieces| pieces.tangle(&mut rng, hosts));
         self
     }
 }
 
 impl Pieces {
-    fn tangle(&mut self, rng: &mut Rng) {
+    fn tangle(&mut self, rng: &mut Rng, hosts: usize) {
         // The first service waits for the one that pings, which is the last.
         let count = self.pieces.len() - usize::from(self.pinged.is_some());
         for then in 1..count {
@@ -36,6 +37,7 @@ impl Pieces {
             let colocation = match (self.pieces[first].kind, self.pieces[then].is_clone()) {
                 (Kind::Clone | Kind::ClonedGroup(_), _) => Some("INFINITY"),
                 (_, true) => None,
+                (Kind::Promotable(most), _) if most >= hosts => None,
                 (_, false) => Some("-INFINITY"),
             };
             self.ties.push(Tie { first, then, order, colocation });

@@ -97,7 +97,8 @@ pub(super) fn better(world: &Assignment<'_>, clone: Rid, leaf: Rid) -> Option<Re
     })?;
     let name = |rid: Rid| world.choice[rid].assigned.map(|n| world.nodes[n].name.clone());
     if crate::assign::promote::comes_last(world, instance_of(world, clone, leaf)) {
-        return Some(Reason::PromotionFailed { resource: rsc.conf_id.clone(), on: name(leaf)? });
+        let consequence = format!("its promotion on {}: others come first for now", name(leaf)?);
+        return Some(Reason::Failed { failure: None, consequence: consequence.into() });
     }
     let score = |rid: Rid| total(world, clone, rid).unwrap_or(-crate::score::INF);
     Some(Reason::BetterPromoted {

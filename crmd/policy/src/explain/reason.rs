@@ -215,13 +215,6 @@ pub enum Reason {
         /// Its promotion score.
         score_to: i32,
     },
-    /// A promotion has failed on its node: others come first while that counts.
-    PromotionFailed {
-        /// The primitive.
-        resource: Text,
-        /// The node.
-        on: Text,
-    },
     /// Equal scores: what tipped the scales.
     Tie {
         /// In words.

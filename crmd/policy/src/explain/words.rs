@@ -116,9 +116,6 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
             score::text(*score_to),
             score::text(*score_from)
         ),
-        Reason::PromotionFailed { on, .. } => {
-            format!("its promotion has failed on {on}: others come first while that counts")
-        }
         Reason::Tie { by } => format!("equal scores; {by}"),
         Reason::Better { from, score_from, to, score_to, by } => {
             better((from, *score_from), (to, *score_to), by)
@@ -218,7 +215,6 @@ pub(super) fn command(reason: &Reason, score: Option<i32>, about: About<'_>) -> 
         Reason::CloneEnough { clone, limit } => {
             format!("rota resource meta {clone} clone-max={}", limit + 1)
         }
-        Reason::PromotionFailed { resource, .. } => format!("rota resource cleanup {resource}"),
         Reason::BetterPromoted { clone, from, .. } => {
             format!("rota resource move {clone} {from} --promoted")
         }
