@@ -15,8 +15,7 @@ pub(super) fn on(
     places.filter(|(_, node)| goes(node.as_str())).collect()
 }
 
-/// Says what stays behind, a line for each node. (Hosts were switched off with a database running, and others
-/// were fenced when the maintenance ended.)
+/// Says what stays behind, a line for each node: whoever stops a node takes it for empty.
 pub(super) fn say(report: &StatusReport, goes: impl Fn(&str) -> bool) {
     let left = on(report, goes);
     for node in &report.nodes {

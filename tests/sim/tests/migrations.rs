@@ -268,3 +268,16 @@ fn what_is_edited_on_its_way_is_stopped_as_what_was_sent() {
         assert_eq!(world.active("vm"), [], "fault {fault}\n{}", tail(&world));
     }
 }
+
+/// The target looked for what was sent, found nothing, and looked for that again without end.
+#[test]
+fn what_is_edited_and_never_arrives_is_started_anew() {
+    let (mut world, source, _) = migrating(Trick::Slow, |_| {});
+    world.administer(Deed::Edit(0));
+    world.run_for(100 * MS);
+    world.power_off(source);
+    world.run_for(10 * SECOND);
+    fine(&world);
+    let runs_as = &world.hosts[place(&world, "vm")].run.services.editions;
+    assert_eq!(runs_as.get("vm").map(|edition| edition.as_str()), Some("2"));
+}

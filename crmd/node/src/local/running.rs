@@ -155,6 +155,8 @@ impl Running {
         let is_gone = asked.is_probe && finds_nothing(rc) && is_other;
         if is_gone {
             self.begun.remove(name);
+            // Else the second look would be for the same, and so on for ever.
+            self.awaited.remove(name);
         }
         is_gone
     }
@@ -233,7 +235,9 @@ impl Running {
             }
             // Begun by hand, or by the cluster manager before this one: it is taken down as what it was found as.
             // (A file system stayed mounted under its old definition, and was mounted elsewhere by the new one.)
-            "monitor" if FOUND.contains(&rc) && op.class != "stonith" => self.learn(op),
+            "monitor" if FOUND.contains(&rc) && op.class != "stonith" => {
+                self.begun.entry(op.key.resource.clone()).or_insert_with(|| op.into());
+            }
             "reload-agent" if rc == OK => {
                 self.begun.insert(op.key.resource.clone(), op.into());
             }
