@@ -16,7 +16,10 @@ use rota_node::state::ClusterState;
 use rota_settings::Settings;
 use rota_wire::peer::envelope::Body;
 use rota_wire::peer::peer_server::{Peer, PeerServer};
-use rota_wire::peer::{Delivered, Envelope, LinksReply, LinksRequest, Looks, TryDevicesRequest};
+use rota_wire::peer::{
+    Delivered, Envelope, LinksReply, LinksRequest, Looks, NeighbourReply, NeighbourRequest,
+    TryDevicesRequest,
+};
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
 use tokio::task::AbortHandle;
@@ -279,6 +282,14 @@ impl Peer for Ears {
             json.map_err(|error| Status::internal(error.to_string()))
         });
         Ok(Response::new(LinksReply { json: json.await? }))
+    }
+
+    async fn neighbour(
+        &self,
+        request: Request<NeighbourRequest>,
+    ) -> Result<Response<NeighbourReply>, Status> {
+        self.admit(&request).await?;
+        aside(move || Ok(crate::roll_call::answer(request.get_ref()))).await.map(Response::new)
     }
 
     async fn try_devices(

@@ -26,6 +26,7 @@ use crate::node_loop::{Input, Inputs};
 use crate::peers::Peers;
 use crate::planner::Planner;
 use crate::reach::Reach;
+use crate::roll_call::RollCall;
 use crate::room::Room;
 use crate::watchdog::{self, Watchdog};
 use crate::{life, older};
@@ -47,6 +48,8 @@ pub struct Effects {
     pub agents: Agents,
     /// Fence devices.
     pub devices: Devices,
+    /// Who is in their network.
+    pub roll_call: RollCall,
     /// Where plans are made.
     pub planner: Planner,
     /// Who could fence whom.
@@ -119,6 +122,7 @@ impl Effects {
             Effect::Plan(job) => self.planner.ask(job),
             Effect::RunDevice(order) => self.devices.run(*order),
             Effect::CancelDevice(attempt) => self.devices.cancel(attempt),
+            Effect::RollCall { race, rival, devices } => self.roll_call.call(race, rival, &devices),
             Effect::Tell { request, told } => {
                 if let Some(answer) = asked.remove(&request) {
                     // The client may have gone away meanwhile.

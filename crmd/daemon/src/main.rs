@@ -40,6 +40,7 @@ mod reach;
 mod recover;
 mod relink;
 mod reports;
+mod roll_call;
 mod room;
 mod service;
 mod settings;

@@ -33,6 +33,7 @@ use crate::peers::Peers;
 use crate::plan_inputs::PlanInputs;
 use crate::planner::Planner;
 use crate::reach::Reach;
+use crate::roll_call::RollCall;
 use crate::room::{self, Room};
 use crate::signals::Signals;
 use crate::watchdog::Watchdog;
@@ -205,6 +206,7 @@ fn live_in_runtime(directory: Directory, settings: Settings, signals: Signals) -
         agents,
         lookout,
         devices: Devices::new(inputs.clone(), registry),
+        roll_call: RollCall::start(inputs.clone(), Arc::clone(&peers), settings.node_id),
         planner: Planner::start(inputs.clone(), plans)?,
         inputs,
         reach,

@@ -79,6 +79,13 @@ pub enum Event {
     },
     /// What fence devices show of the power of nodes that are heard.
     DevicesLooked(Vec<Shown>),
+    /// A roll call has shown that one of two is gone from the network of the fence devices.
+    CutOff {
+        /// As in [`Effect::RollCall`].
+        race: AttemptId,
+        /// Which one.
+        who: rota_fencing::roll_call::CutOff,
+    },
     /// A plan was made.
     Planned(Box<PlanMade>),
     /// This host has done its part of what all nodes do together.
@@ -331,6 +338,15 @@ pub enum Effect {
     RunDevice(Box<DeviceOrder>),
     /// The answer of a device run is no longer wanted.
     CancelDevice(AttemptId),
+    /// Look who is in the network of the fence devices; [`Event::CutOff`] may follow.
+    RollCall {
+        /// For the answer.
+        race: AttemptId,
+        /// The other one of two.
+        rival: NodeId,
+        /// Their addresses.
+        devices: std::collections::BTreeSet<Text>,
+    },
     /// Answer a client.
     Tell {
         /// The question.

@@ -73,7 +73,10 @@ pub const RACE_PATIENCE: Duration = Duration::from_millis(1_500);
 /// So long waits the other one: a management card takes seconds, and both would be off.
 pub const RACE_HANDICAP: Duration = Duration::from_millis(6_500);
 
-/// The same where a cloud switches the machines: it says yes at once, and does it later.
+/// For so long after the beginning of a race its roll call says that the other one cannot shoot: cables come back.
+pub const ROLL_CALL_HOLDS: Duration = Duration::from_millis(500);
+
+/// [`RACE_HANDICAP`] where a cloud switches the machines: it says yes at once, and does it later.
 pub const RACE_HANDICAP_OF_CLOUDS: Duration = Duration::from_secs(45);
 
 /// When no device could prove the other one of two off they are asked again after this pause, which doubles: a card

@@ -26,6 +26,7 @@ mod plan;
 mod proof;
 pub mod reach;
 mod request;
+pub mod roll_call;
 pub mod several;
 mod strangers;
 mod topology;

@@ -14,6 +14,9 @@ use skip::skipped;
 /// Longer than anybody is waited for after a cold start.
 const COLD_START: Duration = Duration::from_secs(25);
 
+/// By then two hosts have found each other in the network of their BMCs.
+const REHEARSED: Duration = Duration::from_secs(7);
+
 fn begin(lab: &Lab) -> Life<'_> {
     let life = Life::begin(lab, Founding { witness: lab.hosts().len() == 3, daemon: None });
     // The test says who is on.
@@ -59,8 +62,12 @@ fn cuts(life: &Life<'_>) {
         moves(life, "power-cut", cut_power);
         mended();
     }
-    moves(life, "isolation", isolate);
-    mended();
+    // Whoever has gone on alone leads, and would have the first shot.
+    for _ in 0..3 {
+        std::thread::sleep(REHEARSED);
+        moves(life, "isolation", isolate);
+        mended();
+    }
     stays(life, "power-cut of the other one", other(life, life.holder()), cut_power);
     mended();
     stays(life, "isolation of the other one", other(life, life.holder()), isolate);
@@ -91,6 +98,34 @@ fn waits_alone(life: &Life<'_>, host: &Host) {
     std::thread::sleep(COLD_START);
     assert!(!life.holds(host) && life.probe.seen_since(from).is_empty(), "it went on alone");
     assert_eq!(life.cluster.status(host).expect("its status")["quorum"], false);
+}
+
+#[test]
+fn only_who_is_gone_from_the_network_of_the_bmcs_is_not_waited_for() {
+    if skipped() {
+        return;
+    }
+    let lab = Lab::up(2).unwrap();
+    let life = begin(&lab);
+    let found = |host: &Host, what: &str| {
+        let has = || Ok(host.sh(&format!("grep -rqF '{what}' /var/log/rota")).is_ok());
+        rota_lab::wait_until(what, SOON, has).unwrap();
+    };
+    lab.hosts().iter().for_each(|host| found(host, "the roll call among the fence devices works"));
+
+    // Both reach the BMCs: had both shot at once, both would be off.
+    lab.part(life.host(1), life.host(2)).unwrap();
+    let on = || lab.hosts().iter().filter(|host| host.is_on()).collect::<Vec<_>>();
+    rota_lab::wait_until("one is off", SOON, || Ok(on().len() < 2)).unwrap();
+    std::thread::sleep(Duration::from_secs(2));
+    let [survivor] = on()[..] else { panic!("both are off") };
+    found(survivor, "cut_off=None");
+    lab.heal().unwrap();
+    life.whole();
+
+    std::thread::sleep(2 * REHEARSED);
+    found(moves(&life, "isolation", |host| lab.isolate(host).unwrap()), "cut_off=Some(Rival)");
+    life.never_two();
 }
 
 #[test]

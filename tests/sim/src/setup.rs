@@ -355,10 +355,11 @@ fn fence_device(number: usize) -> String {
     };
     format!(
         "<primitive id='{id}' class='stonith' type='fence_sim'>\
-         <instance_attributes id='{id}-i'>{}{}{}</instance_attributes>\
+         <instance_attributes id='{id}-i'>{}{}{}{}</instance_attributes>\
          <operations><op id='{id}-m' name='monitor' interval='60s' timeout='10s'/></operations>\
          </primitive>",
         pair("pcmk_host_list", &format!("n{number}")),
+        pair("ip", &format!("10.9.0.{number}")),
         pair("pcmk_off_timeout", "8s"),
         pair("pcmk_on_timeout", "8s"),
     )

@@ -355,6 +355,7 @@ impl World {
             }
             Effect::Plan(job) => self.make_plan(place, serial, *job),
             Effect::RunDevice(order) => self.run_device(place, serial, *order),
+            Effect::RollCall { race, rival, .. } => self.call_the_roll(place, serial, race, rival),
             Effect::CancelDevice(attempt) => {
                 self.cancelled_cards.insert((place, attempt), self.now);
             }

@@ -62,6 +62,8 @@ pub enum What {
     CardActs(Box<CardOrder>),
     /// The answer of a management card arrives at who asked.
     CardSaid(usize, u64, AttemptId, Reply),
+    /// A roll call among the cards has found somebody missing.
+    RollCalled(usize, u64, AttemptId, rota_fencing::roll_call::CutOff),
     /// The time of a watchdog may be over.
     Bite(usize, BootId),
     /// A pause of the host may be over.
@@ -320,6 +322,9 @@ impl World {
             What::AgentSaid(place, serial, run, outcome) => {
                 self.agent_said(place, serial, run, outcome);
             }
+            What::RollCalled(place, serial, race, who) => {
+                self.roll_called(place, serial, race, who)
+            }
             What::CardActs(order) => self.card_acts(*order),
             What::CardSaid(place, serial, attempt, reply) => {
                 self.card_said(place, serial, attempt, reply);
@@ -350,7 +355,9 @@ impl World {
             What::Round(place, _) | What::Planned(place, _, _) => (*place, true),
             What::Letter(to, ..) => (*to, true),
             What::Report(place, _, _) | What::Unreachable(place, _, _) => (*place, true),
-            What::AgentSaid(place, _, _, _) | What::CardSaid(place, _, _, _) => (*place, true),
+            What::AgentSaid(place, ..)
+            | What::CardSaid(place, ..)
+            | What::RollCalled(place, ..) => (*place, true),
             What::CardActs(_)
             | What::Bite(..)
             | What::Resume(_)

@@ -58,6 +58,51 @@ fn when_the_cable_between_them_is_cut_one_goes_on_and_nothing_is_stopped_there()
     peace(&world);
 }
 
+/// It had the first shot if it led, and was waited for though it could not shoot.
+#[test]
+fn who_has_lost_all_its_cables_is_not_waited_for() {
+    for host in [0, 1] {
+        let mut world = pair();
+        cut(&mut world, true);
+        world.net.no_bmc[host] = true;
+        until(&mut world, SECOND, "nothing is recovered", |w| {
+            w.active("vip") == [1 - host] && w.active("db") == [1 - host]
+        });
+        world.net.heal();
+        world.run_for(60 * SECOND);
+        peace(&world);
+    }
+}
+
+/// The other one has told a card at once, which takes its time.
+#[test]
+fn who_finds_the_cards_again_a_moment_later_does_not_shoot_back() {
+    let mut world = pair();
+    let leader = world.leaders()[0].0;
+    world.hosts[leader].card = Mood::Slow;
+    cut(&mut world, true);
+    world.net.no_bmc[leader] = true;
+    world.run_for(SECOND);
+    world.net.no_bmc[leader] = false;
+    let boot = world.hosts[1 - leader].boot;
+    world.run_for(10 * SECOND);
+    fine(&world);
+    assert_eq!(world.hosts[1 - leader].boot, boot, "{}", tail(&world));
+}
+
+#[test]
+fn a_switch_for_everything_that_is_out_for_seconds_costs_none_of_two() {
+    let mut world = pair();
+    let since = world.now;
+    cut(&mut world, true);
+    world.net.no_bmc.fill(true);
+    world.run_for(8 * SECOND);
+    world.net.heal();
+    world.run_for(60 * SECOND);
+    peace(&world);
+    assert_eq!(power_losses(&world, since), 0, "{}", tail(&world));
+}
+
 /// No device works: each keeps what it has, and takes nothing from the other one.
 #[test]
 fn two_that_cannot_prove_each_other_off_keep_what_they_have() {

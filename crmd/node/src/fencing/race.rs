@@ -1,15 +1,19 @@
 //! Two nodes that have lost each other: whoever proves the other one off goes on alone.
 //!
 //! When the cable between them is cut, both try. One goes first, the other one waits for longer than a management
-//! card takes. Neither waits when the devices say that the other one has no power.
+//! card takes. Neither waits when the devices say that the other one has no power, or a roll call that it cannot
+//! reach them.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use rota_fencing::roll_call::CutOff;
 use rota_fencing::{
     AttemptId, Chance, Event, Fencer, Mistaken, Reply, Request, RequestDelay, Wish,
 };
 use rota_ids::{Incarnation, Moment, NodeId, NodeName};
+
+use crate::limits::{RACE_HANDICAP, ROLL_CALL_HOLDS};
 
 /// One such race, as one of the two runs it.
 pub struct Race {
@@ -21,6 +25,10 @@ pub struct Race {
     /// Somebody wants the other one off, and not on again.
     stays_off: bool,
     has_begun: bool,
+    /// Its first attempt, by which its roll call is known.
+    first: AttemptId,
+    /// What that has shown.
+    cut_off: Option<CutOff>,
     /// What each device says of the other one's power: whether it is off.
     looks: BTreeMap<AttemptId, Option<bool>>,
     fencer: Fencer,
@@ -38,13 +46,20 @@ impl Race {
     ) -> Self {
         let fencer = Fencer::new(me, AttemptId(first.0 + LOOKS_MAX));
         let looks = BTreeMap::new();
-        let has_begun = false;
-        Self { name, life, since: now, waits, stays_off, has_begun, looks, fencer }
+        let (has_begun, cut_off) = (false, None);
+        Self { name, life, since: now, waits, stays_off, has_begun, first, cut_off, looks, fencer }
     }
 
     /// It waits for this answer of a device about the other one's power.
     pub fn looks(&mut self, attempt: AttemptId) {
         self.looks.insert(attempt, None);
+    }
+
+    /// The roll call of some race has shown this.
+    pub fn roll_called(&mut self, race: AttemptId, who: CutOff) {
+        if race == self.first {
+            self.cut_off = Some(who);
+        }
     }
 
     /// Whether the other one is to be switched on again.
@@ -81,7 +96,14 @@ impl Race {
         let has_no_power = !is_audible
             && !self.looks.is_empty()
             && self.looks.values().all(|look| *look == Some(true));
-        let is_due = has_no_power || now.since(self.since) >= self.waits;
+        let waited = now.since(self.since);
+        let waits = match self.cut_off {
+            Some(CutOff::Rival) if !is_audible && waited < ROLL_CALL_HOLDS => Duration::ZERO,
+            // The other one may have shot at once. Who was first comes as far behind as it was ahead.
+            Some(CutOff::Caller) => self.waits + 2 * RACE_HANDICAP,
+            Some(CutOff::Rival) | None => self.waits,
+        };
+        let is_due = has_no_power || waited >= waits;
         if self.has_begun || !is_due || !may_shoot {
             return self.fencer.step(now, Event::Woken, todo);
         }

@@ -4,6 +4,7 @@ mod confirmed;
 mod doors;
 mod owed;
 mod race;
+mod turns;
 
 pub(super) use race::Races;
 

@@ -4,9 +4,9 @@
 use std::io;
 use std::net::IpAddr;
 
+use rota_segment::Link;
+
 use super::kernel::{self, Held, New, Route};
-use super::link::Link;
-use super::segment;
 use super::settings::Settings;
 use crate::ocf::{Call, Code, Failure};
 
@@ -151,7 +151,7 @@ impl Host {
             if asked.is_empty() {
                 continue;
             }
-            let holder = segment::holder(link, &asked, &own);
+            let holder = rota_segment::holder(link, &asked, &own);
             let holder = holder.map_err(|e| Failure::generic(format!("{}: {e}", link.name)))?;
             if let Some((ip, mac)) = holder {
                 let mac = mac.map(|byte| format!("{byte:02x}")).join(":");
@@ -168,7 +168,7 @@ impl Host {
             let here = held.iter().filter(|held| held.link == link.index);
             let ips: Vec<IpAddr> = here.map(|held| held.ip).collect();
             if !ips.is_empty() {
-                let done = segment::announce(link, &ips);
+                let done = rota_segment::announce(link, &ips);
                 done.unwrap_or_else(|error| eprintln!("{} takes no frames: {error}", link.name));
             }
         }

@@ -3,14 +3,11 @@
 //! No note stands beside the kernel's own list: what it holds is what runs. An address on a
 //! loopback interface is not ours unless `nic` says so: servers behind a director have it there.
 
-mod frame;
 mod host;
 mod kernel;
-mod link;
 mod meta;
 mod peer;
 mod score;
-mod segment;
 mod settings;
 mod track;
 

@@ -5,9 +5,9 @@ use std::io::{self, ErrorKind, Read as _};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::{Duration, Instant};
 
+use rota_segment::frame::{echo_request, is_echo_reply};
 use socket2::{Domain, Protocol, Socket, Type};
 
-use super::frame::{echo_request, is_echo_reply};
 use crate::ocf::Failure;
 
 /// How many have to be lost.

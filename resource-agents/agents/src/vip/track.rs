@@ -9,7 +9,8 @@ use std::net::IpAddr;
 use std::process::Command;
 use std::time::Duration;
 
-use super::link::Link;
+use rota_segment::Link;
+
 use super::settings::{address, words};
 use super::{kernel, peer};
 use crate::ocf::{Call, Failure};

@@ -1,6 +1,8 @@
 //! What the daemon does with management cards, and what they do.
 
-use rota_fencing::{Action, Reply};
+use rota_fencing::roll_call::CutOff;
+use rota_fencing::{Action, AttemptId, Reply};
+use rota_ids::NodeId;
 use rota_node::message::DeviceOrder;
 use rota_node::{AgentOutcome, Event, RunId};
 use rota_transition::ResourceOp;
@@ -69,6 +71,32 @@ impl World {
         }
     }
 
+    /// Every kernel answers that has power and its cable, and every card that is not dead.
+    pub(super) fn call_the_roll(
+        &mut self,
+        place: usize,
+        serial: u64,
+        race: AttemptId,
+        rival: NodeId,
+    ) {
+        let Some(rival) = self.hosts.iter().position(|host| host.id == rival) else { return };
+        let is_gone = self.net.no_bmc[rival] || self.hosts[rival].boot.is_none();
+        let who = match self.net.no_bmc[place] {
+            true => CutOff::Caller,
+            false if is_gone && self.hosts.iter().all(|host| host.card != Mood::Dead) => {
+                CutOff::Rival
+            }
+            false => return,
+        };
+        self.later(100 * MS, What::RollCalled(place, serial, race, who));
+    }
+
+    pub(crate) fn roll_called(&mut self, place: usize, serial: u64, race: AttemptId, who: CutOff) {
+        if self.is_life(place, serial) {
+            self.event(place, Event::CutOff { race, who });
+        }
+    }
+
     pub(crate) fn card_acts(&mut self, card: CardOrder) {
         let CardOrder { executor, serial, mut target, order, told_at, answers_after, mood } = card;
         let next = (target + 1) % self.hosts.len();
@@ -128,7 +156,7 @@ impl World {
         &mut self,
         place: usize,
         serial: u64,
-        attempt: rota_fencing::AttemptId,
+        attempt: AttemptId,
         reply: Reply,
     ) {
         if self.is_life(place, serial) {

@@ -4,13 +4,11 @@
 //! life, and that one has ended, as a device has proven, or as its goodbye said. After a boot it has to meet
 //! the other one first: that one may have gone on alone meanwhile.
 
-use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
+use rota_fencing::roll_call::CutOff;
 use rota_fencing::{
-    Action, AttemptId, Chance, Device, Effect as Step, Event, Mistaken, Outcome, Reply, Verdict,
-    Wish,
+    Action, AttemptId, Device, Effect as Step, Event, Mistaken, Outcome, Reply, Verdict, Wish,
 };
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
 use rota_replica::LogStore;
@@ -19,9 +17,7 @@ use crate::book;
 use crate::entry::Entry;
 use crate::event::{Effect, Now};
 use crate::fencing::{Race, configured, strangers};
-use crate::limits::{
-    RACE_AGAIN, RACE_AGAIN_MAX, RACE_HANDICAP, RACE_HANDICAP_OF_CLOUDS, RACE_IS_LONG, RACE_PATIENCE,
-};
+use crate::limits::{RACE_AGAIN, RACE_AGAIN_MAX, RACE_IS_LONG};
 use crate::order::Token;
 use crate::proposals::Purpose;
 use crate::report::FencingNow;
@@ -42,6 +38,15 @@ pub(in crate::node) struct Races {
     pub mistaken: Vec<Mistaken>,
     /// Who led last, as far as this node has heard.
     pub led_last: Option<NodeId>,
+}
+
+impl Races {
+    /// A roll call has shown who is cut off.
+    pub fn roll_called(&mut self, race: AttemptId, who: CutOff) {
+        if let Some(now) = &mut self.now {
+            now.roll_called(race, who);
+        }
+    }
 }
 
 /// The other one of two, as long as it is to be proven off.
@@ -125,7 +130,7 @@ impl<S: LogStore> Node<S> {
 
     /// The devices whose word ends a race for a node: who is only shut out of its disks or its network lives on
     /// and holds what it has, and some devices have switched another host before.
-    fn race_devices(&self, now: Now, target: &NodeName) -> Vec<Device> {
+    pub(super) fn race_devices(&self, now: Now, target: &NodeName) -> Vec<Device> {
         let known = strangers::known(&self.state, now.wall, &self.zone);
         let is_stranger = |device: &Device| {
             let mut all = known.iter().chain(&self.races.mistaken);
@@ -232,49 +237,11 @@ impl<S: LogStore> Node<S> {
             self.take_race_steps(now, vec![look]);
         }
         if means == Means::Device {
+            self.call_the_roll(now, AttemptId(first), other);
             let why = "it is lost, and one of two goes on alone when the other one is off";
             self.todo.push(Effect::Tale(Story::Fencing { target: name, why: why.into() }));
         }
         self.races.now = Some(race);
-    }
-
-    /// How long this one of two waits before it shoots. Both come to the same order: whom `pcmk_delay_base` spares,
-    /// else what is more important with `priority-fencing-delay`, else who led.
-    ///
-    /// Whoever comes second leaves the other one the time that its devices need to act, and what `pcmk_delay_base` says.
-    fn waits_for(&self, now: Now, rival: &NodeName) -> Duration {
-        let own_devices = |name: &NodeName| {
-            let devices = self.race_devices(now, name).into_iter();
-            devices.filter(|device| device.fences(name)).collect::<Vec<_>>()
-        };
-        let spared = |name: &NodeName| {
-            let delays =
-                own_devices(name).into_iter().map(|device| device.delay.before(name, Chance(0)));
-            delays.max().unwrap_or_default()
-        };
-        let priority = rota_policy::priority_fencing(&self.state.cib, now.wall, &self.zone);
-        let weight = |name| priority.weights.get(name).copied().unwrap_or_default();
-        let own = &self.config.name;
-        let by_weight = weight(own).cmp(&weight(rival)).reverse();
-        let by_weight = if priority.delay.is_zero() { Ordering::Equal } else { by_weight };
-        let by_delay = spared(rival).cmp(&spared(own));
-        let has_led = self.races.led_last == Some(self.config.me);
-        // What runs where may have changed with the last entry, of which one of the two had not heard: by weight
-        // both would go first.
-        let is_first = match (by_delay, by_weight) {
-            (Ordering::Equal, Ordering::Equal | Ordering::Less) => has_led,
-            (Ordering::Equal, Ordering::Greater) => false,
-            (by_delay, _) => by_delay == Ordering::Less,
-        };
-        if is_first {
-            return RACE_PATIENCE;
-        }
-        let acts_later = own_devices(own).iter().any(Device::acts_later);
-        let acts = if acts_later { RACE_HANDICAP_OF_CLOUDS } else { RACE_HANDICAP };
-        let is_lighter = by_weight == Ordering::Greater;
-        let delay = if is_lighter { priority.delay } else { Duration::ZERO };
-        let waits = acts.max(RACE_PATIENCE + spared(rival).max(delay));
-        if is_lighter && has_led && by_delay == Ordering::Equal { waits + acts } else { waits }
     }
 
     fn call_off_race(&mut self, now: Now) {

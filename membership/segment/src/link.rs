@@ -7,7 +7,7 @@ use nix::libc;
 use nix::net::if_::InterfaceFlags;
 use nix::sys::socket::LinkAddr;
 
-use super::frame::Mac;
+use crate::frame::Mac;
 
 /// A network interface.
 #[derive(Clone)]

@@ -1,4 +1,4 @@
-//! Talking to the neighbours on one network segment, in raw frames.
+//! Claiming an address, and finding out who else does.
 
 use std::io::{self, Read as _};
 use std::net::IpAddr;
@@ -7,13 +7,13 @@ use std::time::{Duration, Instant};
 
 use socket2::{Domain, Protocol, SockFilter, Socket, Type};
 
-use super::frame::{self, Claim, Mac};
-use super::link::Link;
+use crate::frame::{self, Claim, Mac};
+use crate::link::Link;
 
 /// How often it is asked who has an address, as a frame may be lost.
 const QUESTIONS: u32 = 2;
 /// How long is waited for an answer to each. Kernels answer by themselves, within a millisecond.
-const ANSWER_WAIT: Duration = Duration::from_millis(20);
+pub(crate) const ANSWER_WAIT: Duration = Duration::from_millis(20);
 /// Longer than all frames that are of interest.
 const FRAME_BYTES_MAX: usize = 2048;
 
@@ -83,7 +83,7 @@ fn ask(
 }
 
 /// The next frame that claims an address; after `until` only what has arrived already.
-fn next_claim(socket: &Socket, until: Instant) -> io::Result<Option<Claim>> {
+pub(crate) fn next_claim(socket: &Socket, until: Instant) -> io::Result<Option<Claim>> {
     let mut buffer = [0; FRAME_BYTES_MAX];
     // Who talks without a pause does not hold us up.
     while Instant::now() < until + ANSWER_WAIT {
@@ -104,7 +104,7 @@ fn next_claim(socket: &Socket, until: Instant) -> io::Result<Option<Claim>> {
 }
 
 /// A socket for raw frames on this interface. It hears frames of one kind; of none with 0.
-fn open(link: &Link, kind: u16) -> io::Result<Socket> {
+pub(crate) fn open(link: &Link, kind: u16) -> io::Result<Socket> {
     let protocol = Protocol::from(i32::from(kind.to_be()));
     let socket = Socket::new(Domain::PACKET, Type::RAW, Some(protocol))?;
     nix::sys::socket::bind(socket.as_raw_fd(), &link.place)?;

@@ -63,6 +63,12 @@ pub fn question(ip: IpAddr, mac: Mac) -> Vec<u8> {
     }
 }
 
+/// Asks for `ip` as one does who wants to talk to it (RFC 826). A host that is just taking its address would take
+/// a [`question`] for a rival's.
+pub(crate) fn call(ip: Ipv4Addr, from: (Mac, Ipv4Addr)) -> Vec<u8> {
+    arp(REQUEST, from, (NOBODY, ip))
+}
+
 /// Who claims which address in this frame.
 pub fn claim(frame: &[u8]) -> Option<Claim> {
     let mac = |at: usize| Mac::try_from(frame.get(at..at + 6)?).ok();
