@@ -179,3 +179,41 @@ fn long_ones() -> BTreeMap<String, usize> {
     }
     long
 }
+
+/// The name of a field is part of the format (docs/decisions/0004-entries.md). One that is renamed compiles, passes
+/// all other tests, and is read as missing from every log that was written before.
+#[test]
+fn what_hosts_send_and_keep_is_as_it_is_written_down() {
+    let crates = [
+        "membership/ids",
+        "membership/core",
+        "fencing/core",
+        "crmd/cib",
+        "crmd/transition",
+        "crmd/node",
+        "crmd/eyes",
+        "crmd/daemon",
+    ];
+    let mut now = String::new();
+    for name in crates {
+        let sources = sources(&top().join(name).join("src"));
+        let mut lines: Vec<String> = sources.into_iter().flat_map(|one| one.formats).collect();
+        lines.sort();
+        now += &format!("# {name}\n{}\n", lines.join("\n"));
+    }
+    let path = top().join("crmd/wire/carried.txt");
+    let written = fs::read_to_string(&path).expect("crmd/wire/carried.txt");
+    let known: BTreeSet<&str> = now.lines().collect();
+    let gone: Vec<&str> = written.lines().filter(|line| !known.contains(line)).collect();
+    assert!(
+        gone.is_empty(),
+        "older programs write these; if they are still read, take them out of carried.txt by hand: {gone:#?}"
+    );
+    if std::env::var_os("ROTA_BLESS").is_some() {
+        return fs::write(&path, now).expect("it is written");
+    }
+    assert!(
+        written == now,
+        "a new field needs a default and a new variant a level; then ROTA_BLESS=1 adds them to carried.txt"
+    );
+}

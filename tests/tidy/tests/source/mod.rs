@@ -1,5 +1,7 @@
 //! Source files, without their own tests.
 
+mod formats;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -17,6 +19,8 @@ pub struct Source {
     pub functions: Vec<(String, usize)>,
     /// Everything it names, as far as it is written out.
     pub paths: Vec<String>,
+    /// Its types that are read from bytes: a line for each, and for each of their variants and fields.
+    pub formats: Vec<String>,
 }
 
 /// The project's top directory.
@@ -94,6 +98,11 @@ impl<'ast> Visit<'ast> for Source {
     fn visit_impl_item_fn(&mut self, function: &'ast syn::ImplItemFn) {
         self.functions.push((function.sig.ident.to_string(), lines(&function.block)));
         visit::visit_impl_item_fn(self, function);
+    }
+
+    fn visit_item(&mut self, item: &'ast syn::Item) {
+        self.formats.extend(formats::of(item));
+        visit::visit_item(self, item);
     }
 
     fn visit_item_use(&mut self, item: &'ast syn::ItemUse) {
