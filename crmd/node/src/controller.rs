@@ -213,8 +213,8 @@ impl Controller {
     }
 
     /// These members are not heard now, and the next view may have to wait.
-    pub fn count_without(&mut self, silent: BTreeSet<NodeId>, learning: BTreeSet<NodeId>) {
-        self.brake.count_without(silent, learning);
+    pub fn count_without(&mut self, silent: BTreeSet<NodeId>, behind: BTreeSet<NodeId>) {
+        self.brake.count_without(silent, behind);
     }
 
     /// The term that this controller leads in.

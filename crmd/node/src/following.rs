@@ -17,8 +17,8 @@ use rota_replica::{Follower, LogIndex};
 
 use crate::event::Now;
 use crate::limits::{
-    FALLS_REMEMBERED, FOLLOWS_AGAIN, FOLLOWS_AGAIN_MAX, LEARNS_STILL, OWED_NO_MORE, STANDS_STILL,
-    STEP_MAX,
+    FALLS_REMEMBERED, FALTERS, FOLLOWS_AGAIN, FOLLOWS_AGAIN_MAX, LEARNS_STILL, OWED_NO_MORE,
+    STANDS_STILL, STEP_MAX,
 };
 use crate::message::Message;
 use crate::order::{OrderId, OrderTask};
@@ -170,6 +170,12 @@ impl Following {
             Standing::Follows => is_member || peer.follows(),
             Standing::Fell { .. } => false,
         })
+    }
+
+    /// Those that are heard and have not answered the log of late.
+    pub fn faltering(&self) -> impl Iterator<Item = NodeId> {
+        let falters = |peer: &Peer| self.clock.saturating_sub(peer.answered_at) >= FALTERS;
+        self.peers.iter().filter(move |(_, peer)| falters(peer)).map(|(node, _)| *node)
     }
 
     /// Those that are heard and have fallen behind.

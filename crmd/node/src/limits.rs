@@ -205,7 +205,11 @@ pub const FAILED_PLANNER_PAUSE: Duration = Duration::from_secs(30);
 /// long as a main loop may stand still (`rota_membership::Timing::stall`).
 pub const STANDS_STILL: Duration = Duration::from_secs(3);
 
-/// The same while a snapshot is on its way: nothing can be acknowledged before the whole has arrived,
+/// Who has not answered the log for so long has missed two of raft's heartbeats. It may be lost soon, and no other
+/// member is fenced on the strength of its vote.
+pub const FALTERS: Duration = Duration::from_millis(600);
+
+/// [`STANDS_STILL`] while a snapshot is on its way: nothing can be acknowledged before the whole has arrived,
 /// and the answers to what is behind it in the stream come no sooner. And while a daemon that has just
 /// been started opens its log, which may be large and the disk slow.
 pub const LEARNS_STILL: Duration = Duration::from_secs(30);

@@ -400,7 +400,7 @@ impl World {
 
     /// Stops the main loop of a daemon for a while.
     pub fn hang(&mut self, place: usize, span: Time) {
-        self.trouble(place);
+        self.fell(place);
         self.hosts[place].hung_until = self.now + span;
         self.tell(format!("* main loop of {} hangs {:.3} s", self.name(place), seconds(span)));
         self.later(span, What::Unhang(place));

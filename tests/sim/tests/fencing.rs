@@ -89,6 +89,25 @@ fn a_live_host_that_no_device_reaches_does_not_keep_others_from_being_fenced() {
     until(&mut world, 60 * SECOND, "it is not shot", |w| w.hosts[second].boot.is_none());
 }
 
+/// A heart goes on beating for seconds when its main loop hangs, and its vote was counted on for as long.
+#[test]
+fn nobody_is_shot_on_the_strength_of_a_vote_that_hangs() {
+    let mut world = cluster(3, vec![Piece::plain("sick", Kind::Clone)]);
+    let dc = world.leaders()[0].0;
+    let (sick, hangs) = ((dc + 1) % 3, (dc + 2) % 3);
+    world.trick(sick, "sick", "stop", Trick::Fail);
+    world.hang(hangs, 20 * SECOND);
+    world.run_for(SECOND);
+    let ban = format!("node='{}' score='-INFINITY'", world.name(sick));
+    let boot = world.hosts[sick].boot;
+    common::constrain(&mut world, &format!("<rsc_location id='ban' rsc='sick-clone' {ban}/>"));
+    until(&mut world, SECOND, "no stop fails", |w| tail(w).contains("FAILS sick"));
+    world.run_for(3 * SECOND);
+    fine(&world);
+    assert_eq!(world.hosts[sick].boot, boot, "{}", tail(&world));
+    until(&mut world, 60 * SECOND, "it is spared for good", |w| w.hosts[sick].boot != boot);
+}
+
 /// Each expired failure let the next host be shot for the same stop.
 #[test]
 fn a_failure_that_expires_does_not_cost_the_next_host_its_life() {

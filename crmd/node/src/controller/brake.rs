@@ -42,8 +42,8 @@ pub(super) struct Brake {
     holding: BTreeSet<Text>,
     /// Members that are not heard, though the log still has them.
     silent: BTreeSet<NodeId>,
-    /// Members that have yet to learn the log: they are there, and help nobody to a majority.
-    learning: BTreeSet<NodeId>,
+    /// Members that have yet to learn the log, or do not answer it: they are there, and help nobody to a majority.
+    behind: BTreeSet<NodeId>,
     /// Who votes.
     members: Arc<Members>,
     /// Whom no fence device has reached so far; they are tried again and again.
@@ -54,9 +54,9 @@ pub(super) struct Brake {
 
 impl Brake {
     /// These members are not heard now: they are nobody whom quorum could count on.
-    pub fn count_without(&mut self, silent: BTreeSet<NodeId>, learning: BTreeSet<NodeId>) {
+    pub fn count_without(&mut self, silent: BTreeSet<NodeId>, behind: BTreeSet<NodeId>) {
         self.silent = silent;
-        self.learning = learning;
+        self.behind = behind;
     }
 
     /// A start is ordered. Instances that are told apart count each by itself: a node may have many.
@@ -245,7 +245,7 @@ impl Mercy {
             members: members.clone(),
             dc: state.name_of(controller.me).cloned(),
             has_shot: controller.fenced_for_it.is_some(),
-            of_no_help: controller.brake.learning.iter().chain(doomed).copied().collect(),
+            of_no_help: controller.brake.behind.iter().chain(doomed).copied().collect(),
             leaving: alive.values().filter(is_leaving).copied().collect(),
             alive,
         }

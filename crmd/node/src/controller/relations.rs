@@ -286,7 +286,7 @@ fn members_of_resource(config: &Config, id: &str) -> Vec<Text> {
         let is_meant = |one: &&Primitive| {
             is_whole || leaf(id) == one.id || one.template.as_deref() == Some(id)
         };
-        members.extend(top.primitives().into_iter().filter(is_meant).map(|one| one.id.clone()));
+        members.extend(top.primitives().iter().filter(is_meant).map(|one| one.id.clone()));
     }
     members
 }

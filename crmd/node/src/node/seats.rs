@@ -205,11 +205,11 @@ impl<S: LogStore> Node<S> {
             let armed = &self.state.watchdogs.armed;
             let mut silent = self.neighbours.silent(&self.state);
             silent.extend(armed.iter().filter(|(_, armed)| armed.is_doomed).map(|(node, _)| node));
-            // Who has yet to learn the log helps nobody to a majority.
+            // Who has yet to learn the log, or does not answer it, helps nobody to a majority.
             let learns = |one: &rota_replica::Follower| one.has.0 == 0 || one.takes_snapshot;
             let learners = self.replica.followers().into_iter().filter(learns).map(|one| one.node);
             controller.misses(self.neighbours.lost(&self.state));
-            controller.count_without(silent, learners.collect());
+            controller.count_without(silent, learners.chain(self.following.faltering()).collect());
             let is_stuck = |phase: &Phase| matches!(phase, Phase::Exhausted { .. });
             let stuck = self.fencer.jobs().filter(|job| is_stuck(&job.phase));
             // What no device reaches its watchdog does.
