@@ -71,7 +71,7 @@ fn own<'c>(config: &'c Config, id: &str) -> &'c [NvSet] {
         return top.meta();
     }
     let group = top.group().filter(|group| group.id == id).map(|group| &group.meta);
-    let inside = || top.primitives().into_iter().find(|one| one.id == id).map(|one| &one.meta);
+    let inside = || top.primitives().iter().find(|one| one.id == id).map(|one| &one.meta);
     group.or_else(inside).map(Vec::as_slice).unwrap_or_default()
 }
 

@@ -133,6 +133,6 @@ pub(super) fn parents(config: &Config, id: &str) -> Vec<Text> {
 pub(super) fn primitives_of(config: &Config, id: &str) -> Vec<Text> {
     let Some(top) = config.resource_holding(id) else { return Vec::new() };
     let is_whole = top.id() == id || top.group().is_some_and(|group| group.id == id);
-    let primitives = top.primitives().into_iter().map(|p| p.id.clone());
+    let primitives = top.primitives().iter().map(|p| p.id.clone());
     primitives.filter(|primitive| is_whole || primitive == id).collect()
 }

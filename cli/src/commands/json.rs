@@ -13,7 +13,7 @@ pub(super) fn resources<'c>(resources: impl Iterator<Item = &'c Resource>) -> Va
     let (mut primitives, mut clones) = (Vec::new(), Vec::new());
     let (mut groups, mut bundles) = (Vec::new(), Vec::new());
     for resource in resources {
-        primitives.extend(resource.primitives().into_iter().map(primitive));
+        primitives.extend(resource.primitives().iter().map(primitive));
         groups.extend(resource.group().map(group));
         match resource {
             Resource::Clone(clone) => {

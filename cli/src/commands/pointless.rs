@@ -73,7 +73,7 @@ pub(super) fn all(config: &Config) -> Vec<String> {
         found.extend(primitive.operations.ops.iter().filter_map(|op| on_fail(&primitive.id, op)));
     }
     for resource in &config.resources {
-        let inside = resource.primitives().into_iter().map(|one| (&one.id, &one.meta));
+        let inside = resource.primitives().iter().map(|one| (&one.id, &one.meta));
         for (id, meta) in inside.chain(resource.group().map(|group| (&group.id, &group.meta))) {
             found.extend(clone_options(resource, id, meta));
         }

@@ -80,7 +80,7 @@ impl View {
     pub fn meta(&self, resource: &str, name: &str) -> Option<&Text> {
         let (config, id) = (&self.cib.config, without_number(resource));
         let own = self.holders.get(id).and_then(|at| config.resources.get(*at));
-        let inner = own.and_then(|r| r.primitives().into_iter().find(|p| p.id == id));
+        let inner = own.and_then(|r| r.primitives().iter().find(|p| p.id == id));
         let sets = inner.map(|p| &p.meta).into_iter().chain(own.map(|r| r.meta()));
         sets.chain([&config.rsc_defaults]).flatten().find_map(|set| set.get(name))
     }

@@ -60,7 +60,7 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
 
 fn is_device(resource: &rota_cib::resource::Resource) -> bool {
     let primitives = resource.primitives();
-    let class = |p: &&rota_cib::resource::Primitive| {
+    let class = |p: &rota_cib::resource::Primitive| {
         p.class == Some(rota_cib::resource::AgentClass::Stonith)
     };
     !primitives.is_empty() && primitives.iter().all(class)

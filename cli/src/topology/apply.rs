@@ -179,7 +179,7 @@ fn keep_of_people(new: &mut Resource, config: &Config, planned: &Config) {
         keep_members(new, old, planned);
     }
     for new in new.primitives_mut() {
-        let Some(old) = old.primitives().into_iter().find(|old| old.id == new.id) else { continue };
+        let Some(old) = old.primitives().iter().find(|old| old.id == new.id) else { continue };
         keep(&mut new.meta, &old.meta, &OF_PLANS);
         // Of a fence device the spec names all parameters; another agent takes other ones.
         let agent = |one: &Primitive| (one.provider.clone(), one.agent.clone());

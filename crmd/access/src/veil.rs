@@ -97,7 +97,7 @@ fn sets_of_devices(config: &Config) -> Vec<(&Primitive, Vec<&NvSet>)> {
     let held = config
         .resources
         .iter()
-        .flat_map(|top| top.primitives().into_iter().map(move |one| (one, Some(top))));
+        .flat_map(|top| top.primitives().iter().map(move |one| (one, Some(top))));
     let all = config.templates.iter().map(|template| (template, None)).chain(held);
     let devices = all.filter(|(one, _)| is_device(one) && !is_of_service(one));
     devices.map(|(device, top)| (device, sets_around(device, top))).collect()

@@ -9,7 +9,7 @@ use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
 
 fn primitive(n: usize) -> Resource {
-    Resource::Primitive(Primitive {
+    Resource::from(Primitive {
         id: format!("r{n}").into(),
         class: Some(AgentClass::Ocf),
         provider: Some("rota".into()),

@@ -3,7 +3,7 @@
 
 use crate::nvset::NvSet;
 use crate::resource::Resource;
-use crate::validate::ids::all_in_use;
+use crate::validate::ids::{all_in_use, each_read};
 use crate::{Config, Text};
 
 impl Config {
@@ -36,7 +36,9 @@ impl Config {
         let own = all_in_use(self);
         let is_made_of_own =
             |id: &str| id.match_indices('-').any(|(dash, _)| own.contains(&id[..dash]));
-        all_in_use(whole).into_iter().any(|id| is_made_of_own(id) && !own.contains(id))
+        let mut has = false;
+        each_read(whole, &mut |id| has |= is_made_of_own(id) && !own.contains(id));
+        has
     }
 }
 

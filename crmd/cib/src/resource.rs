@@ -8,14 +8,20 @@ use crate::nvset::NvSet;
 /// Anything that the cluster can be asked to run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Resource {
-    /// One service.
-    Primitive(Primitive),
+    /// One service. There may be thousands, and a change of one copies no other.
+    Primitive(crate::Shared<Primitive>),
     /// Services that run together, started in order.
     Group(Group),
     /// A service or group that runs several times; promotable or not.
     Clone(Clone_),
     /// A container image run as replicas, with a service inside perhaps.
     Bundle(Bundle),
+}
+
+impl From<Primitive> for Resource {
+    fn from(primitive: Primitive) -> Self {
+        Self::Primitive(primitive.into())
+    }
 }
 
 impl Resource {

@@ -7,15 +7,15 @@ use crate::resource::{CloneChild, Group, Primitive, Resource};
 
 impl Resource {
     /// The primitives inside, in order; a primitive is inside itself.
-    pub fn primitives(&self) -> Vec<&Primitive> {
+    pub fn primitives(&self) -> &[Primitive] {
         match self {
-            Self::Primitive(p) => vec![p],
-            Self::Group(g) => g.members.iter().collect(),
+            Self::Primitive(p) => std::slice::from_ref(p),
+            Self::Group(g) => &g.members,
             Self::Clone(c) => match &c.child {
-                CloneChild::Primitive(p) => vec![p],
-                CloneChild::Group(g) => g.members.iter().collect(),
+                CloneChild::Primitive(p) => std::slice::from_ref(p),
+                CloneChild::Group(g) => &g.members,
             },
-            Self::Bundle(b) => b.primitive.iter().collect(),
+            Self::Bundle(b) => b.primitive.as_slice(),
         }
     }
 
@@ -66,14 +66,15 @@ impl Resource {
 
     /// Its id and the ids of all resources inside.
     pub fn ids(&self) -> Vec<&str> {
-        let mut ids = vec![self.id().as_str()];
-        if let (Self::Clone(_), Some(group)) = (self, self.group()) {
-            ids.push(&group.id);
-        }
-        if !matches!(self, Self::Primitive(_)) {
-            ids.extend(self.primitives().iter().map(|p| p.id.as_str()));
-        }
-        ids
+        self.each_id().collect()
+    }
+
+    /// The same for a walk over all resources: nothing is allocated.
+    pub(crate) fn each_id(&self) -> impl Iterator<Item = &str> {
+        let cloned = self.group().filter(|_| matches!(self, Self::Clone(_))).map(|group| &group.id);
+        let inside = if matches!(self, Self::Primitive(_)) { &[] } else { self.primitives() };
+        let ids = [self.id()].into_iter().chain(cloned).chain(inside.iter().map(|p| &p.id));
+        ids.map(|id| id.as_str())
     }
 }
 
@@ -108,7 +109,7 @@ impl Config {
 
     /// The resource of this id that stands alone, or holds the one of this id.
     pub fn resource_holding(&self, id: &str) -> Option<&Resource> {
-        self.resources.iter().find(|resource| resource.ids().contains(&id))
+        self.resources.iter().find(|resource| resource.each_id().any(|own| own == id))
     }
 
     /// All sets, with what they are for and the id of their owner.

@@ -38,7 +38,7 @@ fn roles_and_requirements_are_understood() {
     let cib = old();
     let Resource::Clone(clone) = &cib.config.resources[0] else { panic!("no clone") };
     assert!(clone.written_as_master);
-    let db = cib.config.resources[0].primitives()[0];
+    let db = &cib.config.resources[0].primitives()[0];
     assert_eq!(
         db.meta[0].get("migration-threshold").map(ToString::to_string).as_deref(),
         Some("3")

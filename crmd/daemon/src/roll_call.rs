@@ -22,7 +22,7 @@ use crate::peers::Peers;
 /// How often it is rehearsed: addresses change without a word.
 const REHEARSED_EVERY: Duration = Duration::from_secs(5);
 
-/// How long a rehearsal counts. The last ones have failed when the other host was silent and not yet lost, which can
+/// How long a rehearsal counts. There is none while the other host is silent and not yet lost, which can
 /// take half a minute.
 const REHEARSAL_COUNTS: Duration = Duration::from_secs(45);
 

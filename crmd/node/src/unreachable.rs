@@ -26,7 +26,7 @@ pub fn leave_out(cib: &mut Cib) {
             || primitive.template.as_ref().is_some_and(|template| templates.contains(template))
     };
     config.resources.retain_mut(|resource| {
-        let connections = resource.primitives().into_iter().filter(|p| is_connection(p));
+        let connections = resource.primitives().iter().filter(|p| is_connection(p));
         let connections: Vec<Text> = connections.map(|primitive| primitive.id.clone()).collect();
         gone.extend(connections.iter().cloned());
         match resource {

@@ -28,7 +28,7 @@ pub(super) fn clone(
                 "every node can use it, wherever it is active: there is nothing to clone",
             ));
         }
-        Resource::Primitive(primitive) => CloneChild::Primitive(primitive.clone()),
+        Resource::Primitive(primitive) => CloneChild::Primitive((**primitive).clone()),
         Resource::Group(group) => CloneChild::Group(group.clone()),
         Resource::Clone(_) | Resource::Bundle(_) => {
             return Err(UserError::refused(
@@ -96,7 +96,7 @@ pub(super) fn unclone(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErr
         work.remark(remark);
     }
     let (child_id, resource) = match child {
-        CloneChild::Primitive(p) => (p.id.clone(), Resource::Primitive(p)),
+        CloneChild::Primitive(p) => (p.id.clone(), Resource::from(p)),
         CloneChild::Group(g) => (g.id.clone(), Resource::Group(g)),
     };
     work.config.resources[at] = resource;

@@ -122,7 +122,7 @@ pub(super) fn create(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserErro
     if let Some(bundle_words) = &sections.bundle {
         return into_bundle(work, primitive, bundle_words);
     }
-    work.config.resources.push(Resource::Primitive(primitive));
+    work.config.resources.push(primitive.into());
     Ok(())
 }
 

@@ -173,7 +173,7 @@ pub(super) fn remove(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErro
     let is_over = stay.is_empty();
     group.members = stay;
     if !is_over {
-        let out = out.into_iter().map(Resource::Primitive);
+        let out = out.into_iter().map(Resource::from);
         work.config.resources.splice(at + 1..at + 1, out);
         return Ok(());
     }
@@ -192,7 +192,7 @@ pub(super) fn remove(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErro
             }
         }
         Resource::Primitive(_) | Resource::Group(_) | Resource::Bundle(_) => {
-            let out = out.into_iter().map(Resource::Primitive);
+            let out = out.into_iter().map(Resource::from);
             work.config.resources.splice(at + 1..at + 1, out);
         }
     }

@@ -6,7 +6,7 @@ mod cover;
 mod level;
 mod own;
 
-use rota_cib::resource::{AgentClass, Resource};
+use rota_cib::resource::AgentClass;
 
 pub(super) use apart::check_apart;
 pub(super) use level::{lines as levels, show as show_levels, target_words};
@@ -219,7 +219,7 @@ fn create(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
         let base = format!("{id}-meta_attributes");
         set_values(&mut device.meta, &base, &[("target-role", "Stopped")], &mut ids);
     }
-    work.config.resources.push(Resource::Primitive(device));
+    work.config.resources.push(device.into());
     check_apart(work, id)?;
     cover::remark_cover(work, id);
     Ok(())

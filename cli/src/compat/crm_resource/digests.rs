@@ -17,7 +17,7 @@ pub fn run(cib: &Cib, id: &str, args: &Args, words: &[String]) -> Outcome {
     let node = args.value("node").ok_or_else(|| {
         Failure::new(USAGE, format!("{TOOL}: --digests wants a node: --node NAME"))
     })?;
-    let inner = find(cib, id)?.primitives().into_iter().find(|p| p.id == without_number(id));
+    let inner = find(cib, id)?.primitives().iter().find(|p| p.id == without_number(id));
     let primitive = inner.ok_or_else(|| {
         Failure::new(NO_SUCH, format!("{TOOL}: --digests wants a primitive resource"))
     })?;

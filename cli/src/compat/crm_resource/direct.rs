@@ -51,7 +51,7 @@ pub fn run(command: &str, args: &Args, words: &[String]) -> Outcome {
             let cib = source.cib()?;
             let primitives = find(&cib, id)?.primitives();
             let inner = primitives.iter().find(|primitive| primitive.id == id);
-            let [primitive] = inner.map_or(primitives.as_slice(), std::slice::from_ref) else {
+            let [primitive] = inner.map_or(primitives, std::slice::from_ref) else {
                 let words = format!("Sorry, the {command} option doesn't support group resources");
                 return Err(unimplemented(&words));
             };

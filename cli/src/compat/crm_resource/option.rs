@@ -116,7 +116,7 @@ fn layers(cib: &Cib, holding: &Resource, id: &str, kind: Kind) -> Vec<Vec<NvSet>
     let mut copy = holding.clone();
     let mut of = |id: &str| sets(&mut copy, id, kind).map(|all| all.clone()).unwrap_or_default();
     let mut layers = vec![of(id)];
-    let inner = holding.primitives().into_iter().find(|one| one.id == id);
+    let inner = holding.primitives().iter().find(|one| one.id == id);
     let template = inner.and_then(|one| one.template.as_ref());
     let template = template.and_then(|id| cib.config.templates.iter().find(|one| one.id == *id));
     layers.extend(template.map(|one| of_primitive(&mut one.clone(), kind).clone()));
@@ -135,7 +135,7 @@ fn value(cib: &Cib, holding: &Resource, id: &str, name: &str, args: &Args) -> Op
         let set = layers.iter().flatten().find(|set| holds(set, name, args));
         return set.and_then(|set| set.get(name)).cloned();
     }
-    let inner = holding.primitives().into_iter().find(|one| one.id == id);
+    let inner = holding.primitives().iter().find(|one| one.id == id);
     let agent = inner.and_then(|one| {
         let (class, provider) = (one.class.as_ref()?.as_str(), one.provider.as_deref());
         Some(AgentName { class, provider, agent: one.agent.as_deref()? })

@@ -60,7 +60,7 @@ impl<'a> Ids<'_, 'a> {
     }
 
     fn resource(&mut self, resource: &'a Resource) {
-        resource.ids().into_iter().for_each(|id| self.claim(id));
+        resource.each_id().for_each(|id| self.claim(id));
         if let Resource::Bundle(bundle) = resource {
             bundle.storage.iter().for_each(|mapping| self.attributes(mapping));
             let ports = bundle.network.iter().flat_map(|network| &network.ports);
@@ -76,10 +76,16 @@ pub fn is_legal(id: &str) -> bool {
         && chars.all(|c| c.is_alphanumeric() || matches!(c, '-' | '_' | '.'))
 }
 
+/// To let a set grow takes as long as to fill it.
+fn room_for_ids(config: &Config) -> FxHashSet<&str> {
+    let likely = 64 + 4 * config.resources.len() + config.constraints.len();
+    FxHashSet::with_capacity_and_hasher(likely, rustc_hash::FxBuildHasher)
+}
+
 /// Checks all ids of a configuration.
 pub(super) fn check(config: &Config, findings: &mut Findings) {
     check_nodes(config, findings);
-    let mut seen = FxHashSet::default();
+    let mut seen = room_for_ids(config);
     each(config, &mut |id| {
         if !seen.insert(id) {
             findings.error(id, Problem::DuplicateId);
@@ -93,7 +99,7 @@ pub(super) fn check(config: &Config, findings: &mut Findings) {
 /// rules, and is not taught them: it decides which changes are applied, and all members must decide alike,
 /// whatever their version.
 pub fn doubled(config: &Config) -> Vec<Finding> {
-    let (mut findings, mut seen) = (Findings::default(), FxHashSet::default());
+    let (mut findings, mut seen) = (Findings::default(), room_for_ids(config));
     each_read(config, &mut |id| {
         if !seen.insert(id) {
             findings.error(id, Problem::DuplicateId);
@@ -104,14 +110,15 @@ pub fn doubled(config: &Config) -> Vec<Finding> {
 
 /// All ids that a reader of the document wants to be unique.
 pub fn all_in_use(config: &Config) -> FxHashSet<&str> {
-    let mut seen = FxHashSet::default();
+    let mut seen = room_for_ids(config);
     each_read(config, &mut |id| {
         seen.insert(id);
     });
     seen
 }
 
-fn each_read<'a>(config: &'a Config, visit: &mut dyn FnMut(&'a str)) {
+/// Calls `visit` with each of [`all_in_use`].
+pub(crate) fn each_read<'a>(config: &'a Config, visit: &mut dyn FnMut(&'a str)) {
     each(config, visit);
     let groups = config.acls.subjects.iter().filter(|subject| subject.is_group);
     groups.for_each(|group| visit(&group.id));
@@ -119,7 +126,7 @@ fn each_read<'a>(config: &'a Config, visit: &mut dyn FnMut(&'a str)) {
 
 /// All ids that are in use, but for those of nodes, which are a world of their own.
 pub fn in_use(config: &Config) -> FxHashSet<&str> {
-    let mut seen = FxHashSet::default();
+    let mut seen = room_for_ids(config);
     each(config, &mut |id| {
         seen.insert(id);
     });

@@ -129,7 +129,9 @@ fn nearest_of<'a>(names: &FxHashSet<&'a str>, word: &str) -> Option<&'a str> {
 
 /// Checks all references of a configuration.
 pub(super) fn check(config: &Config, findings: &mut Findings) {
-    let mut names: FxHashSet<&str> = config.resources.iter().flat_map(Resource::ids).collect();
+    let mut names = FxHashSet::default();
+    names.reserve(config.resources.len());
+    names.extend(config.resources.iter().flat_map(Resource::each_id));
     names.extend(config.tags.iter().map(|tag| tag.id.as_str()));
     let templates = config.templates.iter().map(|template| template.id.as_str()).collect();
     let mut checker = Checker { names, templates, index: Index::new(config), findings };
@@ -170,6 +172,9 @@ fn check_tags(config: &Config, checker: &mut Checker<'_, '_>) {
 }
 
 fn check_levels(config: &Config, checker: &mut Checker<'_, '_>) {
+    if config.fencing_topology.is_empty() {
+        return;
+    }
     let classes: FxHashMap<&str, &Primitive> =
         config.all_primitives().map(|primitive| (primitive.id.as_str(), primitive)).collect();
     for level in &config.fencing_topology {

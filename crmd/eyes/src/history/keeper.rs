@@ -334,6 +334,9 @@ fn word_of(step: &Step, state: &ClusterState) -> Option<What> {
         Entry::Agreed(common) => What::Agreed { common: common.clone() },
         Entry::KeysMade(_) => What::Altered { words: "the cluster is given new keys".into() },
         Entry::LinksWanted(wish) => What::Altered { words: link_wish(wish).into() },
+        Entry::LinksTried { refused: Some(why), .. } => {
+            What::Altered { words: format!("the links stay as they are: {why}").into() }
+        }
         Entry::LostAfter(time) => {
             What::Timing { lost_after_ms: time.and_then(|time| time.as_millis().try_into().ok()) }
         }

@@ -64,7 +64,7 @@ fn passwords(edits: &[Edit]) -> BTreeMap<Spot, Text> {
 fn devices(edit: &Edit) -> Vec<&Primitive> {
     let mut all: Vec<&Primitive> = match edit {
         Edit::Put { item, .. } => match &**item {
-            Item::Resource(resource) => resource.primitives(),
+            Item::Resource(resource) => resource.primitives().iter().collect(),
             Item::Template(template) => vec![template],
             _ => Vec::new(),
         },

@@ -6,7 +6,7 @@ use rota_cib::constraint::Constraint;
 use rota_cib::evaluate::{RuleContext, resolve};
 use rota_cib::fencing::LevelTarget;
 use rota_cib::index::Index;
-use rota_cib::resource::{AgentClass, CloneChild, Primitive, Resource};
+use rota_cib::resource::{AgentClass, Primitive, Resource};
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config, Score};
 use rota_fencing::{Device, DeviceId, Executor, Pause, Topology, Wish};
@@ -80,15 +80,8 @@ fn device<'a>(
 }
 
 fn primitives(config: &Config) -> impl Iterator<Item = &Primitive> {
-    config.resources.iter().flat_map(|resource| match resource {
-        Resource::Primitive(p) => std::slice::from_ref(p).iter(),
-        Resource::Group(g) => g.members.iter(),
-        Resource::Clone(c) => match &c.child {
-            CloneChild::Primitive(p) => std::slice::from_ref(p).iter(),
-            CloneChild::Group(g) => g.members.iter(),
-        },
-        Resource::Bundle(_) => [].iter(),
-    })
+    let outside = config.resources.iter().filter(|one| !matches!(one, Resource::Bundle(_)));
+    outside.flat_map(Resource::primitives)
 }
 
 /// The fencing topology, resolved for the nodes that there are.

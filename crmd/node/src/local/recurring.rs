@@ -69,7 +69,10 @@ impl Local {
     /// The quorum is back: what a DC orders from now on is newer than what was done without one. In the same
     /// term their numbers say the opposite. (Each new monitor was ended at once, and ordered again.)
     pub fn forget_own_steps(&mut self) {
-        self.steps.retain(|_, step| !step.is_own());
+        // This is asked at each turn of the loop, and to look costs far less.
+        if self.steps.values().any(|step| step.is_own()) {
+            self.steps.retain(|_, step| !step.is_own());
+        }
     }
 
     /// Whether a later order has changed what this one was to watch over: letters get lost, are written
@@ -171,8 +174,10 @@ impl Local {
 
     /// When [`Self::wake`] is wanted next.
     pub fn next_wake(&self) -> Option<Moment> {
-        let waits = |r: &&Recurring| r.running.is_none() && !self.is_held(r);
-        self.recurring.values().filter(waits).map(|r| r.next).min()
+        self.recurring.values().fold(None, |first, r| {
+            let is_sooner = first.is_none_or(|first| r.next < first);
+            if is_sooner && r.running.is_none() && !self.is_held(r) { Some(r.next) } else { first }
+        })
     }
 
     /// The log knows nothing any more of some resource here: whoever looks at it again and again would tell

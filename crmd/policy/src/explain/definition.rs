@@ -127,7 +127,7 @@ fn pairs_of(primitive: &Primitive) -> impl Iterator<Item = (&Text, &Text)> {
 
 fn primitive<'c>(config: &'c Config, id: &str) -> Option<&'c Primitive> {
     config.resources.iter().find_map(|resource| match resource {
-        Resource::Primitive(p) => (p.id == id).then_some(p),
+        Resource::Primitive(p) => (p.id == id).then_some(&**p),
         Resource::Group(g) => g.members.iter().find(|m| m.id == id),
         Resource::Clone(c) => match &c.child {
             CloneChild::Primitive(p) => (p.id == id).then_some(p),

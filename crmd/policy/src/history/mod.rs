@@ -242,7 +242,7 @@ pub(crate) fn find_primitive<'c>(
 ) -> Option<&'c rota_cib::resource::Primitive> {
     use rota_cib::resource::{CloneChild, Resource};
     cib.config.resources.iter().find_map(|resource| match resource {
-        Resource::Primitive(p) => (p.id == id).then_some(p),
+        Resource::Primitive(p) => (p.id == id).then_some(&**p),
         Resource::Group(g) => g.members.iter().find(|m| m.id == id),
         Resource::Clone(c) => match &c.child {
             CloneChild::Primitive(p) => (p.id == id).then_some(p),

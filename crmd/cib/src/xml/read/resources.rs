@@ -19,7 +19,7 @@ pub(super) fn resources<'a>(
     doc.attributes(section)?.finish()?;
     doc.children(section, |doc, element| {
         let resource = match element.name() {
-            "primitive" => Resource::Primitive(primitive(doc, &element)?),
+            "primitive" => primitive(doc, &element)?.into(),
             "group" => Resource::Group(group(doc, &element)?),
             "clone" | "master" => Resource::Clone(clone(doc, &element)?),
             "bundle" => Resource::Bundle(bundle(doc, &element)?),
