@@ -33,6 +33,13 @@ pub(super) fn resource(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserEr
     if *question != "exists" {
         find::check(&work.config, id)?;
     }
+    let is_stale =
+        work.context.local_node.is_some() && work.context.cib.header.have_quorum == Some(false);
+    if is_stale && matches!(*question, "is-state" | "get-nodes") {
+        work.remark(
+            "warning: there is no quorum here: this is what was known last, and may be over",
+        );
+    }
     let parents = find::parents(&work.config, id);
     let is_in = |kind: &str| {
         let around = parents.iter().find(|parent| type_of(&work.config, parent) == kind);

@@ -22,7 +22,9 @@ pub fn headline(report: &StatusReport) -> String {
 pub fn counts(report: &StatusReport) -> String {
     let online = report.nodes.iter().filter(|node| node.is_well()).count();
     let all = report.resources.len();
-    let lost = report.nodes.iter().filter(|node| node.state == NodeCondition::Unclean);
+    // What the log says of these may be long over.
+    let away = [NodeCondition::Unclean, NodeCondition::Pending];
+    let lost = report.nodes.iter().filter(|node| away.contains(&node.state));
     let lost: Vec<&NodeName> = lost.map(|node| &node.name).collect();
     let is_up = |one: &&ResourceReport| one.nodes.iter().any(|node| !lost.contains(&node));
     let run = report.resources.iter().filter(is_up).count();

@@ -272,13 +272,18 @@ impl Told {
             );
         }
         report.warnings.extend(self.too_few_logs(report));
+        // People were told to destroy a host that had just joined anew.
+        let told_apart = |name: &String| match state.node_named(&name.as_str().into()) {
+            Some(_) => format!("an earlier {name} (not the present node of that name)"),
+            None => name.clone(),
+        };
         if !self.outside.is_empty() {
             report.warnings.push(
                 format!(
                     "running, and no nodes of this cluster any more: {}. They hold an old state of it, \
                      from which they might start its services: 'rota cluster destroy' there, then join \
                      anew, or switch them off",
-                    self.outside.join(", ")
+                    self.outside.iter().map(told_apart).collect::<Vec<_>>().join(", ")
                 )
                 .into(),
             );

@@ -317,6 +317,14 @@ fn who_was_only_cut_off_is_missed_from_then_on() {
 }
 
 #[test]
+fn a_host_that_was_away_alone_reads_in_the_log_when_it_was_lost() {
+    let mut past = Past::kept_in(Incarnation { boot: BootId(101), start: StartId(1) });
+    let step = past.small.members(&[2, 3]);
+    let then = step.proposal.at.0 * 1_000;
+    assert_eq!(past.keep(step)[0].at_ms, then);
+}
+
+#[test]
 fn when_all_were_away_services_ended_when_this_host_was_last_awake() {
     let again = |node: u32| Incarnation { boot: BootId(100 + u64::from(node)), start: StartId(1) };
     let mut past = Past::kept_in(again(1));

@@ -103,6 +103,21 @@ fn a_switch_for_everything_that_is_out_for_seconds_costs_none_of_two() {
     assert_eq!(power_losses(&world, since), 0, "{}", tail(&world));
 }
 
+/// Its proof could not come into the log without it, and it was switched off once more in the middle of its boot.
+#[test]
+fn who_is_shot_for_a_failed_stop_is_not_shot_again_for_being_lost() {
+    let mut world = pair();
+    let sick = 1 - world.leaders()[0].0;
+    let (piece, id) = if place(&world, "vip") == sick { (0, "vip") } else { (1, "db") };
+    world.trick(sick, id, "stop", rota_sim::agents::Trick::Fail);
+    world.administer(rota_sim::admin::Deed::Disable(piece, true));
+    world.run_for(60 * SECOND);
+    fine(&world);
+    let shots = world.story.iter().filter(|(_, line)| line.contains("is told 'off'"));
+    assert_eq!(shots.count(), 1, "{}", tail(&world));
+    assert!(world.hosts[sick].boot.is_some());
+}
+
 /// No device works: each keeps what it has, and takes nothing from the other one.
 #[test]
 fn two_that_cannot_prove_each_other_off_keep_what_they_have() {

@@ -92,6 +92,9 @@ pub(super) fn unclone(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErr
         Resource::Clone(clone) => clone.child.clone(),
         Resource::Primitive(_) | Resource::Group(_) | Resource::Bundle(_) => child,
     };
+    if work.context.local_node.is_some() {
+        work.remark("where several instances run all stop, and one starts anew: not always where one was promoted");
+    }
     for remark in refs::demote(&mut work.config, &clone_id) {
         work.remark(remark);
     }

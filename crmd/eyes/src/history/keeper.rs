@@ -132,7 +132,8 @@ impl Keeper {
                 let is_before = |(node, life): &(NodeId, Incarnation)| {
                     *node == self.me.node && *life != self.me.life
                 };
-                let were_all_away = change.lost.iter().any(is_before);
+                let has_anybody_stayed = change.joined.len() < state.view.members.len();
+                let were_all_away = change.lost.iter().any(is_before) && !has_anybody_stayed;
                 if let Some(awake) = clock.awake_ms.filter(|_| were_all_away) {
                     lost_ms = awake;
                 }

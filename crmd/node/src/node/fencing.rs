@@ -281,6 +281,7 @@ impl<S: LogStore> Node<S> {
                 }
             }
             E::Proven(verdict) => {
+                self.spare_a_race(now, &verdict);
                 self.proposals.submit(now, Entry::Verdict(verdict), Purpose::Plain);
             }
             // Without any device that is the usual way to the watchdog, and no failure.

@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rota_fencing::roll_call::CutOff;
 use rota_fencing::{
-    Action, AttemptId, Device, Effect as Step, Event, Mistaken, Outcome, Reply, Verdict, Wish,
+    Action, AttemptId, Device, Effect as Step, Event, Mistaken, Outcome, Proof, Reply, Verdict,
+    Wish,
 };
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
 use rota_replica::LogStore;
@@ -301,6 +302,18 @@ impl<S: LogStore> Node<S> {
                 lost.failures += 1;
             }
             self.call_off_race(now);
+        }
+    }
+
+    /// The DC of two has had the other one switched off. The log cannot take that proof without its vote, and it was
+    /// switched off once more for being lost, in the middle of its boot.
+    pub(super) fn spare_a_race(&mut self, now: Now, verdict: &Verdict) {
+        let Proof::PoweredOff { devices } = &verdict.proof else { return };
+        let other = self.state.node_named(&verdict.target).map(|member| member.id);
+        let Some(other) = other.filter(|other| self.replica.may_vote_alone(*other)) else { return };
+        let trusted = self.race_devices(now, &verdict.target);
+        if devices.iter().all(|proof| trusted.iter().any(|device| device.id == proof.device)) {
+            self.races.over = verdict.incarnation.map(|life| (other, life));
         }
     }
 
