@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use rota_fencing::AttemptId;
-use rota_fencing::roll_call::{ROUNDS, addresses, cut_off};
+use rota_fencing::roll_call::{CutOff, ROUNDS, addresses, cut_off};
 use rota_ids::{NodeId, Text};
 use rota_node::sight::Sight;
 use rota_node::{Event, fences};
@@ -26,7 +26,9 @@ const REHEARSED_EVERY: Duration = Duration::from_secs(5);
 /// take half a minute.
 const REHEARSAL_COUNTS: Duration = Duration::from_secs(45);
 
-/// Those who have all answered.
+const SILENT: &str = "one of them, or the other host, does not answer ARP";
+
+/// Those who are called.
 #[derive(Clone)]
 struct Roll {
     rival: NodeId,
@@ -35,7 +37,8 @@ struct Roll {
     devices: BTreeSet<Ipv4Addr>,
     /// The devices and the rival.
     all: Vec<Ipv4Addr>,
-    at: Instant,
+    /// When all of them answered, unless a rehearsal has failed since.
+    whole_at: Option<Instant>,
 }
 
 /// What this host knows of it. Clones are the same.
@@ -61,9 +64,7 @@ impl RollCall {
 
     /// Calls the roll, if that was rehearsed with these very devices. Who is cut off comes in as an event.
     pub fn call(&self, race: AttemptId, rival: NodeId, devices: &BTreeSet<Text>) {
-        let fits = |roll: &Roll| {
-            roll.rival == rival && roll.named == *devices && roll.at.elapsed() < REHEARSAL_COUNTS
-        };
+        let fits = |roll: &Roll| roll.rival == rival && roll.named == *devices;
         let Some(roll) = self.roll().clone().filter(fits) else { return };
         let inputs = self.inputs.clone();
         spawn_blocking(move || {
@@ -71,7 +72,10 @@ impl RollCall {
             let mut segment = Segment::of(&roll.all);
             let mut round = || segment.as_mut()?.call(&roll.all).ok();
             let rounds = std::array::from_fn(|_| round().unwrap_or_default());
-            let who = cut_off(&rounds, &roll.devices);
+            // That this host is cut off counts in any case: the other one's rehearsal may have gone well.
+            let is_rehearsed = roll.whole_at.is_some_and(|at| at.elapsed() < REHEARSAL_COUNTS);
+            let who = cut_off(&rounds, &roll.devices)
+                .filter(|who| is_rehearsed || *who == CutOff::Caller);
             tracing::info!(answered = ?rounds, cut_off = ?who, "roll call among the fence devices");
             if let Some(who) = who {
                 inputs.send(Input::Event(Event::CutOff { race, who }));
@@ -96,13 +100,17 @@ impl RollCall {
             let Ok(found) = timeout(REHEARSED_EVERY, rehearse(&peers, rival, sight)).await else {
                 continue;
             };
-            let news = found.as_ref().map(drop).map_err(|why| *why);
+            let news = found
+                .as_ref()
+                .map_err(|why| *why)
+                .and_then(|roll| roll.whole_at.map(drop).ok_or(SILENT));
             match news {
                 _ if told.replace(news) == Some(news) => {}
                 Ok(()) => tracing::info!("the roll call among the fence devices works"),
                 Err(why) => tracing::info!("there is no roll call among the fence devices: {why}"),
             }
-            *self.roll() = found.ok();
+            let mut roll = self.roll();
+            *roll = found.ok().or_else(|| roll.take().map(|old| Roll { whole_at: None, ..old }));
         }
     }
 }
@@ -123,12 +131,12 @@ async fn rehearse(peers: &Peers, rival: NodeId, sight: Sight) -> Result<Roll, &'
     let all: Vec<Ipv4Addr> = devices.iter().copied().chain([other.ok_or(apart)?]).collect();
     let called = spawn_blocking(move || {
         let mut segment = Segment::of(&all).ok_or(apart)?;
-        let is_whole = |_| segment.call(&all).is_ok_and(|there| there.len() == all.len());
-        let is_whole = (0..ROUNDS).any(is_whole);
-        is_whole.then_some(all).ok_or("one of them, or the other host, does not answer ARP")
+        let counts = (0..ROUNDS).filter_map(|_| Some(segment.call(&all).ok()?.len()));
+        let most = counts.max().filter(|most| *most > 0).ok_or(SILENT)?;
+        let whole_at = (most == all.len()).then(Instant::now);
+        Ok(Roll { rival, named, devices, all, whole_at })
     });
-    let all = called.await.map_err(|_| "the daemon is about to end")??;
-    Ok(Roll { rival, named, devices, all, at: Instant::now() })
+    called.await.map_err(|_| "the daemon is about to end")?
 }
 
 /// To a device with several addresses there may be a way that nobody calls.

@@ -83,7 +83,11 @@ pub const RACE_HANDICAP_OF_CLOUDS: Duration = Duration::from_secs(45);
 /// that is tried ever again locks its users out.
 pub const RACE_AGAIN: Duration = Duration::from_secs(2);
 
-/// The longest such pause.
+/// How soon devices that were not reached at all are looked at again. They lock nobody out for that, and both of two
+/// have to notice at about the same time that they are back.
+pub const RACE_LOOKS_AGAIN: Duration = Duration::from_secs(1);
+
+/// The longest [`RACE_AGAIN`].
 pub const RACE_AGAIN_MAX: Duration = Duration::from_secs(60);
 
 /// Clients of a node that cannot prove the other one of two off wait for so long.

@@ -234,7 +234,7 @@ impl<S: LogStore> Node<S> {
             Event::MayHaveEnded(resource) => self.local.look_now(now, &resource, &mut self.todo),
             Event::DeviceEnded { attempt, reply } => self.device_ended(now, attempt, reply),
             Event::DevicesLooked(shown) => self.devices_looked(now, shown),
-            Event::CutOff { race, who } => self.races.roll_called(race, who),
+            Event::CutOff { race, who } => self.races.roll_called(now.moment, race, who),
             Event::Asked { request, ask } => self.asked(now, request, ask),
             Event::Followed(followed) => self.followed(now, followed),
             Event::Planned(made) => {

@@ -199,6 +199,12 @@ impl Device {
         if is_word_to_all { 1 } else { nodes.clamp(ATTEMPTS_MIN, EXECUTORS_PER_ROUND) }
     }
 
+    /// Whether "unreachable" from it means just that. Others' agents end alike for a wrong password, and for an
+    /// action that they do not have.
+    pub fn knows_silence(&self) -> bool {
+        self.agent.starts_with("fence_rota_")
+    }
+
     /// Whether what it was told may happen long after it has answered.
     pub fn acts_later(&self) -> bool {
         agents::acts_later(&self.agent)

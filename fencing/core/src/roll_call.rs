@@ -39,7 +39,7 @@ pub fn cut_off(
     rounds: &[BTreeSet<Ipv4Addr>; ROUNDS],
     devices: &BTreeSet<Ipv4Addr>,
 ) -> Option<CutOff> {
-    if rounds.iter().all(BTreeSet::is_empty) {
+    if rounds.iter().any(BTreeSet::is_empty) {
         return Some(CutOff::Caller);
     }
     rounds.iter().all(|there| there == devices).then_some(CutOff::Rival)
@@ -60,7 +60,7 @@ mod tests {
             (["a"; 4], None, "two switches have lost each other"),
             (["ab", "a", "ab", "ab"], None, "frames are lost"),
             (["ab", "ab", "ab", "abr"], None, "it answers late"),
-            (["", "", "ab", "ab"], None, "a switch is coming back"),
+            (["", "", "ab", "ab"], Some(CutOff::Caller), "ours are just coming back"),
         ] {
             assert_eq!(cut_off(&rounds.map(set), &set("ab")), expected, "{what}");
         }

@@ -354,7 +354,7 @@ fn fence_device(number: usize) -> String {
         format!("<nvpair id='{id}-{name}' name='{name}' value='{value}'/>")
     };
     format!(
-        "<primitive id='{id}' class='stonith' type='fence_sim'>\
+        "<primitive id='{id}' class='stonith' type='fence_rota_sim'>\
          <instance_attributes id='{id}-i'>{}{}{}{}</instance_attributes>\
          <operations><op id='{id}-m' name='monitor' interval='60s' timeout='10s'/></operations>\
          </primitive>",

@@ -90,6 +90,42 @@ fn who_finds_the_cards_again_a_moment_later_does_not_shoot_back() {
     assert_eq!(world.hosts[1 - leader].boot, boot, "{}", tail(&world));
 }
 
+/// A card that is not reached is told again and again, and both were told in the moment in which they were back.
+#[test]
+fn nobody_tries_to_shoot_before_a_card_has_answered() {
+    let mut world = pair();
+    cut(&mut world, true);
+    world.net.no_bmc.fill(true);
+    world.run_for(100 * SECOND);
+    assert!(
+        !world.story.iter().any(|(_, line)| line.contains("is told 'off'")),
+        "{}",
+        tail(&world)
+    );
+    let since = world.now;
+    world.net.no_bmc.fill(false);
+    world.run_for(100 * SECOND);
+    fine(&world);
+    assert_eq!(power_losses(&world, since), 1, "{}", tail(&world));
+}
+
+#[test]
+fn who_may_have_been_shot_a_moment_ago_does_not_shoot_at_once() {
+    let mut world = pair();
+    let leader = world.leaders()[0].0;
+    world.hosts[leader].card = Mood::Slow;
+    let boot = world.hosts[1 - leader].boot;
+    for (host, span) in [(leader, 700 * MS), (1 - leader, 3 * SECOND)] {
+        cut(&mut world, true);
+        world.net.no_bmc[host] = true;
+        world.run_for(span);
+        world.net.heal();
+        world.run_for(600 * MS);
+    }
+    fine(&world);
+    assert_eq!(world.hosts[1 - leader].boot, boot, "{}", tail(&world));
+}
+
 #[test]
 fn a_switch_for_everything_that_is_out_for_seconds_costs_none_of_two() {
     let mut world = pair();

@@ -13,13 +13,17 @@ use rota_fencing::{
 };
 use rota_ids::{Incarnation, Moment, NodeId, NodeName};
 
-use crate::limits::{RACE_HANDICAP, ROLL_CALL_HOLDS};
+use crate::limits::{RACE_HANDICAP, RACE_PATIENCE, ROLL_CALL_HOLDS};
 
 /// One such race, as one of the two runs it.
 pub struct Race {
     name: NodeName,
     life: Incarnation,
     since: Moment,
+    /// When a device answered first: its turn counts from then, where devices can tell.
+    /// (Two had both been trying to shoot when the network
+    /// of the devices came back, and both were off.)
+    reached: Option<Moment>,
     /// How long it waits before it shoots whom it cannot see to have no power.
     waits: Duration,
     /// Somebody wants the other one off, and not on again.
@@ -29,8 +33,8 @@ pub struct Race {
     first: AttemptId,
     /// What that has shown.
     cut_off: Option<CutOff>,
-    /// What each device says of the other one's power: whether it is off.
-    looks: BTreeMap<AttemptId, Option<bool>>,
+    /// What each device says of the other one's power.
+    looks: BTreeMap<AttemptId, Option<Reply>>,
     fencer: Fencer,
 }
 
@@ -46,19 +50,34 @@ impl Race {
     ) -> Self {
         let fencer = Fencer::new(me, AttemptId(first.0 + LOOKS_MAX));
         let looks = BTreeMap::new();
-        let (has_begun, cut_off) = (false, None);
-        Self { name, life, since: now, waits, stays_off, has_begun, first, cut_off, looks, fencer }
+        let (has_begun, cut_off, reached) = (false, None, None);
+        Self {
+            name,
+            life,
+            since: now,
+            reached,
+            waits,
+            stays_off,
+            has_begun,
+            first,
+            cut_off,
+            looks,
+            fencer,
+        }
     }
 
     /// It waits for this answer of a device about the other one's power.
-    pub fn looks(&mut self, attempt: AttemptId) {
+    pub fn looks(&mut self, attempt: AttemptId, device: &rota_fencing::Device) {
+        if !device.knows_silence() {
+            self.reached = Some(self.since);
+        }
         self.looks.insert(attempt, None);
     }
 
     /// The roll call of some race has shown this.
     pub fn roll_called(&mut self, race: AttemptId, who: CutOff) {
         if race == self.first {
-            self.cut_off = Some(who);
+            self.cut_off.get_or_insert(who);
         }
     }
 
@@ -76,9 +95,21 @@ impl Race {
         todo: &mut Vec<rota_fencing::Effect>,
     ) {
         match self.looks.get_mut(&attempt) {
-            Some(look) => *look = Some(reply == Reply::Off),
+            Some(look) => {
+                if !matches!(reply, Reply::Unreachable { .. } | Reply::TimedOut { .. }) {
+                    self.reached.get_or_insert(now);
+                }
+                *look = Some(reply);
+            }
             None => self.fencer.step(now, Event::Replied { attempt, reply }, todo),
         }
+    }
+
+    /// What became of a look, when all have ended and none has reached its device.
+    pub fn reaches_nobody(&self) -> Option<&Reply> {
+        let is_so =
+            !self.has_begun && self.reached.is_none() && self.looks.values().all(Option::is_some);
+        self.looks.values().flatten().next().filter(|_| is_so)
     }
 
     /// Time has passed, or the world has changed: `world` is what the fencer has to know of it. `is_audible` says that
@@ -95,15 +126,16 @@ impl Race {
         }
         let has_no_power = !is_audible
             && !self.looks.is_empty()
-            && self.looks.values().all(|look| *look == Some(true));
-        let waited = now.since(self.since);
-        let waits = match self.cut_off {
-            Some(CutOff::Rival) if !is_audible && waited < ROLL_CALL_HOLDS => Duration::ZERO,
-            // The other one may have shot at once. Who was first comes as far behind as it was ahead.
-            Some(CutOff::Caller) => self.waits + 2 * RACE_HANDICAP,
-            Some(CutOff::Rival) | None => self.waits,
-        };
-        let is_due = has_no_power || waited >= waits;
+            && self.looks.values().all(|look| *look == Some(Reply::Off));
+        let cannot_shoot = !is_audible
+            && self.cut_off == Some(CutOff::Rival)
+            && now.since(self.since) < ROLL_CALL_HOLDS;
+        // The other one may have shot at once: who was first lets it go ahead.
+        let gives_way = self.cut_off == Some(CutOff::Caller) && self.waits <= RACE_PATIENCE;
+        let waits = if gives_way { self.waits + 2 * RACE_HANDICAP } else { self.waits };
+        let from = if self.looks.is_empty() { Some(self.since) } else { self.reached };
+        let is_due =
+            has_no_power || cannot_shoot || from.is_some_and(|from| now.since(from) >= waits);
         if self.has_begun || !is_due || !may_shoot {
             return self.fencer.step(now, Event::Woken, todo);
         }

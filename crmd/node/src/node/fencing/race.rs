@@ -18,7 +18,7 @@ use crate::book;
 use crate::entry::Entry;
 use crate::event::{Effect, Now};
 use crate::fencing::{Race, configured, strangers};
-use crate::limits::{RACE_AGAIN, RACE_AGAIN_MAX, RACE_IS_LONG};
+use crate::limits::{RACE_AGAIN, RACE_AGAIN_MAX, RACE_HANDICAP, RACE_IS_LONG, RACE_LOOKS_AGAIN};
 use crate::order::Token;
 use crate::proposals::Purpose;
 use crate::report::FencingNow;
@@ -33,6 +33,8 @@ pub(in crate::node) struct Races {
     lost: Option<Lost>,
     now: Option<Race>,
     count: u64,
+    /// When a roll call showed last that this node was cut off: a device may have been told to switch it off then.
+    was_cut_off: Option<Moment>,
     /// Whose end was proven last: nobody is shot twice for the same life.
     over: Option<(NodeId, Incarnation)>,
     /// Devices that have switched another host in a race, or show a node off that is heard: the log may not know it.
@@ -43,7 +45,10 @@ pub(in crate::node) struct Races {
 
 impl Races {
     /// A roll call has shown who is cut off.
-    pub fn roll_called(&mut self, race: AttemptId, who: CutOff) {
+    pub fn roll_called(&mut self, at: Moment, race: AttemptId, who: CutOff) {
+        if who == CutOff::Caller {
+            self.was_cut_off = Some(at);
+        }
         if let Some(now) = &mut self.now {
             now.roll_called(race, who);
         }
@@ -209,8 +214,9 @@ impl<S: LogStore> Node<S> {
     fn begin_race(&mut self, now: Now, other: NodeId, life: Incarnation, means: Means) {
         let Some(name) = self.state.name_of(other).cloned() else { return };
         self.races.count += 1;
-        let first =
-            (1 << 61) | (u64::from(self.config.life.start.0) << 32) | (self.races.count << 16);
+        let first = (1 << 61)
+            | (u64::from(self.config.life.start.0) << 32)
+            | ((self.races.count % (1 << 16)) << 16);
         let is_off = |asked: &FenceAsked| asked.wish == Wish::Off;
         let action = book::property(&self.state.cib, "stonith-action", now.wall, &self.zone);
         let stays_off = self.state.left_off.contains(&name)
@@ -219,13 +225,16 @@ impl<S: LogStore> Node<S> {
         let whom = (self.waits_for(now, &name), stays_off);
         let rival = (name.clone(), life);
         let mut race = Race::new(rival, self.config.me, whom, AttemptId(first), now.moment);
+        if self.races.was_cut_off.is_some_and(|at| now.moment.since(at) < RACE_HANDICAP) {
+            race.roll_called(AttemptId(first), CutOff::Caller);
+        }
         let looking = self.race_devices(now, &name).into_iter().enumerate();
         for (number, device) in looking.filter(|_| means == Means::Device) {
             let Some(plug) = device.targets.plug(&name).filter(|_| device.fences(&name)) else {
                 continue;
             };
             let attempt = AttemptId(first + number as u64);
-            race.looks(attempt);
+            race.looks(attempt, &device);
             let look = Step::Run {
                 attempt,
                 executor: self.config.me,
@@ -239,6 +248,9 @@ impl<S: LogStore> Node<S> {
         }
         if means == Means::Device {
             self.call_the_roll(now, AttemptId(first), other);
+        }
+        if means == Means::Device && self.races.lost.as_ref().is_none_or(|lost| lost.why.is_empty())
+        {
             let why = "it is lost, and one of two goes on alone when the other one is off";
             self.todo.push(Effect::Tale(Story::Fencing { target: name, why: why.into() }));
         }
@@ -258,6 +270,13 @@ impl<S: LogStore> Node<S> {
         let Some(race) = &mut self.races.now else { return };
         let mut steps = Vec::new();
         race.answered(attempt, reply.clone(), now.moment, &mut steps);
+        if let (Some(reply), Some(lost)) = (race.reaches_nobody(), &mut self.races.lost) {
+            let why = Text::from(format!("no fence device answers: {reply}"));
+            let target = self.state.name_of(lost.node).filter(|_| lost.why.is_empty()).cloned();
+            (lost.why, lost.again) = (why.clone(), now.moment + RACE_LOOKS_AGAIN);
+            self.todo.extend(target.map(|target| Effect::Tale(Story::Stuck { target, why })));
+            return self.call_off_race(now);
+        }
         self.take_race_steps(now, steps);
     }
 
