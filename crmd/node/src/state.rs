@@ -93,6 +93,9 @@ pub struct ClusterState {
     /// What nodes that said goodbye left running, for it was not managed.
     #[serde(default)]
     pub left_behind: BTreeMap<NodeName, Vec<ResourceHistory>>,
+    /// What ran on nodes that are about to leave when its history was to be forgotten, and has not been looked at since.
+    #[serde(default)]
+    pub unseen: BTreeMap<NodeName, Vec<ResourceHistory>>,
     /// Migrations of which only the source's history tells.
     #[serde(default)]
     pub migrations: BTreeSet<Migration>,

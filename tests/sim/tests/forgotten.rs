@@ -136,3 +136,33 @@ fn who_has_lost_its_memory_and_is_alone_stops_what_no_log_knows_of() {
     world.hosts[host].run.memory = None;
     until(&mut world, 20 * SECOND, "it goes on", |w| !w.active("vip").contains(&host));
 }
+
+/// Seed 120005691 of five hosts. By the log the host had left with nothing, and its service was started elsewhere.
+#[test]
+fn what_is_forgotten_between_a_goodbye_and_its_view_is_left_behind_all_the_same() {
+    for is_all_cleared in [false, true] {
+        let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
+        let dc = world.leaders()[0].0;
+        world.administer(Deed::Ban(0, dc, 3_600));
+        world.run_for(5 * SECOND);
+        let host = common::place(&world, "vip");
+        let third = 3 - dc - host;
+        world.administer(Deed::Maintenance(true));
+        for leaves in [third, host] {
+            world.later(SECOND, What::Client(Step::Leave(leaves)));
+            until(&mut world, 10 * SECOND, "it stays", |w| w.hosts[leaves].daemon.is_none());
+        }
+        // There is no majority for the view.
+        let node = world.hosts[host].id.to_string().into();
+        match is_all_cleared {
+            true => world.change(Change::ClearTransient { node, attributes: false, history: true }),
+            false => world.administer(Deed::Refresh(0)),
+        }
+        world.run_for(200 * MS);
+        world.hosts[third].departed = false;
+        world.start_daemon(third);
+        world.run_for(10 * SECOND);
+        world.administer(Deed::Maintenance(false));
+        until(&mut world, 30 * SECOND, "it is not taken over", |w| w.active("vip") == [third]);
+    }
+}

@@ -18,6 +18,7 @@ impl ClusterState {
         news: &mut Vec<News>,
     ) -> Result<Option<Member>, Text> {
         self.forgive(change);
+        self.note_what_is_forgotten(change);
         let before = self.may_wake_a_witness(change).then(|| Arc::clone(&self.cib));
         let changed = self.change_by_people(change, at, news)?;
         before.map_or(Ok(()), |before| self.keep_witnesses_idle(change, before))?;

@@ -7,7 +7,8 @@ use rota_cib::status::ResourceHistory;
 use rota_ids::{NodeId, NodeName, Text, WallTime, leaf};
 
 use crate::book;
-use crate::level::{IGNORED, RELOADS, SIGHTINGS};
+use crate::entry::OperationResult;
+use crate::level::{IGNORED, PARTING, RELOADS, SIGHTINGS};
 
 use super::ClusterState;
 
@@ -15,13 +16,43 @@ impl ClusterState {
     /// A node says goodbye. Call it before its history is forgotten.
     pub(super) fn note_what_is_left(&mut self, node: &NodeName) {
         let mut left: Vec<ResourceHistory> = self.may_run_on(node).cloned().collect();
-        for one in self.may_have_migrated(node) {
+        let unseen = self.unseen.remove(node).unwrap_or_default();
+        for one in unseen.into_iter().chain(self.may_have_migrated(node)) {
             if left.iter().all(|known| known.id != one.id) {
                 left.push(one);
             }
         }
         if !left.is_empty() {
             self.left_behind.insert(node.clone(), left);
+        }
+    }
+
+    /// Call it before somebody's change is made. A node that is asked to leave may be gone already, and never look
+    /// again. (A history was refreshed between a goodbye in maintenance and its view: two were promoted.)
+    pub(super) fn note_what_is_forgotten(&mut self, change: &Change) {
+        let only = match change {
+            _ if self.level() < PARTING => return,
+            Change::ForgetOperations { resource, .. } => Some(leaf(resource)),
+            Change::ClearTransient { .. } | Change::NodeGone { .. } => None,
+            _ => return,
+        };
+        for member in self.roster.values().filter(|one| book::is_asked_to_leave(&self.cib, one.id))
+        {
+            let known = self.unseen.get(&member.name).map_or(&[][..], Vec::as_slice);
+            let is_new = |one: &&ResourceHistory| {
+                only.is_none_or(|only| only == leaf(&one.id))
+                    && known.iter().all(|old| old.id != one.id)
+            };
+            let new: Vec<_> = self.may_run_on(&member.name).filter(is_new).cloned().collect();
+            self.unseen.entry(member.name.clone()).or_default().extend(new);
+        }
+    }
+
+    /// A result says anew what a resource is on its node.
+    pub(super) fn note_what_is_seen(&mut self, result: &OperationResult) {
+        let says_it = result.recorded && result.record.interval_ms == 0;
+        if let Some(unseen) = self.unseen.get_mut(&result.node).filter(|_| says_it) {
+            unseen.retain(|one| one.id != result.resource);
         }
     }
 

@@ -110,6 +110,7 @@ impl ClusterState {
         }
         let returned = self.unclean.get(&node).is_some_and(|old| old.boot == life.boot);
         if !returned {
+            self.unseen.remove(&name);
             self.nobody_hears_on(&name);
         }
         if let Some(old) = self.unclean.remove(&node)

@@ -28,6 +28,7 @@ impl ClusterState {
         let ended = if result.is_unexpected() { Ended::Unexpectedly } else { Ended::Well };
         self.note_a_stop(result, at);
         self.note_who_hears(result);
+        self.note_what_is_seen(result);
         if let Some(plugs) = &result.listed {
             self.listed.insert(result.resource.clone(), plugs.clone());
         }
