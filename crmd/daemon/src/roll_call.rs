@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use rota_fencing::AttemptId;
-use rota_fencing::roll_call::{CutOff, ROUNDS, addresses, cut_off};
+use rota_fencing::roll_call::{ROUNDS, addresses, cut_off};
 use rota_ids::{NodeId, Text};
 use rota_node::sight::Sight;
 use rota_node::{Event, fences};
@@ -21,10 +21,6 @@ use crate::peers::Peers;
 
 /// How often it is rehearsed: addresses change without a word.
 const REHEARSED_EVERY: Duration = Duration::from_secs(5);
-
-/// How long a rehearsal counts. There is none while the other host is silent and not yet lost, which can
-/// take half a minute.
-const REHEARSAL_COUNTS: Duration = Duration::from_secs(45);
 
 const SILENT: &str = "one of them, or the other host, does not answer ARP";
 
@@ -72,10 +68,7 @@ impl RollCall {
             let mut segment = Segment::of(&roll.all);
             let mut round = || segment.as_mut()?.call(&roll.all).ok();
             let rounds = std::array::from_fn(|_| round().unwrap_or_default());
-            // That this host is cut off counts in any case: the other one's rehearsal may have gone well.
-            let is_rehearsed = roll.whole_at.is_some_and(|at| at.elapsed() < REHEARSAL_COUNTS);
-            let who = cut_off(&rounds, &roll.devices)
-                .filter(|who| is_rehearsed || *who == CutOff::Caller);
+            let who = cut_off(&rounds, &roll.devices, roll.whole_at.map(|at| at.elapsed()));
             tracing::info!(answered = ?rounds, cut_off = ?who, "roll call among the fence devices");
             if let Some(who) = who {
                 inputs.send(Input::Event(Event::CutOff { race, who }));

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
+use std::time::Duration;
 
 use rota_ids::Text;
 
@@ -14,6 +15,10 @@ use crate::device::Device;
 /// How often everybody is called. The devices have to answer each time and the other host never, so that a network
 /// that loses frames is not taken for one that has lost a host.
 pub const ROUNDS: usize = 4;
+
+/// How long a rehearsal counts. There is none while the other host is silent and not yet lost, which can
+/// take half a minute.
+const REHEARSAL_COUNTS: Duration = Duration::from_secs(45);
 
 /// Who is gone from the network of the fence devices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,16 +38,19 @@ pub fn addresses(devices: &[Device]) -> Option<BTreeSet<Text>> {
     devices.iter().filter(|device| !device.only_permits()).map(of).collect()
 }
 
-/// What follows from who has answered in each round. All of them must have answered while all was well: many such
+/// What follows from who has answered in each round. `rehearsed` is how long ago all of them did: many such
 /// networks keep their hosts apart.
 pub fn cut_off(
     rounds: &[BTreeSet<Ipv4Addr>; ROUNDS],
     devices: &BTreeSet<Ipv4Addr>,
+    rehearsed: Option<Duration>,
 ) -> Option<CutOff> {
+    // This counts in any case: the other one's rehearsal may have gone well.
     if rounds.iter().any(BTreeSet::is_empty) {
         return Some(CutOff::Caller);
     }
-    rounds.iter().all(|there| there == devices).then_some(CutOff::Rival)
+    let is_rehearsed = rehearsed.is_some_and(|ago| ago < REHEARSAL_COUNTS);
+    (is_rehearsed && rounds.iter().all(|there| there == devices)).then_some(CutOff::Rival)
 }
 
 #[cfg(test)]
@@ -62,7 +70,15 @@ mod tests {
             (["ab", "ab", "ab", "abr"], None, "it answers late"),
             (["", "", "ab", "ab"], Some(CutOff::Caller), "ours are just coming back"),
         ] {
-            assert_eq!(cut_off(&rounds.map(set), &set("ab")), expected, "{what}");
+            assert_eq!(
+                cut_off(&rounds.map(set), &set("ab"), Some(Duration::ZERO)),
+                expected,
+                "{what}"
+            );
+        }
+        for stale in [None, Some(REHEARSAL_COUNTS)] {
+            assert_eq!(cut_off(&["ab"; 4].map(set), &set("ab"), stale), None);
+            assert_eq!(cut_off(&[""; 4].map(set), &set("ab"), stale), Some(CutOff::Caller));
         }
     }
 }
