@@ -1,6 +1,5 @@
 //! Walks a graph: hands out what is ready, takes in what the log says of the outcome.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_ids::NodeName;
@@ -8,6 +7,7 @@ use rota_ids::NodeName;
 use crate::action::Progress;
 use crate::graph::{Action, ActionId, Graph, Part, Task};
 use crate::may_begin::{is_delayed, is_migration};
+use crate::ready::Ready;
 
 /// What the loss of a node means for a graph.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,7 +80,9 @@ pub struct Executor {
     pub(crate) graph: Graph,
     outputs: Vec<Vec<ActionId>>,
     pub(crate) progress: Vec<Progress>,
-    ready: BTreeSet<(Reverse<i32>, ActionId)>,
+    ready: Ready,
+    /// The actions that fence: they are asked for at every step, and are few.
+    fences: Vec<ActionId>,
     pub(crate) in_flight: BTreeMap<NodeName, u32>,
     pub(crate) migrations: BTreeMap<NodeName, u32>,
     pub(crate) in_flight_total: u32,
@@ -107,11 +109,13 @@ impl Executor {
                 inputs: u32::try_from(action.inputs.len()).unwrap_or(u32::MAX),
             })
             .collect();
+        let fences = graph.actions.iter().filter(|a| matches!(a.task, Task::Fence { .. }));
         let mut executor = Self {
+            fences: fences.map(|action| action.id).collect(),
             graph,
             outputs,
             progress,
-            ready: BTreeSet::new(),
+            ready: Ready::default(),
             in_flight: BTreeMap::new(),
             migrations: BTreeMap::new(),
             in_flight_total: 0,
@@ -175,10 +179,27 @@ impl Executor {
 
     /// The actions that have not begun and still may, in the order of their ids.
     pub fn waiting(&self) -> impl Iterator<Item = &Action> {
-        self.graph.actions.iter().filter(move |a| {
-            let progress = self.progress(a.id);
-            !self.finished && matches!(progress, Some(Progress::Waiting { .. } | Progress::Ready))
-        })
+        self.graph.actions.iter().filter(|a| self.is_waiting(a.id))
+    }
+
+    /// Those [in flight](Self::in_flight) that fence.
+    pub fn fencing_in_flight(&self) -> impl Iterator<Item = &Action> {
+        let fences =
+            self.fences.iter().filter(|id| self.progress(**id) == Some(Progress::InFlight));
+        fences.filter_map(|id| self.graph.action(*id))
+    }
+
+    /// Those [waiting](Self::waiting) that fence.
+    pub fn fencing_waiting(&self) -> impl Iterator<Item = &Action> {
+        self.fences
+            .iter()
+            .filter(|id| self.is_waiting(**id))
+            .filter_map(|id| self.graph.action(*id))
+    }
+
+    fn is_waiting(&self, id: ActionId) -> bool {
+        !self.finished
+            && matches!(self.progress(id), Some(Progress::Waiting { .. } | Progress::Ready))
     }
 
     /// What is in flight beside this graph from now on.
@@ -248,13 +269,14 @@ impl Executor {
 
     fn hand_out(&mut self, held: &dyn Fn(&Action) -> bool, todo: &mut Vec<Effect>) {
         let mut held_back = Vec::new();
-        while let Some(first) = self.ready.pop_first() {
-            let (_, id) = first;
-            if !self.may_begin(id) || held(&self.graph.actions[id.index()]) {
-                held_back.push(first);
+        while let Some(id) = self.ready.first(|node| self.has_room(Some(node))) {
+            let action = &self.graph.actions[id.index()];
+            self.ready.remove(action);
+            if !self.may_begin(id) || held(action) {
+                held_back.push(id);
                 continue;
             }
-            if matches!(self.graph.actions[id.index()].task, Task::Pseudo { .. }) {
+            if matches!(action.task, Task::Pseudo { .. }) {
                 self.progress[id.index()] = Progress::InFlight;
                 self.end(id, Progress::Done);
             } else {
@@ -262,7 +284,7 @@ impl Executor {
                 todo.push(Effect::Perform(id));
             }
         }
-        self.ready.extend(held_back);
+        held_back.into_iter().for_each(|id| self.make_ready(id));
     }
 
     fn look_for_the_end(&mut self, todo: &mut Vec<Effect>) {
@@ -276,7 +298,7 @@ impl Executor {
 
     fn make_ready(&mut self, id: ActionId) {
         self.progress[id.index()] = Progress::Ready;
-        self.ready.insert((Reverse(self.graph.actions[id.index()].priority), id));
+        self.ready.insert(&self.graph.actions[id.index()]);
     }
 
     fn enter_in_flight(&mut self, id: ActionId) {
@@ -284,7 +306,7 @@ impl Executor {
         if !matches!(self.progress[id.index()], Progress::Ready | Progress::Waiting { .. }) {
             return;
         }
-        self.ready.remove(&(Reverse(action.priority), id));
+        self.ready.remove(action);
         self.progress[id.index()] = Progress::InFlight;
         self.in_flight_total += 1;
         self.fencing += u32::from(matches!(action.task, Task::Fence { .. }));
@@ -314,9 +336,7 @@ impl Executor {
                     }
                 }
             }
-            Progress::Ready => {
-                self.ready.remove(&(Reverse(action.priority), id));
-            }
+            Progress::Ready => self.ready.remove(action),
             Progress::Waiting { .. } => {}
         }
         self.end(id, end);

@@ -11,6 +11,7 @@ pub mod dot;
 pub mod executor;
 pub mod graph;
 mod may_begin;
+mod ready;
 mod write_off;
 
 pub use abort::AbortReason;

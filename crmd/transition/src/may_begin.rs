@@ -23,26 +23,26 @@ impl Executor {
         if begins_unit(action) && self.is_being_looked_for(action) {
             return false;
         }
-        let limit = self.graph.batch_limit;
-        // Cancelling costs nothing and frees a slot: it is never held back. Nor is fencing, and a device
-        // that does not answer takes nobody's place.
-        let is_work = matches!(action.task, Task::Resource(_));
-        let at_work = self.in_flight_total - self.fencing - self.delayed + self.burden.total;
-        if is_work && limit != 0 && at_work >= limit {
+        // Cancelling costs nothing and frees a slot: it is never held back. Nor is fencing.
+        if matches!(action.task, Task::Resource(_)) && !self.has_room(action.performer()) {
             return false;
         }
-        let Some(host) = action.performer() else { return true };
-        let count = |of: &BTreeMap<NodeName, u32>| of.get(host).copied().unwrap_or(0);
-        if is_work && count(&self.in_flight) + count(&self.burden.per_node) >= self.limits.per_node
-        {
-            return false;
-        }
-        match self.graph.migration_limit {
-            Some(most) if is_migration(action) => {
-                count(&self.migrations) + count(&self.burden.migrations) < most
+        match (self.graph.migration_limit, action.performer()) {
+            (Some(most), Some(host)) if is_migration(action) => {
+                count(&self.migrations, host) + count(&self.burden.migrations, host) < most
             }
-            Some(_) | None => true,
+            _ => true,
         }
+    }
+
+    /// Whether the limits let one more agent be called, on this node if it is known.
+    pub(crate) fn has_room(&self, host: Option<&NodeName>) -> bool {
+        let limit = self.graph.batch_limit;
+        // A device that does not answer takes nobody's place.
+        let at_work = self.in_flight_total - self.fencing - self.delayed + self.burden.total;
+        let at_work_on = |host| count(&self.in_flight, host) + count(&self.burden.per_node, host);
+        (limit == 0 || at_work < limit)
+            && host.is_none_or(|host| at_work_on(host) < self.limits.per_node)
     }
 
     /// Whether the node of an action is doing something, or will as soon as the limits allow it.
@@ -64,6 +64,10 @@ impl Executor {
                 && matches!(self.progress[action.id.index()], Progress::Ready | Progress::InFlight)
         })
     }
+}
+
+fn count(of: &BTreeMap<NodeName, u32>, host: &NodeName) -> u32 {
+    of.get(host).copied().unwrap_or(0)
 }
 
 /// Whether a step of a clone begins with this action: a notification before it, or the promotion.

@@ -155,7 +155,7 @@ impl Controller {
 
     /// The fencing under way that the present plan asked for.
     pub(super) fn fencing_in_flight(&self) -> impl Iterator<Item = (&NodeName, &Action)> {
-        let in_flight = self.executor.iter().flat_map(Executor::in_flight);
+        let in_flight = self.executor.iter().flat_map(Executor::fencing_in_flight);
         in_flight.filter_map(|action| match &action.task {
             Task::Fence { target, .. } if is_shot(action) => Some((target, action)),
             _ => None,
