@@ -9,7 +9,7 @@ use rota_sim::pieces::{Kind, Piece};
 use rota_sim::script::Character;
 use rota_sim::world::World;
 
-use common::{cluster, fine, place, tail};
+use common::{cluster, fine, place, tail, until};
 
 fn promoted(world: &World) -> usize {
     let [host] = world.promoted("db")[..] else { panic!("one is promoted\n{}", tail(world)) };
@@ -57,4 +57,36 @@ fn who_cannot_be_promoted_does_not_keep_others_from_it() {
     world.run_for(30 * SECOND);
     fine(&world);
     assert_eq!(promoted(&world), best);
+}
+
+/// Seed 120001103 of two hosts and a witness. The only one that could be promoted was demoted after its failure,
+/// and nobody planned again.
+#[test]
+fn the_only_one_that_can_be_promoted_is_tried_again_and_ever_more_slowly() {
+    let db = Piece {
+        on_fail: vec![("promote", "demote")],
+        ..Piece::promotable("db", Character::Stateful)
+    };
+    let mut world = cluster(vec![db], Vec::new());
+    // A score that is written in the demotion would bring the next plan.
+    world.setup.pieces.as_mut().unwrap().pieces[0].character = Character::Plain;
+    let old = promoted(&world);
+    let (only, third) = ((old + 1) % 3, (old + 2) % 3);
+    let broken = &mut world.hosts[only].run.services.broken;
+    broken.insert(("db".into(), "promote".into()), Trick::Fail);
+    let since = world.now;
+    for host in [third, old] {
+        let ban = format!("node='{}' role='Promoted' score='-INFINITY'", world.name(host));
+        common::constrain(
+            &mut world,
+            &format!("<rsc_location id='ban{host}' rsc='db-clone' {ban}/>"),
+        );
+    }
+    world.run_for(60 * SECOND);
+    let is_try = |(at, line): &&(_, String)| *at > since && line.contains("is to do db_promote_0");
+    let tries = world.story.iter().filter(is_try).count();
+    assert!((8..20).contains(&tries), "{tries} tries\n{}", tail(&world));
+
+    world.hosts[only].run.services.broken.clear();
+    until(&mut world, 12 * SECOND, "nobody is promoted", |w| w.promoted("db") == [only]);
 }

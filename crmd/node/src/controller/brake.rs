@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
 use rota_replica::Members;
-use rota_transition::{AbortReason, Action, FenceAction, Task};
+use rota_transition::{AbortReason, Action, FenceAction, OpKey, Task};
 
 use crate::book;
 use crate::limits::{
@@ -18,7 +18,7 @@ use crate::state::ClusterState;
 
 use super::{Controller, Desk, Want};
 
-/// Starts of one resource on one node that followed each other closely.
+/// Starts, or promotions, of one resource on one node that followed each other closely.
 #[derive(Clone, Copy, Debug)]
 struct Row {
     count: u32,
@@ -38,7 +38,8 @@ impl Row {
 /// What was started how often, and what waits for that reason.
 #[derive(Debug, Default)]
 pub(super) struct Brake {
-    rows: BTreeMap<(Text, NodeName), Row>,
+    /// By resource, operation and node.
+    rows: BTreeMap<(Text, Text, NodeName), Row>,
     holding: BTreeSet<Text>,
     /// Members that are not heard, though the log still has them.
     silent: BTreeSet<NodeId>,
@@ -59,9 +60,12 @@ impl Brake {
         self.behind = behind;
     }
 
-    /// A start is ordered. Instances that are told apart count each by itself: a node may have many.
-    pub fn started(&mut self, resource: &Text, node: &NodeName, now: Moment) {
-        let key = (resource.clone(), node.clone());
+    /// An operation is ordered. Instances that are told apart count each by itself: a node may have many.
+    pub fn ordered(&mut self, op: &OpKey, node: &NodeName, now: Moment) {
+        if !matches!(op.operation.as_str(), "start" | "promote") {
+            return;
+        }
+        let key = (op.resource.clone(), op.operation.clone(), node.clone());
         let row = self.rows.entry(key).or_insert(Row { count: 0, last: now });
         let is_close = now.since(row.last) < row.pause() + RESTARTS_IN_A_ROW_WITHIN;
         row.count = if is_close { row.count.saturating_add(1) } else { 1 };
@@ -70,10 +74,13 @@ impl Brake {
             .retain(|_, row| now.since(row.last) < RESTART_PAUSE_MAX + RESTARTS_IN_A_ROW_WITHIN);
     }
 
-    /// Whether the next start has to wait.
-    pub fn must_wait(&self, resource: &Text, node: &NodeName, now: Moment) -> bool {
-        let row = self.rows.get(&(resource.clone(), node.clone()));
-        row.is_some_and(|row| now.since(row.last) < row.pause())
+    /// Whether an operation has to wait.
+    pub fn must_wait(&self, op: &OpKey, node: &NodeName, now: Moment) -> bool {
+        self.row(op, node).is_some_and(|row| now.since(row.last) < row.pause())
+    }
+
+    fn row(&self, op: &OpKey, node: &NodeName) -> Option<&Row> {
+        self.rows.get(&(op.resource.clone(), op.operation.clone(), node.clone()))
     }
 
     /// This is held, too.
@@ -99,13 +106,13 @@ impl Brake {
     /// Why an action is held, in words.
     pub fn why_held(&self, action: &Action) -> Option<String> {
         match &action.task {
-            Task::Resource(op)
-                if self.holding.contains(&op.key.resource) && op.operation == "start" =>
-            {
-                let node = action.node.clone()?;
-                let row = self.rows.get(&(op.key.resource.clone(), node))?;
+            Task::Resource(op) if self.holding.contains(&op.key.resource) => {
+                let row = self.row(&op.key, action.node.as_ref()?)?;
                 let (count, pause) = (row.count, row.pause().as_millis());
-                Some(format!("started {count} times in a row: waits {pause} ms before the next"))
+                let done = if op.operation == "start" { "started" } else { "tried to promote it" };
+                (pause > 0).then(|| {
+                    format!("{done} {count} times in a row: waits {pause} ms before the next")
+                })
             }
             Task::Fence { target, .. } if self.holding.contains(&target.0) => Some(
                 "it is alive, and without it the cluster would lose its quorum, or another one is \
@@ -233,7 +240,8 @@ impl Mercy {
         // The DC before may have shot it, for the very stop that would cost the next one.
         let unproven = state.lost_with_a_failed_stop().filter(|lost| !stuck.contains(*lost));
         let is_leaving = |id: &&NodeId| book::is_asked_to_leave(&state.cib, **id);
-        let waiting = controller.executor.iter().flat_map(rota_transition::Executor::waiting);
+        let waiting =
+            controller.executor.iter().flat_map(rota_transition::Executor::fencing_waiting);
         // Whom somebody has asked to have switched off is about to be.
         let asked = state.fence_asked.iter().filter(|(_, asked)| asked.wish.needs_off());
         let doomed =
@@ -345,22 +353,23 @@ mod tests {
     #[test]
     fn pauses_between_restarts_grow_and_end() {
         let (mut brake, node) = (Brake::default(), name(1));
+        let start = OpKey { resource: "vip".into(), operation: "start".into(), interval: 0 };
         let step = Duration::from_millis(50);
         let mut now = Moment::from_millis(1_000);
         let mut pauses = Vec::new();
         for _ in 0..12 {
-            brake.started(&"vip".into(), &node, now);
+            brake.ordered(&start, &node, now);
             let since = now;
-            while brake.must_wait(&"vip".into(), &node, now) {
+            while brake.must_wait(&start, &node, now) {
                 now = now + step;
             }
             pauses.push(now.since(since).as_millis());
             now = now + step;
         }
         assert_eq!(pauses, [0, 0, 0, 100, 200, 400, 800, 1_600, 3_200, 6_400, 10_000, 10_000]);
-        assert!(!brake.must_wait(&"vip".into(), &name(2), now), "elsewhere it may start");
+        assert!(!brake.must_wait(&start, &name(2), now), "elsewhere it may start");
         now = now + RESTART_PAUSE_MAX + RESTARTS_IN_A_ROW_WITHIN;
-        brake.started(&"vip".into(), &node, now);
-        assert!(!brake.must_wait(&"vip".into(), &node, now), "it had run for long");
+        brake.ordered(&start, &node, now);
+        assert!(!brake.must_wait(&start, &node, now), "it had run for long");
     }
 }

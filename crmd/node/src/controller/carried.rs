@@ -79,8 +79,7 @@ impl Holds<'_> {
                 if self.under_way.iter().any(|other| relations.must_wait(&doing, other)) {
                     return true;
                 }
-                let is_slowed = op.operation == "start"
-                    && controller.brake.must_wait(&op.key.resource, &doing.node, self.now);
+                let is_slowed = controller.brake.must_wait(&op.key, &doing.node, self.now);
                 let is_held = is_slowed || self.missed.waits_for(action).is_some();
                 if is_held {
                     self.held_by_brake.borrow_mut().insert(op.key.resource.clone());

@@ -204,9 +204,7 @@ impl Controller {
                 // what it says nothing of: better late than twice.
                 return self.give_up(place, desk);
             }
-            if op.operation == "start" {
-                self.brake.started(&op.key.resource, &member.name, desk.now.moment);
-            }
+            self.brake.ordered(&op.key, &member.name, desk.now.moment);
         }
         let overtaken = self.orders_overtaken_by(&task, member.id);
         self.hand_over(member, task, Some((action, place)), desk);
@@ -287,7 +285,7 @@ impl Controller {
     /// it is for.
     pub fn to_be_let_in(&self) -> Vec<(NodeName, Purpose)> {
         let transition = self.transition;
-        let in_flight = self.executor.iter().flat_map(rota_transition::Executor::in_flight);
+        let in_flight = self.executor.iter().flat_map(rota_transition::Executor::fencing_in_flight);
         let wanted = in_flight.filter_map(|action| match &action.task {
             Task::Fence { target, action: FenceAction::On, .. } => {
                 Some((target.clone(), Purpose::Action { transition, action: action.id }))

@@ -170,6 +170,8 @@ impl Controller {
             }
             (Task::Resource(op), Some(node)) => match op.operation.as_str() {
                 "start" => may_rise(op) || book::has_failed_before(cib, node, &op.resource),
+                // Whose promotion has failed may try again once it is demoted, if nobody else can.
+                "demote" => may_rise(op) && book::has_failed_before(cib, node, &op.resource),
                 // It has come with a parameter that it has yet to take up.
                 "migrate_from" => op.digests.all != op.digests.start,
                 // A failure that waited for this stop may expire now.
