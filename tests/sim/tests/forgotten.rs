@@ -2,7 +2,9 @@
 
 mod common;
 
-use rota_cib::change::{Change, OperationFilter};
+use rota_cib::change::{
+    AttributeChange, AttributeKind, Change, Lifetime, NewValue, OperationFilter,
+};
 use rota_node::message::Message;
 use rota_sim::admin::Deed;
 use rota_sim::client::Step;
@@ -140,7 +142,14 @@ fn who_has_lost_its_memory_and_is_alone_stops_what_no_log_knows_of() {
 /// Seed 120005691 of five hosts. By the log the host had left with nothing, and its service was started elsewhere.
 #[test]
 fn what_is_forgotten_between_a_goodbye_and_its_view_is_left_behind_all_the_same() {
-    for is_all_cleared in [false, true] {
+    #[derive(Clone, Copy)]
+    enum How {
+        Refreshed,
+        Cleared,
+        /// Somebody deletes the attribute that says that it wants to leave.
+        RefreshedWithoutItsWish,
+    }
+    for how in [How::Refreshed, How::Cleared, How::RefreshedWithoutItsWish] {
         let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
         let dc = world.leaders()[0].0;
         world.administer(Deed::Ban(0, dc, 3_600));
@@ -154,9 +163,22 @@ fn what_is_forgotten_between_a_goodbye_and_its_view_is_left_behind_all_the_same(
         }
         // There is no majority for the view.
         let node = world.hosts[host].id.to_string().into();
-        match is_all_cleared {
-            true => world.change(Change::ClearTransient { node, attributes: false, history: true }),
-            false => world.administer(Deed::Refresh(0)),
+        match how {
+            How::Refreshed => world.administer(Deed::Refresh(0)),
+            How::Cleared => {
+                world.change(Change::ClearTransient { node, attributes: false, history: true })
+            }
+            How::RefreshedWithoutItsWish => {
+                world.change(Change::SetAttribute(AttributeChange {
+                    node,
+                    name: "shutdown".into(),
+                    value: NewValue::Unset,
+                    lifetime: Lifetime::UntilReboot,
+                    kind: AttributeKind::Plain,
+                    set: None,
+                }));
+                world.administer(Deed::Refresh(0));
+            }
         }
         world.run_for(200 * MS);
         world.hosts[third].departed = false;

@@ -7,8 +7,8 @@ use rota_cib::status::ResourceHistory;
 use rota_ids::{NodeId, NodeName, Text, WallTime, leaf};
 
 use crate::book;
-use crate::entry::OperationResult;
-use crate::level::{IGNORED, PARTING, RELOADS, SIGHTINGS};
+use crate::entry::{Member, OperationResult};
+use crate::level::{IGNORED, ONCE_LEAVING, PARTING, RELOADS, SIGHTINGS};
 
 use super::ClusterState;
 
@@ -30,14 +30,23 @@ impl ClusterState {
     /// Call it before somebody's change is made. A node that is asked to leave may be gone already, and never look
     /// again. (A history was refreshed between a goodbye in maintenance and its view: two were promoted.)
     pub(super) fn note_what_is_forgotten(&mut self, change: &Change) {
+        let remembers = self.level() >= ONCE_LEAVING;
+        let is_asked = |one: &Member| book::is_asked_to_leave(&self.cib, one.id);
+        // The change may take the wish back, which its node may never hear.
+        for member in self.roster.values().filter(|one| remembers && is_asked(one)) {
+            self.unseen.entry(member.name.clone()).or_default();
+        }
         let only = match change {
             _ if self.level() < PARTING => return,
             Change::ForgetOperations { resource, .. } => Some(leaf(resource)),
             Change::ClearTransient { .. } | Change::NodeGone { .. } => None,
             _ => return,
         };
-        for member in self.roster.values().filter(|one| book::is_asked_to_leave(&self.cib, one.id))
-        {
+        for member in self.roster.values() {
+            let was_asked = remembers && self.unseen.contains_key(&member.name);
+            if !was_asked && !is_asked(member) {
+                continue;
+            }
             let known = self.unseen.get(&member.name).map_or(&[][..], Vec::as_slice);
             let is_new = |one: &&ResourceHistory| {
                 only.is_none_or(|only| only == leaf(&one.id))
