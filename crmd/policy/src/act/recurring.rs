@@ -120,6 +120,7 @@ fn active(
     if !fits {
         // With a new start nothing is left of it.
         if (known || lapsed(acts, rid, nid, name, interval))
+            && goes_on(world, rid, nid, name, interval)
             && (start_optional || start.is_some_and(|s| !acts.acts[s].runnable))
         {
             let aid = cancel(world, acts, rid, nid, name, interval);
