@@ -8,6 +8,7 @@ use rota_transition::{OpKey, ResourceOp};
 use serde::{Deserialize, Serialize};
 
 mod alone;
+mod begun;
 mod devices;
 mod lost;
 mod memory;
@@ -279,6 +280,7 @@ impl Local {
         if self.looks_again(now, id, &mut run, &mut outcome, entries, todo) {
             return;
         }
+        Self::excuse_a_needless_demotion(&run, &mut outcome);
         // The journal keeps the outcome of an ordered run until the log has it: should this
         // daemon die before, the next one tells it.
         if run.order.is_some() && outcome.status != ExecStatus::Lost {
@@ -314,33 +316,6 @@ impl Local {
     fn has_told_end_of(&self, run: &Run) -> bool {
         let order = run.order.as_ref().map(|order| order.id);
         run.ended && self.untold.values().any(|result| result.order == order)
-    }
-
-    /// What a restarted daemon of this boot must know, when that has changed since the last call.
-    pub fn memory_if_changed(&mut self) -> Option<Memory> {
-        if !std::mem::take(&mut self.changed) {
-            return None;
-        }
-        Some(Memory {
-            cluster: Text::default(),
-            newest: self.newest,
-            call: self.call,
-            // Monitors are simply begun again.
-            runs: self
-                .runs
-                .iter()
-                .filter(|(_, run)| run.order.is_some() || run.op.interval == 0)
-                .map(|(id, run)| (*id, run.clone()))
-                .collect(),
-            recurring: self.recurring.values().map(|r| self.repeated(r)).collect(),
-            fence_devices: self.fence_devices.clone(),
-            running: self.running.clone(),
-            untold: self.untold.values().cloned().collect(),
-            stopped_alone: self.stopped_alone.clone(),
-            steps: self.steps.clone(),
-            was_lost_before: self.has_lost_memory,
-            is_in_doubt: self.is_in_doubt,
-        })
     }
 
     fn new_run(&mut self) -> RunId {

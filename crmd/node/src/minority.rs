@@ -237,6 +237,12 @@ impl Acting {
         let Some(action) = self.executor.graph().action(id) else { return true };
         let is_here = action.node.as_ref() == Some(name);
         match &action.task {
+            // Agents fail to demote what is stopped.
+            Task::Resource(op)
+                if op.operation == "demote" && hands.local.has_put_down(&op.key.resource) =>
+            {
+                true
+            }
             Task::Resource(op) if is_here && book::only_stops(op) => {
                 let op = (**op).clone();
                 match hands.local.take_alone(now, op.clone(), hands.entries, hands.todo) {

@@ -200,6 +200,15 @@ fn what_was_stopped_for_want_of_a_quorum_is_not_reloaded() {
     assert!(matches!(host.entries.last(), Some(Entry::Cancelled { .. })));
 }
 
+/// It counted, and kept the service from that node.
+#[test]
+fn that_a_minority_finds_nothing_to_demote_is_no_failure() {
+    let mut host = Host::new();
+    let demote = host.local.take_alone(at(0), op("demote", 0), &mut host.entries, &mut host.todo);
+    host.ended(at(10), demote.unwrap(), ended(7, ExecStatus::Done));
+    assert_eq!(host.told(), [0]);
+}
+
 #[test]
 fn a_stop_ends_the_monitors_of_its_resource() {
     let mut host = Host::new();
@@ -391,6 +400,20 @@ fn what_is_taken_down_is_what_was_brought_up_whatever_its_definition_says_now() 
 }
 
 /// Somebody has begun it by hand, or the cluster manager before this one.
+#[test]
+fn an_instance_that_its_clone_has_no_more_is_stopped_as_the_one_that_it_was() {
+    let pair = |name: &str, value: &str| (format!("CRM_meta_{name}").into(), value.into());
+    let meta = vec![pair("clone", "2"), pair("globally_unique", "true")];
+    let mut host = Host::new();
+    host.done(1, ResourceOp { meta: meta.clone(), ..with("start", "a") });
+    host.take(at(1), order(2, token(1, 1), with("stop", "a")));
+    let run = host.todo.iter().find_map(|effect| match effect {
+        Effect::RunAgent { op, .. } => Some(&op.meta),
+        _ => None,
+    });
+    assert_eq!(run, Some(&meta));
+}
+
 #[test]
 fn what_was_found_is_taken_down_as_what_it_was_found_as() {
     let mut host = Host::new();

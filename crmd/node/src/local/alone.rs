@@ -5,11 +5,11 @@ use rota_ids::Text;
 use rota_transition::ResourceOp;
 
 use crate::entry::Entry;
-use crate::event::{Effect, Now, RunId};
+use crate::event::{AgentOutcome, Effect, Now, RunId};
 use crate::order::{Order, OrderId, OrderTask};
 use crate::state::ClusterState;
 
-use super::Local;
+use super::{Local, Run};
 
 impl Local {
     /// Begins a stop or the like that nobody ordered (quorum is lost).
@@ -31,6 +31,21 @@ impl Local {
         self.open_orders.insert(id, order.clone());
         self.changed = true;
         self.begin(now, op, Some(order), entries, todo)
+    }
+
+    /// Whether this node has stopped a resource by itself, whatever the log still says.
+    pub fn has_put_down(&self, resource: &Text) -> bool {
+        self.stopped_alone.contains(resource) && !self.running.has(resource)
+    }
+
+    /// A node alone demotes whatever may be promoted, for all it knows. That it was not even running is no failure.
+    /// (It counted, and kept the service from that node.)
+    pub(super) fn excuse_a_needless_demotion(run: &Run, outcome: &mut AgentOutcome) {
+        const NOT_RUNNING: i32 = 7;
+        let is_own = run.order.as_ref().is_some_and(|order| order.id.is_own());
+        if is_own && run.op.operation == "demote" && outcome.rc == NOT_RUNNING {
+            outcome.rc = run.op.expected_rc;
+        }
     }
 
     /// Whether the cluster holds this boot for over: others run what runs here.

@@ -10,7 +10,7 @@ use crate::event::RunId;
 use crate::order::{OrderId, Token};
 
 use super::running::Running;
-use super::{Repeated, Run};
+use super::{Local, Repeated, Run};
 
 /// What a restarted daemon of the same boot must know of the life before.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -65,5 +65,34 @@ impl Memory {
         if self.newest.term > term {
             self.newest = Token::default();
         }
+    }
+}
+
+impl Local {
+    /// What a restarted daemon of this boot must know, when that has changed since the last call.
+    pub fn memory_if_changed(&mut self) -> Option<Memory> {
+        if !std::mem::take(&mut self.changed) {
+            return None;
+        }
+        Some(Memory {
+            cluster: Text::default(),
+            newest: self.newest,
+            call: self.call,
+            // Monitors are simply begun again.
+            runs: self
+                .runs
+                .iter()
+                .filter(|(_, run)| run.order.is_some() || run.op.interval == 0)
+                .map(|(id, run)| (*id, run.clone()))
+                .collect(),
+            recurring: self.recurring.values().map(|r| self.repeated(r)).collect(),
+            fence_devices: self.fence_devices.clone(),
+            running: self.running.clone(),
+            untold: self.untold.values().cloned().collect(),
+            stopped_alone: self.stopped_alone.clone(),
+            steps: self.steps.clone(),
+            was_lost_before: self.has_lost_memory,
+            is_in_doubt: self.is_in_doubt,
+        })
     }
 }

@@ -128,6 +128,12 @@ impl Local {
         if outcome.status == ExecStatus::Cancelled {
             return;
         }
+        // Somebody may have restarted it by hand, as it is defined now.
+        let was_as_begun = (&op.params, &op.agent) != (&recurring.op.params, &recurring.op.agent);
+        if was_as_begun && self.running.is_gone(&recurring.op, outcome.rc) {
+            (recurring.next, recurring.told) = (now.moment, None);
+            return;
+        }
         let order = recurring.order.take();
         if order.is_none() && recurring.told == Some(outcome.rc) && outcome.listed.is_none() {
             return;
@@ -153,7 +159,7 @@ impl Local {
             let interval = Duration::from_millis(u64::from(recurring.op.interval));
             recurring.next = recurring.next.max(now.moment - interval) + interval;
             recurring.running = Some(id);
-            let op = recurring.op.clone();
+            let op = self.running.as_watched(&recurring.op);
             let run = Run { order: None, op: op.clone(), looks_for: None, ended: false };
             self.runs.insert(id, run);
             todo.push(Effect::RunAgent { run: id, op: Box::new(op) });

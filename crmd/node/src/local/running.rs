@@ -8,88 +8,20 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::Cib;
 use rota_cib::status::ResourceHistory;
-use rota_ids::{NodeName, Text, leaf};
-use rota_transition::{Digests, OpKey, Params, ResourceOp};
+use rota_ids::{NodeName, Text};
+use rota_transition::ResourceOp;
 use serde::{Deserialize, Serialize};
 
 use crate::book;
 use crate::entry::Entry;
 use crate::event::{AgentOutcome, Effect, ExecStatus, Now, RunId};
-use crate::limits::LOOK_TIMEOUT_MS;
 use crate::order::OrderTask;
 
+use super::begun::{Begun, number_of};
 use super::{Local, Run};
 
 /// The exit code of an agent that finds its service stopped (OCF resource agent API 1.1).
-const NOT_RUNNING: i32 = 7;
-
-/// Agent and parameters with which something was begun.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-struct Begun {
-    /// As the history names it; empty in what an older version left.
-    #[serde(default)]
-    resource: Text,
-    class: Text,
-    provider: Option<Text>,
-    agent: Text,
-    params: Params,
-    /// Of the parameters, as the history has them.
-    #[serde(default)]
-    digests: Digests,
-    /// Whether it has been seen to run, and not to have ended since.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    has_run: bool,
-}
-
-impl From<&ResourceOp> for Begun {
-    fn from(op: &ResourceOp) -> Self {
-        Self {
-            resource: op.resource.clone(),
-            class: op.class.clone(),
-            provider: op.provider.clone(),
-            agent: op.agent.clone(),
-            params: op.params.clone(),
-            digests: op.digests.clone(),
-            has_run: false,
-        }
-    }
-}
-
-impl Begun {
-    /// Whether the definition has changed since: a restart for it was broken off, say, after its demotion.
-    fn is_outdated(&self, op: &ResourceOp) -> bool {
-        let (then, now) = (&self.digests.start, &op.digests.start);
-        !then.is_empty() && !now.is_empty() && then != now || self.is_another(op)
-    }
-
-    /// Whether no configuration names it any more.
-    fn is_orphan(&self, cib: &Cib) -> bool {
-        !self.resource.is_empty() && cib.config.resource_holding(leaf(&self.resource)).is_none()
-    }
-
-    /// Whether another agent is to look after it now.
-    fn is_another(&self, op: &ResourceOp) -> bool {
-        (&self.class, &self.provider, &self.agent) != (&op.class, &op.provider, &op.agent)
-    }
-
-    /// The operation that looks whether it runs; `name` is that of the resource or instance.
-    fn look(&self, name: &Text) -> ResourceOp {
-        let operation = Text::from("monitor");
-        ResourceOp {
-            resource: self.resource.clone(),
-            class: self.class.clone(),
-            provider: self.provider.clone(),
-            agent: self.agent.clone(),
-            key: OpKey { resource: name.clone(), operation: operation.clone(), interval: 0 },
-            operation,
-            timeout_ms: LOOK_TIMEOUT_MS,
-            expected_rc: NOT_RUNNING,
-            is_probe: true,
-            params: self.params.clone(),
-            ..ResourceOp::default()
-        }
-    }
-}
+pub(super) const NOT_RUNNING: i32 = 7;
 
 /// All that was begun here and is not known to have ended, by resource or instance.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -105,6 +37,11 @@ impl Running {
     /// The names of all.
     pub(super) fn names(&self) -> Vec<Text> {
         self.begun.keys().cloned().collect()
+    }
+
+    /// Whether this resource or instance is among them.
+    pub(super) fn has(&self, name: &Text) -> bool {
+        self.begun.contains_key(name)
     }
 
     /// The operation as it must be run: what takes a resource down goes to the agent, and with the
@@ -132,6 +69,30 @@ impl Running {
             op.provider.clone_from(&begun.provider);
             op.agent.clone_from(&begun.agent);
             op.params.clone_from(&begun.params);
+            // (Its agent stopped nothing, said that all was well, and another one was promoted.)
+            if number_of(&op).is_empty() && !begun.number.is_empty() {
+                op.meta.retain(|(name, _)| begun.number.iter().all(|(own, _)| own != name));
+                op.meta.extend(begun.number.iter().cloned());
+                op.meta.sort();
+            }
+        }
+        op
+    }
+
+    /// A recurring monitor as it must be run: what nobody may restart goes on with the parameters that it was begun
+    /// with. (It was shown as stopped, and its node fenced for that.)
+    pub(super) fn as_watched(&self, op: &ResourceOp) -> ResourceOp {
+        const DEPTH: &str = "OCF_CHECK_LEVEL";
+        let mut op = op.clone();
+        if let Some(begun) = self.begun.get(&op.key.resource).filter(|begun| begun.is_outdated(&op))
+        {
+            let depth = op.params.iter().filter(|(name, _)| name == DEPTH);
+            let others = begun.params.iter().filter(|(name, _)| name != DEPTH);
+            op.params = others.chain(depth).cloned().collect();
+            op.params.sort();
+            op.class.clone_from(&begun.class);
+            op.provider.clone_from(&begun.provider);
+            op.agent.clone_from(&begun.agent);
         }
         op
     }
@@ -147,12 +108,13 @@ impl Running {
         })
     }
 
-    /// Whether a first look has not found what was begun here with other parameters than this one has. It is
+    /// Whether a look has not found what was begun here with other parameters than this one has. It is
     /// forgotten then, and somebody has to look for what the definition says now.
     pub(super) fn is_gone(&mut self, asked: &ResourceOp, rc: i32) -> bool {
         let name = &asked.key.resource;
         let is_other = self.begun.get(name).is_some_and(|begun| begun.is_outdated(asked));
-        let is_gone = asked.is_probe && finds_nothing(rc) && is_other;
+        let is_look = asked.is_probe || asked.interval > 0;
+        let is_gone = is_look && finds_nothing(rc) && is_other;
         if is_gone {
             self.begun.remove(name);
             // Else the second look would be for the same, and so on for ever.

@@ -180,9 +180,7 @@ fn digests_of(world: &Assignment<'_>, acts: &Actions, rid: Rid, act: &Act, name:
     let mut digests = world.digests(world.planned(rid, act.node, name, act.interval));
     match act.verb {
         Verb::Start => digests.start = digests.all.clone(),
-        Verb::Promote | Verb::Demote | Verb::Reload | Verb::MigrateFrom | Verb::Monitor
-            if act.interval == 0 =>
-        {
+        Verb::Promote | Verb::Demote | Verb::Reload | Verb::MigrateFrom | Verb::Monitor => {
             digests.start = world.digest(world.planned(rid, act.node, Verb::Start.name(), 0));
         }
         _ => {}
