@@ -9,7 +9,7 @@ use crate::state::ClusterState;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = ONCE_LEAVING;
+pub const LEVEL: u32 = UNSEEN;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -84,8 +84,8 @@ pub const SENT_AS: u32 = 21;
 /// Since then a node leaves behind also what people have had forgotten while it was about to go.
 pub const PARTING: u32 = 22;
 
-/// Since then that holds also when somebody has taken back its wish to go.
-pub const ONCE_LEAVING: u32 = 23;
+/// Since then whatever ran on a node when its history was forgotten may run there, until that node has looked.
+pub const UNSEEN: u32 = 23;
 
 /// The private attribute by which a member says its level. Programs from before there were levels keep it
 /// for the others, and have none.

@@ -31,6 +31,7 @@ mod seen;
 mod strangers;
 mod survivor;
 mod together;
+mod unseen;
 mod watchdogs;
 mod witnesses;
 
@@ -93,7 +94,7 @@ pub struct ClusterState {
     /// What nodes that said goodbye left running, for it was not managed.
     #[serde(default)]
     pub left_behind: BTreeMap<NodeName, Vec<ResourceHistory>>,
-    /// What ran on nodes that are about to leave when its history was to be forgotten, and has not been looked at since.
+    /// What ran on a node when its history was forgotten, and has not been looked at since.
     #[serde(default)]
     pub unseen: BTreeMap<NodeName, Vec<ResourceHistory>>,
     /// Migrations of which only the source's history tells.

@@ -132,3 +132,56 @@ fn who_has_left_with_a_second_one_is_fenced_though_nothing_is_to_start() {
     assert_eq!(fenced("maintenance-mode' value='true"), 0);
     assert_eq!(fenced("maintenance-mode' value='false"), 1);
 }
+
+/// It had failed to stop, or was degraded, or the last plan had not promoted it: another one was promoted beside it.
+#[test]
+fn nobody_is_promoted_while_a_node_is_away_with_what_may_be_a_primary() {
+    let away =
+        "<node_state id='2' uname='n2' in_ccm='false' crmd='offline' join='down' expected='down'/>";
+    let clone = "<clone id='c'><meta_attributes id='m'><nvpair id='m1' name='promotable' value='true'/>
+        </meta_attributes><primitive id='vip' class='ocf' provider='t' type='D'/></clone>
+        <primitive id='bmc' class='stonith' type='fence_x'/></resources>
+        <constraints><rsc_location id='l' rsc='c' role='Promoted' node='n1' score='5'/></constraints>";
+    let score =
+        "<node id='1' uname='n1'><instance_attributes id='a'><nvpair id='a1' name='master-vip'
+        value='5'/></instance_attributes></node><node id='2' uname='n2'/>";
+    let cib = CIB
+        .replace("stonith-enabled' value='false", "stonith-enabled' value='true")
+        .replace("<node id='1' uname='n1'/>", score)
+        .replace("</status>", &format!("{away}</status>"))
+        .replace(
+            "<primitive id='vip' class='ocf' provider='t' type='D'/></resources><constraints/>",
+            clone,
+        );
+    // What its history holds: operation, interval in milliseconds, exit code, and the one that was expected.
+    let promotes = |done: &[(&str, u32, i32, i32)]| {
+        let mut job = job(&cib, Vec::new());
+        let mut left = job.cib.status.nodes[0].history[0].clone();
+        let blank = left.operations[0].clone();
+        let record =
+            |(call, &(operation, interval_ms, rc, asked)): (i32, &(&str, u32, i32, i32))| {
+                rota_cib::status::OperationRecord {
+                    id: format!("vip_{call}").into(),
+                    operation: operation.into(),
+                    call_id: call.into(),
+                    transition_key: Some(format!("1:1:{asked}:x").into()),
+                    interval_ms,
+                    rc,
+                    ..blank.clone()
+                }
+            };
+        left.operations = (1..).zip(done).map(record).collect();
+        job.left_behind.insert("n2".into(), vec![left]);
+        // Else only when that node is off.
+        job.run().fences.is_empty()
+    };
+    assert!(
+        promotes(&[("start", 0, 0, 0), ("monitor", 1_000, 0, 0)]),
+        "a replica is in nobody's way"
+    );
+    assert!(promotes(&[("demote", 0, 0, 0)]));
+    assert!(!promotes(&[("promote", 0, 0, 0)]));
+    assert!(!promotes(&[("stop", 0, 1, 0)]), "it has failed to stop, in whichever role");
+    assert!(!promotes(&[("monitor", 0, 191, 7)]), "it is degraded");
+    assert!(!promotes(&[("start", 0, 0, 0), ("monitor", 1_000, 8, 0)]), "it was promoted by hand");
+}

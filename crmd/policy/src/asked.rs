@@ -35,7 +35,7 @@ pub struct Options {
     /// that has been seen to. (In Pacemaker it is forgotten on time.) Nor is what was sent away taken for well,
     /// nor the failure of what was deleted forgotten before its stop, nor that of a demotion ignored.
     pub awaits_recovery: bool,
-    /// Resources that may have migrated to a node: they are looked for there, whatever `resource-discovery` says.
+    /// Resources that may run on a node, having migrated there or lost their history: they are looked for there, whatever `resource-discovery` says.
     pub doubted: BTreeSet<(Text, NodeName)>,
     /// Primaries that the plan before this one was about to bring up again where they had failed, with their nodes:
     /// agents are told that it is a recovery, though the first half of it is done.

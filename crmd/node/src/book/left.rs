@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use rota_cib::Cib;
 use rota_cib::constraint::Constraint;
 use rota_cib::nvset::{NvPair, NvSet};
-use rota_cib::resource::{CloneChild, Operation, Resource};
+use rota_cib::resource::{Operation, Resource};
 use rota_cib::score::Score;
-use rota_cib::status::{OperationRecord, ResourceHistory, state_of_exit};
+use rota_cib::status::{ResourceHistory, state_of_exit};
 use rota_cib::zone::Zone;
 use rota_ids::{NodeName, Text, WallTime, leaf};
 use rota_transition::{Graph, ResourceOp, Task};
 
+use super::roles::{may_be_promoted, may_run_everywhere};
 use super::{LOST, is_unique, set_words};
 
 /// The log itself forgets a history that it is not sure of, so that it is looked for: nobody can do
@@ -71,33 +72,10 @@ pub fn heed_what_is_left(
 fn is_one_too_many(cib: &Cib, op: &ResourceOp, left: &ResourceHistory) -> bool {
     op.leaf() == leaf(&left.id)
         && match op.operation.as_str() {
-            "start" => !may_run_everywhere(cib, op.leaf()),
-            "promote" => may_be_promoted(&left.operations),
+            "start" => !may_run_everywhere(&cib.config, op.leaf()),
+            "promote" => may_be_promoted(&cib.config, left),
             _ => false,
         }
-}
-
-/// Whether a service is cloned without a limit, so that each node may have its instance.
-fn may_run_everywhere(cib: &Cib, resource: &str) -> bool {
-    let says = |sets: &[NvSet], name: &str| sets.iter().any(|set| set.get(name).is_some());
-    cib.config.resources.iter().any(|top| {
-        let Resource::Clone(clone) = top else { return false };
-        let holds = match &clone.child {
-            CloneChild::Primitive(one) => one.id == resource,
-            CloneChild::Group(group) => group.members.iter().any(|one| one.id == resource),
-        };
-        holds && !says(&clone.meta, "clone-max") && !says(&clone.meta, "globally-unique")
-    })
-}
-
-fn may_be_promoted(operations: &[OperationRecord]) -> bool {
-    const PROMOTED: [i32; 2] = [8, 9];
-    let last = operations.iter().filter(|op| op.interval_ms == 0).max_by_key(|op| op.call_id);
-    last.is_some_and(|op| match op.operation.as_str() {
-        "promote" => true,
-        "demote" => op.has_failed(),
-        _ => PROMOTED.contains(&op.rc),
-    })
 }
 
 /// Whether the monitors of the stopped role have only erred, and the configuration says to ignore that, as plans
@@ -129,7 +107,7 @@ fn write_left_behind(cib: &mut Cib, node: &NodeName, left: &[ResourceHistory]) {
 /// names; of a clone the other instances go on.
 fn leave_alone(cib: &mut Cib, left: &[ResourceHistory]) -> Vec<Text> {
     let is_once = |one: &&ResourceHistory| {
-        !may_run_everywhere(cib, leaf(&one.id)) || may_be_promoted(&one.operations)
+        !may_run_everywhere(&cib.config, leaf(&one.id)) || may_be_promoted(&cib.config, one)
     };
     let names: Vec<Text> = left.iter().filter(is_once).map(|one| leaf(&one.id).into()).collect();
     unmanage(cib, |id| names.contains(id));

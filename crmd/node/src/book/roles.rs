@@ -29,6 +29,46 @@ pub fn clone_says(config: &Config, clone: &Clone_, name: &str) -> bool {
     option_sets(config, clone).any(says)
 }
 
+/// Whether an instance, as a history names it, is none that the configuration has for its resource: there are fewer
+/// now, or they have begun or ceased to be told apart.
+pub fn is_surplus(config: &Config, id: &str) -> bool {
+    let number = id.rsplit_once(':').and_then(|(_, number)| number.parse::<usize>().ok());
+    match config.resource_holding(leaf(id)) {
+        Some(Resource::Clone(clone)) if clone_says(config, clone, "globally-unique") => {
+            let said =
+                option_sets(config, clone).filter_map(|set| set.get("clone-max")?.parse().ok());
+            let most = said.min().unwrap_or(config.nodes.len());
+            number.is_none_or(|number| number >= most)
+        }
+        Some(_) => number.is_some(),
+        None => false,
+    }
+}
+
+/// Whether a service is cloned without a limit, so that each node may have its instance.
+pub(super) fn may_run_everywhere(config: &Config, resource: &str) -> bool {
+    let Some(Resource::Clone(clone)) = config.resource_holding(resource) else { return false };
+    let is_limited = option_sets(config, clone).any(|set| set.get("clone-max").is_some());
+    !is_limited && !clone_says(config, clone, "globally-unique")
+}
+
+/// Whether an instance that may run may be promoted: by anything that was done or seen last, or since nothing tells.
+/// (A host left with a primary that was degraded, or had failed to stop, and another one was promoted.)
+pub(super) fn may_be_promoted(config: &Config, history: &ResourceHistory) -> bool {
+    let done = history.operations.iter().filter(|record| record.interval_ms == 0);
+    let is_by_deed = done.max_by_key(|record| record.call_id).and_then(role_told) == Some(true);
+    let may_have_roles = || found_at_worst(config, &history.id) == PROMOTED;
+    is_by_deed || last_role(history).map_or_else(may_have_roles, |(_, is_promoted)| is_promoted)
+}
+
+/// A history that says nothing but that an instance was found running, in the role that this one gives it.
+pub fn found_in_its_role(config: &Config, history: ResourceHistory) -> ResourceHistory {
+    let rc = if may_be_promoted(config, &history) { PROMOTED } else { 0 };
+    let mut found = super::what_if::found(config, history);
+    found.operations.iter_mut().for_each(|record| record.rc = rc);
+    found
+}
+
 fn option_sets<'a>(config: &'a Config, clone: &'a Clone_) -> impl Iterator<Item = &'a NvSet> {
     let child = match &clone.child {
         CloneChild::Primitive(one) => &one.meta,

@@ -90,7 +90,7 @@ impl Controller {
             expected: self.expected(desk.state),
             lost: lost.cloned().collect(),
             left_behind: desk.state.left_behind.clone(),
-            doubted: desk.state.may_have_arrived.clone(),
+            doubted: desk.state.doubted(),
             spared: self.restraint_then.spared.clone(),
             needed: self.restraint_then.needed.clone(),
             now: desk.now.wall,

@@ -44,8 +44,7 @@ impl Restraint {
         let is_seen = |id: &Text| state.cib.config.resource_holding(leaf(id)).is_some();
         let mut left_behind = state.left_behind.clone();
         left_behind.values_mut().for_each(|left| left.retain(|one| is_seen(&one.id)));
-        let doubted =
-            state.may_have_arrived.iter().filter(|(id, _)| is_seen(id)).cloned().collect();
+        let doubted = state.doubted().into_iter().filter(|(id, _)| is_seen(id)).collect();
         Self { spared: state.spared(), needed, left_behind, doubted }
     }
 

@@ -65,10 +65,14 @@ impl ClusterState {
     pub(super) fn change(&mut self, change: &Change, at: WallTime) -> Result<bool, Text> {
         self.forget_private(change);
         self.forget_dampened(change);
+        // The cluster itself clears a whole node only when a life begins or ends.
+        let is_of_one = matches!(change, Change::ForgetOperations { .. });
+        let known = if is_of_one { self.known_before(change) } else { Vec::new() };
         let before = self.cib.header.version;
-        change::apply_live(Arc::make_mut(&mut self.cib), change, at)
-            .map(|after| after != before)
-            .map_err(|refused| Text::from(refused.to_string()))
+        let after = change::apply_live(Arc::make_mut(&mut self.cib), change, at)
+            .map_err(|refused| Text::from(refused.to_string()))?;
+        self.keep_the_unseen(known, at)?;
+        Ok(after != before)
     }
 
     /// A change of which the author may have meant another cluster.
@@ -78,12 +82,18 @@ impl ClusterState {
         at: WallTime,
         news: &mut Vec<News>,
     ) -> Result<bool, Text> {
+        if matches!(change, Change::ClearTransient { .. } | Change::NodeGone { .. }) {
+            let known = self.known_before(change);
+            let changed = self.change(change, at)?;
+            return self.keep_the_unseen(known, at).map(|()| changed);
+        }
         if !matches!(change, Change::Configure(_) | Change::ReplaceConfig(_)) {
             return self.change(change, at);
         }
         let (before, devices) = (self.cib.config.nodes.clone(), self.listing_devices());
         let changed = self.change(change, at)?;
         self.forget_hosts(devices);
+        self.sort_the_unseen(at)?;
         let strangers = strangers::leave_out(Arc::make_mut(&mut self.cib), &before, &self.roster);
         news.extend((!strangers.is_empty()).then_some(News::LeftOut(strangers)));
         Ok(changed)

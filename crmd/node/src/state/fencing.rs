@@ -117,6 +117,13 @@ impl ClusterState {
                 self.switched_on.remove(&note.target);
                 self.left_off.insert(note.target.clone());
             }
+            // The end of a reboot that is older than the wish to leave it off.
+            (Outcome::TurnedOn, Wish::Reboot)
+                if self.left_off.contains(&note.target) && self.level() >= level::UNSEEN =>
+            {
+                self.owes_on.remove(&note.target);
+                self.switched_on.remove(&note.target);
+            }
             (Outcome::TurnedOn, _) => {
                 self.owes_on.remove(&note.target);
                 self.left_off.remove(&note.target);

@@ -7,8 +7,7 @@ use rota_cib::status::ResourceHistory;
 use rota_ids::{NodeId, NodeName, Text, WallTime, leaf};
 
 use crate::book;
-use crate::entry::{Member, OperationResult};
-use crate::level::{IGNORED, ONCE_LEAVING, PARTING, RELOADS, SIGHTINGS};
+use crate::level::{IGNORED, PARTING, RELOADS, SIGHTINGS, UNSEEN};
 
 use super::ClusterState;
 
@@ -30,23 +29,14 @@ impl ClusterState {
     /// Call it before somebody's change is made. A node that is asked to leave may be gone already, and never look
     /// again. (A history was refreshed between a goodbye in maintenance and its view: two were promoted.)
     pub(super) fn note_what_is_forgotten(&mut self, change: &Change) {
-        let remembers = self.level() >= ONCE_LEAVING;
-        let is_asked = |one: &Member| book::is_asked_to_leave(&self.cib, one.id);
-        // The change may take the wish back, which its node may never hear.
-        for member in self.roster.values().filter(|one| remembers && is_asked(one)) {
-            self.unseen.entry(member.name.clone()).or_default();
-        }
         let only = match change {
             _ if self.level() < PARTING => return,
             Change::ForgetOperations { resource, .. } => Some(leaf(resource)),
             Change::ClearTransient { .. } | Change::NodeGone { .. } => None,
             _ => return,
         };
-        for member in self.roster.values() {
-            let was_asked = remembers && self.unseen.contains_key(&member.name);
-            if !was_asked && !is_asked(member) {
-                continue;
-            }
+        for member in self.roster.values().filter(|one| book::is_asked_to_leave(&self.cib, one.id))
+        {
             let known = self.unseen.get(&member.name).map_or(&[][..], Vec::as_slice);
             let is_new = |one: &&ResourceHistory| {
                 only.is_none_or(|only| only == leaf(&one.id))
@@ -54,14 +44,6 @@ impl ClusterState {
             };
             let new: Vec<_> = self.may_run_on(&member.name).filter(is_new).cloned().collect();
             self.unseen.entry(member.name.clone()).or_default().extend(new);
-        }
-    }
-
-    /// A result says anew what a resource is on its node.
-    pub(super) fn note_what_is_seen(&mut self, result: &OperationResult) {
-        let says_it = result.recorded && result.record.interval_ms == 0;
-        if let Some(unseen) = self.unseen.get_mut(&result.node).filter(|_| says_it) {
-            unseen.retain(|one| one.id != result.resource);
         }
     }
 
@@ -83,12 +65,14 @@ impl ClusterState {
     /// A node is back in the boot in which it said goodbye. What is configured will be looked for;
     /// of what was deleted meanwhile nobody else would know that it runs there.
     pub(super) fn recall_what_is_left(&mut self, node: NodeId, at: WallTime) -> Result<(), Text> {
-        let left = self.name_of(node).cloned().and_then(|name| self.left_behind.remove(&name));
-        let deleted: Vec<ResourceHistory> = left
-            .into_iter()
-            .flatten()
-            .filter(|one| self.cib.config.resource_holding(leaf(&one.id)).is_none())
-            .collect();
+        let Some(name) = self.name_of(node).cloned() else { return Ok(()) };
+        let left = self.left_behind.remove(&name).unwrap_or_default();
+        let is_deleted =
+            |one: &ResourceHistory| self.cib.config.resource_holding(leaf(&one.id)).is_none();
+        let (deleted, others): (Vec<_>, Vec<_>) = left.into_iter().partition(is_deleted);
+        if self.level() >= UNSEEN {
+            self.keep_the_unseen(others.into_iter().map(|one| (name.clone(), one)).collect(), at)?;
+        }
         deleted.iter().try_for_each(|history| self.write_history(node, history, at))
     }
 

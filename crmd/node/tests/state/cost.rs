@@ -77,6 +77,26 @@ fn a_reboot_is_owed_until_the_node_is_on_again() {
     assert!(log.state.fence_asked.is_empty() && !owed(&log), "who asked was told that it is off");
 }
 
+/// Seed 130004952. That an older reboot had switched it on came into the log last, and it was switched on again.
+#[test]
+fn the_end_of_an_older_reboot_does_not_end_the_wish_to_stay_off() {
+    let mut log = Log::new();
+    log.all_understand(rota_node::level::UNSEEN);
+    let (target, life) = (NodeName::from("n2"), Some(life(2, 1)));
+    log.propose(Entry::FenceAsked {
+        target: target.clone(),
+        wish: Wish::Off,
+        by: "a".into(),
+        life,
+    });
+    let proof = Proof::PoweredOff { devices: Vec::new() };
+    log.propose(Entry::Verdict(Verdict::new(target.clone(), life, proof)));
+    let reboot = HistoryEntry::taken_back(target.clone(), life, Wish::Reboot, "b".into());
+    log.propose(Entry::FencingNote(HistoryEntry { outcome: Outcome::TurnedOn, ..reboot }));
+    assert!(log.state.left_off.contains(&target));
+    assert!(log.state.switched_on.is_empty(), "nobody sees to it that it is on");
+}
+
 /// A host was switched off for good, and the next DC fenced its older life once more: "reboot", so that it
 /// came on again.
 #[test]

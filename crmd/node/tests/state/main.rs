@@ -10,4 +10,5 @@ mod members;
 mod private;
 mod proposals;
 mod spared;
+mod unseen;
 mod witnesses;

@@ -1,0 +1,60 @@
+//! What ran on a node when its history was forgotten.
+
+use rota_cib::change::{Change, Configure, OperationFilter, Recorded, diff};
+use rota_cib::status::{OperationRecord, ResourceHistory};
+use rota_node::entry::Entry;
+use rota_node::level::UNSEEN;
+
+use crate::log::Log;
+
+/// A clone of so many instances that are told apart.
+fn configure(log: &mut Log, instances: u32) {
+    let document = format!(
+        "<cib><configuration><resources><clone id='c'><meta_attributes id='m'>
+         <nvpair id='m1' name='globally-unique' value='true'/><nvpair id='m2' name='clone-max' value='{instances}'/>
+         </meta_attributes><primitive id='db' class='ocf' provider='t' type='D'/></clone></resources></configuration></cib>"
+    );
+    let mut after = log.state.cib.config.clone();
+    after.resources = rota_cib::xml::read(document.as_bytes()).expect("a CIB").config.resources;
+    let edits = diff(&log.state.cib.config, &after);
+    log.propose(Entry::Change(Change::Configure(Configure { edits, ..Configure::default() })));
+}
+
+fn with_three_instances() -> Log {
+    let mut log = Log::new();
+    log.all_understand(UNSEEN);
+    configure(&mut log, 3);
+    let (id, operation) = ("db:2_last_0".into(), "start".into());
+    let record = OperationRecord { id, operation, ..OperationRecord::default() };
+    let resource = ResourceHistory { id: "db:2".into(), ..ResourceHistory::default() };
+    let recorded = Box::new(Recorded { node: "3".into(), resource, record });
+    log.propose(Entry::Change(Change::RecordOperation(recorded)));
+    log
+}
+
+fn refresh(log: &mut Log) {
+    let (resource, filter) = ("db:2".into(), OperationFilter::All);
+    log.propose(Entry::Change(Change::ForgetOperations { resource, node: None, filter }));
+}
+
+#[test]
+fn it_is_doubted_until_its_node_has_looked() {
+    let mut log = with_three_instances();
+    refresh(&mut log);
+    assert!(!log.has_history("n3", "db:2"));
+    assert_eq!(log.state.doubted(), [("db:2".into(), "n3".into())].into());
+}
+
+/// No plan looks for it. It stayed promoted beside its successor.
+#[test]
+fn an_instance_that_its_clone_has_no_more_counts_as_found() {
+    let mut log = with_three_instances();
+    configure(&mut log, 2);
+    refresh(&mut log);
+    assert!(log.has_history("n3", "db:2"));
+
+    let mut log = with_three_instances();
+    refresh(&mut log);
+    configure(&mut log, 2);
+    assert!(log.has_history("n3", "db:2"), "in whichever order");
+}
