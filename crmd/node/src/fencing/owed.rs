@@ -49,6 +49,8 @@ pub struct Seen {
     pub is_heard: bool,
     /// A leader has it proven off, or will as soon as the log knows that it is silent.
     pub is_to_be_off: bool,
+    /// The log has it as lost, and no proof.
+    pub is_unclean: bool,
 }
 
 fn pause(tried: u32) -> Duration {
@@ -181,7 +183,8 @@ impl Owed {
             let is_left_to_us = match debt.may_act_until {
                 // Switched on now, it would not be off by all its supplies when the last one is seen off.
                 Some(_) => !(seen.is_heard || is_led && seen.is_to_be_off),
-                None => !is_led,
+                // The DC that asked is gone, and the next one fences nobody: maintenance has begun.
+                None => !is_led || seen.is_unclean && !seen.is_to_be_off && !seen.is_heard,
             };
             if debt.under_way.is_some() || now < debt.due || !is_left_to_us {
                 continue;
@@ -242,8 +245,8 @@ mod tests {
     use super::*;
     use crate::order::Token;
 
-    const HEARD: Seen = Seen { is_heard: true, is_to_be_off: false };
-    const SILENT: Seen = Seen { is_heard: false, is_to_be_off: false };
+    const HEARD: Seen = Seen { is_heard: true, ..SILENT };
+    const SILENT: Seen = Seen { is_heard: false, is_to_be_off: false, is_unclean: false };
 
     /// An "off" by another device.
     fn off_by(device: &str) -> Box<DeviceOrder> {
@@ -351,7 +354,7 @@ mod tests {
         owed.led(&off(true), at(0));
         owed.switched_off(off(true), at(1));
         let begun = |owed: &mut Owed, seconds, is_to_be_off| {
-            let (mut todo, seen) = (Vec::new(), Seen { is_heard: false, is_to_be_off });
+            let (mut todo, seen) = (Vec::new(), Seen { is_to_be_off, ..SILENT });
             owed.alone(at(seconds), true, |_| seen, AttemptId(0), &mut todo);
             todo.len()
         };
@@ -361,6 +364,19 @@ mod tests {
             1,
             "it is proven: what the card may do yet is ours"
         );
+    }
+
+    #[test]
+    fn what_no_leader_wants_proven_any_more_is_switched_on() {
+        let mut owed = Owed::default();
+        owed.switched_off(off(true), at(0));
+        let mut todo = Vec::new();
+        let wanted = Seen { is_unclean: true, is_to_be_off: true, ..SILENT };
+        owed.alone(at(30), true, |_| wanted, AttemptId(0), &mut todo);
+        assert_eq!(todo.len(), 0);
+        let given_up = Seen { is_unclean: true, ..SILENT };
+        owed.alone(at(31), true, |_| given_up, AttemptId(0), &mut todo);
+        assert_eq!(todo.len(), 1);
     }
 
     #[test]

@@ -34,6 +34,7 @@ impl<S: LogStore> Node<S> {
         let look = |target: &NodeName| Seen {
             is_heard: state.node_named(target).is_some_and(|member| neighbours.talks(member.id)),
             is_to_be_off: state.is_to_be_off(target, book::plans_fence(&state.cib, now.wall, zone)),
+            is_unclean: state.node_named(target).is_some_and(|m| state.unclean.contains_key(&m.id)),
         };
         let is_led = self.replica.leader().is_some();
         self.owed.alone(now.moment, is_led, look, first, &mut self.todo);
