@@ -540,3 +540,16 @@ fn one_disk_of_three_is_enough_to_go_on() {
         std::thread::sleep(Duration::from_millis(100));
     }
 }
+
+/// Its goodbye took the majority, so that no view said it: the command waited for ever, and status called it lost.
+#[test]
+fn slow_who_is_stopped_by_force_has_left_though_no_quorum_can_say_so() {
+    let sandbox = Sandbox::new();
+    sandbox.say(&["up"]);
+    sandbox.say(&["exec", "n1", "cluster", "stop", "n3"]);
+    let said = sandbox.say(&["exec", "n1", "cluster", "stop", "n2", "--force"]);
+    assert!(said.contains("n2 has left"), "{said}");
+    let status = sandbox.run(&["exec", "n1", "status"]).stdout;
+    let status = String::from_utf8_lossy(&status);
+    assert_eq!(status.lines().filter(|line| line.ends_with(" offline")).count(), 2, "{status}");
+}

@@ -31,6 +31,8 @@ pub struct Sight {
     pub voters: BTreeSet<NodeId>,
     /// Who hears whom.
     pub hearing: Hearing,
+    /// Members that have said goodbye: without a majority no view follows.
+    pub departed: BTreeSet<NodeId>,
     /// What is going on.
     pub doings: Doings,
     /// Why resources do not run or are left alone; known to the DC only.
@@ -46,7 +48,10 @@ impl Sight {
     pub fn of<S: LogStore>(node: &Node<S>) -> Self {
         let quorum = node.is_quorate();
         let untold = node.local().untold().filter(|_| !quorum).cloned().collect();
+        let members = &node.state().view.members;
+        let departed = node.goodbyes().filter(|(peer, life)| members.get(peer) == Some(life));
         Self {
+            departed: departed.map(|(peer, _)| peer).collect(),
             state: node.state().clone(),
             leader: node.leader(),
             quorum,

@@ -129,6 +129,14 @@ impl Neighbours {
         &self.hearing
     }
 
+    /// The lives of peers whose last word was a goodbye.
+    pub fn goodbyes(&self) -> impl Iterator<Item = (NodeId, Incarnation)> {
+        self.standing.iter().filter_map(|(peer, standing)| match standing {
+            Standing::Left(life) => Some((*peer, *life)),
+            Standing::Heard(_) | Standing::Lost | Standing::Absent => None,
+        })
+    }
+
     /// Whether this node hears the peer now.
     pub fn hears(&self, peer: NodeId) -> bool {
         matches!(self.standing.get(&peer), Some(Standing::Heard(_)))

@@ -60,6 +60,11 @@ impl<S: LogStore> Node<S> {
         self.neighbours.is_quiet(node)
     }
 
+    /// The lives of peers whose last word was a goodbye.
+    pub fn goodbyes(&self) -> impl Iterator<Item = (NodeId, rota_ids::Incarnation)> {
+        self.neighbours.goodbyes()
+    }
+
     /// Who hears whom, as last told by the membership layer.
     pub fn hearing(&self) -> &Hearing {
         self.neighbours.hearing()

@@ -82,7 +82,8 @@ impl<S: LogStore> Node<S> {
             self.fencer = Fencer::new(self.config.me, AttemptId(0));
             self.asked_devices = Asked::default();
         }
-        if let Some(leader) = leader.filter(|leader| *leader != self.config.me) {
+        // Also when it is this node: the question was put to the DC before.
+        if let Some(leader) = leader {
             for request in 0..self.waiting_for_idle.len() {
                 self.ask_for_idle(self.waiting_for_idle[request], leader);
             }

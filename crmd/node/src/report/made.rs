@@ -145,6 +145,7 @@ fn condition(
         // Another life than the one that is a member: it has not been taken back in yet. So a node
         // that has just been switched on says of itself, whatever its log still holds.
         (Some(member), Some(now)) if *member != now => return NodeCondition::Pending,
+        (Some(_), None) if sight.departed.contains(&id) => return NodeCondition::Offline,
         // Whoever is not heard is not there, though no quorum has agreed on it.
         (Some(_), None) => return lost,
         (Some(_), Some(_)) => {}
@@ -170,7 +171,8 @@ fn leaving(sight: &Sight) -> impl Iterator<Item = Text> {
         sight.hearing.rows.get(id).is_none_or(|row| row.incarnation == **life)
     };
     let asked = state.view.members.iter().filter(is_it).map(|(id, _)| id);
-    let asked = asked.filter(|id| book::is_asked_to_leave(&state.cib, **id));
+    let asked = asked
+        .filter(|id| book::is_asked_to_leave(&state.cib, **id) && !sight.departed.contains(id));
     asked.filter_map(|id| state.name_of(*id)).map(|name| {
         format!("{name} is shutting down: it takes nothing, and leaves when all has stopped there")
             .into()
