@@ -21,6 +21,9 @@ const LOG_BYTES_MAX: u64 = 32 << 20;
 /// The same of a journal, which is asked for lines.
 const JOURNAL_LINES_MAX: u32 = 200_000;
 
+/// What is shorter than this stands in any text by chance.
+const SECRET_BYTES_MIN: usize = 4;
+
 /// `rota cluster report DEST`
 ///
 /// # Errors
@@ -65,7 +68,8 @@ pub fn write(
     std::fs::remove_dir_all(&folder).map_err(explain)?;
     packed?;
     out!(
-        "{archive}: configuration without passwords, status, log of this host; others have theirs"
+        "{archive}: configuration without passwords, status, log of this host; others have theirs. The log holds \
+         what agents said: read it before you pass it on"
     );
     Ok(())
 }
@@ -90,11 +94,14 @@ fn pack(folder: &Path, archive: &str) -> Result<(), Error> {
 
 fn write_parts(folder: &Path, place: &Directory, span: &[String]) -> std::io::Result<()> {
     std::fs::write(folder.join("version.txt"), env!("CARGO_PKG_VERSION"))?;
-    match asked() {
+    let asked = asked();
+    let secrets = asked.as_ref().map(|(_, cib)| secrets_of(cib)).unwrap_or_default();
+    let put = |name: &str, text: &[u8]| std::fs::write(folder.join(name), veiled(text, &secrets));
+    match asked {
         Ok((status, cib)) => {
-            std::fs::write(folder.join("status.json"), status)?;
+            put("status.json", status.as_bytes())?;
             let document = without_secrets(&xml::write(&cib)).map_err(std::io::Error::other)?;
-            std::fs::write(folder.join("cib.xml"), document)?;
+            put("cib.xml", document.as_bytes())?;
         }
         Err(error) => std::fs::write(folder.join("no-daemon.txt"), error.to_string())?,
     }
@@ -103,11 +110,11 @@ fn write_parts(folder: &Path, place: &Directory, span: &[String]) -> std::io::Re
     }
     let log = crate::cluster::log::path(place);
     if log.exists() {
-        std::fs::write(folder.join("rotad.log"), end_of(&log)?)?;
+        put("rotad.log", &end_of(&log)?)?;
     }
     // The file may be from before systemd ran the daemon.
     if let Some(text) = journal(span) {
-        std::fs::write(folder.join("journal.log"), text)?;
+        put("journal.log", &text)?;
     }
     Ok(())
 }
@@ -160,6 +167,33 @@ fn without_secrets(document: &str) -> Result<String, String> {
     Ok(root.text())
 }
 
+/// The passwords of a configuration, as they are and as documents write them; the longest first.
+fn secrets_of(cib: &Cib) -> Vec<String> {
+    let mut all = Vec::new();
+    cib.config.all_sets(|_, _, set| {
+        let pairs = set.pairs.iter().filter_map(|pair| pair.name.as_ref().zip(pair.value.as_ref()));
+        for (_, value) in
+            pairs.filter(|(name, value)| is_secret(name) && value.len() >= SECRET_BYTES_MIN)
+        {
+            let in_json = value.replace('\\', "\\\\").replace('"', "\\\"");
+            let marks = [('&', "&amp;"), ('<', "&lt;"), ('>', "&gt;"), ('"', "&quot;")];
+            let in_xml = marks
+                .iter()
+                .fold(value.to_string(), |text, (mark, name)| text.replace(*mark, name));
+            all.extend([value.to_string(), in_json, in_xml]);
+        }
+    });
+    all.sort_by(|a, b| b.len().cmp(&a.len()).then_with(|| a.cmp(b)));
+    all.dedup();
+    all
+}
+
+/// A text without these passwords: agents repeat them in what they say.
+fn veiled(text: &[u8], secrets: &[String]) -> String {
+    let text = String::from_utf8_lossy(text).into_owned();
+    secrets.iter().fold(text, |text, secret| text.replace(secret, VEIL))
+}
+
 fn hide(element: &mut Element) {
     let pair = element.get("name").zip(element.get("value"));
     if pair.is_some_and(|(name, value)| is_private(name, value)) {
@@ -187,6 +221,16 @@ mod tests {
         let told = without_secrets(&text).expect("a document");
         assert_eq!((told.matches(VEIL).count(), told.matches("::1").count()), (4, 4), "{told}");
         assert!(!told.contains("abc"), "{told}");
+    }
+
+    #[test]
+    fn a_password_that_an_agent_repeats_is_left_out_too() {
+        let text = r#"<cib validate-with="pacemaker-3.9"><configuration><resources><primitive id="a" class="ocf"
+            provider="x" type="y"><instance_attributes id="i"><nvpair id="p" name="password" value="a&amp;b&quot;c"/>
+            <nvpair id="u" name="user" value="keystone"/></instance_attributes></primitive></resources></configuration></cib>"#;
+        let secrets = secrets_of(&xml::read(text.as_bytes()).expect("a document"));
+        let told = veiled(br#"keystone: a&b"c a&amp;b&quot;c a&b\"c"#, &secrets);
+        assert_eq!(told, format!("keystone: {VEIL} {VEIL} {VEIL}"));
     }
 
     #[test]

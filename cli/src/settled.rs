@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rota_cib::constraint::Role;
 use rota_cib::{Cib, Text};
-use rota_node::report::{FencingReport, StatusReport};
+use rota_node::report::{FencingReport, Restraint, StatusReport};
 
 use crate::client::Client;
 use crate::compat::view::{Instance, View, meant};
@@ -61,8 +61,12 @@ pub fn found(
         |one: &&FencingReport| before.fenced.as_ref().is_some_and(|known| !known.contains(one));
     let fenced: Vec<Text> =
         report.fencing_history.iter().filter(is_new).map(|one| one.target.0.clone()).collect();
+    let restraint = report.restraint.clone();
     let view = View::new(cib, Some(report));
     let asked = Asked { verb, words: &words, before: &View::new(before.cib.clone(), None) };
+    if let Some(left) = asked.left_running(&view, &restraint) {
+        return Err(Error::Unsettled(left));
+    }
     let mut found = asked.judge(&view, &reasons).map_err(Error::Unsettled)?;
     found.extend(asked.paid(&view, &fenced));
     found.extend(asked.left_blocked(&view));
@@ -149,6 +153,13 @@ impl Asked<'_> {
             }
         }
         Ok(lines)
+    }
+
+    /// What is to end, and was left running by a node that is away: no history shows it.
+    fn left_running(&self, view: &View, restraint: &Restraint) -> Option<String> {
+        let named = if self.ends_it() { self.named(view) } else { Vec::new() };
+        let mut all = named.iter().flat_map(|id| meant(view, id));
+        all.find_map(|one| Some(format!("{}: {}", one.id, restraint.left_running(&one.id)?)))
     }
 
     /// A line for each host that a resource was on and that was fenced meanwhile.
@@ -346,6 +357,17 @@ mod tests {
         assert!(told.starts_with("n1 still runs web: nobody manages it there"), "{told}");
         change(&mut now, |web| web.nodes.clear());
         assert!(!left(&now, &["--all"]));
+    }
+
+    #[test]
+    fn what_a_host_has_left_with_is_not_stopped() {
+        let now = view("Stopped", 0);
+        let mut restraint = Restraint::default();
+        let asked = Asked { verb: "disable", words: &["web"], before: &now };
+        assert_eq!(asked.left_running(&now, &restraint), None);
+        restraint.left_behind.insert("n2".into(), now.cib.status.nodes[0].history.to_vec());
+        let told = asked.left_running(&now, &restraint).unwrap();
+        assert!(told.starts_with("web: n2 has left with it running"), "{told}");
     }
 
     /// `move --wait=2` said "runs" of a start that took six seconds.

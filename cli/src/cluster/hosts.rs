@@ -142,6 +142,9 @@ pub fn stop(words: &Words<'_>) -> Result<(), Error> {
         node.is_some_and(|node| node.state != NodeCondition::Offline)
     };
     let others: Vec<String> = meant.others.iter().filter(|name| is_up(name)).cloned().collect();
+    if !report.quorum && !others.is_empty() {
+        return stop_each(words, &others, meant.here, patience);
+    }
     for node in report.nodes.iter().filter(|node| others.iter().any(|o| o == node.name.as_str())) {
         client.change(&Change::SetAttribute(AttributeChange {
             node: node.id.to_string().into(),
@@ -173,6 +176,24 @@ pub fn stop(words: &Words<'_>) -> Result<(), Error> {
     }
     say_who_has_ended(&meant.others, &others);
     Ok(())
+}
+
+/// Without a quorum the cluster can tell nobody to leave: each host is asked by itself.
+fn stop_each(
+    words: &Words<'_>,
+    others: &[String],
+    here: bool,
+    patience: Duration,
+) -> Result<(), Error> {
+    let asks: Vec<&str> =
+        ["cluster", "stop"].into_iter().chain(words.has("--force").then_some("--force")).collect();
+    out!("There is no quorum: each host stops by itself.");
+    let (here, others) = std::thread::scope(|scope| {
+        let others = scope.spawn(|| remote::everywhere(others, &asks));
+        let here = if here { super::stop(patience) } else { Ok(()) };
+        (here, others.join().unwrap_or_default())
+    });
+    remote::report(&others, &asks).and(here)
 }
 
 /// The cluster knows of a goodbye before the daemon that said it has ended.

@@ -145,7 +145,11 @@ pub fn report(answers: &[Answer], words: &[&str]) -> Result<(), Error> {
     let mut failed = String::new();
     for Answer { host, said } in answers {
         match said {
-            Ok(said) => said.lines().for_each(|line| out!("{host}: {line}")),
+            Ok(said) => {
+                let own = format!("{host}: ");
+                said.lines()
+                    .for_each(|line| out!("{own}{}", line.strip_prefix(&own).unwrap_or(line)));
+            }
             Err(why) => failed.push_str(&format!("\n  {host}: {why}")),
         }
     }

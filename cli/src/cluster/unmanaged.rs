@@ -1,7 +1,7 @@
 //! What a node that leaves does not stop, since nobody manages it there.
 
 use rota_ids::NodeName;
-use rota_node::report::{ResourceReport, StatusReport};
+use rota_node::report::{NodeCondition, ResourceReport, StatusReport};
 
 /// Each service that would stay behind on a node that goes, with that node.
 pub(super) fn on(
@@ -20,7 +20,20 @@ pub(super) fn say(report: &StatusReport, goes: impl Fn(&str) -> bool) {
     let left = on(report, goes);
     for node in &report.nodes {
         let there = left.iter().filter(|(_, place)| **place == node.name);
-        let ids: Vec<&str> = there.map(|(one, _)| one.id.as_str()).collect();
+        let holds_it = |one: &ResourceReport| {
+            one.blocked && one.failed && node.state != NodeCondition::Maintenance
+        };
+        let (blocked, there): (Vec<_>, Vec<_>) =
+            there.map(|(one, _)| *one).partition(|one| holds_it(one));
+        for ResourceReport { id, .. } in blocked {
+            out!(
+                "{id} is blocked on {0} and may still run there; unless it is in maintenance, {0} waits for that. \
+                 Mend it, then: rota resource cleanup {1}",
+                node.name,
+                rota_ids::leaf(id)
+            );
+        }
+        let ids: Vec<&str> = there.iter().map(|one| one.id.as_str()).collect();
         if !ids.is_empty() {
             out!(
                 "Not managed, and so left running on {0}: {1}. Start {0} again before that is managed: \

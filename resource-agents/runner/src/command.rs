@@ -157,7 +157,11 @@ pub(crate) fn outcome(
             (OcfCode::UnknownError, Status::Error(text.clone()), text)
         }
         End::TimedOut => {
-            (OcfCode::UnknownError, Status::TimedOut, "did not end within its timeout".into())
+            let text = match last_words(&ended.stderr) {
+                said if said.is_empty() => "did not end within its timeout".to_owned(),
+                said => format!("did not end within its timeout; it said last: {said}"),
+            };
+            (OcfCode::UnknownError, Status::TimedOut, text)
         }
         End::Cancelled => (OcfCode::UnknownError, Status::Cancelled, "cancelled".into()),
         End::Lost => (
@@ -195,9 +199,14 @@ pub(crate) fn explained(is_probe: bool, outcome: Outcome) -> Outcome {
     if is_good || !outcome.exit_reason.is_empty() {
         return outcome;
     }
-    let last = outcome.stderr.lines().rfind(|line| !line.trim().is_empty()).unwrap_or_default();
+    Outcome { exit_reason: last_words(&outcome.stderr), ..outcome }
+}
+
+/// The last line that says anything, fit for a status.
+fn last_words(stderr: &str) -> String {
+    let last = stderr.lines().rfind(|line| !line.trim().is_empty()).unwrap_or_default();
     let readable = last.trim().chars().map(|c| if c.is_control() { ' ' } else { c });
-    Outcome { exit_reason: readable.take(REASON_CHARS_MAX).collect(), ..outcome }
+    readable.take(REASON_CHARS_MAX).collect()
 }
 
 #[cfg(test)]
