@@ -235,3 +235,9 @@ fn a_witness_on_which_a_monitor_has_failed_is_fenced_by_the_next_dc_as_well() {
 fn a_monitor_that_is_ordered_twice_has_the_later_parameters() {
     replay(105_000_663, 3, 380, with_a_witness);
 }
+
+/// The next plan took the demotion for one with the new parameters, and the instance went on with the old ones.
+#[test]
+fn a_restart_goes_on_when_a_plan_is_made_during_its_demotion() {
+    replay(140_005_421, 5, 205, |setup, _| setup);
+}

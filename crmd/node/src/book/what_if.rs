@@ -147,6 +147,15 @@ pub fn has_history(cib: &Cib, node: &NodeName, resource: &Text) -> bool {
     states.any(|state| state.history.iter().any(|history| history.id == *resource))
 }
 
+/// Whether an operation is on record with other parameters than [`write_done`] has taken it to have.
+pub fn is_recorded_otherwise(cib: &Cib, node: &NodeName, op: &ResourceOp) -> bool {
+    let states = cib.status.nodes.iter().filter(|state| state.uname == node.0);
+    let histories = states.flat_map(|state| &state.history).filter(|one| one.id == op.resource);
+    histories.flat_map(|one| &one.operations).any(|record| {
+        record.operation == op.operation && record.digest.as_ref() != Some(&op.digests.all)
+    })
+}
+
 /// Whether a failure of a resource on a node is on record.
 pub fn has_failed_before(cib: &Cib, node: &NodeName, resource: &Text) -> bool {
     let mut states = cib.status.nodes.iter().filter(|state| state.uname == node.0);

@@ -4,6 +4,7 @@ use rota_ids::{NodeId, NodeName, Text};
 use rota_transition::executor::Input as StepInput;
 use rota_transition::{AbortReason, Action, Executor, Task};
 
+use crate::book;
 use crate::order::{OrderId, OrderTask};
 use crate::state::Ended;
 
@@ -43,7 +44,7 @@ impl Controller {
         } else if is_undone || is_sooner || is_unplanned_look(&given) {
             self.stale(AbortReason::UnexpectedResult { key: key.clone() }, desk);
         }
-        if self.has_settled(&given, desk) {
+        if self.has_settled(&given, desk) || self.has_kept_old_parameters(&given, desk) {
             self.stale(AbortReason::Status, desk);
         }
         match given.place {
@@ -92,6 +93,19 @@ impl Controller {
             return false;
         };
         op.interval > 0 && self.settling.remove(&(name.clone(), op.resource.clone()))
+    }
+
+    /// Whether a later plan has taken this change of role for one with the present parameters, and it was done with those
+    /// that the instance runs with. (Its restart was forgotten half way.)
+    fn has_kept_old_parameters(&self, given: &Given, desk: &Desk<'_>) -> bool {
+        let (OrderTask::Run(op), Some(name)) = (&given.order.task, desk.state.name_of(given.node))
+        else {
+            return false;
+        };
+        let is_present = given.place.is_some_and(|place| place.transition == self.transition);
+        matches!(op.operation.as_str(), "promote" | "demote")
+            && (!is_present || self.planning.is_some())
+            && book::is_recorded_otherwise(&desk.state.cib, name, op)
     }
 
     /// The log holds a change that an action of a plan asked for.
