@@ -9,6 +9,7 @@ use crate::event::{AgentOutcome, Effect, Now, RunId};
 use crate::order::{Order, OrderId, OrderTask};
 use crate::state::ClusterState;
 
+use super::running::NOT_RUNNING;
 use super::{Local, Run};
 
 impl Local {
@@ -41,7 +42,6 @@ impl Local {
     /// A node alone demotes whatever may be promoted, for all it knows. That it was not even running is no failure.
     /// (It counted, and kept the service from that node.)
     pub(super) fn excuse_a_needless_demotion(run: &Run, outcome: &mut AgentOutcome) {
-        const NOT_RUNNING: i32 = 7;
         let is_own = run.order.as_ref().is_some_and(|order| order.id.is_own());
         if is_own && run.op.operation == "demote" && outcome.rc == NOT_RUNNING {
             outcome.rc = run.op.expected_rc;

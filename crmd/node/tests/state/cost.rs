@@ -64,6 +64,15 @@ fn a_reboot_is_owed_until_the_node_is_on_again() {
 
     // Somebody wants it off while the proof for its reboot is on its way.
     let mut log = Log::new();
+    let (target, life) = want_n2_off(&mut log);
+    log.propose(note(off(), Wish::Reboot));
+    let proof = Proof::PoweredOff { devices: Vec::new() };
+    log.propose(Entry::Verdict(Verdict::new(target, life, proof)));
+    assert!(log.state.fence_asked.is_empty() && !owed(&log), "who asked was told that it is off");
+}
+
+/// Somebody asks for n2 to stay off; whom and which life that means.
+fn want_n2_off(log: &mut Log) -> (NodeName, Option<rota_ids::Incarnation>) {
     let (target, life) = (NodeName::from("n2"), Some(life(2, 1)));
     log.propose(Entry::FenceAsked {
         target: target.clone(),
@@ -71,10 +80,7 @@ fn a_reboot_is_owed_until_the_node_is_on_again() {
         by: "a".into(),
         life,
     });
-    log.propose(note(off(), Wish::Reboot));
-    let proof = Proof::PoweredOff { devices: Vec::new() };
-    log.propose(Entry::Verdict(Verdict::new(target, life, proof)));
-    assert!(log.state.fence_asked.is_empty() && !owed(&log), "who asked was told that it is off");
+    (target, life)
 }
 
 /// Seed 130004952. That an older reboot had switched it on came into the log last, and it was switched on again.
@@ -82,13 +88,7 @@ fn a_reboot_is_owed_until_the_node_is_on_again() {
 fn the_end_of_an_older_reboot_does_not_end_the_wish_to_stay_off() {
     let mut log = Log::new();
     log.all_understand(rota_node::level::UNSEEN);
-    let (target, life) = (NodeName::from("n2"), Some(life(2, 1)));
-    log.propose(Entry::FenceAsked {
-        target: target.clone(),
-        wish: Wish::Off,
-        by: "a".into(),
-        life,
-    });
+    let (target, life) = want_n2_off(&mut log);
     let proof = Proof::PoweredOff { devices: Vec::new() };
     log.propose(Entry::Verdict(Verdict::new(target.clone(), life, proof)));
     let reboot = HistoryEntry::taken_back(target.clone(), life, Wish::Reboot, "b".into());
