@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 mod alone;
 mod begun;
 mod devices;
+mod guessed;
 mod lost;
 mod memory;
 mod recurring;
@@ -21,6 +22,7 @@ use crate::entry::{Entry, OperationResult};
 use crate::event::{AgentOutcome, Effect, ExecStatus, Now, RunId};
 use crate::limits::REMEMBERED_ORDERS;
 use crate::order::{Order, OrderId, OrderTask, Token};
+pub use guessed::Suspect;
 use lost::what_it_did;
 pub use memory::Memory;
 use running::Running;
@@ -281,6 +283,9 @@ impl Local {
             return;
         }
         Self::excuse_a_needless_demotion(&run, &mut outcome);
+        if let Some(look) = self.look_in_place_of(&run, &outcome) {
+            run.op = look;
+        }
         // The journal keeps the outcome of an ordered run until the log has it: should this
         // daemon die before, the next one tells it.
         if run.order.is_some() && outcome.status != ExecStatus::Lost {

@@ -5,24 +5,26 @@
 //! engine plans no start, and the checker sees to it. A stop that fails is tried again: those who
 //! would fence this node for it are not there.
 
+mod planned;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use rota_cib::Cib;
-use rota_cib::nvset::remove_value;
 use rota_cib::zone::Zone;
-use rota_ids::{Moment, NodeName, Text, WallTime};
+use rota_ids::{Moment, NodeName, Text};
 use rota_transition::executor::{Effect as Step, Input as StepInput, Limits};
-use rota_transition::{ActionId, Executor, Graph, ResourceOp, Task};
+use rota_transition::{ActionId, Executor, ResourceOp, Task};
 
 use crate::book;
 use crate::entry::Entry;
 use crate::event::{AgentOutcome, Effect, ExecStatus, Now, RunId};
 use crate::limits::{QUORUM_GRACE, RETRY_STOP, RETRY_STOP_MAX, SLOW_DISKS_GRACE};
 use crate::local::Local;
-use crate::order::OrderTask;
 use crate::state::ClusterState;
 use crate::story::Story;
+
+pub use planned::to_empty_node;
+use planned::{alone, plan, suspects};
 
 enum Phase {
     /// Never quorate in this life: nothing was begun that would have to be stopped.
@@ -45,6 +47,8 @@ struct Acting {
     failed: Vec<(Moment, Attempt)>,
     /// What is being sent here. It may arrive after its stop, so that none is the last one.
     awaited: BTreeSet<Text>,
+    /// What cannot be here, as its agent has said.
+    absent: BTreeSet<Text>,
 }
 
 /// A stop or the like, begun or failed.
@@ -95,8 +99,9 @@ impl Minority {
         Self { phase }
     }
 
-    /// A run ended; if it was ours, what waits for it may go on at the next [`Self::advance`].
-    pub fn ended(&mut self, now: Now, run: RunId, outcome: &AgentOutcome) {
+    /// A run ended; if it was ours, what waits for it may go on at the next [`Self::advance`]. `local` has not heard
+    /// of that end yet.
+    pub fn ended(&mut self, now: Now, run: RunId, outcome: &AgentOutcome, local: &Local) {
         if let Phase::Acting(acting) = &mut self.phase
             && let Some(attempt) = acting.runs.remove(&run)
         {
@@ -104,6 +109,10 @@ impl Minority {
                 // Failed or not: there is nobody to fence us but the others, and the next stop
                 // of the chain is better tried than not.
                 acting.executor.step(StepInput::Confirmed(attempt.action), &mut acting.due);
+            }
+            if local.finds_a_guess_wrong(run, outcome) {
+                acting.absent.insert(attempt.op.key.resource);
+                return;
             }
             let failed = outcome.rc != attempt.op.expected_rc && outcome.status != ExecStatus::Lost;
             let may_arrive = acting.awaited.contains(&attempt.op.key.resource);
@@ -170,18 +179,20 @@ impl Minority {
 }
 
 impl Acting {
-    fn new(state: &ClusterState, name: &NodeName, now: Now, hands: &Hands<'_>) -> Self {
-        let mut cib = alone(state, name, hands.local, now.wall);
+    fn new(state: &ClusterState, name: &NodeName, now: Now, hands: &mut Hands<'_>) -> Self {
+        let (mut cib, signs) = alone(state, name, hands.local, now.wall);
         if hands.leaving {
             book::stop_without_quorum(&mut cib);
         }
-        let mut executor = Executor::new(plan(&mut cib, now.wall, hands.zone), Limits::DEFAULT);
+        let graph = plan(&mut cib, now.wall, hands.zone);
+        hands.local.learn(suspects(&graph, name, &signs).into_iter().filter(|it| it.is_guess));
+        let mut executor = Executor::new(graph, Limits::DEFAULT);
         let mut due = Vec::new();
         executor.step(StepInput::Begin, &mut due);
         let (leaving, runs, failed) = (hands.leaving, BTreeMap::new(), Vec::new());
         // Who leaves does not wait for that: the others know what it may have.
         let awaited = state.awaited_on(name).filter(|_| !leaving).cloned().collect();
-        Self { leaving, executor, runs, due, failed, awaited }
+        Self { leaving, executor, runs, due, failed, awaited, absent: BTreeSet::new() }
     }
 
     fn is_done(&self) -> bool {
@@ -237,6 +248,7 @@ impl Acting {
         let Some(action) = self.executor.graph().action(id) else { return true };
         let is_here = action.node.as_ref() == Some(name);
         match &action.task {
+            Task::Resource(op) if self.absent.contains(&op.key.resource) => true,
             // Agents fail to demote what is stopped.
             Task::Resource(op)
                 if op.operation == "demote" && hands.local.has_put_down(&op.key.resource) =>
@@ -263,103 +275,5 @@ impl Acting {
             | Task::Maintenance { .. }
             | Task::LiftShutdownLock { .. } => true,
         }
-    }
-}
-
-/// What has to be stopped for this node to be empty, as far as anybody can know: each stop as the agent would be
-/// called for it.
-pub fn to_empty_node(
-    state: &ClusterState,
-    name: &NodeName,
-    local: &Local,
-    now: WallTime,
-    zone: &Zone,
-) -> Vec<ResourceOp> {
-    let mut cib = alone(state, name, local, now);
-    book::stop_without_quorum(&mut cib);
-    // Nobody looks for anything meanwhile, and it may be deleted before that ends.
-    remove_value(&mut cib.config.properties, "maintenance-mode");
-    let graph = plan(&mut cib, now, zone);
-    let stops = graph.actions.iter().filter_map(|action| match &action.task {
-        Task::Resource(op) if op.operation == "stop" && action.node.as_ref() == Some(name) => {
-            Some((**op).clone())
-        }
-        _ => None,
-    });
-    stops.collect()
-}
-
-fn plan(cib: &mut Cib, now: WallTime, zone: &Zone) -> Graph {
-    crate::unreachable::leave_out(cib);
-    let zone = zone.clone();
-    let options = rota_policy::Options { alone: true, zone, ..rota_policy::Options::default() };
-    rota_policy::plan(cib, now, &options).graph
-}
-
-/// The Cib as a node without quorum must see it: it is there, nobody else is, and nobody can be
-/// fenced. What it began and could not tell the log any more may be active, too, and what was
-/// about to migrate here may have arrived; what it began may be unknown to a log that it has lost.
-/// When the cluster holds this node for off, the log has forgotten what runs here, others run it,
-/// and no policy can want that it goes on.
-fn alone(state: &ClusterState, name: &NodeName, local: &Local, now: WallTime) -> Cib {
-    let mut cib = Cib::clone(&state.cib);
-    cib.header.have_quorum = Some(false);
-    for order in local.open_orders() {
-        if let OrderTask::Run(op) = &order.task {
-            book::write_pending(&mut cib, name, op, Some(order), now);
-        }
-    }
-    for open in state.migrations.iter().filter(|open| open.target == *name) {
-        book::write_arrived(&mut cib, open);
-    }
-    // Its source is gone or has stopped it, and nobody has looked here since. (It left with that.)
-    for doubted in state.unasked_on(name) {
-        book::write_found(&mut cib, name, doubted);
-    }
-    let is_held_for_over = local.is_held_for_over(state);
-    local.write_what_was_begun(&mut cib, is_held_for_over);
-    // What an earlier life of this daemon has begun, and nobody has looked for since, may be there. (A
-    // history that was refreshed, and a lost memory: it said goodbye with a service running.)
-    if local.has_earlier_life() {
-        book::write_unknown(&mut cib, name, local.has_lost_its_memory());
-    }
-    if is_held_for_over {
-        book::stop_without_quorum(&mut cib);
-    }
-    book::leave_only(&mut cib, name);
-    cib
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    const CIB: &str = "
-        <cib validate-with='pacemaker-3.9' have-quorum='false'><configuration>
-          <crm_config><cluster_property_set id='p'>
-            <nvpair id='p1' name='no-quorum-policy' value='freeze'/></cluster_property_set></crm_config>
-          <nodes><node id='1' uname='n1'/></nodes>
-          <resources><primitive id='vip' class='ocf' provider='t' type='D'><meta_attributes id='m'>
-            <rule id='r' score='INFINITY'><date_expression id='d' operation='date_spec'>
-              <date_spec id='s' hours='22-23'/></date_expression></rule>
-            <nvpair id='m1' name='target-role' value='Stopped'/></meta_attributes></primitive></resources>
-          <constraints/></configuration>
-        <status><node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member'
-          expected='member'><lrm id='1'><lrm_resources><lrm_resource id='vip' class='ocf' provider='t'
-          type='D'><lrm_rsc_op id='vip_last_0' operation_key='vip_monitor_0' operation='monitor'
-          call-id='1' rc-code='0' op-status='0' interval='0' transition-magic='0:0;1:1:7:x'
-          op-digest='f2317cad3d54cec5d7d7aa7d0bf35cf8'/>
-          </lrm_resource></lrm_resources></lrm></node_state></status></cib>";
-
-    #[test]
-    fn hours_in_rules_are_those_of_the_clocks_here() {
-        let cib = rota_cib::xml::read(CIB.as_bytes()).expect("a good document");
-        let stops = |zone: Zone| {
-            let graph = plan(&mut cib.clone(), WallTime(21 * 3_600), &zone);
-            let mut tasks = graph.actions.iter().map(|action| &action.task);
-            tasks.any(|task| matches!(task, Task::Resource(op) if op.operation == "stop"))
-        };
-        assert!(!stops(Zone::default()));
-        assert!(stops(Zone::fixed(3_600)));
     }
 }

@@ -227,7 +227,7 @@ impl<S: LogStore> Node<S> {
             Event::Membership(report) => self.membership(now, report)?,
             Event::AgentEnded { run, outcome } => {
                 let mut entries = Vec::new();
-                self.minority.ended(now, run, &outcome);
+                self.minority.ended(now, run, &outcome, &self.local);
                 self.local.ended(now, run, self.fresh(run, outcome), &mut entries, &mut self.todo);
                 self.propose_all(now, entries);
             }

@@ -11,6 +11,7 @@ use crate::habits::{meta_data, parameter};
 use crate::rng::Rng;
 
 const INVALID_PARAMETER: i32 = 2;
+const NOT_INSTALLED: i32 = 5;
 const NOT_RUNNING: i32 = 7;
 const PROMOTED: i32 = 8;
 const FAILED_PROMOTED: i32 = 9;
@@ -41,6 +42,8 @@ pub enum Trick {
     Unfit,
     /// Its data say that it was promoted when it died. It finds that, and can do nothing about it.
     Wrecked,
+    /// This host does not have it.
+    Missing,
 }
 
 /// One run of an agent. It lives outside of the daemon and outlives it.
@@ -130,14 +133,13 @@ impl Services {
         let takes = match (trick, op.operation.as_str()) {
             (Some(Trick::Hang), _) => timeout,
             (Some(Trick::Slow), _) => timeout * 8 / 10,
-            (Some(Trick::Error), _) => MS,
+            (Some(Trick::Error | Trick::Missing), _) => MS,
             (_, "monitor") => rng.between(2 * MS, 40 * MS),
             _ => rng.between(10 * MS, 300 * MS),
         };
         // From its first moment on a start may have the service running, a promotion promoted.
-        let begins =
-            op.operation == "start" && !matches!(trick, Some(Trick::Unfit | Trick::Wrecked));
-        if begins && self.active.insert(op.resource.clone()) {
+        let is_able = !matches!(trick, Some(Trick::Unfit | Trick::Wrecked | Trick::Missing));
+        if op.operation == "start" && is_able && self.active.insert(op.resource.clone()) {
             self.editions.insert(op.resource.clone(), parameter(op, "edition"));
             self.levels.insert(op.resource.clone(), parameter(op, "level"));
         }
@@ -164,6 +166,10 @@ impl Services {
                     self.undo(op);
                 }
                 1
+            }
+            (_, Some(Trick::Missing)) => {
+                status = ExecStatus::NotInstalled;
+                NOT_INSTALLED
             }
             ("start", Some(Trick::Unfit)) => INVALID_PARAMETER,
             ("monitor", Some(Trick::Unfit)) if !is_active => INVALID_PARAMETER,

@@ -188,3 +188,30 @@ fn what_is_forgotten_between_a_goodbye_and_its_view_is_left_behind_all_the_same(
         until(&mut world, 30 * SECOND, "it is not taken over", |w| w.active("vip") == [third]);
     }
 }
+
+/// Seed 140002691. It is no member again before the deletion, and no history knew of the start.
+#[test]
+fn what_is_deleted_before_a_daemon_without_memory_is_a_member_is_stopped_before_its_goodbye() {
+    let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
+    (0..3).for_each(|each| world.hosts[each].card = Mood::Dead);
+    world.administer(Deed::Add);
+    until(&mut world, 10 * SECOND, "it is not started", |w| !w.active("extra").is_empty());
+    let host = world.active("extra")[0];
+    world.crash(host, 2 * SECOND);
+    world.hosts[host].run.memory = None;
+    world.run_for(SECOND);
+    world.administer(Deed::Delete);
+    world.run_for(900 * MS);
+    // It learns of the deletion, and is cut off before any view has it.
+    let has_heard = |w: &World| {
+        let state = w.hosts[host].daemon.as_ref().map(|daemon| daemon.node.state());
+        state.is_some_and(|it| {
+            !it.roster.is_empty() && it.cib.config.resource_holding("extra").is_none()
+        })
+    };
+    until(&mut world, 10 * SECOND, "it does not hear of it", has_heard);
+    cut_off(&mut world, host, true);
+    world.later(0, What::Client(Step::Leave(host)));
+    until(&mut world, 30 * SECOND, "it does not leave", |w| w.hosts[host].daemon.is_none());
+    assert_eq!(world.active("extra"), [0; 0], "{}", tail(&world));
+}

@@ -1,5 +1,7 @@
 //! A Cib that is to be planned with: as it will be when what is under way has ended.
 
+use std::collections::BTreeSet;
+
 use crate::order::Order;
 use crate::state::Migration;
 use rota_cib::change::{Change, Recorded};
@@ -212,6 +214,16 @@ pub fn was_sighted(operations: &[OperationRecord]) -> bool {
     let since = last_once(operations).map(|last| last.call_id);
     let mut looks = operations.iter().filter(|op| op.interval_ms > 0 && Some(op.call_id) > since);
     looks.any(|look| look.has_failed() && look.rc != NOT_RUNNING)
+}
+
+/// The primitives of which the history of a node has any sign that they are active there.
+pub fn with_a_sign(cib: &Cib, node: &NodeName) -> BTreeSet<Text> {
+    let has_sign = |it: &&ResourceHistory| {
+        let operations = &it.operations;
+        seems_active(operations) && !had_nothing_to_look_with(operations) || was_sighted(operations)
+    };
+    let states = cib.status.nodes.iter().filter(|state| state.uname == node.0);
+    states.flat_map(|state| &state.history).filter(has_sign).map(|it| leaf(&it.id).into()).collect()
 }
 
 /// Writes a resource down as found running on a node, whatever its history there says. A node of

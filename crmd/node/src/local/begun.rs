@@ -25,6 +25,9 @@ pub(super) struct Begun {
     /// Whether it has been seen to run, and not to have ended since.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) has_run: bool,
+    /// Whether nothing says that it was begun here, and nothing that it was not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_guess: bool,
     /// What tells an instance of a unique clone from the others. No plan says that of one that its clone has no more.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) number: Params,
@@ -52,6 +55,7 @@ impl From<&ResourceOp> for Begun {
             params: op.params.clone(),
             digests: op.digests.clone(),
             has_run: false,
+            is_guess: false,
             number: number_of(op),
         }
     }

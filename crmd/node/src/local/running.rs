@@ -23,11 +23,14 @@ use super::{Local, Run};
 /// The exit code of an agent that finds its service stopped (OCF resource agent API 1.1).
 pub(super) const NOT_RUNNING: i32 = 7;
 
+/// What an agent says that cannot look: invalid parameter, not installed (OCF resource agent API 1.1).
+pub(super) const CANNOT_LOOK: [i32; 2] = [2, 5];
+
 /// All that was begun here and is not known to have ended, by resource or instance.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(super) struct Running {
-    begun: BTreeMap<Text, Begun>,
+    pub(super) begun: BTreeMap<Text, Begun>,
     /// What others may have sent here, as the log says.
     #[serde(skip)]
     awaited: BTreeMap<Text, Begun>,
@@ -52,7 +55,7 @@ impl Running {
     pub(super) fn as_begun(&mut self, mut op: ResourceOp) -> ResourceOp {
         // So it is with what a migration has left here. (It ran on beside its successor.)
         if (op.is_probe || op.operation == "stop") && self.awaited.contains_key(&op.key.resource) {
-            self.learn(&op);
+            self.learn(&op, false);
         }
         let Some(begun) = self.begun.get(&op.key.resource) else { return op };
         let looks_for_it = op.is_probe && begun.is_outdated(&op);
@@ -127,11 +130,9 @@ impl Running {
     /// package was removed and the failure forgotten: the service was started elsewhere beside this one.) Or the
     /// agent says that it cannot look, which plans take for "stopped", and it has been seen to run.
     fn is_blind(&self, asked: &ResourceOp, outcome: &AgentOutcome) -> bool {
-        /// Invalid parameter, not installed (OCF resource agent API 1.1).
-        const CANNOT_LOOK: [i32; 2] = [2, 5];
         let begun = self.begun.get(&asked.key.resource).filter(|begun| !begun.is_another(asked));
         begun.filter(|_| asked.is_probe).is_some_and(|begun| match outcome.status {
-            ExecStatus::NotInstalled => true,
+            ExecStatus::NotInstalled => !begun.is_guess,
             ExecStatus::Done => begun.has_run && CANNOT_LOOK.contains(&outcome.rc),
             _ => false,
         })
@@ -146,10 +147,10 @@ impl Running {
 
     /// This runs here or may, and would be stopped with the parameters of this operation; what is known better
     /// stays.
-    fn learn(&mut self, like: &ResourceOp) {
+    pub(super) fn learn(&mut self, like: &ResourceOp, is_guess: bool) {
         let name = &like.key.resource;
-        let known = || self.awaited.get(name).cloned().unwrap_or_else(|| like.into());
-        self.begun.entry(name.clone()).or_insert_with(known);
+        let known = || self.awaited.get(name).cloned().unwrap_or(Begun { is_guess, ..like.into() });
+        self.begun.entry(name.clone()).or_insert_with(known).is_guess &= is_guess;
     }
 
     /// Looks for whatever no configuration names and no history on this node knows.
@@ -209,7 +210,7 @@ impl Running {
         {
             match op.operation.as_str() {
                 "start" | "migrate_from" | "reload-agent" | "monitor" if FOUND.contains(&rc) => {
-                    begun.has_run = true;
+                    (begun.has_run, begun.is_guess) = (true, false);
                 }
                 "monitor" if rc == NOT_RUNNING => begun.has_run = false,
                 _ => {}
@@ -309,14 +310,6 @@ impl Local {
         let asked = ResourceOp::clone(asked);
         self.begin(now, asked, run.order.take(), entries, todo);
         true
-    }
-
-    /// These stops would empty the node: what an earlier life may have begun is remembered with the parameters
-    /// of now.
-    pub fn learn(&mut self, stops: Vec<ResourceOp>) {
-        let services = stops.iter().filter(|stop| stop.class != "stonith");
-        services.for_each(|stop| self.running.learn(stop));
-        self.changed = true;
     }
 
     /// Whether something was begun here that no configuration names any more.

@@ -20,7 +20,13 @@ use super::{Departing, Node};
 impl<S: LogStore> Node<S> {
     /// Applies an entry, and tells whoever waits for it.
     pub(super) fn committed(&mut self, now: Now, proposal: &Proposal) {
+        let may_delete = matches!(
+            proposal.entry,
+            Entry::Change(Change::Configure(_) | Change::ReplaceConfig(_))
+        );
+        let before = may_delete.then(|| self.state_if_unaware()).flatten();
         let applied = self.state.apply(proposal);
+        self.learn_what_is_deleted(now, before);
         if let Some(order) = proposal.entry.order() {
             let is_refused = matches!(applied.answer, Some(Answer::Refused(_)));
             self.order_ended(now, order, proposal.id.node, is_refused);

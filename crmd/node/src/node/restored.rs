@@ -11,10 +11,12 @@ use super::{Error, Node};
 impl<S: LogStore> Node<S> {
     /// Forgets the state and takes this one.
     pub(super) fn restore(&mut self, now: Now, at: LogIndex, snapshot: &[u8]) -> Result<(), Error> {
+        let before = self.state_if_unaware();
         self.state = match snapshot {
             [] => ClusterState::default(),
             bytes => ClusterState::decode(bytes)?,
         };
+        self.learn_what_is_deleted(now, before);
         let state = Box::new(self.state.clone());
         self.todo.push(Effect::Log(Logged::Restored { at, state }));
         self.roster_changed();

@@ -1,17 +1,22 @@
 //! Services on this node that nobody else knows of: the memory of what was begun here is lost, or the log has
 //! forgotten what it did and no configuration names it any more.
 
+use std::collections::BTreeSet;
+
+use rota_cib::Cib;
 use rota_cib::change::{Change, OperationFilter};
-use rota_ids::leaf;
+use rota_ids::{Text, leaf};
 use rota_replica::LogStore;
 
 use crate::book;
 use crate::entry::Entry;
 use crate::event::Now;
+use crate::local::Suspect;
 use crate::minority;
 use crate::order::{Order, Token};
 use crate::proposals::Purpose;
 use crate::retries::Retry;
+use crate::state::ClusterState;
 
 use super::{Departing, Node};
 
@@ -35,13 +40,40 @@ impl<S: LogStore> Node<S> {
         self.local.learn(minority::to_empty_node(state, name, &self.local, now.wall, zone));
         let own = self.state.cib.status.nodes.iter().filter(|state| state.uname == name.0);
         let resources = own.flat_map(|state| &state.history).map(|history| history.id.clone());
-        let is_configured =
-            |id: &rota_ids::Text| self.state.cib.config.resource_holding(leaf(id)).is_some();
+        let is_configured = |id: &Text| self.state.cib.config.resource_holding(leaf(id)).is_some();
         for resource in resources.filter(is_configured).collect::<Vec<_>>() {
             self.local.doubt(&resource);
             let (node, filter) = (Some(book::uuid(self.config.me)), OperationFilter::All);
             let change = Change::ForgetOperations { resource, node, filter };
             self.proposals.submit(now, Entry::Change(change), Purpose::Itself);
+        }
+    }
+
+    /// The state, if this boot may have begun something by it and nobody remembers what.
+    pub(super) fn state_if_unaware(&self) -> Option<ClusterState> {
+        let (me, state) = (&self.config.me, &self.state);
+        let lives = [state.view.members.get(me), state.unclean.get(me), state.ended.get(me)];
+        let has_served = lives.into_iter().flatten().any(|it| it.boot == self.config.life.boot);
+        (!self.knows_itself && has_served).then(|| state.clone())
+    }
+
+    /// What is deleted before [`Self::look_for_itself`] has its turn may run here all the same. (The memory was lost
+    /// during a start, the resource deleted, and the node said goodbye with it.)
+    pub(super) fn learn_what_is_deleted(&mut self, now: Now, before: Option<ClusterState>) {
+        let Some(before) = before else { return };
+        let cib = &self.state.cib;
+        self.local.forget_guesses_made_anew(&before.cib, cib);
+        let primitives = |cib: &Cib| -> BTreeSet<Text> {
+            let all = cib.config.resources.iter().flat_map(|resource| resource.primitives());
+            all.map(|primitive| primitive.id.clone()).collect()
+        };
+        let deleted = &primitives(&before.cib) - &primitives(cib);
+        if !deleted.is_empty() {
+            let name = &self.config.name;
+            let all = minority::to_empty_node(&before, name, &self.local, now.wall, &self.zone);
+            let gone = all.into_iter().filter(|it| deleted.contains(leaf(&it.stop.resource)));
+            // The log may be an old one that is read again: it was stopped long ago then, and its agent removed.
+            self.local.learn(gone.map(|it| Suspect { is_guess: true, ..it }));
         }
     }
 

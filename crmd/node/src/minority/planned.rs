@@ -1,0 +1,123 @@
+//! What the policy engine is asked by a node that is alone, or that has to empty itself.
+
+use std::collections::BTreeSet;
+
+use rota_cib::Cib;
+use rota_cib::nvset::remove_value;
+use rota_cib::zone::Zone;
+use rota_ids::{NodeName, Text, WallTime, leaf};
+use rota_transition::{Graph, Task};
+
+use crate::book;
+use crate::local::{Local, Suspect};
+use crate::order::OrderTask;
+use crate::state::ClusterState;
+
+/// What has to be stopped for this node to be empty, as far as anybody can know.
+pub fn to_empty_node(
+    state: &ClusterState,
+    name: &NodeName,
+    local: &Local,
+    now: WallTime,
+    zone: &Zone,
+) -> Vec<Suspect> {
+    let (mut cib, signs) = alone(state, name, local, now);
+    book::stop_without_quorum(&mut cib);
+    // Nobody looks for anything meanwhile, and it may be deleted before that ends.
+    remove_value(&mut cib.config.properties, "maintenance-mode");
+    suspects(&plan(&mut cib, now, zone), name, &signs)
+}
+
+/// What a plan stops on this node.
+pub(super) fn suspects(graph: &Graph, name: &NodeName, signs: &BTreeSet<Text>) -> Vec<Suspect> {
+    let stops = graph.actions.iter().filter_map(|action| match &action.task {
+        Task::Resource(op) if op.operation == "stop" && action.node.as_ref() == Some(name) => {
+            Some(Suspect { stop: (**op).clone(), is_guess: !signs.contains(leaf(&op.resource)) })
+        }
+        _ => None,
+    });
+    stops.collect()
+}
+
+pub(super) fn plan(cib: &mut Cib, now: WallTime, zone: &Zone) -> Graph {
+    crate::unreachable::leave_out(cib);
+    let zone = zone.clone();
+    let options = rota_policy::Options { alone: true, zone, ..rota_policy::Options::default() };
+    rota_policy::plan(cib, now, &options).graph
+}
+
+/// The Cib as a node without quorum must see it: it is there, nobody else is, and nobody can be
+/// fenced. What it began and could not tell the log any more may be active, too, and what was
+/// about to migrate here may have arrived; what it began may be unknown to a log that it has lost.
+/// When the cluster holds this node for off, the log has forgotten what runs here, others run it,
+/// and no policy can want that it goes on.
+///
+/// With it come the primitives of which the log has a sign here; all others are guessed or remembered.
+pub(super) fn alone(
+    state: &ClusterState,
+    name: &NodeName,
+    local: &Local,
+    now: WallTime,
+) -> (Cib, BTreeSet<Text>) {
+    let mut cib = Cib::clone(&state.cib);
+    cib.header.have_quorum = Some(false);
+    for order in local.open_orders() {
+        if let OrderTask::Run(op) = &order.task {
+            book::write_pending(&mut cib, name, op, Some(order), now);
+        }
+    }
+    for open in state.migrations.iter().filter(|open| open.target == *name) {
+        book::write_arrived(&mut cib, open);
+    }
+    // Its source is gone or has stopped it, and nobody has looked here since. (It left with that.)
+    for doubted in state.unasked_on(name) {
+        book::write_found(&mut cib, name, doubted);
+    }
+    let signs = book::with_a_sign(&cib, name);
+    let is_held_for_over = local.is_held_for_over(state);
+    local.write_what_was_begun(&mut cib, is_held_for_over);
+    // What an earlier life of this daemon has begun, and nobody has looked for since, may be there. (A
+    // history that was refreshed, and a lost memory: it said goodbye with a service running.)
+    if local.has_earlier_life() {
+        book::write_unknown(&mut cib, name, local.has_lost_its_memory());
+    }
+    if is_held_for_over {
+        book::stop_without_quorum(&mut cib);
+    }
+    book::leave_only(&mut cib, name);
+    (cib, signs)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const CIB: &str = "
+        <cib validate-with='pacemaker-3.9' have-quorum='false'><configuration>
+          <crm_config><cluster_property_set id='p'>
+            <nvpair id='p1' name='no-quorum-policy' value='freeze'/></cluster_property_set></crm_config>
+          <nodes><node id='1' uname='n1'/></nodes>
+          <resources><primitive id='vip' class='ocf' provider='t' type='D'><meta_attributes id='m'>
+            <rule id='r' score='INFINITY'><date_expression id='d' operation='date_spec'>
+              <date_spec id='s' hours='22-23'/></date_expression></rule>
+            <nvpair id='m1' name='target-role' value='Stopped'/></meta_attributes></primitive></resources>
+          <constraints/></configuration>
+        <status><node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member'
+          expected='member'><lrm id='1'><lrm_resources><lrm_resource id='vip' class='ocf' provider='t'
+          type='D'><lrm_rsc_op id='vip_last_0' operation_key='vip_monitor_0' operation='monitor'
+          call-id='1' rc-code='0' op-status='0' interval='0' transition-magic='0:0;1:1:7:x'
+          op-digest='f2317cad3d54cec5d7d7aa7d0bf35cf8'/>
+          </lrm_resource></lrm_resources></lrm></node_state></status></cib>";
+
+    #[test]
+    fn hours_in_rules_are_those_of_the_clocks_here() {
+        let cib = rota_cib::xml::read(CIB.as_bytes()).expect("a good document");
+        let stops = |zone: Zone| {
+            let graph = plan(&mut cib.clone(), WallTime(21 * 3_600), &zone);
+            let mut tasks = graph.actions.iter().map(|action| &action.task);
+            tasks.any(|task| matches!(task, Task::Resource(op) if op.operation == "stop"))
+        };
+        assert!(!stops(Zone::default()));
+        assert!(stops(Zone::fixed(3_600)));
+    }
+}
