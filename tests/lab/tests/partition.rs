@@ -149,3 +149,43 @@ fn healed(lab: &Lab, cluster: &Cluster<'_>, probe: &Probe) {
     cluster.settle(via).expect("idle");
     probe.steady(SOON).expect("the address answers");
 }
+
+/// It had tried to stop what it could not know of, and the service stayed down for that "failure".
+#[test]
+fn a_host_without_the_agent_of_a_service_holds_nothing_up_after_a_time_without_quorum() {
+    if skipped() {
+        return;
+    }
+    let lab = Lab::up(3).unwrap();
+    let (cluster, _, _) = ready(&lab);
+    let [first, second, bare] = lab.hosts() else { panic!("three hosts") };
+    bare.sh("mount -t tmpfs none /usr/lib/ocf/resource.d/pacemaker").unwrap();
+    let lines = [
+        "resource create db ocf:pacemaker:Dummy --disabled".to_owned(),
+        format!(
+            "constraint location add far db {} -INFINITY resource-discovery=never",
+            bare.name()
+        ),
+        "resource enable db --wait=30".to_owned(),
+        "resource refresh db".to_owned(),
+    ];
+    lines.iter().for_each(|line| drop(cluster.run(first, line).unwrap()));
+    cluster.settle(first).unwrap();
+    cluster.replace_daemon(bare).unwrap();
+    wait(Duration::from_secs(3));
+    let boots = lab.boots();
+    let runs = || {
+        let is_there = |host: &Host| host.sh("ls /run/Dummy-db.state").is_ok();
+        is_there(first) || is_there(second)
+    };
+    assert!(runs(), "it was never started");
+    lab.partition(&[&[first], &[second], &[bare]]).unwrap();
+    wait_until("all stop what they run", SOON, || Ok(!runs())).unwrap();
+    wait(Duration::from_secs(3));
+    lab.heal().unwrap();
+    wait_until("it runs again", SOON, || Ok(runs())).unwrap();
+    cluster.settle(first).unwrap();
+    let status = cluster.run(first, "status").unwrap();
+    assert!(!status.contains("db_stop_0") && !status.contains("FAILED"), "{status}");
+    assert_eq!(lab.boots(), boots, "somebody was fenced");
+}

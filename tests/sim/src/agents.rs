@@ -90,6 +90,8 @@ pub struct Services {
     /// What every run of an operation of a resource does instead, whatever is rebooted: a broken
     /// package.
     pub broken: BTreeMap<(Text, Text), Trick>,
+    /// The resources whose agents this host does not have.
+    pub lacking: BTreeSet<Text>,
     /// The parameter with which each service was started.
     pub editions: BTreeMap<Text, Text>,
     /// The parameter that each service has taken up last, where its agent can do that.
@@ -123,7 +125,8 @@ impl Services {
         let run = self.runs.get_mut(&id)?;
         let op = &run.op;
         let named = |name: &Text| (op.resource.clone(), name.clone());
-        let trick = (self.tricks.remove(&named(&op.key.operation)))
+        let trick = (self.lacking.contains(&op.resource).then_some(Trick::Missing))
+            .or_else(|| self.tricks.remove(&named(&op.key.operation)))
             .or_else(|| self.tricks.remove(&named(&op.operation)))
             .or_else(|| self.broken.get(&named(&op.key.operation)).copied())
             .or_else(|| self.broken.get(&named(&op.operation)).copied());

@@ -7,6 +7,7 @@ use rota_transition::ResourceOp;
 
 use crate::pieces::{Kind, Pieces};
 use crate::rng::Rng;
+use crate::segregation::Exile;
 use crate::setup::Setup;
 use crate::world::World;
 
@@ -22,12 +23,19 @@ pub struct Habits {
     pub watched_off_s: Option<u32>,
     /// It runs before there is a cluster.
     pub begun_before: bool,
+    /// It is not installed on one host.
+    pub exile: Option<Exile>,
 }
 
 impl Habits {
     /// None of them.
-    pub const NONE: Self =
-        Self { literal: false, reloads: false, watched_off_s: None, begun_before: false };
+    pub const NONE: Self = Self {
+        literal: false,
+        reloads: false,
+        watched_off_s: None,
+        begun_before: false,
+        exile: None,
+    };
 
     fn of(rng: &mut Rng, kind: Kind) -> Self {
         let stands_alone = kind == Kind::Single;
@@ -37,6 +45,7 @@ impl Habits {
             reloads: rng.chance(300),
             watched_off_s: (stands_alone && rng.chance(150)).then_some(7),
             begun_before: stands_alone && rng.chance(250),
+            exile: None,
         }
     }
 }

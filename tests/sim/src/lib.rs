@@ -23,6 +23,7 @@ pub mod rng;
 mod rounds;
 pub mod run;
 pub mod script;
+pub mod segregation;
 pub mod setup;
 mod shell;
 mod tangles;

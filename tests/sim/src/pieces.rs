@@ -283,7 +283,7 @@ impl Pieces {
 
     /// The constraints in the words of the configuration.
     pub fn constraints(&self) -> String {
-        let mut text = String::new();
+        let mut text: String = self.pieces.iter().filter_map(Piece::exile).collect();
         for (number, tie) in self.ties.iter().enumerate() {
             let (first, then) = (&self.pieces[tie.first], &self.pieces[tie.then]);
             let promoted = matches!(first.kind, Kind::Promotable(_));

@@ -59,6 +59,7 @@ impl World {
             return;
         }
         host.run.starts += 1;
+        host.run.services.lacking = self.setup.lacking_on(place);
         host.departed = false;
         let is_emptied = host.run.memory.is_none() && host.run.starts > 1;
         let life = Incarnation { boot, start: StartId(host.run.starts) };

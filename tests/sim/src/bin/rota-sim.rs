@@ -67,6 +67,9 @@ struct Args {
     /// More ties: clones after and beside others, and services that must be apart.
     #[arg(long, requires = "rough")]
     tangled: bool,
+    /// The last host lacks the agents of some services, which are kept from it.
+    #[arg(long, requires = "rough")]
+    segregated: bool,
     /// A service migrates again and again, and faults are aimed at that.
     #[arg(long, requires = "rough")]
     moving: bool,
@@ -103,6 +106,9 @@ fn plan(args: &Args, seed: u64) -> Plan {
     }
     if args.moving {
         (setup, profile) = (setup.with_a_migrant(), profile.moving());
+    }
+    if args.segregated {
+        setup = setup.segregated(seed);
     }
     if args.walls {
         setup.forgets_failures = true;

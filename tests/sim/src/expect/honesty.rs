@@ -44,6 +44,10 @@ fn is_as_expected(op: &ResourceOp, rc: i32) -> bool {
 impl World {
     /// An agent that failed of its own accord is harm.
     pub(super) fn note_failure(&mut self, place: usize, op: &ResourceOp, outcome: &AgentOutcome) {
+        // Nothing can run there, and nobody has asked for that.
+        if outcome.status == ExecStatus::NotInstalled {
+            return;
+        }
         let looks = op.operation == "monitor";
         let fails = outcome.status.number() != 0 || (!looks && outcome.rc != 0);
         let dead = looks && !matches!(outcome.rc, 0 | 7 | 8 | 190 | 191);
