@@ -215,3 +215,18 @@ fn what_is_deleted_before_a_daemon_without_memory_is_a_member_is_stopped_before_
     until(&mut world, 30 * SECOND, "it does not leave", |w| w.hosts[host].daemon.is_none());
     assert_eq!(world.active("extra"), [0; 0], "{}", tail(&world));
 }
+
+/// Its address may be that of another resource by now.
+#[test]
+fn what_was_deleted_long_before_a_memory_was_lost_is_not_looked_for() {
+    let (mut world, host) = with_an_extra_service();
+    world.administer(Deed::Delete);
+    world.run_for(20 * SECOND);
+    let since = world.now;
+    world.crash(host, 200 * MS);
+    world.hosts[host].run.memory = None;
+    world.run_for(20 * SECOND);
+    peace(&world);
+    let looks = world.story.iter().any(|(at, told)| *at > since && told.contains("extra_"));
+    assert!(!looks, "{}", tail(&world));
+}

@@ -9,9 +9,10 @@ use rota_sim::clock::{MS, SECOND};
 use rota_sim::fence::Mood;
 use rota_sim::pieces::{Kind, Piece};
 use rota_sim::script::Character;
+use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 
-use common::{cluster, constrain, cut_off, fine, power_losses, tail, until};
+use common::{constrain, cut_off, fine, power_losses, stands, tail, until};
 
 /// The host that lacks the agents.
 const BARE: usize = 2;
@@ -24,12 +25,13 @@ enum Memory {
 }
 
 /// Each way to keep services from that host, with each way for its daemon to have been restarted.
-fn worlds() -> impl Iterator<Item = World> {
+fn worlds(no_quorum: Option<&'static str>) -> impl Iterator<Item = World> {
     let ways = ["always", "never"].map(|word| [(word, Memory::Kept), (word, Memory::Lost)]);
-    ways.into_iter().flatten().map(|(discovery, memory)| {
+    ways.into_iter().flatten().map(move |(discovery, memory)| {
         println!("resource-discovery={discovery}, memory {memory:?}");
         let pg = Piece::promotable("pg", Character::Stateful);
-        let mut world = cluster(vec![Piece::plain("vip", Kind::Single), pg], Vec::new());
+        let setup = Setup::of_pieces(vec![Piece::plain("vip", Kind::Single), pg], Vec::new());
+        let mut world = stands(Setup { no_quorum, ..setup });
         let node = world.name(BARE);
         let bans = ["vip", "pg-clone"].map(|name| {
             format!(
@@ -74,7 +76,7 @@ fn unharmed(world: &World, since: u64) {
 
 #[test]
 fn a_restart_of_its_daemon_costs_nothing() {
-    for mut world in worlds() {
+    for mut world in worlds(None) {
         let since = world.now;
         world.run_for(60 * SECOND);
         unharmed(&world, since);
@@ -83,7 +85,7 @@ fn a_restart_of_its_daemon_costs_nothing() {
 
 #[test]
 fn it_leaves_without_a_quorum() {
-    for mut world in worlds() {
+    for mut world in worlds(None) {
         world.run_for(10 * SECOND);
         world.hosts[BARE].card = Mood::Dead;
         cut_off(&mut world, BARE, true);
@@ -94,7 +96,7 @@ fn it_leaves_without_a_quorum() {
 
 #[test]
 fn a_time_without_a_quorum_leaves_no_failure() {
-    for mut world in worlds() {
+    for mut world in worlds(None).chain(worlds(Some("demote"))) {
         let since = world.now;
         (0..3).for_each(|host| cut_off(&mut world, host, true));
         world.run_for(20 * SECOND);

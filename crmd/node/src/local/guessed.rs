@@ -5,6 +5,7 @@
 //! database was not started anywhere any more.)
 
 use rota_cib::Cib;
+use rota_ids::leaf;
 use rota_transition::ResourceOp;
 
 use crate::event::{AgentOutcome, ExecStatus, RunId};
@@ -15,8 +16,8 @@ use super::{Local, Run};
 /// Something that may run on this node.
 #[derive(Clone, Debug)]
 pub struct Suspect {
-    /// Its stop, as the agent would be called for it.
-    pub stop: ResourceOp,
+    /// What takes it down, as the agent would be called for it.
+    pub op: ResourceOp,
     /// Whether the log has no sign of it.
     pub is_guess: bool,
 }
@@ -24,18 +25,17 @@ pub struct Suspect {
 impl Local {
     /// What an earlier life may have begun is remembered with the parameters of now.
     pub fn learn(&mut self, suspects: impl IntoIterator<Item = Suspect>) {
-        for suspect in suspects.into_iter().filter(|suspect| suspect.stop.class != "stonith") {
-            self.running.learn(&suspect.stop, suspect.is_guess);
+        for suspect in suspects.into_iter().filter(|suspect| suspect.op.class != "stonith") {
+            self.running.learn(&suspect.op, suspect.is_guess);
             self.changed = true;
         }
     }
 
-    /// What was guessed at its deletion and is configured again is what its new definition says.
-    pub fn forget_guesses_made_anew(&mut self, before: &Cib, now: &Cib) {
+    /// Forgets what was guessed at its deletion: of what `cib` does not name, those that `is_meant` says.
+    pub fn forget_deleted_guesses(&mut self, cib: &Cib, is_meant: impl Fn(&str) -> bool) {
         let count = self.running.begun.len();
-        self.running
-            .begun
-            .retain(|_, it| !it.is_guess || !it.is_orphan(before) || it.is_orphan(now));
+        let begun = &mut self.running.begun;
+        begun.retain(|_, it| !(it.is_guess && it.is_orphan(cib) && is_meant(leaf(&it.resource))));
         self.changed |= self.running.begun.len() < count;
     }
 

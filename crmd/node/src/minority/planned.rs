@@ -28,15 +28,18 @@ pub fn to_empty_node(
     suspects(&plan(&mut cib, now, zone), name, &signs)
 }
 
-/// What a plan stops on this node.
+/// What a plan takes down on this node.
 pub(super) fn suspects(graph: &Graph, name: &NodeName, signs: &BTreeSet<Text>) -> Vec<Suspect> {
-    let stops = graph.actions.iter().filter_map(|action| match &action.task {
-        Task::Resource(op) if op.operation == "stop" && action.node.as_ref() == Some(name) => {
-            Some(Suspect { stop: (**op).clone(), is_guess: !signs.contains(leaf(&op.resource)) })
+    let found = graph.actions.iter().filter_map(|action| match &action.task {
+        Task::Resource(op)
+            if matches!(op.operation.as_str(), "stop" | "demote")
+                && action.node.as_ref() == Some(name) =>
+        {
+            Some(Suspect { op: (**op).clone(), is_guess: !signs.contains(leaf(&op.resource)) })
         }
         _ => None,
     });
-    stops.collect()
+    found.collect()
 }
 
 pub(super) fn plan(cib: &mut Cib, now: WallTime, zone: &Zone) -> Graph {

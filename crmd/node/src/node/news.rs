@@ -36,6 +36,7 @@ impl<S: LogStore> Node<S> {
             && result.life.boot == self.config.life.boot
         {
             self.local.told(result.record.call_id);
+            self.forget_old_deletions(result);
         }
         if let Some(resource) = failures_forgotten(&proposal.entry, self.config.me) {
             self.local.failures_forgotten(resource);

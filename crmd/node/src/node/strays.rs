@@ -9,7 +9,7 @@ use rota_ids::{Text, leaf};
 use rota_replica::LogStore;
 
 use crate::book;
-use crate::entry::Entry;
+use crate::entry::{Entry, OperationResult};
 use crate::event::Now;
 use crate::local::Suspect;
 use crate::minority;
@@ -62,7 +62,9 @@ impl<S: LogStore> Node<S> {
     pub(super) fn learn_what_is_deleted(&mut self, now: Now, before: Option<ClusterState>) {
         let Some(before) = before else { return };
         let cib = &self.state.cib;
-        self.local.forget_guesses_made_anew(&before.cib, cib);
+        // What is made anew is what its new definition says.
+        self.local
+            .forget_deleted_guesses(&before.cib, |id| cib.config.resource_holding(id).is_some());
         let primitives = |cib: &Cib| -> BTreeSet<Text> {
             let all = cib.config.resources.iter().flat_map(|resource| resource.primitives());
             all.map(|primitive| primitive.id.clone()).collect()
@@ -71,9 +73,18 @@ impl<S: LogStore> Node<S> {
         if !deleted.is_empty() {
             let name = &self.config.name;
             let all = minority::to_empty_node(&before, name, &self.local, now.wall, &self.zone);
-            let gone = all.into_iter().filter(|it| deleted.contains(leaf(&it.stop.resource)));
+            let gone = all.into_iter().filter(|it| deleted.contains(leaf(&it.op.resource)));
             // The log may be an old one that is read again: it was stopped long ago then, and its agent removed.
             self.local.learn(gone.map(|it| Suspect { is_guess: true, ..it }));
+        }
+    }
+
+    /// An earlier life went on obeying after those deletions, and has seen to them. To look by their definitions
+    /// now could find, and stop, what runs under another name since.
+    pub(super) fn forget_old_deletions(&mut self, result: &OperationResult) {
+        let was_ordered = result.order.is_some_and(|order| !order.is_own());
+        if !self.knows_itself && was_ordered && result.life != self.config.life {
+            self.local.forget_deleted_guesses(&self.state.cib, |_| true);
         }
     }
 
