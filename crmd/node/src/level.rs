@@ -9,7 +9,7 @@ use crate::state::ClusterState;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = UNSEEN;
+pub const LEVEL: u32 = WATCHED;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -86,6 +86,9 @@ pub const PARTING: u32 = 22;
 
 /// Since then whatever ran on a node when its history was forgotten may run there, until that node has looked.
 pub const UNSEEN: u32 = 23;
+
+/// Since then a history goes as a whole when forgetting its failures would leave nothing but monitors.
+pub const WATCHED: u32 = 24;
 
 /// The private attribute by which a member says its level. Programs from before there were levels keep it
 /// for the others, and have none.

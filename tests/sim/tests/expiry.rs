@@ -50,3 +50,18 @@ fn the_target_of_a_failed_migration_is_not_forgotten_with_the_failure() {
     world.run_for(60 * SECOND);
     peace(&world);
 }
+
+/// Seed 150005927 of seven hosts. Nothing was left on record but its monitor, whose answers count for nothing then.
+#[test]
+fn a_service_is_recovered_also_when_its_ignored_start_was_forgotten() {
+    let db = Piece { on_fail: vec![("start", "ignore")], ..forgetful("db", Kind::Single) };
+    let mut world = cluster(vec![db], Vec::new());
+    let host = place(&world, "db");
+    world.trick(host, "db", "start", Trick::Lie);
+    for _ in 0..2 {
+        world.kill_service(place(&world, "db"), "db");
+        until(&mut world, 10 * SECOND, "it stays dead", |w| !w.active("db").is_empty());
+        world.run_for(20 * SECOND);
+    }
+    peace(&world);
+}

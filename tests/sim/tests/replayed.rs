@@ -241,3 +241,9 @@ fn a_monitor_that_is_ordered_twice_has_the_later_parameters() {
 fn a_restart_goes_on_when_a_plan_is_made_during_its_demotion() {
     replay(140_005_421, 5, 205, |setup, _| setup);
 }
+
+/// The DC before had left it out of a view, and it forgot what it was doing itself.
+#[test]
+fn a_dc_that_is_out_of_the_view_for_a_moment_notifies_itself_once() {
+    replay(160_004_666, 3, 70, Setup::segregated);
+}

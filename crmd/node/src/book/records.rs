@@ -42,6 +42,12 @@ pub fn says_too_little(cib: &Cib, node: NodeId, result: &OperationResult) -> boo
     is_repeated && states.all(|state| is_watched_at_most(state, &result.resource))
 }
 
+/// Whether a resource has a history on a node, and nothing is in it but what is repeated.
+pub fn is_only_watched(cib: &Cib, node: &NodeName, resource: &Text) -> bool {
+    let mut states = cib.status.nodes.iter().filter(|state| state.uname == node.0);
+    super::has_history(cib, node, resource) && states.all(|it| is_watched_at_most(it, resource))
+}
+
 /// Whether nothing is known of a resource on a node but what is repeated there, if that.
 pub(super) fn is_watched_at_most(state: &NodeState, resource: &Text) -> bool {
     let mut known = state.history.iter().filter(|one| one.id == *resource);

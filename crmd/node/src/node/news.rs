@@ -270,6 +270,10 @@ impl<S: LogStore> Node<S> {
             self.retries.hurry(Retry::TellLevel);
             self.count_on();
         }
+        // A DC that its predecessor had left out of a view: nobody asks it what goes on here, as it asks others.
+        if change.joined.contains(&me) {
+            self.tell_itself_its_work();
+        }
     }
 
     /// Takes no order from before this view, and goes on counting where the log ends.

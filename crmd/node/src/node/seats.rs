@@ -39,12 +39,18 @@ impl<S: LogStore> Node<S> {
     /// A new DC knows what others have in flight when they have answered; what it has itself it
     /// knows at once. From here on this node takes no order of an older DC either.
     pub(super) fn take_charge(&mut self, now: Now, term: rota_ids::Term) {
-        let mut controller = Controller::new(self.config.me, term, now).in_zone(self.zone.clone());
+        let controller = Controller::new(self.config.me, term, now).in_zone(self.zone.clone());
         self.local.see(controller.token(&self.state));
+        self.controller = Some(controller);
+        self.tell_itself_its_work();
+    }
+
+    /// Has the controller here know of all orders that this node has taken, and whose end the log does not hold.
+    pub(super) fn tell_itself_its_work(&mut self) {
+        let Some(controller) = &mut self.controller else { return };
         let open = self.local.open_orders();
         let open = open.filter(|order| !self.ended_orders.contains(&order.id));
         controller.take_over(self.config.me, open.cloned());
-        self.controller = Some(controller);
     }
 
     pub(super) fn role_changed(

@@ -71,6 +71,7 @@ impl ClusterState {
         let before = self.cib.header.version;
         let after = change::apply_live(Arc::make_mut(&mut self.cib), change, at)
             .map_err(|refused| Text::from(refused.to_string()))?;
+        self.forget_what_is_only_watched(&known, at)?;
         self.keep_the_unseen(known, at)?;
         Ok(after != before)
     }

@@ -9,7 +9,7 @@ use rota_ids::{NodeName, Text, WallTime, leaf};
 
 use crate::book;
 use crate::entry::OperationResult;
-use crate::level::UNSEEN;
+use crate::level::{UNSEEN, WATCHED};
 
 use super::ClusterState;
 
@@ -41,6 +41,25 @@ impl ClusterState {
         let names = self.roster.values().map(|member| &member.name);
         let on = |name| self.may_run_on(name).filter(is_meant).map(move |one| (name, one));
         names.flat_map(on).map(|(name, one)| (name.clone(), one.clone())).collect()
+    }
+
+    /// Forgets all of that of which only monitors are on record now, so that it is looked for. Plans would take it for
+    /// watched, and no answer would be believed: see [`book::says_too_little`]. (A start had failed, was ignored and
+    /// had expired. The service died, and stayed dead.)
+    pub(super) fn forget_what_is_only_watched(
+        &mut self,
+        known: &Known,
+        at: WallTime,
+    ) -> Result<(), Text> {
+        for (name, one) in known {
+            if let Some(node) = self.node_named(name).map(|member| member.id)
+                && self.level() >= WATCHED
+                && book::is_only_watched(&self.cib, name, &one.id)
+            {
+                self.change(&book::forget_history(node, &one.id), at)?;
+            }
+        }
+        Ok(())
     }
 
     /// Keeps of that what has no history now. What was deleted its node looks for by itself (`node/strays.rs`).
