@@ -185,7 +185,10 @@ impl Acting {
             book::stop_without_quorum(&mut cib);
         }
         let graph = plan(&mut cib, now.wall, hands.zone);
-        hands.local.learn(suspects(&graph, name, &signs).into_iter().filter(|it| it.is_guess));
+        // A memory that is whole knows better than the log what was begun.
+        let has_lost_it = hands.local.has_lost_its_memory();
+        let suspects = suspects(&graph, name, &signs).into_iter();
+        hands.local.learn(suspects.filter(|it| has_lost_it || it.sign.is_none()));
         let mut executor = Executor::new(graph, Limits::DEFAULT);
         let mut due = Vec::new();
         executor.step(StepInput::Begin, &mut due);

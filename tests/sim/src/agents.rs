@@ -44,6 +44,8 @@ pub enum Trick {
     Wrecked,
     /// This host does not have it.
     Missing,
+    /// It says that its parameters are wrong, and does nothing.
+    Blind,
 }
 
 /// One run of an agent. It lives outside of the daemon and outlives it.
@@ -141,7 +143,8 @@ impl Services {
             _ => rng.between(10 * MS, 300 * MS),
         };
         // From its first moment on a start may have the service running, a promotion promoted.
-        let is_able = !matches!(trick, Some(Trick::Unfit | Trick::Wrecked | Trick::Missing));
+        let is_able =
+            !matches!(trick, Some(Trick::Unfit | Trick::Wrecked | Trick::Missing | Trick::Blind));
         if op.operation == "start" && is_able && self.active.insert(op.resource.clone()) {
             self.editions.insert(op.resource.clone(), parameter(op, "edition"));
             self.levels.insert(op.resource.clone(), parameter(op, "level"));
@@ -174,7 +177,7 @@ impl Services {
                 status = ExecStatus::NotInstalled;
                 NOT_INSTALLED
             }
-            ("start", Some(Trick::Unfit)) => INVALID_PARAMETER,
+            ("start", Some(Trick::Unfit)) | (_, Some(Trick::Blind)) => INVALID_PARAMETER,
             ("monitor", Some(Trick::Unfit)) if !is_active => INVALID_PARAMETER,
             // What runs here is not what it was asked about.
             ("stop", _) if overlooks_it => 0,

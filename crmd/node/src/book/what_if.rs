@@ -1,6 +1,6 @@
 //! A Cib that is to be planned with: as it will be when what is under way has ended.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use crate::order::Order;
 use crate::state::Migration;
@@ -216,14 +216,33 @@ pub fn was_sighted(operations: &[OperationRecord]) -> bool {
     looks.any(|look| look.has_failed() && look.rc != NOT_RUNNING)
 }
 
-/// The primitives of which the history of a node has any sign that they are active there.
-pub fn with_a_sign(cib: &Cib, node: &NodeName) -> BTreeSet<Text> {
-    let has_sign = |it: &&ResourceHistory| {
-        let operations = &it.operations;
-        seems_active(operations) && !had_nothing_to_look_with(operations) || was_sighted(operations)
-    };
+/// What speaks for a resource being active on a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Sign {
+    /// Something was tried there that may have left it active.
+    Faint,
+    /// It was seen to run.
+    Up,
+}
+
+/// The primitives of which the history of a node has any sign, be it among those that were `forgotten`.
+pub fn signs(
+    cib: &Cib,
+    node: &NodeName,
+    forgotten: Option<&Vec<ResourceHistory>>,
+) -> BTreeMap<Text, Sign> {
     let states = cib.status.nodes.iter().filter(|state| state.uname == node.0);
-    states.flat_map(|state| &state.history).filter(has_sign).map(|it| leaf(&it.id).into()).collect()
+    let mut signs = BTreeMap::new();
+    for one in states.flat_map(|state| &state.history).chain(forgotten.into_iter().flatten()) {
+        let operations = &one.operations;
+        let is_active = seems_active(operations) && !had_nothing_to_look_with(operations);
+        if is_active || was_sighted(operations) {
+            let is_up = is_active && last_once(operations).is_some_and(|last| !last.has_failed());
+            let known = signs.entry(leaf(&one.id).into()).or_insert(Sign::Faint);
+            *known = if is_up { Sign::Up } else { *known };
+        }
+    }
+    signs
 }
 
 /// Writes a resource down as found running on a node, whatever its history there says. A node of

@@ -4,10 +4,10 @@
 //! no failure. (A host without the agent of a database had lost its quorum for a moment. Its stop failed, and the
 //! database was not started anywhere any more.)
 
-use rota_cib::Cib;
 use rota_ids::leaf;
 use rota_transition::ResourceOp;
 
+use crate::book::Sign;
 use crate::event::{AgentOutcome, ExecStatus, RunId};
 
 use super::running::CANNOT_LOOK;
@@ -18,24 +18,28 @@ use super::{Local, Run};
 pub struct Suspect {
     /// What takes it down, as the agent would be called for it.
     pub op: ResourceOp,
-    /// Whether the log has no sign of it.
-    pub is_guess: bool,
+    /// What the log has of it; with nothing it is a guess.
+    pub sign: Option<Sign>,
 }
 
 impl Local {
     /// What an earlier life may have begun is remembered with the parameters of now.
     pub fn learn(&mut self, suspects: impl IntoIterator<Item = Suspect>) {
         for suspect in suspects.into_iter().filter(|suspect| suspect.op.class != "stonith") {
-            self.running.learn(&suspect.op, suspect.is_guess);
+            self.running.learn(&suspect.op, suspect.sign);
             self.changed = true;
         }
     }
 
-    /// Forgets what was guessed at its deletion: of what `cib` does not name, those that `is_meant` says.
-    pub fn forget_deleted_guesses(&mut self, cib: &Cib, is_meant: impl Fn(&str) -> bool) {
+    /// Whether anything is only guessed.
+    pub fn has_guesses(&self) -> bool {
+        self.running.begun.values().any(|begun| begun.is_guess)
+    }
+
+    /// Forgets what was guessed of the primitives that `is_meant` says.
+    pub fn forget_guesses(&mut self, is_meant: impl Fn(&str) -> bool) {
         let count = self.running.begun.len();
-        let begun = &mut self.running.begun;
-        begun.retain(|_, it| !(it.is_guess && it.is_orphan(cib) && is_meant(leaf(&it.resource))));
+        self.running.begun.retain(|_, it| !(it.is_guess && is_meant(leaf(&it.resource))));
         self.changed |= self.running.begun.len() < count;
     }
 

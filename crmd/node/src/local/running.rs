@@ -12,7 +12,7 @@ use rota_ids::{NodeName, Text};
 use rota_transition::ResourceOp;
 use serde::{Deserialize, Serialize};
 
-use crate::book;
+use crate::book::{self, Sign};
 use crate::entry::Entry;
 use crate::event::{AgentOutcome, Effect, ExecStatus, Now, RunId};
 use crate::order::OrderTask;
@@ -55,7 +55,7 @@ impl Running {
     pub(super) fn as_begun(&mut self, mut op: ResourceOp) -> ResourceOp {
         // So it is with what a migration has left here. (It ran on beside its successor.)
         if (op.is_probe || op.operation == "stop") && self.awaited.contains_key(&op.key.resource) {
-            self.learn(&op, false);
+            self.learn(&op, Some(Sign::Faint));
         }
         let Some(begun) = self.begun.get(&op.key.resource) else { return op };
         let looks_for_it = op.is_probe && begun.is_outdated(&op);
@@ -147,10 +147,15 @@ impl Running {
 
     /// This runs here or may, and would be stopped with the parameters of this operation; what is known better
     /// stays.
-    pub(super) fn learn(&mut self, like: &ResourceOp, is_guess: bool) {
+    pub(super) fn learn(&mut self, like: &ResourceOp, sign: Option<Sign>) {
         let name = &like.key.resource;
-        let known = || self.awaited.get(name).cloned().unwrap_or(Begun { is_guess, ..like.into() });
-        self.begun.entry(name.clone()).or_insert_with(known).is_guess &= is_guess;
+        let guess = || Begun { is_guess: true, ..like.into() };
+        let known = || self.awaited.get(name).cloned().unwrap_or_else(guess);
+        let begun = self.begun.entry(name.clone()).or_insert_with(known);
+        if begun.is_guess && sign.is_some() {
+            // (Its agent could not look any more, and it was promoted elsewhere.)
+            (begun.is_guess, begun.has_run) = (false, sign == Some(Sign::Up));
+        }
     }
 
     /// Looks for whatever no configuration names and no history on this node knows.

@@ -1,6 +1,6 @@
 //! What the policy engine is asked by a node that is alone, or that has to empty itself.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use rota_cib::Cib;
 use rota_cib::nvset::remove_value;
@@ -8,7 +8,7 @@ use rota_cib::zone::Zone;
 use rota_ids::{NodeName, Text, WallTime, leaf};
 use rota_transition::{Graph, Task};
 
-use crate::book;
+use crate::book::{self, Sign};
 use crate::local::{Local, Suspect};
 use crate::order::OrderTask;
 use crate::state::ClusterState;
@@ -29,13 +29,17 @@ pub fn to_empty_node(
 }
 
 /// What a plan takes down on this node.
-pub(super) fn suspects(graph: &Graph, name: &NodeName, signs: &BTreeSet<Text>) -> Vec<Suspect> {
+pub(super) fn suspects(
+    graph: &Graph,
+    name: &NodeName,
+    signs: &BTreeMap<Text, Sign>,
+) -> Vec<Suspect> {
     let found = graph.actions.iter().filter_map(|action| match &action.task {
         Task::Resource(op)
             if matches!(op.operation.as_str(), "stop" | "demote")
                 && action.node.as_ref() == Some(name) =>
         {
-            Some(Suspect { op: (**op).clone(), is_guess: !signs.contains(leaf(&op.resource)) })
+            Some(Suspect { op: (**op).clone(), sign: signs.get(leaf(&op.resource)).copied() })
         }
         _ => None,
     });
@@ -61,7 +65,7 @@ pub(super) fn alone(
     name: &NodeName,
     local: &Local,
     now: WallTime,
-) -> (Cib, BTreeSet<Text>) {
+) -> (Cib, BTreeMap<Text, Sign>) {
     let mut cib = Cib::clone(&state.cib);
     cib.header.have_quorum = Some(false);
     for order in local.open_orders() {
@@ -76,7 +80,7 @@ pub(super) fn alone(
     for doubted in state.unasked_on(name) {
         book::write_found(&mut cib, name, doubted);
     }
-    let signs = book::with_a_sign(&cib, name);
+    let signs = book::signs(&cib, name, state.unseen.get(name));
     let is_held_for_over = local.is_held_for_over(state);
     local.write_what_was_begun(&mut cib, is_held_for_over);
     // What an earlier life of this daemon has begun, and nobody has looked for since, may be there. (A

@@ -20,13 +20,13 @@ use super::{Departing, Node};
 impl<S: LogStore> Node<S> {
     /// Applies an entry, and tells whoever waits for it.
     pub(super) fn committed(&mut self, now: Now, proposal: &Proposal) {
-        let may_delete = matches!(
+        let may_redefine = matches!(
             proposal.entry,
             Entry::Change(Change::Configure(_) | Change::ReplaceConfig(_))
         );
-        let before = may_delete.then(|| self.state_if_unaware()).flatten();
+        let before = may_redefine.then(|| self.state_if_unaware()).flatten();
         let applied = self.state.apply(proposal);
-        self.learn_what_is_deleted(now, before);
+        self.learn_what_is_redefined(now, before);
         if let Some(order) = proposal.entry.order() {
             let is_refused = matches!(applied.answer, Some(Answer::Refused(_)));
             self.order_ended(now, order, proposal.id.node, is_refused);
@@ -36,7 +36,7 @@ impl<S: LogStore> Node<S> {
             && result.life.boot == self.config.life.boot
         {
             self.local.told(result.record.call_id);
-            self.forget_old_deletions(result);
+            self.forget_what_was_seen_to(result);
         }
         if let Some(resource) = failures_forgotten(&proposal.entry, self.config.me) {
             self.local.failures_forgotten(resource);

@@ -16,7 +16,7 @@ impl<S: LogStore> Node<S> {
             [] => ClusterState::default(),
             bytes => ClusterState::decode(bytes)?,
         };
-        self.learn_what_is_deleted(now, before);
+        self.learn_what_is_redefined(now, before);
         let state = Box::new(self.state.clone());
         self.todo.push(Effect::Log(Logged::Restored { at, state }));
         self.roster_changed();

@@ -1,10 +1,10 @@
 //! Services on this node that nobody else knows of: the memory of what was begun here is lost, or the log has
 //! forgotten what it did and no configuration names it any more.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use rota_cib::Cib;
 use rota_cib::change::{Change, OperationFilter};
+use rota_cib::resource::Primitive;
 use rota_ids::{Text, leaf};
 use rota_replica::LogStore;
 
@@ -57,35 +57,54 @@ impl<S: LogStore> Node<S> {
         (!self.knows_itself && has_served).then(|| state.clone())
     }
 
-    /// What is deleted before [`Self::look_for_itself`] has its turn may run here all the same. (The memory was lost
-    /// during a start, the resource deleted, and the node said goodbye with it.)
-    pub(super) fn learn_what_is_deleted(&mut self, now: Now, before: Option<ClusterState>) {
+    /// What is deleted, or gets other parameters, before [`Self::look_for_itself`] has its turn may run here as it
+    /// was. (The memory was lost during a start, the resource deleted, and the node said goodbye with it.)
+    ///
+    /// The log may be an old one that is read again, so these are guesses: see [`Self::forget_what_was_seen_to`].
+    pub(super) fn learn_what_is_redefined(&mut self, now: Now, before: Option<ClusterState>) {
         let Some(before) = before else { return };
-        let cib = &self.state.cib;
-        // What is made anew is what its new definition says.
-        self.local
-            .forget_deleted_guesses(&before.cib, |id| cib.config.resource_holding(id).is_some());
-        let primitives = |cib: &Cib| -> BTreeSet<Text> {
-            let all = cib.config.resources.iter().flat_map(|resource| resource.primitives());
-            all.map(|primitive| primitive.id.clone()).collect()
+        let name = &self.config.name;
+        let signs = book::signs(&before.cib, name, before.unseen.get(name));
+        let present: BTreeMap<&Text, &Primitive> =
+            self.state.cib.config.all_primitives().map(|it| (&it.id, it)).collect();
+        let is_redefined = |old: &&Primitive| {
+            present.get(&old.id).is_none_or(|new| signs.contains_key(&old.id) && is_other(old, new))
         };
-        let deleted = &primitives(&before.cib) - &primitives(cib);
-        if !deleted.is_empty() {
-            let name = &self.config.name;
+        let redefined: BTreeSet<&str> = before
+            .cib
+            .config
+            .all_primitives()
+            .filter(is_redefined)
+            .map(|it| it.id.as_str())
+            .collect();
+        if !redefined.is_empty() {
             let all = minority::to_empty_node(&before, name, &self.local, now.wall, &self.zone);
-            let gone = all.into_iter().filter(|it| deleted.contains(leaf(&it.op.resource)));
-            // The log may be an old one that is read again: it was stopped long ago then, and its agent removed.
-            self.local.learn(gone.map(|it| Suspect { is_guess: true, ..it }));
+            let old = all.into_iter().filter(|it| redefined.contains(leaf(&it.op.resource)));
+            self.local.learn(old.map(|Suspect { mut op, .. }| {
+                // By this a look knows that it is asked about something else; a stop does not have it.
+                op.digests.start.clone_from(&op.digests.all);
+                Suspect { op, sign: None }
+            }));
         }
     }
 
-    /// An earlier life went on obeying after those deletions, and has seen to them. To look by their definitions
-    /// now could find, and stop, what runs under another name since.
-    pub(super) fn forget_old_deletions(&mut self, result: &OperationResult) {
+    /// An earlier life went on obeying after those changes: of an old definition nothing is left where the history has
+    /// no sign of it, or the resource was begun anew. To look by it could find, and stop, what has another name since.
+    pub(super) fn forget_what_was_seen_to(&mut self, result: &OperationResult) {
         let was_ordered = result.order.is_some_and(|order| !order.is_own());
-        if !self.knows_itself && was_ordered && result.life != self.config.life {
-            self.local.forget_deleted_guesses(&self.state.cib, |_| true);
+        let is_earlier = !self.knows_itself && result.life != self.config.life;
+        if !was_ordered || !is_earlier || !self.local.has_guesses() {
+            return;
         }
+        let name = &self.config.name;
+        let signs = book::signs(&self.state.cib, name, self.state.unseen.get(name));
+        let is_anew = matches!(
+            result.record.operation.as_str(),
+            "start" | "migrate_from" | "reload-agent" | "reload"
+        );
+        self.local.forget_guesses(|id| {
+            !signs.contains_key(id) || is_anew && id == leaf(&result.resource)
+        });
     }
 
     /// Whether the log tells of this node what may not be so: what an earlier life of its daemon had begun is
@@ -143,4 +162,10 @@ impl<S: LogStore> Node<S> {
         }
         self.propose_all(now, entries);
     }
+}
+
+/// Whether an agent would be called for something else.
+fn is_other(old: &Primitive, new: &Primitive) -> bool {
+    (&old.class, &old.provider, &old.agent, &old.template, &old.parameters)
+        != (&new.class, &new.provider, &new.agent, &new.template, &new.parameters)
 }

@@ -1,0 +1,91 @@
+//! A daemon has lost its memory while services run that are no longer what the configuration says.
+
+mod common;
+
+use rota_cib::change::{Change, Configure, Edit, List};
+use rota_sim::admin::Deed;
+use rota_sim::agents::Trick;
+use rota_sim::clock::{MS, SECOND};
+use rota_sim::habits::Habits;
+use rota_sim::pieces::{Kind, Piece};
+use rota_sim::world::World;
+
+use common::{cluster, fine, peace, place, tail, until};
+
+/// A service whose agent sees only what its parameters name, another one, and the host of the first.
+fn with_an_address() -> (World, usize) {
+    let habits = Habits { literal: true, ..Habits::NONE };
+    let vip = Piece { habits, ..Piece::plain("vip", Kind::Single) };
+    let world = cluster(vec![vip, Piece::plain("other", Kind::Single)], Vec::new());
+    let host = place(&world, "vip");
+    (world, host)
+}
+
+fn lose_memory(world: &mut World, host: usize) {
+    world.crash(host, 200 * MS);
+    world.hosts[host].run.memory = None;
+    world.run_for(5 * SECOND);
+}
+
+/// Something is changed in maintenance, the host obeys other orders, and loses its memory before that ends.
+fn in_maintenance(world: &mut World, host: usize, change: impl FnOnce(&mut World)) {
+    world.administer(Deed::Maintenance(true));
+    world.run_for(SECOND);
+    change(world);
+    world.run_for(SECOND);
+    world.administer(Deed::Refresh(1));
+    world.run_for(SECOND);
+    lose_memory(world, host);
+    world.administer(Deed::Maintenance(false));
+}
+
+#[test]
+fn what_was_deleted_is_stopped_with_the_parameters_that_it_had() {
+    let (mut world, host) = with_an_address();
+    in_maintenance(&mut world, host, |world| {
+        let edits = vec![Edit::Remove { list: List::Resources, id: "vip".into() }];
+        world.change(Change::Configure(Configure { edits, ..Configure::default() }));
+    });
+    let is_stopped_as_it_was = |w: &World| {
+        let mut ops = w.hosts[host].run.services.runs.values().map(|run| &run.op);
+        ops.any(|op| op.resource == "vip" && op.operation == "stop" && !op.params.is_empty())
+    };
+    until(&mut world, 20 * SECOND, "its agent is not told what to stop", is_stopped_as_it_was);
+}
+
+#[test]
+fn what_was_edited_is_stopped_with_the_parameters_that_it_had() {
+    let (mut world, host) = with_an_address();
+    in_maintenance(&mut world, host, |world| world.administer(Deed::Edit(0)));
+    world.run_for(30 * SECOND);
+    peace(&world);
+    let services = &world.hosts[place(&world, "vip")].run.services;
+    assert_eq!(services.editions["vip"], "2", "{}", tail(&world));
+}
+
+#[test]
+fn what_was_edited_and_restarted_long_before_runs_on() {
+    let (mut world, host) = with_an_address();
+    world.administer(Deed::Edit(0));
+    world.run_for(20 * SECOND);
+    let since = world.now;
+    lose_memory(&mut world, host);
+    world.run_for(20 * SECOND);
+    peace(&world);
+    let told = |line: &str| {
+        let line = format!("{}: begins {line}", world.name(host));
+        world.story.iter().filter(|(at, told)| *at > since && *told == line).count()
+    };
+    assert_eq!(told("vip_stop_0"), 0, "{}", tail(&world));
+}
+
+/// It was taken for stopped, and started elsewhere.
+#[test]
+fn what_ran_by_the_log_may_run_though_its_agent_cannot_look() {
+    let (mut world, host) = with_an_address();
+    world.trick(host, "vip", "monitor", Trick::Blind);
+    lose_memory(&mut world, host);
+    world.run_for(30 * SECOND);
+    fine(&world);
+    assert_eq!(world.active("vip").len(), 1, "{}", tail(&world));
+}
