@@ -93,7 +93,7 @@ fn give_up_a_failed_role(client: &mut Client, put: &Standing) -> Result<(), Erro
     let Some((id, node)) = failed else { return Ok(()) };
     put.take_back(client)?;
     Err(Error::Unsettled(format!(
-        "{id} has failed to be promoted on {node}, and the move is taken back   -> rota status {id}"
+        "{id} has failed to be promoted on {node}, and the move is given up: the role goes by the scores again   -> rota status {id}"
     )))
 }
 

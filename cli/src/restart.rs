@@ -14,7 +14,8 @@ use crate::passing::{self, PATIENCE, look_until};
 use crate::standing::Standing;
 
 impl Restart {
-    /// Sees it stop, start again and be as it was wanted. `asked` is how long that may take in all.
+    /// Sees it stop, start again and be as it was wanted. `asked` is how long that may take in all; who says so
+    /// waits for what is restarted behind it, too.
     ///
     /// # Errors
     /// As [`Restart::stop`], [`Restart::start`] and `check`.
@@ -29,6 +30,9 @@ impl Restart {
         self.stop(client, constraints, asked.unwrap_or(PATIENCE))?;
         let left = asked.map_or(PATIENCE, |asked| asked.saturating_sub(begun.elapsed()));
         self.start(client, left)?;
+        if let Some(asked) = asked {
+            client.wait_idle(asked.saturating_sub(begun.elapsed()))?;
+        }
         check(client)
     }
 

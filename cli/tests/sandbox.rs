@@ -551,5 +551,7 @@ fn slow_who_is_stopped_by_force_has_left_though_no_quorum_can_say_so() {
     assert!(said.contains("n2 has left"), "{said}");
     let status = sandbox.run(&["exec", "n1", "status"]).stdout;
     let status = String::from_utf8_lossy(&status);
-    assert_eq!(status.lines().filter(|line| line.ends_with(" offline")).count(), 2, "{status}");
+    // Reasons may end with that word, too.
+    let is_offline = |line: &&str| line.split_whitespace().skip(1).eq(["offline"]);
+    assert_eq!(status.lines().filter(is_offline).count(), 2, "{status}");
 }

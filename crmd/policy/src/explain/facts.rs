@@ -373,6 +373,12 @@ fn blocked_here(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Vec<Fact> {
 
 /// Why a resource is not on a node, nothing but what decides.
 fn not_here(world: &Assignment<'_>, rid: Rid, nid: Nid, depth: usize) -> Vec<Fact> {
+    let is_here =
+        |leaf: &Rid| world.choice[*leaf].assigned == Some(nid) && world.choice[*leaf].is_to_run();
+    // It is here in another role: the scores of some other instance say nothing about that.
+    if matches!(world.rscs[rid].kind, Kind::Clone(_)) && world.leaves(rid).iter().any(is_here) {
+        return Vec::new();
+    }
     let leaf = world.leaves(rid).first().copied().unwrap_or(rid);
     let rsc = &world.rscs[leaf];
     let fixed = rsc.is_blocked() || !rsc.is_managed();
