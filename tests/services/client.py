@@ -24,6 +24,7 @@ class Writer(threading.Thread):
                 number = next(numbers)
                 link.write(number)
                 self.answered.append((time.monotonic(), number))
+                self.why = "its last write was answered, and no attempt has ended since"
                 time.sleep(0.02)
             except Exception as error:
                 # Whatever it was: a client connects again and goes on.

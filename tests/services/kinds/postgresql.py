@@ -90,6 +90,8 @@ class Connection:
     def __init__(self, address):
         connection = psycopg2.connect(
             host=address, user="postgres", connect_timeout=2, tcp_user_timeout=2500,
+            # Else it waits two hours for the answer of a host that lost its power with a request in hand.
+            keepalives_idle=1, keepalives_interval=1,
             options="-c statement_timeout=3000",
         )
         connection.autocommit = True
