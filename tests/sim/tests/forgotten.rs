@@ -230,3 +230,25 @@ fn what_was_deleted_long_before_a_memory_was_lost_is_not_looked_for() {
     let looks = world.story.iter().any(|(at, told)| *at > since && told.contains("extra_"));
     assert!(!looks, "{}", tail(&world));
 }
+
+/// Seed 170000413 of three hosts, with `--moving`. The source had nothing, and it was started beside itself.
+#[test]
+fn the_target_is_asked_when_the_source_has_forgotten_a_migration() {
+    let mut world = cluster(vec![Piece::plain("vm", Kind::Migrating)], Vec::new());
+    let source = common::place(&world, "vm");
+    world.administer(Deed::Ban(0, source, 1));
+    let sends = |w: &World| {
+        w.hosts[source].run.services.runs.values().any(|run| run.op.operation == "migrate_to")
+    };
+    until(&mut world, 5 * SECOND, "it does not migrate", sends);
+    world.hang(source, 10 * SECOND);
+    until(&mut world, SECOND, "it does not arrive", |w| !w.active("vm").contains(&source));
+    let target = common::place(&world, "vm");
+    world.crash(source, 100 * MS);
+    world.hosts[source].run.memory = None;
+    world.hosts[source].run.services.runs.clear();
+    world.administer(Deed::Ban(0, target, 60));
+    world.run_for(30 * SECOND);
+    fine(&world);
+    assert_eq!(world.active("vm").len(), 1, "{}", tail(&world));
+}

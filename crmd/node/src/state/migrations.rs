@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::book;
 use crate::entry::OperationResult;
-use crate::level::{ARRIVALS, RECOVERIES, SIGHTINGS};
+use crate::level::{ARRIVALS, RECOVERIES, SIGHTINGS, WATCHED};
 use crate::order::OrderId;
 
 use super::{ClusterState, News};
@@ -108,9 +108,7 @@ impl ClusterState {
         let is_to_here =
             |open: &Migration| open.resource == result.resource && open.target == result.node;
         let here = (result.resource.clone(), result.node.clone());
-        if result.record.interval_ms == 0 {
-            self.being_sent.remove(&here);
-        }
+        let was_sending = result.record.interval_ms == 0 && self.being_sent.remove(&here);
         if self.level() >= ARRIVALS && result.order.is_none_or(OrderId::is_own) {
             // A node without a quorum stops what may be on its way, and that may arrive afterwards. Whichever of
             // the two tells first, the stop is not the last word. (It was started at its source as well.)
@@ -127,7 +125,10 @@ impl ClusterState {
             }
         }
         self.sent_late(result, at, news)?;
-        if operation == "stop" && result.record.rc == 0 {
+        // A look in the place of the end of a migration: that is lost with the source's memory. (The source had
+        // nothing, and the service was started there beside the one that had arrived.)
+        let is_untold = was_sending && operation == "monitor" && self.level() >= WATCHED;
+        if is_untold || operation == "stop" && result.record.rc == 0 {
             let is_from_here =
                 |open: &Migration| open.resource == result.resource && open.source == result.node;
             self.look_at_targets(is_from_here, at, news)?;
