@@ -92,7 +92,6 @@ impl Local {
     /// Not so fence devices: they are not started by their agents, and a look at one is always right. (Its
     /// monitor was ended and ordered again a hundred times a second.) Nor what looks whether it stays down.
     pub(super) fn has_stopped_alone(&self, op: &ResourceOp) -> bool {
-        const NOT_RUNNING: i32 = 7;
         op.class != "stonith"
             && op.expected_rc != NOT_RUNNING
             && self.stopped_alone.contains(&op.key.resource)

@@ -25,7 +25,7 @@ pub(super) struct Begun {
     /// Whether it has been seen to run, and not to have ended since.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) has_run: bool,
-    /// Whether nothing says that it was begun here, and nothing that it was not.
+    /// Whether it is only supposed to be here: no memory says so, and no history has confirmed it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_guess: bool,
     /// What tells an instance of a unique clone from the others. No plan says that of one that its clone has no more.

@@ -1,7 +1,7 @@
 //! What is taken for running here only because nobody knows better: an earlier life of the daemon may have begun it.
 //!
-//! It is looked for and stopped like all else. But where its agent is not installed it has never run, and that is
-//! no failure. (A host without the agent of a database had lost its quorum for a moment. Its stop failed, and the
+//! It is looked for and stopped like all else. But where its agent is not installed it is taken not to run, and that
+//! is no failure. (A host without the agent of a database had lost its quorum for a moment. Its stop failed, and the
 //! database was not started anywhere any more.)
 
 use rota_ids::leaf;
@@ -23,7 +23,7 @@ pub struct Suspect {
 }
 
 impl Local {
-    /// What an earlier life may have begun is remembered with the parameters of now.
+    /// What an earlier life may have begun is remembered with the parameters that it comes with.
     pub fn learn(&mut self, suspects: impl IntoIterator<Item = Suspect>) {
         for suspect in suspects.into_iter().filter(|suspect| suspect.op.class != "stonith") {
             self.running.learn(&suspect.op, suspect.sign);
