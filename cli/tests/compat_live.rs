@@ -33,10 +33,7 @@ impl Cluster {
         }
         let directory = tempfile::tempdir().unwrap();
         let config = directory.path().join("etc");
-        let port = {
-            let socket = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
-            socket.local_addr().unwrap().port()
-        };
+        let port = rota_test_programs::own_port();
         let link = format!("127.0.0.1:{port}");
         let init = Command::new(ROTA)
             .args(["cluster", "init", "--node", "n1", "--link", &link, "--no-start", "--config"])

@@ -24,7 +24,7 @@ impl Host {
     fn new() -> Option<Self> {
         let rotad = rota_test_programs::rotad_beside(ROTA)?;
         let host = Self { directory: tempfile::tempdir().unwrap(), rotad };
-        let port = std::net::UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        let port = rota_test_programs::own_port();
         let link = format!("127.0.0.1:{port}");
         let init = Command::new(ROTA)
             .args(["cluster", "init", "--node", "n1", "--link", &link, "--no-start", "--config"])

@@ -43,7 +43,7 @@ fn what_is_not_built_is_refused_with_the_way() {
 #[test]
 fn slow_a_backup_tells_nothing_without_its_passphrase_and_makes_another_cluster_the_same() {
     let (Some(old), Some(new)) = (Cluster::start(), Cluster::start()) else { return };
-    let port = std::net::UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let port = format!("127.0.0.1:{}", rota_test_programs::own_port());
     old.good(&format!("cluster link add n1={port} options link_priority=7"));
     old.good("cluster timing 3s");
     old.good("cluster config update transport link_mode=active");

@@ -1,6 +1,8 @@
 //! For tests that write a program and run it, or run the daemon, and read what is said.
 
 use std::io::Write;
+use std::os::linux::net::SocketAddrExt as _;
+use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -39,6 +41,33 @@ pub fn rotad_beside(rota: &str) -> Option<PathBuf> {
     assert!(std::env::var_os("CI").is_none(), "{} is not built", rotad.display());
     eprintln!("skipped: {} is not built ('cargo build -p rotad')", rotad.display());
     None
+}
+
+/// Ports that the kernel hands to nobody by itself: its own begin at 32768.
+const PORTS: std::ops::Range<u16> = 20_000..30_000;
+
+/// A port of 127.0.0.1 for a daemon, free for both of its protocols. No other test gets it as long as this
+/// process lives, also while that daemon is down. (One that the kernel chose for UDP may be, or become, the
+/// end of somebody's TCP connection: then the daemon is heard and cannot be called.)
+///
+/// # Panics
+/// When there is none.
+pub fn own_port() -> u16 {
+    static CLAIMS: Mutex<Vec<UnixDatagram>> = Mutex::new(Vec::new());
+    let claim = |port: u16| {
+        let name = SocketAddr::from_abstract_name(format!("rota-test-port-{port}"))?;
+        let claim = UnixDatagram::bind_addr(&name)?;
+        // Nothing is bound here: a child that another test spawns at this moment would keep it for a while.
+        let is_used = |table| {
+            let table = std::fs::read_to_string(format!("/proc/net/{table}")).unwrap_or_default();
+            table.contains(&format!(":{port:04X} "))
+        };
+        let is_free = !["tcp", "udp", "tcp6", "udp6"].into_iter().any(is_used);
+        std::io::Result::Ok(is_free.then_some((port, claim)))
+    };
+    let (port, claim) = PORTS.into_iter().find_map(|port| claim(port).ok()?).expect("a free port");
+    CLAIMS.lock().unwrap_or_else(PoisonError::into_inner).push(claim);
+    port
 }
 
 /// Writes an executable file. Another process does it: a test that spawns at the same moment would hand
