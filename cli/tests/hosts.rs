@@ -29,9 +29,7 @@ impl Drop for Hosts {
 impl Hosts {
     fn new() -> Option<Self> {
         rota_test_programs::rotad_beside(ROTA)?;
-        let sockets: Vec<_> =
-            (0..3).map(|_| std::net::UdpSocket::bind("127.0.0.1:0").unwrap()).collect();
-        let ports = sockets.iter().map(|one| one.local_addr().unwrap().port()).collect();
+        let ports = (0..3).map(|_| rota_test_programs::own_port()).collect();
         let hosts = Self { directory: tempfile::tempdir().unwrap(), ports };
         let script = format!(
             "#!/bin/sh\nexport ROTA_CONFIG={0}/$1 ROTA_SOCKET={0}/$1/run/rota.sock\nshift 2\nexec \
@@ -613,4 +611,21 @@ fn slow_what_a_node_leaves_running_is_known_to_all_who_foretell() {
     }
     let foretold = hosts.good("n2", "resource manage u --dry-run");
     assert!(foretold.contains("Fence") && foretold.contains("n3"), "{foretold}");
+}
+
+/// Heartbeats pass, so nothing else would tell of it.
+#[test]
+fn slow_a_host_whose_port_is_taken_says_so_and_joins_when_it_is_free() {
+    let Some(hosts) = Hosts::new() else { return };
+    hosts.found();
+    hosts.good("n1", "cluster stop n2");
+    hosts.power_cut("n2");
+    let port = hosts.ports[1];
+    let other = std::net::TcpListener::bind(("127.0.0.1", port)).unwrap();
+    hosts.good("n2", "cluster start");
+    let warning = format!("n2: another program has TCP port {port} of 127.0.0.1");
+    hosts.until("n2", "status", |said| said.contains(&warning));
+    drop(other);
+    hosts.until("n1", "status nodes", |said| said.contains("Online: n1 n2 n3"));
+    assert!(!hosts.good("n2", "status").contains("another program"));
 }

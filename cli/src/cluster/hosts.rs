@@ -324,7 +324,7 @@ fn until_all(
         let Some(waits) = names.iter().find(|name| !is_done(name)) else { return Ok(()) };
         if Instant::now() > deadline {
             return Err(Error::TimedOut(format!(
-                "{waits} is not {word} after {} s; 'rota status' says more",
+                "{waits} is not {word} after {} s; 'rota status' says more, here and on {waits}",
                 patience.as_secs()
             )));
         }

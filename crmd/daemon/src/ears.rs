@@ -63,6 +63,8 @@ pub struct Port {
     removed: watch::Sender<BTreeSet<NodeId>>,
     copies: Copies,
     listening: Arc<Mutex<BTreeMap<SocketAddr, AbortHandle>>>,
+    /// Addresses whose port another program had at the last try.
+    taken: Arc<Mutex<BTreeSet<SocketAddr>>>,
 }
 
 impl Port {
@@ -85,6 +87,7 @@ impl Port {
             removed: watch::Sender::default(),
             copies: Copies::default(),
             listening: Arc::default(),
+            taken: Arc::default(),
         };
         port.listen_on(settings.listen());
         port
@@ -116,10 +119,27 @@ impl Port {
         }
     }
 
+    /// The addresses on which it shall listen, and whose port another program has.
+    pub fn taken(&self) -> Vec<SocketAddr> {
+        let listening = self.listening.lock().unwrap_or_else(PoisonError::into_inner);
+        let taken = self.taken.lock().unwrap_or_else(PoisonError::into_inner);
+        taken.iter().copied().filter(|address| listening.contains_key(address)).collect()
+    }
+
+    async fn bind(&self, address: SocketAddr) -> std::io::Result<TcpListener> {
+        let bound = TcpListener::bind(address).await;
+        let mut taken = self.taken.lock().unwrap_or_else(PoisonError::into_inner);
+        match &bound {
+            Err(error) if error.kind() == std::io::ErrorKind::AddrInUse => taken.insert(address),
+            _ => taken.remove(&address),
+        };
+        bound
+    }
+
     async fn listen(&self, address: SocketAddr) {
         let mut told = None;
         loop {
-            match TcpListener::bind(address).await {
+            match self.bind(address).await {
                 Ok(listener) => {
                     told = None;
                     self.answer(listener).await;

@@ -123,6 +123,19 @@ pub fn add_to(report: &mut StatusReport, addresses: &[SocketAddr]) {
     }
 }
 
+/// Warns in a report of ports that other programs have. Heartbeats pass all the same, so all links look well.
+pub fn add_taken_to(report: &mut StatusReport, taken: &[SocketAddr]) {
+    for address in taken {
+        let (via, port) = (&report.via, address.port());
+        let warning = format!(
+            "{via}: another program has TCP port {port} of {}, so the other nodes cannot call this one there. \
+             'ss -tanp sport = :{port}' names it; the daemon takes the port as soon as it is free",
+            address.ip()
+        );
+        report.warnings.push(warning.into());
+    }
+}
+
 /// Those of these addresses that this host does not have, with their links.
 fn missing(addresses: &[SocketAddr]) -> Vec<(usize, IpAddr)> {
     let links = addresses.iter().map(SocketAddr::ip).enumerate();

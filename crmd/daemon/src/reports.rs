@@ -41,6 +41,7 @@ pub struct Seen {
     room: Room,
     directory: Directory,
     addresses: Vec<SocketAddr>,
+    taken: Vec<SocketAddr>,
 }
 
 /// Looks; none when the daemon ends.
@@ -53,6 +54,7 @@ pub async fn look(inputs: &Inputs) -> Option<Seen> {
         room: effects.room.clone(),
         directory: effects.directory.clone(),
         addresses: effects.own_addresses(),
+        taken: effects.ears.taken(),
     });
     seen.await
 }
@@ -86,7 +88,7 @@ pub fn visible(
 
 /// Makes the report of the node of this name.
 pub fn make(seen: &Seen, name: &NodeName) -> StatusReport {
-    let Seen { sight, net, looks, told, room, directory, addresses } = seen;
+    let Seen { sight, net, looks, told, room, directory, addresses, taken } = seen;
     let now = now().wall;
     let mut report = report::status(sight, name, now);
     if let Some(net) = net {
@@ -96,6 +98,7 @@ pub fn make(seen: &Seen, name: &NodeName) -> StatusReport {
     room.add_to(&mut report);
     settings::add_to(&mut report, directory);
     relink::add_to(&mut report, addresses);
+    relink::add_taken_to(&mut report, taken);
     let exposed = rota_access::veil::exposed(&sight.state.cib.config);
     report.warnings.extend(exposed.iter().map(|one| one.to_string().into()));
     if report.fencing {
