@@ -166,7 +166,8 @@ impl World {
                 outcome.reason = Text::default();
             }
             "stop" if !well && self.has(Bug::ShootsForEveryStop) => {
-                self.expect_shot(place, place, self.now);
+                let serial = self.hosts[place].daemon.as_ref().map_or(0, |daemon| daemon.serial);
+                self.expect_shot((place, serial), place, self.now);
                 self.power_off(place);
                 self.hosts[place].off_by_card = true;
             }

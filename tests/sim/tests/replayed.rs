@@ -247,3 +247,14 @@ fn a_restart_goes_on_when_a_plan_is_made_during_its_demotion() {
 fn a_dc_that_is_out_of_the_view_for_a_moment_notifies_itself_once() {
     replay(160_004_666, 3, 70, Setup::segregated);
 }
+
+/// It stayed for a slow card, and left in the moment in which that had switched the other one off.
+#[test]
+fn who_stays_for_a_slow_card_switches_on_what_that_has_switched_off() {
+    let seed = 171_000_148;
+    let setup = Setup { hosts: 3, ..Setup::rough(seed).with_habits(seed) };
+    let setup = Some(setup.with_short_logs(seed).segregated(seed));
+    let world = run(&Plan { setup, until: Some(170 * SECOND), ..Plan::rough(seed, 10) }).world;
+    fine(&world);
+    assert!(world.hosts[1].boot.is_some(), "n2 is off\n{}", common::tail(&world));
+}

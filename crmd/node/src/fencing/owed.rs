@@ -134,7 +134,8 @@ impl Owed {
     }
 
     /// For whom this node, which may leave, stays: a slow card may yet switch that one off, and who else would switch it
-    /// on? Not for longer than one card may take. Also says whether it has stayed before.
+    /// on? Not for longer than one card may take, and for all of that: the silence of whom it stays for is what
+    /// it has waited for. (It left at that moment, and the host stayed off.) Also says whether it has stayed before.
     pub fn stays_for(
         &mut self,
         now: Moment,
@@ -142,11 +143,12 @@ impl Owed {
     ) -> Option<(NodeName, bool)> {
         let may_act = |debt: &Debt| debt.may_act_until.is_some_and(|until| now < until);
         let mut debts = self.driven.iter().filter(|(_, debt)| may_act(debt));
-        let Some(((target, _), _)) = debts.find(|((target, _), _)| is_heard(target)) else {
+        let has_stayed = self.stays_since.is_some();
+        let Some(((target, _), _)) = debts.find(|((target, _), _)| has_stayed || is_heard(target))
+        else {
             self.stays_since = None;
             return None;
         };
-        let has_stayed = self.stays_since.is_some();
         let since = *self.stays_since.get_or_insert(now);
         (now.since(since) < SLOW_CARD_MAX).then(|| (target.clone(), has_stayed))
     }

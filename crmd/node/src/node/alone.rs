@@ -70,7 +70,8 @@ impl<S: LogStore> Node<S> {
             self.tell_own_work(now);
             self.say_that_it_leaves(now);
         }
-        if self.leaving && !quorate && self.minority.has_emptied_node() {
+        let may_leave = self.leaving && !quorate && self.minority.has_emptied_node();
+        if may_leave && (self.departing.is_some() || !self.waits_for_a_card(now)) {
             if self.local.has_lost_its_memory() && self.state.roster.is_empty() {
                 let why = "neither the log nor the memory of this boot is there: nobody knows what runs here, and \
                            a goodbye would say that nothing does";

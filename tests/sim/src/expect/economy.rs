@@ -286,10 +286,11 @@ impl World {
         })
     }
 
-    /// A card is about to switch a host off, as one host asked at `told_at`.
-    pub(crate) fn expect_shot(&mut self, executor: usize, target: usize, told_at: Time) {
-        let serial = self.hosts[executor].daemon.as_ref().map_or(0, |daemon| daemon.serial);
-        self.expect.economy.shot_by.insert(target, (executor, serial));
+    /// A card is about to switch a host off, as one life of a host's daemon asked at `told_at`. A later one
+    /// knows nothing of it.
+    pub(crate) fn expect_shot(&mut self, by: (usize, u64), target: usize, told_at: Time) {
+        let (executor, _) = by;
+        self.expect.economy.shot_by.insert(target, by);
         self.expect.economy.shot_at.insert(target, self.now);
         if !self.expect.on || self.hosts[target].boot.is_none() {
             return;

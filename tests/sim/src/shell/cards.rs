@@ -121,7 +121,7 @@ impl World {
             Action::Off => {
                 // Whom a card hits by mistake nobody has shot.
                 if !hits_another {
-                    self.expect_shot(executor, target, told_at);
+                    self.expect_shot((executor, serial), target, told_at);
                 }
                 self.power_off(target);
                 self.hosts[target].off_by_card = true;
