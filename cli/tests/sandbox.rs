@@ -440,8 +440,12 @@ fn slow_every_node_shows_what_is_under_way_and_whoever_waits_is_told_the_truth()
         "g",
         "ocf:rota-sandbox:gate",
         &dir,
+        "meta",
+        "failure-timeout=1s",
         "--force",
     ]);
+    // The start takes longer than failures count.
+    std::thread::sleep(Duration::from_secs(2));
     for node in ["n1", "n2", "n3"] {
         let deadline = Instant::now() + PATIENCE;
         while !said(&on(node, &["compat", "crm_mon", "-1"])).contains("Starting") {
@@ -449,7 +453,12 @@ fn slow_every_node_shows_what_is_under_way_and_whoever_waits_is_told_the_truth()
         }
         assert!(said(&on(node, &["status"])).contains("g_start_0 on n"), "{node}");
         assert!(said(&on(node, &["cib", "query"])).contains(r#"op-status="-1""#), "{node}");
+        let started = on(node, &["status", "query", "resource", "g", "is-state", "started"]);
+        assert_eq!(said(&started).trim(), "False", "{node}");
+        let why = said(&on(node, &["resource", "why", "g"]));
+        assert!(why.starts_with("g is starting on n"), "{why}");
     }
+    sandbox.say(&["exec", "n1", "resource", "meta", "g", "failure-timeout="]);
     std::fs::write(gate.join("fail"), "").unwrap();
     let failed = on("n2", &["resource", "enable", "g", "--wait"]);
     let why = String::from_utf8_lossy(&failed.stderr);

@@ -221,15 +221,20 @@ const STATES: [(&str, Test); 19] = [
     ("managed", |one| one.managed),
     ("orphaned", |one| one.orphan),
     ("pending", |one| one.pending.is_some()),
-    ("promoted", |one| one.role == Role::Promoted),
+    ("promoted", |one| one.role == Role::Promoted && is_settled(one)),
     ("promoting", |one| is_doing(one, "promote")),
-    ("started", |one| one.is_active() && one.role != Role::Stopped),
+    ("started", |one| one.is_active() && one.role != Role::Stopped && is_settled(one)),
     ("starting", |one| is_doing(one, "start")),
     ("stopped", |one| !one.is_active()),
     ("stopping", |one| is_doing(one, "stop")),
     ("unmanaged", |one| !one.managed),
-    ("unpromoted", |one| one.role == Role::Unpromoted),
+    ("unpromoted", |one| one.role == Role::Unpromoted && is_settled(one)),
 ];
+
+/// Whether it is in its role, and not on the way there or away: a script that waits for one would go on too early.
+fn is_settled(one: &Instance) -> bool {
+    !["start", "stop", "promote", "demote"].iter().any(|step| is_doing(one, step))
+}
 
 fn is_doing(one: &Instance, what: &str) -> bool {
     one.pending.as_ref().is_some_and(|(doing, _)| doing == what)

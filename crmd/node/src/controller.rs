@@ -96,8 +96,6 @@ struct Given {
     sent: Option<Moment>,
     /// Its node has taken it, and will have answered by then, if ever.
     answered_by: Option<Moment>,
-    /// When it was given; not known of those of older DCs.
-    since: Option<WallTime>,
 }
 
 /// What members have in flight from older DCs, and who has yet to say it.

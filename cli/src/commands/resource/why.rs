@@ -1,9 +1,10 @@
 //! `rota resource why`: for every node what puts a resource here and what keeps it off there.
 
-use rota_ids::WallTime;
+use rota_ids::{Text, WallTime};
 use rota_policy::explain::{Error, why as explain};
 
 use super::super::error::UserError;
+use super::super::find;
 use super::super::work::{Format, Work};
 
 /// `rota resource why RESOURCE [NODE] [--output-format text|json]`
@@ -18,7 +19,10 @@ pub(super) fn why(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
     // A stored CIB is explained as of the time when it was stored.
     let now = cib.header.execution_date.map_or(work.context.now, WallTime);
     let answer = explain(cib, now, work.context.planning(), resource, node).map_err(refusal)?;
-    if let Some(left) = work.context.restraint.and_then(|known| known.left_running(resource)) {
+    let mut inside = find::primitives_of(&work.config, resource);
+    inside.push(resource.into());
+    let left = |id: &Text| work.context.restraint?.left_running(id);
+    if let Some(left) = inside.iter().find_map(left) {
         work.remark(left.to_string());
     }
     if work.context.restraint.is_some() && work.context.cib.header.have_quorum == Some(false) {

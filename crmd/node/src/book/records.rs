@@ -164,12 +164,10 @@ fn changed_at(op: &ResourceOp, outcome: &AgentOutcome) -> i64 {
 }
 
 /// What stands for an order until it has ended; nothing for notifications and what is repeated.
-pub fn begun(
-    order: &Order,
-    node: NodeId,
-    name: &NodeName,
-    since: Option<WallTime>,
-) -> Option<Box<Begun>> {
+///
+/// It has no time: a record that is older than `failure-timeout` is passed over, though it has not ended. (A service
+/// that had died was shown as started while its stop went on.)
+pub fn begun(order: &Order, node: NodeId, name: &NodeName) -> Option<Box<Begun>> {
     /// The exit code that stands for "not known yet".
     const UNKNOWN: i32 = 193;
     let OrderTask::Run(op) = &order.task else { return None };
@@ -193,7 +191,7 @@ pub fn begun(
         op_status: status::PENDING,
         call_id: -1,
         transition_magic: Some(magic.into()),
-        last_rc_change: since.map(|since| since.0),
+        last_rc_change: None,
         ..blank
     };
     Some(Box::new(Begun { node, resource, record }))

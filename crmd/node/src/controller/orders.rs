@@ -40,8 +40,8 @@ impl Controller {
         for order in in_flight {
             let id = order.id;
             let (place, why, taken) = (None, None, true);
-            let (sent, answered_by, since) = (None, None, None);
-            let given = Given { node, place, why, taken, sent, answered_by, since, order };
+            let (sent, answered_by) = (None, None);
+            let given = Given { node, place, why, taken, sent, answered_by, order };
             self.given.entry(id).or_insert(given);
         }
     }
@@ -256,8 +256,8 @@ impl Controller {
         // A node that leaves answers by leaving, and hears of it until then.
         if order.task != OrderTask::Leave || !taken {
             let (id, place) = (order.id, of.map(|(_, place)| place));
-            let (sent, answered_by, since) = (None, None, Some(desk.now.wall));
-            let given = Given { node, place, why, taken, sent, answered_by, since, order };
+            let (sent, answered_by) = (None, None);
+            let given = Given { node, place, why, taken, sent, answered_by, order };
             self.given.insert(id, given);
         }
     }

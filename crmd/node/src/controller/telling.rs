@@ -96,7 +96,7 @@ fn going(given: &Given, state: &ClusterState) -> Going {
     let name = state.name_of(given.node);
     let name = name.map_or_else(|| NodeName::from("a removed node"), Clone::clone);
     let key = format!("{} on {name}", book::order_key(&given.order));
-    let begun = book::begun(&given.order, given.node, &name, given.since);
+    let begun = book::begun(&given.order, given.node, &name);
     Going { order: given.order.id, what: because(key, given.why.as_ref()), begun }
 }
 

@@ -64,6 +64,16 @@ fn headline(subject: &Subject) -> String {
     let (mut active, mut next) = (subject.active.clone(), subject.next.clone());
     active.sort();
     next.sort();
+    if !subject.under_way.is_empty() {
+        let steps = subject.under_way.iter().map(|(node, step)| format!("{step} on {node}"));
+        let steps = steps.collect::<Vec<_>>().join(", ");
+        return match next.is_empty() {
+            true => format!("is {steps}, and is not to run"),
+            false => format!("is {steps}, and is to run on {}", places(&next)),
+        };
+    }
+    let stops = subject.actions.iter().filter(|action| action.task == "stop");
+    let stops: Vec<&str> = stops.filter_map(|action| action.node.as_deref()).collect();
     match (active.is_empty(), next.is_empty()) {
         (true, true) => "does not run, and will not".into(),
         (true, false) if subject.blocked => {
@@ -74,6 +84,9 @@ fn headline(subject: &Subject) -> String {
             format!("runs on {}; it is to be stopped, and cannot be", places(&active))
         }
         (false, true) => format!("runs on {}, and is to be stopped", places(&active)),
+        (false, false) if active == next && !stops.is_empty() && !subject.blocked => {
+            format!("runs on {}, and is to be restarted on {}", places(&active), stops.join(", "))
+        }
         (false, false) if active == next => format!("runs on {} and stays", places(&active)),
         (false, false) => {
             format!("runs on {}, and is to run on {}", places(&active), places(&next))

@@ -14,6 +14,7 @@ use crate::assign::{Assignment, usable};
 use crate::facts::{Facts, state};
 use crate::graph::emit;
 use crate::model::{Nid, NodeSort, Rid};
+use crate::picture::text::doing;
 use crate::read::nodes::by_name;
 use crate::score::INF;
 use crate::{act, assign, held};
@@ -70,6 +71,9 @@ pub struct Subject {
     pub active: Vec<(Text, String)>,
     /// Where it will be, with its role.
     pub next: Vec<(Text, String)>,
+    /// Where something is being done with it at this moment, and what: starting, stopping …
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub under_way: Vec<(Text, String)>,
     /// Whether it cannot get there at present.
     pub blocked: bool,
     /// What is true of it on all nodes alike.
@@ -189,7 +193,12 @@ fn subject(
     let about_it = |e: &&super::Explained| target.is_about(world, e) && here(e);
     let actions = explained.iter().filter(about_it).cloned().collect();
     let resource = target.name.clone();
-    Subject { resource, active, next, facts, actions, nodes, blocked }
+    let step = |&leaf: &Rid| {
+        let (task, nid) = world.rscs[leaf].pending_task.as_ref()?;
+        Some((world.nodes[*nid].name.clone(), doing(task)?.to_lowercase()))
+    };
+    let under_way = target.leaves.iter().filter_map(step).collect();
+    Subject { resource, active, next, under_way, facts, actions, nodes, blocked }
 }
 
 pub(super) fn role_word(promotable: bool, role: Role) -> String {

@@ -262,7 +262,13 @@ fn location(
         false => "here",
     };
     let of = if resource == about.resource { String::new() } else { format!(" (of {resource})") };
-    let left = if manual { ", left by 'resource move' or 'resource ban'" } else { "" };
+    let left = match manual {
+        true if constraint.starts_with("cli-restart-") => {
+            ", set by 'resource restart' until it has stopped"
+        }
+        true => ", left by 'resource move' or 'resource ban'",
+        false => "",
+    };
     let rule = rule.map_or_else(String::new, |rule| format!(", where {rule}"));
     format!("location {constraint}{of} {verb} it {there}{rule}{left}")
 }

@@ -144,8 +144,9 @@ fn conclude(
 fn under_way(world: &mut World<'_>, op: &OperationRecord, reading: &mut Reading) {
     let (rid, nid) = (reading.rid, reading.nid);
     // What has been under way for longer than failures count is no news any more; the node
-    // is asked again, if it can be.
-    if is_asked(world, nid) && failure_expired(world, nid, rid, op, op.op_status, op.rc) {
+    // is asked again, if it can be. What a DC shows of its orders has no time, and is news until it ends.
+    let may_be_old = op.last_rc_change.is_some() && is_asked(world, nid);
+    if may_be_old && failure_expired(world, nid, rid, op, op.op_status, op.rc) {
         return;
     }
     // Of what is under way only these say already what the state will be.
