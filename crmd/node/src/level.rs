@@ -87,8 +87,9 @@ pub const PARTING: u32 = 22;
 /// Since then whatever ran on a node when its history was forgotten may run there, until that node has looked.
 pub const UNSEEN: u32 = 23;
 
-/// Since then a history goes as a whole when forgetting its failures would leave nothing but monitors; and the
-/// target of a migration is looked at when its source has forgotten it.
+/// Since then a history goes as a whole when forgetting its failures would leave nothing but monitors; the
+/// target of a migration is looked at when its source has forgotten it; and a look that may have begun before it
+/// was asked for is made again.
 pub const WATCHED: u32 = 24;
 
 /// The private attribute by which a member says its level. Programs from before there were levels keep it

@@ -23,6 +23,7 @@ mod left_behind;
 mod links;
 mod listed;
 mod lives;
+mod looks;
 mod members;
 mod migrations;
 mod private;
@@ -112,6 +113,9 @@ pub struct ClusterState {
     /// Resources that a node has been told to migrate, and of which it has said nothing since.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     being_sent: BTreeSet<(Text, NodeName)>,
+    /// Where a look may be older than the wish for it, with the order whose answer was refused for that.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    early_looks: BTreeMap<(Text, NodeName), Option<OrderId>>,
     /// Steps of clones that are done, and who has yet to hear of each.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unheard: Vec<Notices>,

@@ -6,6 +6,10 @@ use rota_ids::Text;
 use rota_node::{AgentOutcome, ExecStatus, RunId};
 use rota_transition::ResourceOp;
 
+mod trick;
+
+pub use trick::Trick;
+
 use crate::clock::{self, MS, Time};
 use crate::habits::{meta_data, parameter};
 use crate::rng::Rng;
@@ -20,33 +24,6 @@ const DEGRADED_PROMOTED: i32 = 191;
 
 /// What a system says that cannot execute an agent.
 const NOT_EXECUTED: &str = "Argument list too long (os error 7)";
-
-/// What the next run of an agent will do instead of its work.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Trick {
-    /// It fails, and has done its work half or not at all.
-    Fail,
-    /// It hangs until its time runs out.
-    Hang,
-    /// It does its work and says that it failed.
-    Lie,
-    /// It needs most of its time.
-    Slow,
-    /// It cannot be executed at all.
-    Error,
-    /// It says that all is well and has done nothing.
-    Pretend,
-    /// It does its work; a monitor says that the service works, and not well.
-    Degraded,
-    /// What it needs is not on this host: where the service does not run it says so.
-    Unfit,
-    /// Its data say that it was promoted when it died. It finds that, and can do nothing about it.
-    Wrecked,
-    /// This host does not have it.
-    Missing,
-    /// It says that its parameters are wrong, and does nothing.
-    Blind,
-}
 
 /// One run of an agent. It lives outside of the daemon and outlives it.
 #[derive(Clone, Debug)]
@@ -135,9 +112,12 @@ impl Services {
         let timeout = u64::from(op.timeout_ms.max(1)) * MS;
         // Nobody does anything in less.
         let trick = if timeout < 2 * MS { Some(Trick::Hang) } else { trick };
+        let finds_nothing = op.operation == "monitor" && !self.active.contains(&op.resource);
+        let trick =
+            trick.map(|it| if it == Trick::Hasty && !finds_nothing { Trick::Slow } else { it });
         let takes = match (trick, op.operation.as_str()) {
             (Some(Trick::Hang), _) => timeout,
-            (Some(Trick::Slow), _) => timeout * 8 / 10,
+            (Some(Trick::Slow | Trick::Hasty), _) => timeout * 8 / 10,
             (Some(Trick::Error | Trick::Missing), _) => MS,
             (_, "monitor") => rng.between(2 * MS, 40 * MS),
             _ => rng.between(10 * MS, 300 * MS),
@@ -173,6 +153,7 @@ impl Services {
                 }
                 1
             }
+            (_, Some(Trick::Hasty)) => NOT_RUNNING,
             (_, Some(Trick::Missing)) => {
                 status = ExecStatus::NotInstalled;
                 NOT_INSTALLED

@@ -1,6 +1,6 @@
 //! `rota resource cleanup`, `refresh` and `failcount`
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::Score;
 use rota_cib::Text;
@@ -150,7 +150,14 @@ pub(in super::super) fn cleanup(
         node_id(work, name).ok_or_else(unknown)
     };
     let node = meant.node.map(known).transpose()?;
-    for resource in with_history(work, meant.resource, node.as_deref()) {
+    let mut resources = BTreeSet::from_iter(with_history(work, meant.resource, node.as_deref()));
+    if filter == OperationFilter::All && work.context.local_node.is_some() {
+        // What has no history yet may be looked for at this moment, and that look is too old.
+        let all = || work.config.all_primitives().map(|one| one.id.clone()).collect();
+        let named = meant.resource.map_or_else(all, |resource| to_clean(work, resource));
+        resources.extend(named);
+    }
+    for resource in resources {
         let node = node.clone();
         work.out.changes.push(Change::ForgetOperations { resource, node, filter: filter.clone() });
     }

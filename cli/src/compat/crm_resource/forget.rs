@@ -42,6 +42,13 @@ pub fn run(source: &mut Source, args: &Args, everything: bool) -> Outcome {
             count += 1;
             forget(source, state, resource, &filter)?;
         }
+        // What has no history yet may be looked for at this moment, and that look is too old.
+        if everything && source.client().is_some() {
+            for resource in meant.iter().filter(|id| !counts(id)).cloned() {
+                let (node, filter) = (Some(state.id.clone()), filter.clone());
+                source.change(&Change::ForgetOperations { resource, node, filter })?;
+            }
+        }
     }
     if named.is_none() {
         let whom = args.value("node").unwrap_or("all nodes");

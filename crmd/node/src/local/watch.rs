@@ -13,6 +13,7 @@ use crate::entry::Entry;
 use crate::event::{Effect, Now};
 use crate::order::OrderId;
 
+use super::running::NOT_RUNNING;
 use super::{Local, OpKeyOrd, Recurring, Run};
 
 /// Whether an operation only looks at its resource, or talks to it.
@@ -68,6 +69,9 @@ impl Local {
         entries: &mut Vec<Entry>,
         todo: &mut Vec<Effect>,
     ) {
+        if op.is_probe && rc == NOT_RUNNING {
+            return self.stop_watching(&op.key.resource, entries, todo);
+        }
         if leaves_it_alone(&op.operation) {
             return;
         }
@@ -78,9 +82,7 @@ impl Local {
                 // A plan that has it promoted again relies on what the log says to be watching. (The death of
                 // a primary went unnoticed.)
                 if recurring.order.is_none() {
-                    let run = self.new_run();
-                    let order = OrderId::of_own(self.newest.term, self.life.boot, run);
-                    entries.push(self.cancelled(order, &key));
+                    self.tell_its_end(&key, entries);
                 }
                 self.end_recurring(&key, entries, todo);
             } else if recurring.order.is_none() {
@@ -88,6 +90,25 @@ impl Local {
                 recurring.next = recurring.next.max(now.moment + interval);
             }
         }
+    }
+
+    /// A first look has found nothing: a monitor that has outlived its history would call that a failure. (A service
+    /// had been moved by hand and refreshed, and was restarted at its new place.)
+    fn stop_watching(&mut self, resource: &Text, entries: &mut Vec<Entry>, todo: &mut Vec<Effect>) {
+        let is_old = |it: &Recurring| it.order.is_none() && it.op.expected_rc != NOT_RUNNING;
+        for key in self.watching(resource) {
+            if self.recurring.get(&key).is_some_and(is_old) {
+                self.tell_its_end(&key, entries);
+                self.end_recurring(&key, entries, todo);
+            }
+        }
+    }
+
+    /// Tells the log of the end of a monitor that nobody has ordered to end.
+    fn tell_its_end(&mut self, key: &OpKeyOrd, entries: &mut Vec<Entry>) {
+        let run = self.new_run();
+        let order = OrderId::of_own(self.newest.term, self.life.boot, run);
+        entries.push(self.cancelled(order, key));
     }
 
     /// Whether this monitor waits for the end of an action on its resource.

@@ -58,13 +58,14 @@ impl ClusterState {
             } => self.migrations.iter().any(|open| open.resource == *resource),
             _ => false,
         };
-        !is_migrating && change::is_noop(&self.cib, change)
+        !is_migrating && !self.outdates_a_look(change) && change::is_noop(&self.cib, change)
     }
 
     /// Whether it changed anything.
     pub(super) fn change(&mut self, change: &Change, at: WallTime) -> Result<bool, Text> {
         self.forget_private(change);
         self.forget_dampened(change);
+        self.outdate_looks(change);
         // The cluster itself clears a whole node only when a life begins or ends.
         let is_of_one = matches!(change, Change::ForgetOperations { .. });
         let known = if is_of_one { self.known_before(change) } else { Vec::new() };

@@ -56,6 +56,7 @@ impl ClusterState {
     pub(super) fn nothing_migrates_on(&mut self, node: &NodeName) {
         self.being_sent.retain(|(_, source)| source != node);
         self.may_have_arrived.retain(|(_, target)| target != node);
+        self.early_looks.retain(|(_, there), _| there != node);
     }
 
     /// What may be active on a node by a migration that did not end well, though its history does not say so. (It left

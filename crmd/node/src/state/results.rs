@@ -24,6 +24,7 @@ impl ClusterState {
         if self.ended.get(&node).is_some_and(|life| life.boot == result.life.boot) {
             return Err("the result is of a life that was proven over".into());
         }
+        self.refuse_an_early_look(result)?;
         let result = &*self.as_it_was_sent(result);
         let ended = if result.is_unexpected() { Ended::Unexpectedly } else { Ended::Well };
         self.note_a_stop(result, at);

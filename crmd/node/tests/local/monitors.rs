@@ -181,3 +181,16 @@ fn after_a_restart_of_the_daemon_monitors_do_not_run_all_at_once() {
     let later: usize = (1..=10).map(|second| host.monitors(at(second * 1_000)).len()).sum();
     assert!(later >= 15, "none is forgotten: {later}");
 }
+
+#[test]
+fn a_monitor_ends_when_a_first_look_finds_nothing() {
+    for (found, goes_on) in [(0, vec![1_000]), (7, vec![])] {
+        let mut host = Host::new();
+        host.watched(1, watch(1_000, 0));
+        let look = ResourceOp { is_probe: true, expected_rc: 7, ..op("monitor", 0) };
+        host.take(at(10), order(2, token(1, 2), look));
+        let run = host.begun()[0].0;
+        host.ended(at(20), run, ended(found, ExecStatus::Done));
+        assert_eq!(host.monitors(at(5_000)), goes_on, "exit code {found}");
+    }
+}
