@@ -25,6 +25,7 @@ use crate::order::{Order, OrderId, OrderTask, Token};
 pub use guessed::Suspect;
 use lost::what_it_did;
 pub use memory::Memory;
+pub(crate) use running::NOT_RUNNING;
 use running::Running;
 
 /// What became of an order that was brought.

@@ -21,7 +21,7 @@ use super::begun::{Begun, number_of};
 use super::{Local, Run};
 
 /// The exit code of an agent that finds its service stopped (OCF resource agent API 1.1).
-pub(super) const NOT_RUNNING: i32 = 7;
+pub(crate) const NOT_RUNNING: i32 = 7;
 
 /// What an agent says that cannot look: invalid parameter, not installed (OCF resource agent API 1.1).
 pub(super) const CANNOT_LOOK: [i32; 2] = [2, 5];

@@ -13,6 +13,7 @@ use rota_ids::{NodeName, Text, leaf};
 use crate::book;
 use crate::entry::OperationResult;
 use crate::level::WATCHED;
+use crate::local::NOT_RUNNING;
 
 use super::ClusterState;
 
@@ -63,7 +64,6 @@ impl ClusterState {
 
     /// Refuses the answer of such a look, also when it is told again. Any other answer to an order ends the doubt.
     pub(super) fn refuse_an_early_look(&mut self, result: &OperationResult) -> Result<(), Text> {
-        const NOT_RUNNING: i32 = 7;
         let Some(order) = result.order.filter(|order| !order.is_own() && result.recorded) else {
             return Ok(());
         };
