@@ -262,7 +262,7 @@ fn ocf_objection(program: &Path, parameters: &[(&str, &str)]) -> Option<String> 
 }
 
 fn fence_objection(agent: &str, parameters: &[(&str, &str)]) -> Option<String> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
+    let runtime = crate::runtime::here().ok()?;
     let mut given = Params::default();
     parameters.iter().for_each(|(name, value)| given.set(name, value));
     let found = runtime.block_on(Registry::default().validate(agent, &given));
@@ -311,7 +311,7 @@ fn action(spec: rota_runner::metadata::ActionSpec) -> Action {
 }
 
 fn fence_agent(name: &str) -> Option<AgentInfo> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
+    let runtime = crate::runtime::here().ok()?;
     let metadata = runtime.block_on(Registry::default().metadata(name)).ok()?;
     let parameters = metadata
         .parameters

@@ -23,7 +23,7 @@ use rota_wire::admin::{
     StopRequest, TryDevicesRequest, WaitRequest,
 };
 use soon::soon;
-use tokio::runtime::Runtime;
+use tokio::runtime::LocalRuntime;
 use tonic::transport::{Channel, Endpoint, Uri};
 use tower::service_fn;
 
@@ -70,7 +70,7 @@ pub struct Remembered {
 
 /// A connection to the daemon; each call waits for its answer.
 pub struct Client {
-    runtime: Runtime,
+    runtime: LocalRuntime,
     admin: AdminClient<Channel>,
 }
 
@@ -94,9 +94,7 @@ impl Client {
     pub fn connect_to(path: &Path) -> Result<Self, Error> {
         let path = path.to_owned();
         let shown = path.display().to_string();
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()
+        let runtime = crate::runtime::here()
             .map_err(|error| Error::File(format!("cannot start: {error}")))?;
         let connect = service_fn(move |_: Uri| {
             let path = path.clone();

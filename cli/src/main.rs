@@ -28,6 +28,7 @@ mod passing;
 mod past;
 mod report;
 mod restart;
+mod runtime;
 mod sandbox;
 mod scope;
 mod secrets;

@@ -262,7 +262,7 @@ fn until_idle(tell: &Sender<Ended>, patience: Duration) {
 
 /// Ctrl-C, a closed terminal and a request to end come as an error once; whoever asks again means it.
 fn until_interrupted(tell: &Sender<Ended>) {
-    let Ok(runtime) = tokio::runtime::Builder::new_current_thread().enable_all().build() else {
+    let Ok(runtime) = crate::runtime::here() else {
         return;
     };
     runtime.block_on(async {

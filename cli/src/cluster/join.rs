@@ -125,10 +125,8 @@ fn roster(reply: &JoinReply) -> Result<Roster, Error> {
 
 /// Asks one member after the other. The line names the only authority that is believed.
 fn ask_to_join(line: &JoinLine, request: &JoinRequest) -> Result<JoinReply, Error> {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .map_err(|error| Error::File(format!("cannot start: {error}")))?;
+    let runtime =
+        crate::runtime::here().map_err(|error| Error::File(format!("cannot start: {error}")))?;
     let mut failures = Vec::new();
     for address in &line.addresses {
         match runtime.block_on(knock(*address, line, request)) {

@@ -131,7 +131,7 @@ fn follow(into: &Sender<Event>, news: &Sender<()>) {
 
 /// Somebody ends the program, or closes its terminal: the terminal is given back all the same.
 fn wait_for_the_end(into: &Sender<Event>) {
-    let Ok(runtime) = tokio::runtime::Builder::new_current_thread().enable_all().build() else {
+    let Ok(runtime) = crate::runtime::here() else {
         return;
     };
     runtime.block_on(async {

@@ -77,7 +77,7 @@ fn what_is_wrong_comes_first_with_the_command_that_mends_it() {
         shown,
         "\
 Cluster shop seen from n1: has quorum, DC is n1
-1 of 3 nodes online, 2 of 3 resources active
+1 of 3 nodes online, 1 in standby, 2 of 3 resources active
 ! n2 is lost: what ran there waits until it is proven off
     rota stonith confirm n2   (once you see that it is off)
 Nodes (3)

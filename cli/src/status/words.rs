@@ -31,7 +31,22 @@ pub fn counts(report: &StatusReport) -> String {
     let disabled = report.resources.iter().filter(|one| trouble::is_disabled(one)).count();
     let disabled = if disabled == 0 { String::new() } else { format!(", {disabled} disabled") };
     let nodes = report.nodes.len();
-    format!("{online} of {nodes} nodes online, {run} of {all} resources active{disabled}")
+    // Else a cluster that is up and at rest reads like one that is lost.
+    let resting =
+        [(NodeCondition::Standby, "standby"), (NodeCondition::Maintenance, "maintenance")]
+            .map(|(state, word)| {
+                match report
+                    .nodes
+                    .iter()
+                    .filter(|node| node.state == state && !node.is_well())
+                    .count()
+                {
+                    0 => String::new(),
+                    count => format!(", {count} in {word}"),
+                }
+            })
+            .concat();
+    format!("{online} of {nodes} nodes online{resting}, {run} of {all} resources active{disabled}")
 }
 
 /// What a node is.

@@ -117,3 +117,17 @@ fn passwords_do_not_stand_in_commands() {
         assert!(commands.contains("password=\"${f1_password:?}\""), "{commands}");
     }
 }
+
+#[test]
+fn a_move_says_which_ban_it_lifts() {
+    let shop = xml::read(SHOP.as_bytes()).expect("a readable Cib");
+    let says_so = |node: &str| {
+        let line = format!("rota resource move-with-constraint c-all {node} --promoted");
+        let made = run(&words(&line)[1..], &crate::on_file(&shop)).expect("a move");
+        made.messages
+            .iter()
+            .any(|one| one.contains(&format!("lifts the ban of 'c-all' from {node}")))
+    };
+    assert!(says_so("n1"));
+    assert!(!says_so("n2"));
+}

@@ -84,7 +84,10 @@ pub(super) fn move_away(
         Some(node) => {
             // What was banned there before would contradict.
             let ban = ban_id(asked.resource, node);
-            work.config.constraints.retain(|constraint| constraint.id() != &ban);
+            if work.config.constraints.iter().any(|constraint| constraint.id() == &ban) {
+                work.config.constraints.retain(|constraint| constraint.id() != &ban);
+                work.remark(format!("this lifts the ban of '{}' from {node}", asked.resource));
+            }
             let id = Text::from(format!("cli-prefer-{}", asked.resource));
             put(work, &id, &asked, node, Score::INFINITY);
             id

@@ -68,7 +68,7 @@ impl<R: AsyncRead + Unpin> Stream<R> {
 /// # Errors
 /// When it cannot be started.
 pub fn run(command: Command, patience: Duration, is_shown: bool) -> std::io::Result<Ended> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let runtime = crate::runtime::here()?;
     runtime.block_on(watch(command, patience, is_shown))
 }
 

@@ -7,7 +7,7 @@ use rota_cib::{Cib, Text};
 use rota_fencing::{Action, Device, Reply, Targets};
 use rota_fencing_devices::{DeviceCall, Params, Registry};
 use rota_ids::NodeName;
-use tokio::runtime::{Builder, Runtime};
+use tokio::runtime::LocalRuntime;
 
 use super::super::args::Args;
 use super::super::fail::{ERROR, Failure, NO_SUCH, Outcome, USAGE};
@@ -18,8 +18,8 @@ use super::super::tree::{Element, element};
 /// How long a device may take to answer a question.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-fn runtime() -> Result<Runtime, Failure> {
-    let built = Builder::new_current_thread().enable_all().build();
+fn runtime() -> Result<LocalRuntime, Failure> {
+    let built = crate::runtime::here();
     built.map_err(|error| Failure::new(ERROR, format!("stonith_admin: {error}")))
 }
 
