@@ -60,6 +60,8 @@ pub struct Profile {
     pub logs: u64,
     /// Whether administrators take back what they have asked to be fenced.
     pub regrets: bool,
+    /// Whether a service is looked for while it migrates, by agents that answer long after they have looked.
+    pub hasty: bool,
 }
 
 impl Profile {
@@ -87,6 +89,7 @@ impl Profile {
         moves: 0,
         logs: 0,
         regrets: false,
+        hasty: false,
     };
 
     /// The profile of a seed: some kinds are left out, so that others show what they do alone.

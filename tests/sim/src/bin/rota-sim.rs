@@ -73,6 +73,9 @@ struct Args {
     /// A service migrates again and again, and faults are aimed at that.
     #[arg(long, requires = "rough")]
     moving: bool,
+    /// It is looked for meanwhile, by agents that answer long after they have looked.
+    #[arg(long, requires = "moving")]
+    hasty: bool,
     /// Services migrate on a network of their own, which no cut reaches.
     #[arg(long)]
     migrates_apart: bool,
@@ -98,6 +101,7 @@ fn plan(args: &Args, seed: u64) -> Plan {
     setup.watchdog_s = args.watchdog;
     setup.watchdog_has_s = args.watchdog_has.unwrap_or(setup.watchdog_has_s);
     profile.regrets = args.regrets;
+    profile.hasty = args.hasty;
     if args.tangled {
         setup = setup.tangled(seed);
     }

@@ -60,9 +60,21 @@ impl World {
         }
     }
 
+    /// Somebody has it looked for where it has not arrived yet, and may want it elsewhere by now.
+    fn look_early(&mut self, piece: usize, target: usize) {
+        if self.rng.chance(500) {
+            self.administer(Deed::Ban(piece, target, 60));
+        }
+        self.trick(target, "vm", "monitor", Trick::Hasty);
+        self.administer(Deed::Refresh(piece));
+    }
+
     pub(super) fn strike_migration(&mut self, source: usize, target: usize) {
         let Some(piece) = self.migrant().filter(|_| !self.calm) else { return };
         let host = if self.rng.chance(500) { source } else { target };
+        if self.profile.hasty && self.rng.chance(600) {
+            self.look_early(piece, target);
+        }
         let span = self.some_while();
         match self.rng.below(13) {
             0 => self.strike_power(host),
