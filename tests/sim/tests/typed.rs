@@ -68,3 +68,10 @@ fn who_was_let_go_is_not_shot_for_an_error_that_is_to_be_ignored() {
 fn an_older_reboot_switches_on_nobody_who_is_to_stay_off() {
     holds("--hosts 3 --tangled --seed 110004863 --until 270");
 }
+
+/// Each of these has two holders where such a look is believed.
+#[test]
+fn a_look_from_before_an_arrival_is_made_again() {
+    holds("--hosts 3 --moving --hasty --seed 240000000 --until 280");
+    holds("--hosts 3 --moving --hasty --seed 240000008 --until 90");
+}
