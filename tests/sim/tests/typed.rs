@@ -75,3 +75,9 @@ fn a_look_from_before_an_arrival_is_made_again() {
     holds("--hosts 3 --moving --hasty --seed 240000000 --until 280");
     holds("--hosts 3 --moving --hasty --seed 240000008 --until 90");
 }
+
+/// A fault of the checker: it knew of the hang before the cluster could.
+#[test]
+fn either_of_two_that_are_deaf_may_go_though_one_has_just_begun_to_hang() {
+    holds("--hosts 3 --moving --seed 230004381 --until 330");
+}

@@ -23,7 +23,7 @@ const ON_AGAIN_WITHIN: Time = 90 * SECOND;
 const NOTICED_WITHIN: Time = SECOND;
 
 /// How long a host whose letters do not arrive may yet be taken for one that follows.
-const FOLLOWS_WITHIN: Time = 4 * SECOND;
+pub(super) const FOLLOWS_WITHIN: Time = 4 * SECOND;
 
 /// How long who drives a card may not know yet what somebody was promised.
 const HEARD_WITHIN: Time = 2 * SECOND;
@@ -46,7 +46,7 @@ pub(super) struct Economy {
     /// The host did not work, or could not be reached, or was asked for, at this time.
     trouble: BTreeMap<usize, Time>,
     /// When its daemon or its power went last, or when it stood still.
-    fell_at: BTreeMap<usize, Time>,
+    pub(super) fell_at: BTreeMap<usize, Time>,
     /// Since when it does not work or cannot be reached.
     ill_since: BTreeMap<usize, Time>,
     /// What failed where that the configuration answers with fencing.

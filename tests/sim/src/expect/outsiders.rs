@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::economy::FOLLOWS_WITHIN;
 use crate::clock::{SECOND, Time};
 use crate::world::World;
 
@@ -35,6 +36,11 @@ impl World {
         // somebody writes one; then any of the two may be held for the one that does not follow.
         if (0..self.hosts.len()).any(|host| self.has_ill_disk(host)) {
             outside.extend(self.outside_of(&|host| self.runs(host), &hear));
+        }
+        // Nor of a loop that has only just begun to hang: who is deaf to that host may be the one to go.
+        if (0..self.hosts.len()).any(|host| self.hangs_unnoticed(host)) {
+            let seems_well = |host| self.runs(host) || self.hangs_unnoticed(host);
+            outside.extend(self.outside_of(&seems_well, &hear));
         }
         for (a, b) in (0..self.hosts.len()).flat_map(|a| (0..self.hosts.len()).map(move |b| (a, b)))
         {
@@ -95,5 +101,14 @@ impl World {
         host.daemon.is_some()
             && self.now >= host.paused_until
             && self.now + WAITS_FOR_ITS_DISK >= host.hung_until
+    }
+
+    /// Whether its heart beats, and its loop has not owed an answer for long enough to be lost.
+    fn hangs_unnoticed(&self, place: usize) -> bool {
+        let host = &self.hosts[place];
+        let since = self.expect.economy.fell_at.get(&place);
+        host.daemon.is_some()
+            && (host.paused_until..host.hung_until).contains(&self.now)
+            && since.is_some_and(|at| self.now <= at + FOLLOWS_WITHIN)
     }
 }
