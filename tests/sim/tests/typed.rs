@@ -81,3 +81,9 @@ fn a_look_from_before_an_arrival_is_made_again() {
 fn either_of_two_that_are_deaf_may_go_though_one_has_just_begun_to_hang() {
     holds("--hosts 3 --moving --seed 230004381 --until 330");
 }
+
+/// A fault of the checker: the start needs a move that nothing calls for. Pacemaker 2.1.5 makes neither.
+#[test]
+fn a_start_may_wait_for_the_move_that_would_make_room_for_it() {
+    holds("--hosts 3 --witness --tangled --seed 230001873 --until 240");
+}

@@ -141,7 +141,9 @@ impl World {
             }
         }
         for tie in &pieces.ties {
-            if tie.order.is_some() && moved.contains(&tie.first) {
+            // What must be apart from it may only have a place once it has gone.
+            let depends = tie.order.is_some() || tie.colocation == Some("-INFINITY");
+            if depends && moved.contains(&tie.first) {
                 moved.insert(tie.then);
             }
         }
