@@ -87,3 +87,9 @@ fn either_of_two_that_are_deaf_may_go_though_one_has_just_begun_to_hang() {
 fn a_start_may_wait_for_the_move_that_would_make_room_for_it() {
     holds("--hosts 3 --witness --tangled --seed 230001873 --until 240");
 }
+
+/// The host's word that it had stopped everything overtook the proof that it was off.
+#[test]
+fn a_host_is_switched_on_again_though_its_proof_was_needed_no_more() {
+    holds("--hosts 3 --witness --seed 230001657 --until 340");
+}

@@ -40,6 +40,8 @@ struct Debt {
     may_act_until: Option<Moment>,
     /// Another device was at it, too: that the host is heard does not say that this supply is on.
     has_company: bool,
+    /// The log has had word of it, or the host was heard again: it is not only this node that knows.
+    is_seen_to: bool,
 }
 
 /// How a node is to which an "on" is owed.
@@ -51,6 +53,8 @@ pub struct Seen {
     pub is_to_be_off: bool,
     /// The log has it as lost, and no proof.
     pub is_unclean: bool,
+    /// The log knows that it was switched off, and what is to follow.
+    pub is_noted: bool,
 }
 
 fn pause(tried: u32) -> Duration {
@@ -78,6 +82,7 @@ impl Owed {
             under_way: None,
             may_act_until: before.and_then(|debt| debt.may_act_until),
             has_company,
+            is_seen_to: false,
         };
         self.driven.insert(key, debt);
     }
@@ -95,12 +100,18 @@ impl Owed {
     /// A leader asks for the device, and sees to what it does by that. An "on" is paid when it has worked: the
     /// leader may be none any more when it has to be tried again.
     pub fn led(&mut self, order: &DeviceOrder, now: Moment) {
+        let key = (order.target.clone(), order.device.clone());
         if order.action == Action::On {
-            let key = (order.target.clone(), order.device.clone());
             self.driven.entry(key).and_modify(|debt| debt.due = now + OWED_ON_PATIENCE);
             return;
         }
-        self.forget_unless_slow(&order.target, |device| *device == order.device);
+        match self.driven.get_mut(&key).filter(|debt| debt.may_act_until.is_none()) {
+            // An order that is said again, or that fails, brings no new debt for the one that it would end.
+            Some(debt) if order.then_on => {
+                debt.due = now + Duration::from_millis(order.timeout_ms) + OWED_ON_PATIENCE;
+            }
+            _ => self.forget_unless_slow(&order.target, |device| *device == order.device),
+        }
         self.asked.remove(&order.target);
     }
 
@@ -182,11 +193,14 @@ impl Owed {
         });
         for ((target, _), debt) in &mut self.driven {
             let seen = look(target);
+            debt.is_seen_to |= seen.is_noted || seen.is_heard && now >= debt.due;
+            let is_given_up = !seen.is_to_be_off && !seen.is_heard;
             let is_left_to_us = match debt.may_act_until {
                 // Switched on now, it would not be off by all its supplies when the last one is seen off.
                 Some(_) => !(seen.is_heard || is_led && seen.is_to_be_off),
-                // The DC that asked is gone, and the next one fences nobody: maintenance has begun.
-                None => !is_led || seen.is_unclean && !seen.is_to_be_off && !seen.is_heard,
+                // The DC that asked is gone, and the next one fences nobody: maintenance has begun. Or the proof
+                // was needed no more before it arrived: the host had said that it has stopped everything.
+                None => !is_led || is_given_up && (seen.is_unclean || !debt.is_seen_to),
             };
             if debt.under_way.is_some() || now < debt.due || !is_left_to_us {
                 continue;
@@ -248,7 +262,8 @@ mod tests {
     use crate::order::Token;
 
     const HEARD: Seen = Seen { is_heard: true, ..SILENT };
-    const SILENT: Seen = Seen { is_heard: false, is_to_be_off: false, is_unclean: false };
+    const SILENT: Seen =
+        Seen { is_heard: false, is_to_be_off: false, is_unclean: false, is_noted: true };
 
     /// An "off" by another device.
     fn off_by(device: &str) -> Box<DeviceOrder> {
@@ -302,7 +317,7 @@ mod tests {
     fn what_was_called_off_in_the_middle_is_switched_on_though_somebody_leads() {
         let begun = |owed: &mut Owed, seconds, is_heard| {
             let mut todo = Vec::new();
-            let seen = Seen { is_heard, ..Seen::default() };
+            let seen = Seen { is_heard, ..SILENT };
             owed.alone(at(seconds), true, |_| seen, AttemptId(0), &mut todo);
             todo.len()
         };
@@ -379,6 +394,34 @@ mod tests {
         let given_up = Seen { is_unclean: true, ..SILENT };
         owed.alone(at(31), true, |_| given_up, AttemptId(0), &mut todo);
         assert_eq!(todo.len(), 1);
+    }
+
+    #[test]
+    fn what_the_log_never_learns_of_is_switched_on() {
+        let unknown = Seen { is_noted: false, ..SILENT };
+        let begun = |first: Seen| {
+            let (mut owed, mut todo) = (Owed::default(), Vec::new());
+            owed.switched_off(off(true), at(0));
+            owed.alone(at(10), true, |_| first, AttemptId(0), &mut todo);
+            assert_eq!(todo.len(), 0);
+            owed.alone(at(600), true, |_| unknown, AttemptId(0), &mut todo);
+            todo.len()
+        };
+        assert_eq!(begun(Seen { is_to_be_off: true, ..unknown }), 1, "the proof came too late");
+        assert_eq!(begun(SILENT), 0, "a leader has seen to it");
+        assert_eq!(begun(Seen { is_heard: true, ..unknown }), 0, "it was on, and has left since");
+    }
+
+    #[test]
+    fn an_order_that_is_said_again_leaves_the_debt_and_one_to_stay_off_ends_it() {
+        for then_on in [true, false] {
+            let mut owed = Owed::default();
+            owed.switched_off(off(true), at(0));
+            owed.led(&off(then_on), at(4));
+            assert_eq!(begun(&mut owed, 4), None);
+            assert_eq!(begun(&mut owed, 9), None, "the device may be at it");
+            assert_eq!(begun(&mut owed, 20).is_some(), then_on);
+        }
     }
 
     #[test]

@@ -35,6 +35,9 @@ impl<S: LogStore> Node<S> {
             is_heard: state.node_named(target).is_some_and(|member| neighbours.talks(member.id)),
             is_to_be_off: state.is_to_be_off(target, book::plans_fence(&state.cib, now.wall, zone)),
             is_unclean: state.node_named(target).is_some_and(|m| state.unclean.contains_key(&m.id)),
+            is_noted: state.owes_on.contains(target)
+                || state.switched_on.contains_key(target)
+                || state.left_off.contains(target),
         };
         let is_led = self.replica.leader().is_some();
         self.owed.alone(now.moment, is_led, look, first, &mut self.todo);
