@@ -293,7 +293,7 @@ mod tests {
 
     fn begun(owed: &mut Owed, seconds: u64) -> Option<AttemptId> {
         let mut todo = Vec::new();
-        owed.alone(at(seconds), false, |_| Seen::default(), AttemptId(0), &mut todo);
+        owed.alone(at(seconds), false, |_| SILENT, AttemptId(0), &mut todo);
         match todo.pop() {
             Some(Effect::RunDevice(order)) if order.action == Action::On => Some(order.attempt),
             _ => None,
