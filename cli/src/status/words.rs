@@ -32,20 +32,12 @@ pub fn counts(report: &StatusReport) -> String {
     let disabled = if disabled == 0 { String::new() } else { format!(", {disabled} disabled") };
     let nodes = report.nodes.len();
     // Else a cluster that is up and at rest reads like one that is lost.
-    let resting =
-        [(NodeCondition::Standby, "standby"), (NodeCondition::Maintenance, "maintenance")]
-            .map(|(state, word)| {
-                match report
-                    .nodes
-                    .iter()
-                    .filter(|node| node.state == state && !node.is_well())
-                    .count()
-                {
-                    0 => String::new(),
-                    count => format!(", {count} in {word}"),
-                }
-            })
-            .concat();
+    let at_rest = |state: NodeCondition, word: &str| {
+        let count = report.nodes.iter().filter(|it| it.state == state && !it.is_well()).count();
+        if count == 0 { String::new() } else { format!(", {count} in {word}") }
+    };
+    let resting = at_rest(NodeCondition::Standby, "standby")
+        + &at_rest(NodeCondition::Maintenance, "maintenance");
     format!("{online} of {nodes} nodes online{resting}, {run} of {all} resources active{disabled}")
 }
 
