@@ -23,6 +23,7 @@ use tokio::time::{Instant, sleep_until};
 use zeroize::Zeroizing;
 
 use crate::begin::begin;
+use crate::guard::Guard;
 use crate::limits::{KILL_POLL, KILL_WAIT, TERM_GRACE};
 use crate::tail::Tail;
 
@@ -105,7 +106,7 @@ pub async fn run(invocation: Invocation, timeout: Duration, stop: &Notify) -> En
 }
 
 /// The same for an agent that reads what it is to do, and must not do it late: its group is killed without being
-/// asked first, at the deadline and when the caller goes away.
+/// asked first, at the deadline and when the caller goes away, be it by SIGKILL.
 pub async fn run_with_input(
     invocation: Invocation,
     input: &Zeroizing<String>,
@@ -118,6 +119,10 @@ pub async fn run_with_input(
             Err(end) => return Ended::unstarted(end),
         };
     let mut doomed = KilledWhenDropped(Some(group));
+    // Before it is told what to do. Where there can be none, a host must be fenced all the same.
+    let _guard = Guard::post(group, deadline).await.inspect_err(|error| {
+        tracing::warn!(%error, "an agent has no guard: it would go on if this process were killed");
+    });
     let mut feeding = pin!(feed(child.stdin.take(), input.as_bytes()));
     let end = loop {
         tokio::select! {

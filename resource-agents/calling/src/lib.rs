@@ -6,6 +6,7 @@
 
 mod begin;
 pub mod child;
+mod guard;
 pub mod limits;
 pub mod metadata;
 mod tail;

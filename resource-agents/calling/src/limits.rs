@@ -19,3 +19,6 @@ pub const METADATA_DEPTH: usize = 32;
 /// An agent that could not be started for want of memory, processes or files is tried again after
 /// this long: others end all the time.
 pub const SPAWN_AGAIN: Duration = Duration::from_millis(100);
+
+/// How long after an agent's deadline its guard ends it. The caller comes first: it can say that the time was up.
+pub(crate) const GUARD_LATER: Duration = Duration::from_millis(250);

@@ -1,0 +1,74 @@
+//! An agent that must not act late does not, whatever becomes of its caller.
+
+#![expect(clippy::unwrap_used, reason = "a test stops where its stage is broken")]
+
+use std::io::{BufRead as _, BufReader, Read as _};
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use rota_calling::child::{End, Ended, Invocation, is_alive, run_with_input};
+use tokio::time::Instant;
+
+/// Makes this program the caller, and says how many seconds its agent may take.
+const AS_CALLER: &str = "ROTA_TEST_CALLS_FOR";
+
+async fn call(script: &str, seconds: u64) -> Ended {
+    let env = [("PATH".to_owned(), "/usr/bin:/bin".to_owned())].into();
+    let args = vec!["-c".into(), script.into()];
+    let invocation = Invocation { program: "/bin/sh".into(), args, env, output_limit: 100 };
+    let deadline = Instant::now() + Duration::from_secs(seconds);
+    run_with_input(invocation, &"action=on\n".to_owned().into(), deadline).await
+}
+
+/// Whether the agent of a caller that gets this signal ends, with the child that it waits for.
+async fn ends_without_its_caller(test: &str, signal: Signal, seconds: u64) -> bool {
+    if let Ok(seconds) = std::env::var(AS_CALLER) {
+        let script = "read order; sleep 100 & echo \"group $$\" >/proc/$PPID/fd/2; wait";
+        call(script, seconds.parse().unwrap()).await;
+        return true;
+    }
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    command.args(["--exact", test]).env(AS_CALLER, seconds.to_string());
+    let mut caller = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut said = String::new();
+    BufReader::new(caller.stderr.as_mut().unwrap().take(100)).read_line(&mut said).unwrap();
+    let group = Pid::from_raw(said.trim().strip_prefix("group ").unwrap().parse().unwrap());
+    kill(Pid::from_raw(caller.id().try_into().unwrap()), signal).unwrap();
+    let patience = Instant::now() + Duration::from_secs(30);
+    while is_alive(group) && Instant::now() < patience {
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+    let has_ended = !is_alive(group);
+    if !has_ended {
+        rota_calling::child::signal_group(group, Signal::SIGKILL);
+    }
+    caller.kill().unwrap();
+    caller.wait().unwrap();
+    has_ended
+}
+
+#[tokio::test]
+async fn it_ends_with_a_caller_that_is_killed() {
+    assert!(
+        ends_without_its_caller("it_ends_with_a_caller_that_is_killed", Signal::SIGKILL, 90).await
+    );
+}
+
+#[tokio::test]
+async fn it_ends_in_time_though_its_caller_stands_still() {
+    let test = "it_ends_in_time_though_its_caller_stands_still";
+    assert!(ends_without_its_caller(test, Signal::SIGSTOP, 5).await);
+}
+
+#[tokio::test]
+async fn what_it_leaves_running_when_it_ends_well_goes_on() {
+    let ended = call("read order; sleep 100 >/dev/null 2>&1 & echo $$", 60).await;
+    assert_eq!(ended.end, End::Exited(0));
+    let group = Pid::from_raw(ended.stdout.trim().parse().unwrap());
+    tokio::time::sleep(Duration::from_millis(300)).await;
+    let left = rota_calling::child::members(group).count();
+    rota_calling::child::signal_group(group, Signal::SIGKILL);
+    assert_eq!(left, 1, "the child, and no guard");
+}
