@@ -63,6 +63,29 @@ fn an_order_that_waits_for_itself_is_shown_as_a_circle() {
 }
 
 #[test]
+fn an_order_against_that_of_a_group_is_a_circle() {
+    let found = |meta: &str, orders: &[(&str, &str)]| {
+        let order = |(first, then): &(&str, &str)| {
+            format!("<rsc_order id=\"{first}-{then}\" first=\"{first}\" then=\"{then}\"/>")
+        };
+        let orders = String::from_iter(orders.iter().map(order));
+        let other = "<primitive id=\"x\" class=\"ocf\" provider=\"p\" type=\"Dummy\"/>";
+        let resources = format!("<group id=\"g\">{meta}{DUMMIES}</group>{other}");
+        findings(&resources, &format!("<constraints>{orders}</constraints>")).join("\n")
+    };
+    let circle = "the order goes in a circle";
+    assert_eq!(found("", &[("db", "web")]), format!("Warning 'db-web': {circle}: db -> web -> db"));
+    assert_eq!(
+        found("", &[("g", "x"), ("x", "web")]),
+        format!("Warning 'x-web': {circle}: db -> x -> web -> db")
+    );
+    assert_eq!(found("", &[("web", "db"), ("web", "x"), ("x", "db")]), "");
+    let unordered = "<meta_attributes id=\"m\"><nvpair id=\"n\" name=\"ordered\" value=\"false\"/>\
+                     </meta_attributes>";
+    assert_eq!(found(unordered, &[("db", "web")]), "");
+}
+
+#[test]
 fn options_are_known_and_their_values_make_sense() {
     let found = findings(
         "<primitive id=\"web\" class=\"ocf\" provider=\"p\" type=\"Dummy\">\

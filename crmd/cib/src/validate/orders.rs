@@ -4,23 +4,62 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Findings, Problem};
 use crate::constraint::{Constraint, Order, OrderKind};
+use crate::resource::{Group, Resource};
+use crate::value::parse_bool;
 use crate::{Config, Score, Text};
 
-/// Finds circles among mandatory orders of the same action. What groups and sets order inside is
-/// left out: those cannot close a circle without a constraint that names their members.
+/// For each resource: what starts after it, and by which constraint; by none, if a group says so.
+type After<'a> = BTreeMap<&'a Text, Vec<(&'a Text, Option<&'a Text>)>>;
+
+/// Finds circles among mandatory orders of starts; where they make none alone, those that they close with the
+/// order inside groups. Sets are left out.
 pub(super) fn check(config: &Config, findings: &mut Findings) {
-    let mut after: BTreeMap<&Text, Vec<(&Text, &Text)>> = BTreeMap::new();
-    for constraint in &config.constraints {
-        let Constraint::Order(order) = constraint else { continue };
-        if let (Some(first), Some(then), true) = (&order.first, &order.then, counts(order)) {
-            after.entry(first).or_default().push((then, &order.id));
+    let orders = config.constraints.iter().filter_map(|constraint| match constraint {
+        Constraint::Order(order) if counts(order) => {
+            Some((order.first.as_ref()?, order.then.as_ref()?, &order.id))
+        }
+        _ => None,
+    });
+    let mut after = After::new();
+    for (first, then, id) in orders.clone() {
+        after.entry(first).or_default().push((then, Some(id)));
+    }
+    if after.is_empty() || has_circles(&after, findings) {
+        return;
+    }
+    after.clear();
+    let mut members = BTreeMap::new();
+    for group in config.resources.iter().filter_map(Resource::group).filter(|one| is_ordered(one)) {
+        members.insert(&group.id, &group.members);
+        for pair in group.members.windows(2) {
+            after.entry(&pair[0].id).or_default().push((&pair[1].id, None));
         }
     }
-    let mut done = BTreeSet::new();
-    for start in after.keys() {
-        let mut path = Vec::new();
-        follow(start, &after, &mut path, &mut done, findings);
+    // A group begins with its first member, and has started with its last.
+    for (first, then, id) in orders.filter(|_| !members.is_empty()) {
+        let first = members.get(first).and_then(|all| all.last()).map_or(first, |one| &one.id);
+        let then = members.get(then).and_then(|all| all.first()).map_or(then, |one| &one.id);
+        after.entry(first).or_default().push((then, Some(id)));
     }
+    has_circles(&after, findings);
+}
+
+fn is_ordered(group: &Group) -> bool {
+    let said = group.meta.iter().find_map(|set| set.get("ordered"));
+    said.and_then(|said| parse_bool(said)).unwrap_or(true)
+}
+
+/// Tells of each circle.
+fn has_circles(after: &After<'_>, findings: &mut Findings) -> bool {
+    let (mut done, mut circles) = (BTreeSet::new(), Vec::new());
+    for start in after.keys() {
+        follow(start, after, &mut done, &mut circles);
+    }
+    let is_any = !circles.is_empty();
+    for (id, resources) in circles {
+        findings.warning(id, Problem::OrderCycle { resources });
+    }
+    is_any
 }
 
 /// Whether an order is mandatory and about starts only.
@@ -38,18 +77,17 @@ fn counts(order: &Order) -> bool {
 /// orders may be as long as a configuration.
 fn follow<'a>(
     start: &'a Text,
-    after: &BTreeMap<&'a Text, Vec<(&'a Text, &'a Text)>>,
-    path: &mut Vec<(&'a Text, usize)>,
+    after: &After<'a>,
     done: &mut BTreeSet<&'a Text>,
-    findings: &mut Findings,
+    circles: &mut Vec<(&'a Text, Vec<Text>)>,
 ) {
     if done.contains(start) {
         return;
     }
-    path.push((start, 0));
+    let mut path = vec![(start, 0)];
     while let Some((resource, next)) = path.last_mut() {
         let resource = *resource;
-        let Some((then, id)) = after.get(resource).and_then(|list| list.get(*next)) else {
+        let Some((then, _)) = after.get(resource).and_then(|list| list.get(*next)) else {
             done.insert(resource);
             path.pop();
             continue;
@@ -58,7 +96,9 @@ fn follow<'a>(
         if let Some(at) = path.iter().position(|(on_path, _)| on_path == then) {
             let circle = path[at..].iter().map(|(r, _)| (*r).clone());
             let resources = circle.chain([(*then).clone()]).collect();
-            findings.warning(id, Problem::OrderCycle { resources });
+            // What somebody can delete: the last constraint on the way.
+            let taken = |(on, next): &(&Text, usize)| after.get(*on)?.get(next - 1)?.1;
+            circles.extend(path[at..].iter().rev().find_map(taken).map(|id| (id, resources)));
         } else if !done.contains(*then) {
             path.push((then, 0));
         }
