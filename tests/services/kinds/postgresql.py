@@ -6,7 +6,7 @@ import psycopg2
 
 from kinds.plain import NAMES, ask
 from kinds.service import Service
-from lab import ADDRESSES, NODES
+from lab import ADDRESSES, NODES, wait_until
 
 PROGRAMS = "/usr/lib/postgresql/15/bin"
 DATA = "/var/lib/postgresql/15/main"
@@ -81,7 +81,8 @@ class PostgreSql(Service):
             if self.connect(self.addresses[0]).ask(streaming)[0][0]:
                 return False
             time.sleep(1)
-        self._follow(host, self.addresses[0])
+        # A stop that fails there has it fenced, perhaps once more and in the middle of this.
+        wait_until("it is made anew", self.patience_s, lambda: self._follow(host, self.addresses[0]) is None, 2)
         self.stack.command(f"rota resource cleanup pgsqld node={host}")
         return True
 
