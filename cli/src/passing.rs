@@ -90,10 +90,11 @@ pub fn wait_and_remove(
 /// A promotion that fails is tried again without end, and the move would keep the role from all others meanwhile.
 fn give_up_a_failed_role(client: &mut Client, put: &Standing) -> Result<(), Error> {
     let failed = put.role.as_ref().and_then(|role| role.has_failed(&client.cib().ok()?));
-    let Some((id, node)) = failed else { return Ok(()) };
+    let Some((id, nodes)) = failed else { return Ok(()) };
+    let nodes = nodes.join(", ");
     put.take_back(client)?;
     Err(Error::Unsettled(format!(
-        "{id} has failed to be promoted on {node}, and the move is given up: the role goes by the scores again   -> rota status {id}"
+        "{id} has failed to be promoted on {nodes}, and the move is given up: the role goes by the scores again   -> rota status {id}"
     )))
 }
 

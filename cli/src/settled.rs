@@ -52,15 +52,15 @@ pub fn found(
     let cib = client.cib()?;
     let report = client.status()?;
     let reasons = reasons(&cib, &report);
-    if empties {
-        let own = report.via.to_string();
-        let left = left_on(&View::new(cib, Some(report)), &words, &own);
-        return left.map_or(Ok(Vec::new()), |left| Err(Error::Unsettled(left)));
-    }
     let is_new =
         |one: &&FencingReport| before.fenced.as_ref().is_some_and(|known| !known.contains(one));
     let fenced: Vec<Text> =
         report.fencing_history.iter().filter(is_new).map(|one| one.target.0.clone()).collect();
+    if empties {
+        let own = report.via.to_string();
+        return emptied(&View::new(cib, Some(report)), &words, &own, &fenced)
+            .map_err(Error::Unsettled);
+    }
     let restraint = report.restraint.clone();
     let view = View::new(cib, Some(report));
     let asked = Asked { verb, words: &words, before: &View::new(before.cib.clone(), None) };
@@ -73,9 +73,9 @@ pub fn found(
     Ok(found)
 }
 
-/// What still runs on nodes that `node standby` was to empty: those that the words name, `--all`, or else
-/// this one. Hosts are switched off when it returns.
-fn left_on(view: &View, words: &[&str], own: &str) -> Option<String> {
+/// Which of the nodes that `node standby` was to empty were fenced instead, or else what still runs there: of those
+/// that the words name, `--all`, or else this one. Hosts are switched off when it returns.
+fn emptied(view: &View, words: &[&str], own: &str, fenced: &[Text]) -> Result<Vec<String>, String> {
     let named: Vec<&str> = words.iter().copied().filter(|word| !word.starts_with('-')).collect();
     let is_meant = |node: &Text| match named.as_slice() {
         [] => words.contains(&"--all") || *node == own,
@@ -83,11 +83,14 @@ fn left_on(view: &View, words: &[&str], own: &str) -> Option<String> {
     };
     // Where a fence device is watched from is nothing that a host has to keep.
     let mut services = view.instances().filter(|one| !one.agent.starts_with("stonith:"));
-    services.find_map(|one| {
+    let left = services.find_map(|one| {
         let node = one.nodes.iter().find(|node| is_meant(node))?;
         let why = if one.managed { "" } else { ": nobody manages it there" };
         Some(format!("{node} still runs {}{why}   -> rota status {}", one.full_id, one.id))
-    })
+    });
+    let hosts: BTreeSet<&Text> = fenced.iter().filter(|host| is_meant(host)).collect();
+    let said = |host| format!("{host} was fenced meanwhile   -> rota history {host}");
+    left.map_or_else(|| Ok(hosts.into_iter().map(said).collect()), Err)
 }
 
 /// What is said of a host that a stop has cost.
@@ -329,6 +332,12 @@ mod tests {
         assert!(told.len() == 1 && told[0].starts_with("n1, where it ran, was fenced"), "{told:?}");
     }
 
+    #[test]
+    fn a_standby_that_cost_its_node_says_so() {
+        let told = emptied(&view("Started", 0), &["n2"], "n1", &["n1".into(), "n2".into()]);
+        assert_eq!(told, Ok(vec!["n2 was fenced meanwhile   -> rota history n2".to_owned()]));
+    }
+
     /// Somebody enables a member of a disabled group, or something in a cluster in maintenance, or deletes
     /// what nobody manages.
     #[test]
@@ -349,11 +358,11 @@ mod tests {
     #[test]
     fn a_host_is_empty_when_nothing_runs_there() {
         let mut now = view("Started", 0);
-        let left = |now: &View, words: &[&str]| left_on(now, words, "n1").is_some();
+        let left = |now: &View, words: &[&str]| emptied(now, words, "n1", &[]).is_err();
         assert!(left(&now, &["--wait"]) && left(&now, &["n2", "n1"]) && left(&now, &["--all"]));
         assert!(!left(&now, &["n2", "--wait=60"]));
         change(&mut now, |web| web.managed = false);
-        let told = left_on(&now, &["n1"], "n2").unwrap();
+        let told = emptied(&now, &["n1"], "n2", &[]).unwrap_err();
         assert!(told.starts_with("n1 still runs web: nobody manages it there"), "{told}");
         change(&mut now, |web| web.nodes.clear());
         assert!(!left(&now, &["--all"]));

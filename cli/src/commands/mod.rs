@@ -21,6 +21,7 @@ mod counting;
 mod error;
 mod find;
 mod forecast;
+mod forgetting;
 mod forms;
 mod grammar;
 mod habits;
@@ -54,6 +55,7 @@ pub use agents::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
 pub use complete::candidates;
 pub use error::UserError;
 pub use forecast::consequences;
+pub use forgetting::Lost;
 pub use grammar::{Live, Needs, Run, Verb};
 
 pub use lost::objection as objection_for_lost_nodes;

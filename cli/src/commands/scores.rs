@@ -59,10 +59,12 @@ impl MovedRole {
         }
     }
 
-    /// What has failed to be promoted since the move began, and on which node.
-    pub fn has_failed(&self, cib: &Cib) -> Option<(Text, Text)> {
-        let mut now = failed_promotions(cib, &self.resource).into_iter();
-        now.find(|one| !self.failed.contains(one)).map(|(node, id, _)| (id, node))
+    /// What has failed to be promoted since the move began, and on which nodes: others may have been tried since.
+    pub fn has_failed(&self, cib: &Cib) -> Option<(Text, Vec<Text>)> {
+        let now = failed_promotions(cib, &self.resource);
+        let (_, id, _) = now.difference(&self.failed).next()?;
+        let new = now.difference(&self.failed).filter(|(_, other, _)| other == id);
+        Some((id.clone(), new.map(|(node, ..)| node.clone()).collect()))
     }
 
     /// What makes whoever is promoted now the one whom the agent prefers.

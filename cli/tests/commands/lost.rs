@@ -1,5 +1,6 @@
-//! Fencing is not switched off by the way while somebody is lost.
+//! While somebody is lost, fencing is not switched off by the way, nor is it forgotten what ran there.
 
+use rota_cib::change::Change;
 use rota_cib::xml;
 use rota_ids::WallTime;
 
@@ -61,4 +62,48 @@ fn a_document_that_ends_fencing_is_no_way_around() {
     assert!(objection_for_lost_nodes(&lost, &wanted.config, WallTime(0)).is_some());
     // Off already: nothing gets worse.
     assert_eq!(objection_for_lost_nodes(&wanted, &wanted.config, WallTime(0)), None);
+}
+
+/// `web` was started on both nodes, with `rc`; what `words` then forget, by node, and say.
+fn forgotten(state: &str, class: &str, rc: u8, words: &str) -> Result<String, String> {
+    let agent = format!(r#"id="web" class="{class}" type="x""#);
+    let lrm = format!(
+        r#"<lrm><lrm_resources><lrm_resource {agent}><lrm_rsc_op id="web_last_0" operation="start" call-id="3"
+        transition-key="1:1:0:x" rc-code="{rc}" op-status="0" interval="0"/></lrm_resource></lrm_resources></lrm>"#
+    );
+    let text = format!(
+        r#"<cib validate-with="pacemaker-3.9" have-quorum="1"><configuration><crm_config/><nodes>
+        <node id="1" uname="n1"/><node id="2" uname="n2"/></nodes><resources><primitive {agent}/>
+        <primitive id="bmc" class="stonith" type="x"/></resources><constraints/></configuration><status>
+        <node_state id="1" uname="n1" {MEMBER}>{lrm}</node_state>
+        <node_state id="2" uname="n2" {state}>{lrm}</node_state></status></cib>"#
+    );
+    let cib = xml::read(text.as_bytes()).expect("a readable Cib");
+    let outcome = run(&crate::stories::words(words), &crate::on_file(&cib));
+    let outcome = outcome.map_err(|error| error.to_string())?;
+    let nodes = outcome.changes.iter().map(|change| match change {
+        Change::ForgetOperations { node, .. } => node.as_deref().unwrap_or("all").to_owned(),
+        other => panic!("{other:?}"),
+    });
+    Ok(Vec::from_iter(nodes.chain(outcome.messages.clone())).join("; "))
+}
+
+#[test]
+fn what_a_lost_node_ran_is_not_forgotten() {
+    let kept = "1; warning: n2 is lost and not proven off: what is known of its services stays";
+    for (state, class, rc, words, expected) in [
+        (LOST, "lsb", 0, "resource refresh web", kept),
+        (LOST, "lsb", 0, "resource refresh", kept),
+        (LOST, "lsb", 1, "resource cleanup web", kept),
+        (LOST, "lsb", 0, "resource cleanup web", "all"),
+        (LOST, "lsb", 0, "resource refresh web node=n1", "1"),
+        (LOST, "stonith", 1, "stonith cleanup web", "all"),
+        (LEFT, "lsb", 0, "resource refresh web", "all"),
+        (MEMBER, "lsb", 0, "resource refresh web", "all"),
+    ] {
+        assert_eq!(forgotten(state, class, rc, words).as_deref(), Ok(expected), "{state} {words}");
+    }
+    let refused =
+        forgotten(LOST, "lsb", 0, "resource refresh web node=n2").expect_err("it is lost");
+    assert!(refused.contains("rota stonith confirm n2"), "{refused}");
 }

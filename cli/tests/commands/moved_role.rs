@@ -91,5 +91,9 @@ fn only_a_promotion_that_fails_after_the_move_began_counts_against_it() {
     let outcome = run(&words("resource move db-clone n2 --promoted"), &context);
     let role: MovedRole = outcome.expect("it may move").moved_role.expect("it is a role");
     assert_eq!(role.has_failed(&cib), None);
-    assert_eq!(role.has_failed(&failed(2)), Some(("db".into(), "n2".into())));
+    assert_eq!(role.has_failed(&failed(2)), Some(("db".into(), vec!["n2".into()])));
+    // The next best was tried before anybody looked, and has the lower name.
+    let mut both = failed(2);
+    both.status.nodes[0].attributes = both.status.nodes[1].attributes.clone();
+    assert_eq!(role.has_failed(&both), Some(("db".into(), vec!["n1".into(), "n2".into()])));
 }

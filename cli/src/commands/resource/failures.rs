@@ -11,6 +11,7 @@ use rota_cib::status::NodeState;
 use rota_cib::value::{parse_duration, parse_score};
 
 use super::super::error::UserError;
+use super::super::forgetting::Lost;
 use super::super::node::check_node;
 use super::super::work::Work;
 use super::super::{find, words};
@@ -157,12 +158,41 @@ pub(in super::super) fn cleanup(
         let named = meant.resource.map_or_else(all, |resource| to_clean(work, resource));
         resources.extend(named);
     }
-    for resource in resources {
-        let node = node.clone();
-        work.out.changes.push(Change::ForgetOperations { resource, node, filter: filter.clone() });
-    }
-    if work.out.changes.is_empty() {
+    if resources.is_empty() {
         work.remark("there is nothing to forget");
+    }
+    forget(work, resources, node.as_ref(), &filter)
+}
+
+/// Forgets on the node with this id, or on all but those that are lost.
+fn forget(
+    work: &mut Work<'_>,
+    resources: BTreeSet<Text>,
+    node: Option<&Text>,
+    filter: &OperationFilter,
+) -> Result<(), UserError> {
+    let cib = work.context.cib;
+    let lost = Lost::of(cib, work.context.now);
+    let mut left_out = BTreeSet::new();
+    for resource in resources {
+        let keeping = lost.keeping(&resource, filter);
+        if let Some(named) = keeping.iter().find(|one| node == Some(&one.id)) {
+            return Err(UserError::refused(Lost::why(&named.uname), Lost::way_out(&named.uname)));
+        }
+        let nodes = if node.is_some() || keeping.is_empty() {
+            vec![node.cloned()]
+        } else {
+            left_out.extend(keeping.iter().map(|one| &one.uname));
+            let all = cib.status.nodes.iter().map(|one| &one.id);
+            all.filter(|id| keeping.iter().all(|one| one.id != **id)).cloned().map(Some).collect()
+        };
+        for node in nodes {
+            let (resource, filter) = (resource.clone(), filter.clone());
+            work.out.changes.push(Change::ForgetOperations { resource, node, filter });
+        }
+    }
+    for name in left_out {
+        work.remark(format!("warning: {}", Lost::why(name)));
     }
     Ok(())
 }

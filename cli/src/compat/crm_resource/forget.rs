@@ -10,10 +10,12 @@ use rota_cib::{Cib, Text};
 
 use super::super::args::Args;
 use super::super::crm_failcount::operation;
-use super::super::fail::{Failure, Outcome};
+use super::super::fail::{Failure, Outcome, UNSAFE};
 use super::super::source::{Source, node_id};
 use super::super::view::without_number;
 use super::{TOOL, find, no_node};
+use crate::commands::Lost;
+use crate::edit::now;
 
 /// Forgets failures, or everything.
 pub fn run(source: &mut Source, args: &Args, everything: bool) -> Outcome {
@@ -34,8 +36,21 @@ pub fn run(source: &mut Source, args: &Args, everything: bool) -> Outcome {
         None => all(&cib),
         Some(id) => meant_by(&cib, id, args.has("force"))?,
     };
+    let lost = Lost::of(&cib, now());
     let mut count = 0;
     for state in cib.status.nodes.iter().filter(|s| node.as_ref().is_none_or(|id| s.id == *id)) {
+        let keeps = |id: &Text| lost.keeping(id, &filter).iter().any(|one| one.id == state.id);
+        let (kept, meant): (Vec<Text>, Vec<Text>) = meant.iter().cloned().partition(keeps);
+        if !kept.is_empty() {
+            let why = format!("{TOOL}: {}", Lost::why(&state.uname));
+            if node.is_some() {
+                return Err(Failure::new(
+                    UNSAFE,
+                    format!("{why}; {}", Lost::way_out(&state.uname)),
+                ));
+            }
+            eprintln!("{why}");
+        }
         // Without a name only what failed is worth a word.
         let counts = |id: &&Text| has_history(state, id, !everything && named.is_none());
         for resource in meant.iter().filter(counts) {

@@ -46,7 +46,9 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     };
     // All else would be said of a cluster that this host does not know.
     let knows_nobody = report.nodes.is_empty();
-    report.warnings = if knows_nobody { vec![NO_LOG.into()] } else { warnings(&report) };
+    let left_alone = left_alone(sight, now);
+    report.warnings =
+        if knows_nobody { vec![NO_LOG.into()] } else { warnings(&report, left_alone.is_some()) };
     // What nobody acts upon stands in the configuration, and is ignored.
     let ignored = rota_cib::validate::closed::closed(&state.cib.config);
     report.warnings.extend(ignored.into_iter().map(|f| format!("ignored: {f}").into()));
@@ -55,7 +57,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
         .warnings
         .extend(spoiling.into_iter().map(|f| format!("wrong in the configuration: {f}").into()));
     report.warnings.extend(sight.doings.refused.clone());
-    report.warnings.extend(left_alone(sight, now));
+    report.warnings.extend(left_alone);
     report.warnings.extend(leaving(sight));
     report.warnings.extend(failed.iter().map(in_standby_by_failure));
     report.warnings.extend(fences::off_and_heard(sight));

@@ -23,7 +23,8 @@ impl StatusReport {
     }
 }
 
-pub(super) fn warnings(report: &StatusReport) -> Vec<Text> {
+/// `is_left_alone`: the whole cluster is in maintenance.
+pub(super) fn warnings(report: &StatusReport, is_left_alone: bool) -> Vec<Text> {
     let mut warnings: Vec<Text> = Vec::new();
     let stuck: BTreeMap<&NodeName, &Text> =
         report.fencing_now.iter().filter(|f| f.stuck).map(|f| (&f.target, &f.phase)).collect();
@@ -72,6 +73,7 @@ pub(super) fn warnings(report: &StatusReport) -> Vec<Text> {
             }
             None => match report.fencing_now.iter().find(|now| now.target == *name) {
                 Some(now) if node.watchdog_s.is_some() => now.phase.to_string(),
+                None if is_left_alone => "in maintenance mode nobody is fenced".to_owned(),
                 _ => "it is being fenced".to_owned(),
             },
         };

@@ -1,0 +1,55 @@
+//! What a lost node ran is not forgotten by hand: it cannot look again, and until it is proven off its history is
+//! all that says what may still run there. (After a refresh a service on a frozen host was shown as stopped, and
+//! deleted at once.)
+
+use rota_cib::change::{Change, OperationFilter, is_noop};
+use rota_cib::status::NodeState;
+use rota_cib::value::parse_bool;
+use rota_cib::{Cib, Text};
+use rota_ids::{WallTime, leaf};
+
+/// The nodes that are no members, and not proven off.
+pub struct Lost<'c> {
+    cib: &'c Cib,
+    nodes: Vec<&'c NodeState>,
+}
+
+impl<'c> Lost<'c> {
+    /// As a state has them. A member that is to be fenced is none: it may be cleaned up after, and be spared.
+    pub fn of(cib: &'c Cib, now: WallTime) -> Self {
+        let is_away =
+            |node: &&NodeState| node.in_ccm.as_deref().and_then(parse_bool) == Some(false);
+        let mut nodes: Vec<_> = cib.status.nodes.iter().filter(is_away).collect();
+        if !nodes.is_empty() {
+            let unclean = rota_policy::unclean(cib, now, &rota_settings::system_zone());
+            nodes.retain(|node| unclean.iter().any(|name| name.0 == node.uname));
+        }
+        Self { cib, nodes }
+    }
+
+    /// Those from whose history of a service this filter would take something. Fence devices hold nothing, and are
+    /// cleaned up at just such a time.
+    pub fn keeping(&self, resource: &Text, filter: &OperationFilter) -> Vec<&'c NodeState> {
+        let loses = |node: &&NodeState| {
+            let mut known = node.history.iter().filter(|one| leaf(&one.id) == leaf(resource));
+            let (resource, node, filter) =
+                (resource.clone(), Some(node.id.clone()), filter.clone());
+            known.any(|one| one.class.as_deref() != Some("stonith"))
+                && !is_noop(self.cib, &Change::ForgetOperations { resource, node, filter })
+        };
+        self.nodes.iter().copied().filter(loses).collect()
+    }
+
+    /// Why a node is left out.
+    pub fn why(node: &str) -> String {
+        format!("{node} is lost and not proven off: what is known of its services stays")
+    }
+
+    /// What ends that.
+    pub fn way_out(node: &str) -> String {
+        format!(
+            "have it fenced (rota stonith fence {node}), or say that you have seen it off (rota stonith \
+             confirm {node})"
+        )
+    }
+}
