@@ -64,11 +64,12 @@ fn a_document_that_ends_fencing_is_no_way_around() {
     assert_eq!(objection_for_lost_nodes(&wanted, &wanted.config, WallTime(0)), None);
 }
 
-/// `web` was started on both nodes, with `rc`; what `words` then forget, by node, and say.
-fn forgotten(state: &str, class: &str, rc: u8, words: &str) -> Result<String, String> {
+/// What `web` last `did` on both nodes, with its exit code; what `words` then forget, by node, and say.
+fn forgotten(state: &str, class: &str, did: (&str, u8), words: &str) -> Result<String, String> {
+    let (operation, rc) = did;
     let agent = format!(r#"id="web" class="{class}" type="x""#);
     let lrm = format!(
-        r#"<lrm><lrm_resources><lrm_resource {agent}><lrm_rsc_op id="web_last_0" operation="start" call-id="3"
+        r#"<lrm><lrm_resources><lrm_resource {agent}><lrm_rsc_op id="web_last_0" operation="{operation}" call-id="3"
         transition-key="1:1:0:x" rc-code="{rc}" op-status="0" interval="0"/></lrm_resource></lrm_resources></lrm>"#
     );
     let text = format!(
@@ -91,19 +92,19 @@ fn forgotten(state: &str, class: &str, rc: u8, words: &str) -> Result<String, St
 #[test]
 fn what_a_lost_node_ran_is_not_forgotten() {
     let kept = "1; warning: n2 is lost and not proven off: what is known of its services stays";
-    for (state, class, rc, words, expected) in [
-        (LOST, "lsb", 0, "resource refresh web", kept),
-        (LOST, "lsb", 0, "resource refresh", kept),
-        (LOST, "lsb", 1, "resource cleanup web", kept),
-        (LOST, "lsb", 0, "resource cleanup web", "all"),
-        (LOST, "lsb", 0, "resource refresh web node=n1", "1"),
-        (LOST, "stonith", 1, "stonith cleanup web", "all"),
-        (LEFT, "lsb", 0, "resource refresh web", "all"),
-        (MEMBER, "lsb", 0, "resource refresh web", "all"),
+    for (state, class, did, words, expected) in [
+        (LOST, "lsb", ("start", 0), "resource refresh web", kept),
+        (LOST, "lsb", ("start", 0), "resource refresh", kept),
+        (LOST, "lsb", ("start", 1), "resource cleanup web", kept),
+        (LOST, "lsb", ("start", 0), "resource cleanup web", "all"),
+        (LOST, "lsb", ("start", 0), "resource refresh web node=n1", "1"),
+        (LOST, "stonith", ("start", 1), "stonith cleanup web", "all"),
+        (LEFT, "lsb", ("stop", 0), "resource refresh web", "all"),
+        (MEMBER, "lsb", ("start", 0), "resource refresh web", "all"),
     ] {
-        assert_eq!(forgotten(state, class, rc, words).as_deref(), Ok(expected), "{state} {words}");
+        assert_eq!(forgotten(state, class, did, words).as_deref(), Ok(expected), "{state} {words}");
     }
-    let refused =
-        forgotten(LOST, "lsb", 0, "resource refresh web node=n2").expect_err("it is lost");
+    let refused = forgotten(LOST, "lsb", ("start", 0), "resource refresh web node=n2")
+        .expect_err("it is lost");
     assert!(refused.contains("rota stonith confirm n2"), "{refused}");
 }
