@@ -21,7 +21,7 @@ mod counting;
 mod error;
 mod find;
 mod forecast;
-mod forgetting;
+pub mod forgetting;
 mod forms;
 mod grammar;
 mod habits;
@@ -55,7 +55,6 @@ pub use agents::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
 pub use complete::candidates;
 pub use error::UserError;
 pub use forecast::consequences;
-pub use forgetting::Lost;
 pub use grammar::{Live, Needs, Run, Verb};
 
 pub use lost::objection as objection_for_lost_nodes;

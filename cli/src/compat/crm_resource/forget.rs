@@ -14,7 +14,7 @@ use super::super::fail::{Failure, Outcome, UNSAFE};
 use super::super::source::{Source, node_id};
 use super::super::view::without_number;
 use super::{TOOL, find, no_node};
-use crate::commands::Lost;
+use crate::commands::forgetting::Lost;
 use crate::edit::now;
 
 /// Forgets failures, or everything.
