@@ -39,6 +39,8 @@ enum Phase {
 struct Acting {
     /// Whether it empties the node.
     leaving: bool,
+    /// The epochs of the configuration that it was planned by.
+    planned_by: (u64, u64),
     executor: Executor,
     runs: BTreeMap<RunId, Attempt>,
     /// Handed out by the executor, not yet carried out.
@@ -167,7 +169,7 @@ impl Minority {
                 self.phase = Phase::Quorate;
             }
             // Not only when all is well: the new plan holds whatever is still up.
-            Phase::Acting(acting) if hands.leaving && !acting.leaving && acting.is_idle() => {
+            Phase::Acting(acting) if acting.is_outdated(state, hands) && acting.is_idle() => {
                 **acting = Acting::new(state, name, now, hands);
             }
             Phase::Acting(acting) => {
@@ -176,6 +178,11 @@ impl Minority {
             }
         }
     }
+}
+
+fn epochs(state: &ClusterState) -> (u64, u64) {
+    let version = state.cib.header.version;
+    (version.admin_epoch, version.epoch)
 }
 
 impl Acting {
@@ -195,7 +202,14 @@ impl Acting {
         let (leaving, runs, failed) = (hands.leaving, BTreeMap::new(), Vec::new());
         // Who leaves does not wait for that: the others know what it may have.
         let awaited = state.awaited_on(name).filter(|_| !leaving).cloned().collect();
-        Self { leaving, executor, runs, due, failed, awaited, absent: BTreeSet::new() }
+        let planned_by = epochs(state);
+        Self { leaving, planned_by, executor, runs, due, failed, awaited, absent: BTreeSet::new() }
+    }
+
+    /// Whether more may have to be stopped than was planned. The log can go on for a moment that is too short to count
+    /// as a quorum. (Maintenance ended in such a one, and the services of a node alone ran on.)
+    fn is_outdated(&self, state: &ClusterState, hands: &Hands<'_>) -> bool {
+        hands.leaving && !self.leaving || self.planned_by != epochs(state)
     }
 
     fn is_done(&self) -> bool {

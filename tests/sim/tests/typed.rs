@@ -93,3 +93,9 @@ fn a_start_may_wait_for_the_move_that_would_make_room_for_it() {
 fn a_host_is_switched_on_again_though_its_proof_was_needed_no_more() {
     holds("--hosts 3 --witness --seed 230001657 --until 340");
 }
+
+/// It led for a moment without counting that as a quorum, and its log learnt that maintenance was over.
+#[test]
+fn a_node_alone_stops_its_services_when_it_learns_that_maintenance_has_ended() {
+    holds("--hosts 3 --watchdog 10 --seed 140005239 --until 160");
+}
