@@ -150,6 +150,9 @@ pub const MAY_HAVE_HIT: Duration = Duration::from_secs(5);
 /// that sees to the "on". An election takes a fraction of it.
 pub const OWED_ON_PATIENCE: Duration = Duration::from_secs(5);
 
+// Or a supply could be on again within the time in which a fencer takes two proofs for simultaneous.
+const _: () = assert!(OWED_ON_PATIENCE.as_millis() > rota_fencing::SUPPLIES_WITHIN.as_millis());
+
 /// How soon a fence device that did not let a node in is asked again: services wait for it.
 pub const LET_IN_PAUSE: Duration = Duration::from_secs(5);
 
@@ -181,6 +184,10 @@ pub const BOOTS_WITHIN: Duration = Duration::from_secs(20);
 
 /// So many seconds after a host was switched on nobody switches it on once more by himself.
 pub const ON_AGAIN_WITHIN_S: i64 = 120;
+
+/// After how many seconds it is written down anew that an "on" is still owed: a restarted daemon believes that for
+/// [`ON_AGAIN_WITHIN_S`] only.
+pub const OWED_ON_RENEWED_S: u64 = 20;
 
 /// A slow card may do what it was told so long after nobody waits for it any more, also to a host that
 /// has been switched on and heard meanwhile.

@@ -150,6 +150,7 @@ impl<S: LogStore> Node<S> {
         let has_past = left.is_some() || config.life.start.0 > 1;
         let memory = recalled.memory;
         let knows_itself = memory.as_ref().map_or(config.life.start.0 <= 1, |m| m.is_whole());
+        let owed = memory.as_ref().map(|memory| memory.owed.clone()).unwrap_or_default();
         let local = Local::new(config.name.clone(), config.life, now, memory);
         let first_attempt = AttemptId(u64::from(config.life.start.0) << 32);
         Self {
@@ -162,7 +163,7 @@ impl<S: LogStore> Node<S> {
             minority: Minority::new(now, has_past),
             asked_devices: Asked::default(),
             driven_devices: Driven::default(),
-            owed: Owed::default(),
+            owed: Owed::recalled(owed, now.moment, now.wall),
             doors: Doors::default(),
             races: fencing::Races::default(),
             guard: watchdog::Guard::new(now.moment),
@@ -298,15 +299,22 @@ impl<S: LogStore> Node<S> {
             }
         }
         self.local.wake(now, &mut self.todo);
-        if let Some(memory) = self.local.memory_if_changed()
-            && let Ok(bytes) = rmp_serde::to_vec_named(&memory.about(&self.config.cluster))
-        {
-            // Before the agents that it speaks of are run.
-            self.todo.insert(0, Effect::Remember(bytes));
-        }
+        self.remember(now);
         self.write_snapshot()?;
         self.note_questions();
         Ok(std::mem::take(&mut self.todo))
+    }
+
+    /// Has it written down what a restarted daemon must know, before the agents and devices that it speaks of are run.
+    fn remember(&mut self, now: Now) {
+        if self.owed.keep_with(self.driven_devices.shots(), self.replica.applied(), now.wall) {
+            self.local.remember_anew();
+        }
+        let Some(memory) = self.local.memory_if_changed() else { return };
+        let memory = memory.about(&self.config.cluster, self.owed.kept());
+        if let Ok(bytes) = rmp_serde::to_vec_named(&memory) {
+            self.todo.insert(0, Effect::Remember(bytes));
+        }
     }
 
     fn replica_effect(&mut self, now: Now, effect: replica::Effect) -> Result<(), Error> {
@@ -317,6 +325,7 @@ impl<S: LogStore> Node<S> {
             replica::Effect::Restore { at, snapshot } => self.restore(now, at.index, &snapshot)?,
             replica::Effect::Committed { at, data } => {
                 let proposal = Box::new(Proposal::decode(&data)?);
+                self.owed.has_read(replica::LogIndex(at.index.0.saturating_sub(1)), now.moment);
                 self.committed(now, &proposal);
                 self.follow_level()?;
                 self.todo.push(Effect::Log(Logged::Applied { at: at.index, proposal }));

@@ -5,6 +5,7 @@ mod doubt;
 mod end;
 mod on;
 mod phase;
+mod supplies;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -62,6 +63,8 @@ enum State {
 struct Found {
     by: DeviceProof,
     seen: u64,
+    /// When the device was asked.
+    began: Moment,
 }
 
 /// The job for one target. All requests for it are merged here.
@@ -74,6 +77,8 @@ pub struct FencingJob {
     /// What has switched the target off and not on again, and who drove it.
     off: BTreeMap<DeviceId, NodeId>,
     doubt: Option<Doubt>,
+    /// The level whose supplies are asked for the second time in this round.
+    asked_twice: Option<usize>,
     ledger: Ledger,
     state: State,
 }
@@ -93,6 +98,7 @@ impl FencingJob {
             proofs: BTreeMap::new(),
             off: BTreeMap::new(),
             doubt: None,
+            asked_twice: None,
             ledger: Ledger::new(target),
             state: State::Exhausted { retry_at: now },
         }
@@ -168,7 +174,7 @@ impl FencingJob {
         self.ledger.round = self.ledger.round.saturating_add(1);
         self.ledger.reasons.clear();
         self.proofs.clear();
-        self.doubt = None;
+        (self.doubt, self.asked_twice) = (None, None);
         self.levels = plan::levels(&self.ledger.target, around);
         self.leave_out_strangers(around);
         if self.requests.off_wanted() {
@@ -309,7 +315,7 @@ impl FencingJob {
         todo: &mut Vec<Effect>,
     ) {
         let Some(attempt) = self.ledger.outstanding.get(&id).cloned() else { return };
-        let Attempt { device, agent, executor, round, seen, action } = attempt;
+        let Attempt { device, agent, executor, round, seen, action, began } = attempt;
         if around.only_permits(&device) {
             // An older Rota on that node takes it for one.
             return self.reply_arrived(id, &Reply::Works, now, around, todo);
@@ -324,7 +330,7 @@ impl FencingJob {
         }
         let by = DeviceProof { device: device.clone(), agent, executor, how };
         self.off.insert(device.clone(), executor);
-        self.proofs.insert(device, Found { by, seen });
+        self.proofs.insert(device, Found { by, seen, began });
         let proven = |level: &Vec<DeviceId>| {
             let mut proving = level.iter().filter(proves).peekable();
             proving.peek().is_some() && proving.all(|device| self.proofs.contains_key(device))
@@ -332,7 +338,7 @@ impl FencingJob {
         match self.levels.iter().position(proven) {
             Some(level) => {
                 self.release_legs(around);
-                self.believe(level, now, around, todo);
+                self.all_have_answered(level, now, around, todo);
             }
             None => self.drive_trying(now, around, todo),
         }

@@ -144,6 +144,25 @@ fn all_supplies_off_before_the_proof_then_all_on() {
     );
 }
 
+/// Whoever drove the fast one may have lost its leader, and have switched it on again.
+#[test]
+fn supplies_that_were_seen_off_one_long_after_the_other_are_asked_once_more() {
+    let mut w = two_supplies();
+    w.ask(request("n3", Wish::Reboot, 7));
+    assert_eq!(w.reply(1, off_reply()), [""; 0]);
+    w.at(8000);
+    assert_eq!(
+        w.reply(2, off_reply()),
+        ["run 3 on n1: psu-a off n3 plug 3", "run 4 on n1: psu-b off n3 plug 3"]
+    );
+    assert_eq!(w.reply(3, off_reply()), [""; 0]);
+    w.at(16000);
+    assert!(
+        w.reply(4, off_reply())[0].starts_with("PROVEN"),
+        "strips that are always slow prove it, too"
+    );
+}
+
 #[test]
 fn one_failing_supply_fails_the_level_and_late_proofs_complete_it() {
     let mut w = two_supplies();

@@ -153,6 +153,8 @@ pub enum Undo {
     Packages,
     /// What lay in wait for the DC strikes.
     Ambush,
+    /// Or it kills the daemon of this host, which drives a card.
+    KillDriver(usize),
     /// What was aimed at a migration from the one to the other strikes.
     Migration(usize, usize),
     /// Whoever is no node any more joins again.

@@ -15,6 +15,9 @@ use crate::fence::Mood;
 use crate::shell::watchdog::Dog;
 use crate::world::What;
 
+/// How the memory of a daemon names the simulated cluster.
+pub(crate) const OWN_CLUSTER: &[u8] = b"\xa3sim";
+
 /// One host.
 pub struct Host {
     /// Its name.
@@ -53,6 +56,8 @@ pub struct Host {
     pub deferred_loop: Vec<What>,
     /// A card has switched it off, and none has switched it on since.
     pub off_by_card: bool,
+    /// The strips that have cut one of its supplies, where it has two.
+    pub dead_supplies: std::collections::BTreeSet<rota_ids::Text>,
     /// A boot is under way.
     pub booting: bool,
     /// When it was switched on last.

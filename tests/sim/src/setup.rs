@@ -38,6 +38,8 @@ pub struct Setup {
     pub watchdog_has_s: u32,
     /// After how many entries a log is replaced by a snapshot, and how many stay; else as in a daemon.
     pub short_logs: Option<(u64, u64)>,
+    /// Whether each host has two power supplies, each at a strip of its own.
+    pub supplies: bool,
 }
 
 impl Setup {
@@ -57,6 +59,7 @@ impl Setup {
         watchdog_s: None,
         watchdog_has_s: u32::MAX,
         short_logs: None,
+        supplies: false,
     };
 
     /// Three hosts with these services.
@@ -113,6 +116,7 @@ impl Setup {
             watchdog_s: None,
             watchdog_has_s: u32::MAX,
             short_logs: None,
+            supplies: false,
         }
     }
 
@@ -159,7 +163,7 @@ impl Setup {
     }
 
     fn document_of(&self, resources: &str, constraints: &str) -> String {
-        let devices: String = (1..=self.hosts).map(fence_device).collect();
+        let (devices, levels) = self.fencing();
         let policy = self.no_quorum.map(|policy| {
             format!("<nvpair id='sim-quorum' name='no-quorum-policy' value='{policy}'/>")
         });
@@ -174,7 +178,25 @@ impl Setup {
              <nvpair id='sim-stonith' name='stonith-enabled' value='{fences}'/>{policy}\
              </cluster_property_set></crm_config><nodes/>\
              <resources>{resources}{devices}</resources><constraints>\
-             {constraints}</constraints></configuration><status/></cib>"
+             {constraints}</constraints>{levels}</configuration><status/></cib>"
+        )
+    }
+
+    /// The fence devices, and their levels.
+    fn fencing(&self) -> (String, String) {
+        let hosts = || 1..=self.hosts;
+        if !self.supplies {
+            return (hosts().map(|n| fence_device(n, "", "8s")).collect(), String::new());
+        }
+        let strips = |n| SUPPLIES.map(|supply| fence_device(n, supply, "25s"));
+        let level = |n| {
+            let devices = SUPPLIES.map(|supply| format!("fence-n{n}{supply}")).join(",");
+            format!("<fencing-level id='level-n{n}' target='n{n}' index='1' devices='{devices}'/>")
+        };
+        let levels: String = hosts().map(level).collect();
+        (
+            hosts().flat_map(strips).collect(),
+            format!("<fencing-topology>{levels}</fencing-topology>"),
         )
     }
 
@@ -283,7 +305,8 @@ fn edits_of(document: &str) -> Vec<Edit> {
     let templates = cib.config.templates.into_iter().map(Item::Template);
     let resources = cib.config.resources.iter().cloned().map(Item::Resource);
     let constraints = cib.config.constraints.into_iter().map(Item::Constraint);
-    properties.chain(templates).chain(resources).chain(constraints).map(put).collect()
+    let levels = cib.config.fencing_topology.into_iter().map(Item::Level);
+    properties.chain(templates).chain(resources).chain(constraints).chain(levels).map(put).collect()
 }
 
 fn leaves_of(resource: &Resource) -> Vec<Text> {
@@ -348,8 +371,11 @@ fn forgetting(resources: &str) -> String {
     parts.fold(head, |text, part| text + "<primitive id='" + &forgets(part))
 }
 
-fn fence_device(number: usize) -> String {
-    let id = format!("fence-n{number}");
+/// What the names of the strips of one host end with.
+pub(crate) const SUPPLIES: [&str; 2] = ["-a", "-b"];
+
+fn fence_device(number: usize, supply: &str, timeout: &str) -> String {
+    let id = format!("fence-n{number}{supply}");
     let pair = |name: &str, value: &str| {
         format!("<nvpair id='{id}-{name}' name='{name}' value='{value}'/>")
     };
@@ -360,7 +386,7 @@ fn fence_device(number: usize) -> String {
          </primitive>",
         pair("pcmk_host_list", &format!("n{number}")),
         pair("ip", &format!("10.9.0.{number}")),
-        pair("pcmk_off_timeout", "8s"),
-        pair("pcmk_on_timeout", "8s"),
+        pair("pcmk_off_timeout", timeout),
+        pair("pcmk_on_timeout", timeout),
     )
 }

@@ -96,6 +96,7 @@ impl World {
                     checked: 0,
                 };
                 self.tell(format!("* daemon of {} starts, life {life}", self.name(place)));
+                self.inherits_debts(place, serial);
                 let level = self.hosts[place].level;
                 let daemon = self.hosts[place].daemon.insert(daemon);
                 daemon.node.set_level(level);

@@ -436,6 +436,10 @@ impl World {
         host.booting = true;
         host.on_since = now;
         host.off_by_card = false;
+        if host.dead_supplies.len() == crate::setup::SUPPLIES.len() {
+            // By somebody's hand.
+            host.dead_supplies.clear();
+        }
         host.departed = false;
         self.tell(format!("* {} is switched on", self.hosts[place].name));
         self.later(boots_for, What::Booted(place, boot));
@@ -534,6 +538,7 @@ fn new_host(rng: &mut Rng, place: usize) -> Host {
         deferred: Vec::new(),
         deferred_loop: Vec::new(),
         off_by_card: false,
+        dead_supplies: std::collections::BTreeSet::new(),
         booting: false,
         on_since: 0,
         alone_since: None,

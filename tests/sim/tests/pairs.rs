@@ -333,3 +333,46 @@ fn a_word_is_enough_where_nobody_is_fenced() {
     world.later(0, What::Client(Step::Confirm(1 - left)));
     until(&mut world, 3 * SECOND, "nothing is recovered", |w| w.active("vip") == [left]);
 }
+
+/// Started again it had no quorum and knew of no shot: the other one stayed off, and all services down.
+#[test]
+fn who_is_killed_in_the_middle_of_a_reboot_ends_it_when_it_is_started_again() {
+    for (host, is_killed_at_once) in [(0, true), (0, false), (1, true), (1, false)] {
+        let mut world = pair();
+        let since = world.now;
+        world.hosts[host].card = if is_killed_at_once { Mood::Slow } else { Mood::Mute };
+        world.pause(host, 600 * SECOND);
+        let is_told = |w: &World| {
+            w.story.iter().any(|(at, line)| *at > since && line.contains("is told 'off'"))
+        };
+        until(&mut world, 20 * SECOND, "nobody is shot", is_told);
+        world.run_for(if is_killed_at_once { 0 } else { SECOND });
+        world.hosts[host].card = Mood::Good;
+        world.crash(1 - host, 300 * MS);
+        until(&mut world, 20 * SECOND, "it is not off", |w| power_losses(w, since) == 1);
+        until(&mut world, 60 * SECOND, "it stays off", |w| w.hosts[host].daemon.is_some());
+        world.run_for(60 * SECOND);
+        peace(&world);
+    }
+}
+
+/// Nobody leads during a race, and who had switched the fast one off switched it on again after five seconds.
+#[test]
+fn a_host_with_a_slow_strip_does_not_live_on_by_the_fast_one() {
+    let pieces = ["vip", "db"].map(|id| Piece::plain(id, Kind::Single)).into();
+    let mut world =
+        stands(Setup { hosts: 2, supplies: true, ..Setup::of_pieces(pieces, Vec::new()) });
+    for host in [0, 1, 0, 1, 0, 1] {
+        let since = world.now;
+        // Each order takes its own time, up to 20 s.
+        world.hosts[host].card = Mood::Slow;
+        world.pause(host, 600 * SECOND);
+        until(&mut world, 60 * SECOND, "nothing is recovered", |w| {
+            w.active("vip").contains(&(1 - host)) && w.active("db").contains(&(1 - host))
+        });
+        assert_eq!(power_losses(&world, since), 1, "{}", tail(&world));
+        world.run_for(200 * SECOND);
+        peace(&world);
+        assert!(world.hosts[host].dead_supplies.is_empty(), "{}", tail(&world));
+    }
+}

@@ -130,6 +130,14 @@ impl Driven {
         Some(known)
     }
 
+    /// The orders to switch a host off that have no answer yet.
+    pub fn shots(&self) -> impl Iterator<Item = &DeviceOrder> {
+        self.runs.values().filter_map(|run| match run {
+            Run::For(_, order) if order.action == rota_fencing::Action::Off => Some(&**order),
+            Run::For(..) | Run::Ended(_) | Run::TakenBack => None,
+        })
+    }
+
     /// Somebody wants a node off for good: whoever is at it owes no "on" for it.
     pub fn stays_off(&mut self, target: &NodeName) {
         for run in self.runs.values_mut() {

@@ -10,5 +10,5 @@ pub mod strangers;
 
 pub use attempts::{Asked, Driven};
 pub use doors::{Doors, Step};
-pub use owed::{Owed, Seen};
+pub use owed::{Kept, Owed, Seen};
 pub use race::Race;

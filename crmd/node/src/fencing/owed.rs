@@ -5,6 +5,12 @@
 //! the device does it, without being told. So it does when the fencing was called off with the device
 //! at work: the card may have had its order. And what the log holds as owed every new leader does.
 
+mod kept;
+#[cfg(test)]
+mod tests;
+
+pub use kept::Kept;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -28,6 +34,10 @@ pub struct Owed {
     unled: Option<Moment>,
     /// Since when this node would have left.
     stays_since: Option<Moment>,
+    /// What a restarted daemon would find.
+    kept: Kept,
+    /// That is of an earlier life, and not taken up yet; when this one began.
+    recalled_at: Option<Moment>,
 }
 
 struct Debt {
@@ -38,13 +48,13 @@ struct Debt {
     /// The card was told to switch the host off, and nobody waits for it any more: till then it may yet
     /// do so, and no leader sees to what comes of it.
     may_act_until: Option<Moment>,
-    /// Another device was at it, too: that the host is heard does not say that this supply is on.
-    has_company: bool,
+    /// The fencing is over: a host that is heard now is not about to be switched off.
+    is_over: bool,
     /// The log has had word of it, or the host was heard again: it is not only this node that knows.
     is_seen_to: bool,
 }
 
-/// How a node is to which an "on" is owed.
+/// How a node is to which an "on" is owed by a device.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Seen {
     /// Its heartbeats arrive.
@@ -55,6 +65,10 @@ pub struct Seen {
     pub is_unclean: bool,
     /// The log knows that it was switched off, and what is to follow.
     pub is_noted: bool,
+    /// The device is one of several that have to be off together: that the host is heard does not say that it is on.
+    pub is_supply: bool,
+    /// This node waits for another device to switch the host off.
+    pub is_being_shot: bool,
 }
 
 fn pause(tried: u32) -> Duration {
@@ -69,19 +83,13 @@ impl Owed {
         }
         let key = (order.target.clone(), order.device.clone());
         let before = self.driven.remove(&key);
-        let others = self.driven.iter_mut().filter(|((target, _), _)| *target == key.0);
-        let mut has_company = before.as_ref().is_some_and(|debt| debt.has_company);
-        for (_, other) in others {
-            other.has_company = true;
-            has_company = true;
-        }
         let debt = Debt {
             order,
             due: now + OWED_ON_PATIENCE,
             tried: 0,
             under_way: None,
             may_act_until: before.and_then(|debt| debt.may_act_until),
-            has_company,
+            is_over: false,
             is_seen_to: false,
         };
         self.driven.insert(key, debt);
@@ -102,9 +110,12 @@ impl Owed {
     pub fn led(&mut self, order: &DeviceOrder, now: Moment) {
         let key = (order.target.clone(), order.device.clone());
         if order.action == Action::On {
-            self.driven.entry(key).and_modify(|debt| debt.due = now + OWED_ON_PATIENCE);
+            self.driven.entry(key).and_modify(|debt| {
+                (debt.due, debt.is_over) = (now + OWED_ON_PATIENCE, true);
+            });
             return;
         }
+        self.driven.entry(key.clone()).and_modify(|debt| debt.is_over = false);
         match self.driven.get_mut(&key).filter(|debt| debt.may_act_until.is_none()) {
             // An order that is said again, or that fails, brings no new debt for the one that it would end.
             Some(debt) if order.then_on => {
@@ -127,9 +138,12 @@ impl Owed {
         });
     }
 
-    /// The node is back. What a slow card was told may yet come.
-    pub fn is_back(&mut self, target: &NodeName) {
-        self.forget_unless_slow(target, |_| true);
+    /// The node is back, perhaps by one of its supplies. What a slow card was told may yet come.
+    pub fn is_back(&mut self, target: &NodeName, is_supply: impl Fn(&Text) -> bool) {
+        self.forget_unless_slow(target, |device| !is_supply(device));
+        for debt in self.driven.values_mut().filter(|debt| debt.order.target == *target) {
+            debt.is_over = true;
+        }
         self.asked.remove(target);
     }
 
@@ -164,10 +178,9 @@ impl Owed {
         (now.since(since) < SLOW_CARD_MAX).then(|| (target.clone(), has_stayed))
     }
 
-    /// Forgets what would be done by orders that are of no use any more: a device is another one now, or its
-    /// node belongs to another cluster.
-    pub fn keep(&mut self, is_good: impl Fn(&DeviceOrder) -> bool) {
-        self.driven.retain(|_, debt| is_good(&debt.order));
+    /// Has each order brought up to date, and forgets those of which `renew` says that they are of no use any more.
+    pub fn keep(&mut self, renew: impl Fn(&mut DeviceOrder) -> bool) {
+        self.driven.retain(|_, debt| renew(&mut debt.order));
     }
 
     /// What this node does by itself: all of it when nobody leads, else what no leader knows of, while
@@ -176,33 +189,36 @@ impl Owed {
         &mut self,
         now: Moment,
         is_led: bool,
-        look: impl Fn(&NodeName) -> Seen,
+        look: impl Fn(&DeviceOrder) -> Seen,
         first: AttemptId,
         todo: &mut Vec<Effect>,
     ) {
         self.unled = if is_led { None } else { self.unled.or(Some(now)) };
         // Between two leaders nobody leads for a moment.
         let is_led = self.unled.is_none_or(|since| now.since(since) < OWED_ON_PATIENCE);
-        self.driven.retain(|(target, _), debt| {
-            let is_over = debt.may_act_until.is_some_and(|until| now >= until);
-            let is_on = is_over && look(target).is_heard;
-            if is_on && debt.has_company {
-                todo.push(debt.switches_on(first, &mut self.next).1);
-            }
-            !is_on
+        self.driven.retain(|_, debt| {
+            let has_acted = debt.may_act_until.is_some_and(|until| now >= until);
+            let Some(seen) = has_acted.then(|| look(&debt.order)).filter(|seen| seen.is_heard)
+            else {
+                return true;
+            };
+            (debt.may_act_until, debt.is_over) = (None, true);
+            seen.is_supply
         });
-        for ((target, _), debt) in &mut self.driven {
-            let seen = look(target);
+        for debt in self.driven.values_mut() {
+            let seen = look(&debt.order);
             debt.is_seen_to |= seen.is_noted || seen.is_heard && now >= debt.due;
             let is_given_up = !seen.is_to_be_off && !seen.is_heard;
             let is_left_to_us = match debt.may_act_until {
                 // Switched on now, it would not be off by all its supplies when the last one is seen off.
                 Some(_) => !(seen.is_heard || is_led && seen.is_to_be_off),
+                // A supply that stays off would be missed only when the other one fails.
+                None if seen.is_supply && seen.is_heard => debt.is_over || !is_led,
                 // The DC that asked is gone, and the next one fences nobody: maintenance has begun. Or the proof
                 // was needed no more before it arrived: the host had said that it has stopped everything.
                 None => !is_led || is_given_up && (seen.is_unclean || !debt.is_seen_to),
             };
-            if debt.under_way.is_some() || now < debt.due || !is_left_to_us {
+            if debt.under_way.is_some() || now < debt.due || !is_left_to_us || seen.is_being_shot {
                 continue;
             }
             let (attempt, effect) = debt.switches_on(first, &mut self.next);
@@ -253,237 +269,5 @@ impl Debt {
         let attempt = AttemptId(first.0 | (1 << 63) | *next);
         let order = DeviceOrder { attempt, action: Action::On, ..(*self.order).clone() };
         (attempt, Effect::RunDevice(Box::new(order)))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::order::Token;
-
-    const HEARD: Seen = Seen { is_heard: true, ..SILENT };
-    const SILENT: Seen =
-        Seen { is_heard: false, is_to_be_off: false, is_unclean: false, is_noted: true };
-
-    /// An "off" by another device.
-    fn off_by(device: &str) -> Box<DeviceOrder> {
-        let mut order = off(true);
-        order.device = device.into();
-        order
-    }
-
-    fn off(then_on: bool) -> Box<DeviceOrder> {
-        Box::new(DeviceOrder {
-            attempt: AttemptId(7),
-            token: Token::default(),
-            device: "bmc".into(),
-            agent: "fence_ipmilan".into(),
-            params: Vec::new(),
-            action: Action::Off,
-            target: NodeName::from("n3"),
-            plug: "n3".into(),
-            timeout_ms: 1_000,
-            then_on,
-        })
-    }
-
-    fn at(seconds: u64) -> Moment {
-        Moment::since_origin(Duration::from_secs(seconds))
-    }
-
-    fn begun(owed: &mut Owed, seconds: u64) -> Option<AttemptId> {
-        let mut todo = Vec::new();
-        owed.alone(at(seconds), false, |_| SILENT, AttemptId(0), &mut todo);
-        match todo.pop() {
-            Some(Effect::RunDevice(order)) if order.action == Action::On => Some(order.attempt),
-            _ => None,
-        }
-    }
-
-    #[test]
-    fn who_switched_off_switches_on_when_nobody_leads() {
-        let mut owed = Owed::default();
-        owed.switched_off(off(true), at(0));
-        assert_eq!(begun(&mut owed, 1), None, "a leader may yet do it");
-        let attempt = begun(&mut owed, 10).expect("an attempt");
-        assert_eq!(begun(&mut owed, 11), None, "one at a time");
-        assert!(owed.answered(attempt, &Reply::TimedOut { why: "".into() }, at(12)));
-        let again = begun(&mut owed, 60).expect("another attempt");
-        assert!(owed.answered(again, &Reply::On, at(61)));
-        assert_eq!(begun(&mut owed, 600), None, "it is on");
-    }
-
-    #[test]
-    fn what_was_called_off_in_the_middle_is_switched_on_though_somebody_leads() {
-        let begun = |owed: &mut Owed, seconds, is_heard| {
-            let mut todo = Vec::new();
-            let seen = Seen { is_heard, ..SILENT };
-            owed.alone(at(seconds), true, |_| seen, AttemptId(0), &mut todo);
-            todo.len()
-        };
-        let mut owed = Owed::default();
-        owed.switched_off(off(true), at(0));
-        assert_eq!(begun(&mut owed, 600, false), 0, "the leader does it");
-        owed.called_off(off(true), at(600));
-        assert_eq!(begun(&mut owed, 610, false), 1, "the card may have had its order");
-        owed.called_off(off(true), at(700));
-        assert_eq!(begun(&mut owed, 710, true), 0, "it is on");
-        assert_eq!(begun(&mut owed, 770, true), 0, "it is still on");
-        assert_eq!(begun(&mut owed, 780, false), 0, "and may leave later");
-    }
-
-    #[test]
-    fn a_card_may_switch_off_a_host_that_is_on_again_and_heard() {
-        let mut owed = Owed::default();
-        owed.called_off(off(true), at(0));
-        owed.led(&off(true), at(0));
-        let mut todo = Vec::new();
-        owed.alone(at(10), true, |_| HEARD, AttemptId(0), &mut todo);
-        assert_eq!(todo.len(), 0, "it is on");
-        owed.alone(at(20), true, |_| SILENT, AttemptId(0), &mut todo);
-        assert_eq!(todo.len(), 1, "the late order has switched it off");
-    }
-
-    #[test]
-    fn what_a_slow_card_may_do_yet_is_made_good_until_the_target_is_heard() {
-        let mut owed = Owed::default();
-        owed.called_off(off(true), at(0));
-        let times = (1..=60).filter(|minute| {
-            let attempt = begun(&mut owed, minute * 60);
-            attempt.is_some_and(|attempt| owed.answered(attempt, &Reply::On, at(minute * 60)))
-        });
-        assert_eq!(times.count(), 5, "an administrator may have switched it off since");
-    }
-
-    #[test]
-    fn a_node_that_is_to_stay_off_stays_off() {
-        let mut owed = Owed::default();
-        owed.switched_off(off(false), at(0));
-        assert_eq!(begun(&mut owed, 600), None);
-    }
-
-    /// One supply was late and is off by now; the leader waits for the other one. The host never lost its
-    /// power, and both were seen off.
-    #[test]
-    fn what_a_leader_has_proven_off_is_not_switched_on_meanwhile() {
-        let mut owed = Owed::default();
-        owed.called_off(off(true), at(0));
-        owed.led(&off(true), at(0));
-        owed.switched_off(off(true), at(1));
-        let begun = |owed: &mut Owed, seconds, is_to_be_off| {
-            let (mut todo, seen) = (Vec::new(), Seen { is_to_be_off, ..SILENT });
-            owed.alone(at(seconds), true, |_| seen, AttemptId(0), &mut todo);
-            todo.len()
-        };
-        assert_eq!(begun(&mut owed, 30, true), 0);
-        assert_eq!(
-            begun(&mut owed, 31, false),
-            1,
-            "it is proven: what the card may do yet is ours"
-        );
-    }
-
-    #[test]
-    fn what_no_leader_wants_proven_any_more_is_switched_on() {
-        let mut owed = Owed::default();
-        owed.switched_off(off(true), at(0));
-        let mut todo = Vec::new();
-        let wanted = Seen { is_unclean: true, is_to_be_off: true, ..SILENT };
-        owed.alone(at(30), true, |_| wanted, AttemptId(0), &mut todo);
-        assert_eq!(todo.len(), 0);
-        let given_up = Seen { is_unclean: true, ..SILENT };
-        owed.alone(at(31), true, |_| given_up, AttemptId(0), &mut todo);
-        assert_eq!(todo.len(), 1);
-    }
-
-    #[test]
-    fn what_the_log_never_learns_of_is_switched_on() {
-        let unknown = Seen { is_noted: false, ..SILENT };
-        let begun = |first: Seen| {
-            let (mut owed, mut todo) = (Owed::default(), Vec::new());
-            owed.switched_off(off(true), at(0));
-            owed.alone(at(10), true, |_| first, AttemptId(0), &mut todo);
-            assert_eq!(todo.len(), 0);
-            owed.alone(at(600), true, |_| unknown, AttemptId(0), &mut todo);
-            todo.len()
-        };
-        assert_eq!(begun(Seen { is_to_be_off: true, ..unknown }), 1, "the proof came too late");
-        assert_eq!(begun(SILENT), 0, "a leader has seen to it");
-        assert_eq!(begun(Seen { is_heard: true, ..unknown }), 0, "it was on, and has left since");
-    }
-
-    #[test]
-    fn an_order_that_is_said_again_leaves_the_debt_and_one_to_stay_off_ends_it() {
-        for then_on in [true, false] {
-            let mut owed = Owed::default();
-            owed.switched_off(off(true), at(0));
-            owed.led(&off(then_on), at(4));
-            assert_eq!(begun(&mut owed, 4), None);
-            assert_eq!(begun(&mut owed, 9), None, "the device may be at it");
-            assert_eq!(begun(&mut owed, 20).is_some(), then_on);
-        }
-    }
-
-    #[test]
-    fn a_moment_without_a_leader_switches_nobody_on() {
-        let mut owed = Owed::default();
-        owed.switched_off(off(true), at(0));
-        owed.alone(at(599), true, |_| SILENT, AttemptId(0), &mut Vec::new());
-        assert_eq!(begun(&mut owed, 600), None, "another one is being elected");
-        assert!(begun(&mut owed, 606).is_some(), "there is none");
-    }
-
-    /// Another node had switched it on. Weeks later it was off for maintenance.
-    #[test]
-    fn a_node_that_came_back_is_owed_nothing() {
-        let mut owed = Owed::default();
-        owed.switched_off(off(true), at(0));
-        owed.is_back(&"n3".into());
-        assert_eq!(begun(&mut owed, 600), None);
-        assert_eq!(begun(&mut owed, 700), None);
-    }
-
-    #[test]
-    fn nothing_is_done_with_a_device_that_is_another_one_now() {
-        let mut owed = Owed::default();
-        owed.called_off(off(true), at(0));
-        owed.keep(|order| order.device != "bmc");
-        assert_eq!(begun(&mut owed, 600), None);
-    }
-
-    #[test]
-    fn both_supplies_of_a_host_are_switched_on_again() {
-        let mut owed = Owed::default();
-        let strips = ["strip-a", "strip-b"];
-        strips.iter().for_each(|strip| owed.switched_off(off_by(strip), at(0)));
-        assert!(begun(&mut owed, 10).is_none());
-        let mut todo = Vec::new();
-        owed.alone(at(20), false, |_| SILENT, AttemptId(0), &mut todo);
-        assert_eq!(devices(&todo), strips);
-    }
-
-    /// The fencing was called off with both at work. One did nothing, so the host is heard.
-    #[test]
-    fn a_supply_that_may_be_off_is_switched_on_though_the_host_is_heard() {
-        let mut owed = Owed::default();
-        let strips = ["strip-a", "strip-b"];
-        strips.iter().for_each(|strip| owed.called_off(off_by(strip), at(0)));
-        let mut todo = Vec::new();
-        owed.alone(at(30), true, |_| HEARD, AttemptId(0), &mut todo);
-        assert!(todo.is_empty(), "they may yet be told");
-        owed.alone(at(60), true, |_| HEARD, AttemptId(0), &mut todo);
-        assert_eq!(devices(&todo), strips);
-        owed.alone(at(600), true, |_| SILENT, AttemptId(0), &mut todo);
-        assert_eq!(todo.len(), 2, "once");
-    }
-
-    /// Those that are to switch something on.
-    fn devices(todo: &[Effect]) -> Vec<&str> {
-        todo.iter()
-            .map(|effect| match effect {
-                Effect::RunDevice(order) if order.action == Action::On => order.device.as_str(),
-                other => panic!("{other:?}"),
-            })
-            .collect()
     }
 }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::entry::OperationResult;
 use crate::event::RunId;
+use crate::fencing::Kept;
 use crate::order::{OrderId, Token};
 
 use super::running::Running;
@@ -36,12 +37,15 @@ pub struct Memory {
     /// That has not been made good yet: what runs here has to be looked for.
     #[serde(default)]
     pub(super) is_in_doubt: bool,
+    /// The hosts that this one has to switch on again.
+    #[serde(default)]
+    pub(crate) owed: Kept,
 }
 
 impl Memory {
-    /// The same, for the cluster that this host belongs to now.
-    pub(crate) fn about(self, cluster: &Text) -> Self {
-        Self { cluster: cluster.clone(), ..self }
+    /// The same, for the cluster that this host belongs to now, and with what it owes.
+    pub(crate) fn about(self, cluster: &Text, owed: &Kept) -> Self {
+        Self { cluster: cluster.clone(), owed: owed.clone(), ..self }
     }
 
     /// Whether it is about this cluster of the host, or may be.
@@ -93,6 +97,12 @@ impl Local {
             steps: self.steps.clone(),
             was_lost_before: self.has_lost_memory,
             is_in_doubt: self.is_in_doubt,
+            owed: Kept::default(),
         })
+    }
+
+    /// Something has changed that is kept with it.
+    pub(crate) fn remember_anew(&mut self) {
+        self.changed = true;
     }
 }

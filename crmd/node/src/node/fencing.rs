@@ -86,22 +86,6 @@ impl<S: LogStore> Node<S> {
         self.asked_devices.stays_off(target);
     }
 
-    /// An "on" that is owed is not asked of what stands in the configuration no more: behind an old address
-    /// may be another host, and an old password locks its user out.
-    pub(super) fn forget_old_devices(&mut self, now: Now) {
-        if self.owed.is_empty() {
-            return;
-        }
-        let devices = fences::devices(&self.state, now.wall, &self.zone);
-        let state = &self.state;
-        self.owed.keep(|order| {
-            let is_same = |known: &rota_fencing::Device| {
-                known.id.0 == order.device && known.params == order.params
-            };
-            state.node_named(&order.target).is_some() && devices.iter().any(is_same)
-        });
-    }
-
     pub(super) fn fence(&mut self, now: Now, target: &NodeName, action: FenceAction, delay_s: u32) {
         let request = Request {
             target: target.clone(),
@@ -363,6 +347,8 @@ impl<S: LogStore> Node<S> {
             rota_fencing::Reply::TimedOut { .. } => self.owed.called_off(order, now.moment),
             _ => {}
         }
+        // It may have been edited while it was at work.
+        self.owe_by_the_devices_of_now(now);
         if asker == self.config.me {
             self.device_replied(now, attempt, reply);
         } else {
@@ -375,6 +361,7 @@ impl<S: LogStore> Node<S> {
     pub(super) fn take_back_device(&mut self, now: Now, attempt: AttemptId) {
         if let Some(order) = self.driven_devices.take_back(attempt, &mut self.todo) {
             self.owed.called_off(order, now.moment);
+            self.owe_by_the_devices_of_now(now);
         }
     }
 
@@ -383,6 +370,7 @@ impl<S: LogStore> Node<S> {
         // The leader may have sent it for an older request, before it had read this one.
         let asked = self.state.fence_asked.get(&order.target);
         order.then_on &= asked.is_none_or(|asked| asked.wish != rota_fencing::Wish::Off);
+        self.owed.take_up();
         self.owed.led(&order, now.moment);
         self.driven_devices.take(asker, order, &mut self.todo);
     }

@@ -78,7 +78,7 @@ impl<S: LogStore> Node<S> {
         self.fencer_is_behind = true;
         match news {
             News::Configuration => {
-                self.forget_old_devices(now);
+                self.owe_by_the_devices_of_now(now);
                 self.let_go_without_proof(now);
                 self.stale(now, AbortReason::Configuration);
             }
@@ -89,7 +89,7 @@ impl<S: LogStore> Node<S> {
             News::Doubt | News::FenceTakenBack => self.stale(now, AbortReason::Membership),
             News::Roster => {
                 self.replica.keep_commit();
-                self.forget_old_devices(now);
+                self.owe_by_the_devices_of_now(now);
                 self.roster_changed();
                 self.seat_everybody();
                 self.stale(now, AbortReason::Membership);
@@ -296,7 +296,7 @@ impl<S: LogStore> Node<S> {
     pub(super) fn reborn(&mut self, now: Now, change: &rota_membership::ViewChange) {
         for (node, incarnation) in &change.joined {
             if let Some(target) = self.state.name_of(*node).cloned() {
-                self.owed.is_back(&target);
+                self.owe_for_one_that_is_back(&target);
                 let incarnation = *incarnation;
                 self.fencer_step(now, rota_fencing::Event::Reborn { target, incarnation });
             }

@@ -20,6 +20,8 @@ impl<S: LogStore> Node<S> {
         let state = Box::new(self.state.clone());
         self.todo.push(Effect::Log(Logged::Restored { at, state }));
         self.roster_changed();
+        self.owed.has_read(at, now.moment);
+        self.owe_by_the_snapshot(now);
         if self.state.is_member(self.config.me, self.config.life) {
             // The view that says so is behind the snapshot.
             self.count_on();

@@ -82,6 +82,9 @@ struct Args {
     /// Logs are replaced by snapshots all the time.
     #[arg(long)]
     short_logs: bool,
+    /// Each host has two power supplies, and lives on by one of them.
+    #[arg(long)]
+    supplies: bool,
     /// Put this bug into each world.
     #[arg(long)]
     bug: Option<Bug>,
@@ -105,6 +108,7 @@ fn plan(args: &Args, seed: u64) -> Plan {
     if args.tangled {
         setup = setup.tangled(seed);
     }
+    setup.supplies = args.supplies;
     if args.short_logs {
         setup = setup.with_short_logs(seed);
     }

@@ -173,6 +173,16 @@ impl World {
         }
     }
 
+    /// A card is told to switch a host off: now and then the ambush is for the daemon that drives it.
+    pub(crate) fn spring_on_driver(&mut self, driver: usize) {
+        if !(self.ambush && self.rng.chance(300)) {
+            return self.spring();
+        }
+        self.ambush = false;
+        let soon = self.rng.between(0, 400 * MS);
+        self.later(soon, What::Undo(Undo::KillDriver(driver)));
+    }
+
     pub(super) fn strike_dc(&mut self) {
         let Some(&(dc, _)) = self.leaders().first().filter(|_| !self.calm) else { return };
         let span = self.some_while();

@@ -60,8 +60,8 @@ impl World {
     /// that one.
     fn was_in_another_cluster(&mut self, host: usize) {
         let Some(memory) = &mut self.hosts[host].run.memory else { return };
-        let own = b"\xa3sim";
-        let named = (0..memory.len()).filter(|at| memory[*at..].starts_with(own));
+        let named =
+            (0..memory.len()).filter(|at| memory[*at..].starts_with(crate::host::OWN_CLUSTER));
         for at in named.collect::<Vec<_>>() {
             memory[at + 1] = b'S';
         }

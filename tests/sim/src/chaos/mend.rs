@@ -33,6 +33,8 @@ impl World {
                 }
             }
             Undo::Ambush => self.strike_dc(),
+            Undo::KillDriver(_) if self.calm => {}
+            Undo::KillDriver(host) => self.crash(host, 300 * crate::clock::MS),
             Undo::Migration(source, target) => self.strike_migration(source, target),
             Undo::Member(host) => self.see_to_membership(host),
             Undo::Disk(host) => {

@@ -7,7 +7,7 @@ use rota_ids::Text;
 use rota_transition::ResourceOp;
 
 use crate::clock::{SECOND, Time};
-use crate::host::Host;
+use crate::host::{Host, OWN_CLUSTER};
 use crate::pieces::Kind;
 use crate::world::World;
 
@@ -18,6 +18,9 @@ const CAUSE_COUNTS: Time = 30 * SECOND;
 /// How long a host may be off that a card has switched off, while a majority works and all cards
 /// are good: a reboot's "on" may have to wait for a new DC.
 const ON_AGAIN_WITHIN: Time = 90 * SECOND;
+
+/// How long a daemon may have been away and still owe what it did.
+const INHERITS_WITHIN: Time = 60 * SECOND;
 
 /// How long nobody can know that a host has fallen. What a card was told till then it does.
 const NOTICED_WITHIN: Time = SECOND;
@@ -57,6 +60,8 @@ pub(super) struct Economy {
     off_since: BTreeMap<usize, Time>,
     /// Who switched a host off last, and which life of its daemon.
     shot_by: BTreeMap<usize, (usize, u64)>,
+    /// By host, the first life of its daemon from which on each has left the next one what it owes; and when one ran last.
+    owes_since: BTreeMap<usize, (u64, Time)>,
     /// When that was.
     shot_at: BTreeMap<usize, Time>,
     /// Which boot somebody has asked to end for good, by host; and whether the cluster knew of it.
@@ -221,6 +226,10 @@ impl World {
             } else {
                 self.expect.economy.ill_since.remove(&place);
             }
+            if self.hosts[place].is_working(self.now) {
+                let now = self.now;
+                self.expect.economy.owes_since.entry(place).and_modify(|(_, ran)| *ran = now);
+            }
             if self.hosts[place].disk.provisioned {
                 self.expect.economy.removed.remove(&place);
             } else {
@@ -282,12 +291,23 @@ impl World {
     /// Whoever switches a host off to switch it on again needs nobody else for it.
     fn still_works_who_shot(&self, target: usize) -> bool {
         self.expect.economy.shot_by.get(&target).is_some_and(|(executor, serial)| {
-            self.hosts[*executor].is_working(self.now) && self.is_life(*executor, *serial)
+            let first = self.expect.economy.owes_since.get(executor);
+            self.hosts[*executor].is_working(self.now)
+                && first.is_some_and(|(first, _)| first <= serial)
         })
     }
 
-    /// A card is about to switch a host off, as one life of a host's daemon asked at `told_at`. A later one
-    /// knows nothing of it.
+    /// A daemon starts. It owes what the one before did, if that has left a memory a short while ago.
+    pub(crate) fn inherits_debts(&mut self, place: usize, serial: u64) {
+        let memory = self.hosts[place].run.memory.as_deref().unwrap_or_default();
+        let remembers = memory.windows(OWN_CLUSTER.len()).any(|bytes| bytes == OWN_CLUSTER);
+        let (now, owes) = (self.now, &mut self.expect.economy.owes_since);
+        let heir = owes.get(&place).filter(|(_, ran)| remembers && now <= ran + INHERITS_WITHIN);
+        let first = heir.map_or(serial, |(first, _)| *first);
+        owes.insert(place, (first, now));
+    }
+
+    /// A card is about to switch a host off, as one life of a host's daemon asked at `told_at`.
     pub(crate) fn expect_shot(&mut self, by: (usize, u64), target: usize, told_at: Time) {
         let (executor, _) = by;
         self.expect.economy.shot_by.insert(target, by);

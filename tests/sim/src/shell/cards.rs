@@ -38,7 +38,7 @@ impl World {
             self.hosts[target].card,
         ));
         if order.action == Action::Off {
-            self.spring();
+            self.spring_on_driver(place);
         }
         if self.has(Bug::NoProof) && order.action == Action::Off {
             let reply = Reply::ProvenOff { how: "believe me".into() };
@@ -117,7 +117,9 @@ impl World {
             return;
         }
         let is_on = self.hosts[target].boot.is_some();
+        let lives_on = !hits_another && self.switches_supply(target, &order);
         let reply = match order.action {
+            Action::Off if lives_on => Reply::ProvenOff { how: "the outlet is off".into() },
             Action::Off => {
                 // Whom a card hits by mistake nobody has shot.
                 if !hits_another {
@@ -150,6 +152,17 @@ impl World {
         if let Some(later) = answers_after {
             self.later(later, What::CardSaid(executor, serial, attempt, reply));
         }
+    }
+
+    /// A strip acts, where hosts have two supplies; whether the host has power by one of them then.
+    fn switches_supply(&mut self, target: usize, order: &DeviceOrder) -> bool {
+        let dead = &mut self.hosts[target].dead_supplies;
+        match order.action {
+            Action::Off if self.setup.supplies => dead.insert(order.device.clone()),
+            Action::On => dead.remove(&order.device),
+            Action::Off | Action::Status | Action::Monitor => false,
+        };
+        self.setup.supplies && dead.len() < crate::setup::SUPPLIES.len()
     }
 
     pub(crate) fn card_said(
