@@ -7,7 +7,7 @@ mod soon;
 
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use hyper_util::rt::TokioIo;
 use rota_cib::Version;
@@ -34,6 +34,12 @@ const MESSAGE_MAX: usize = 256 << 20;
 
 /// Of HTTP/2. With the usual 16 kB a large CIB takes hundreds of calls of the kernel on each side.
 const FRAME_BYTES: u32 = 256 << 10;
+
+/// How long a daemon that has died is waited for: its supervisor starts it again.
+const BACK_WITHIN: Duration = Duration::from_secs(10);
+
+/// Between two tries to reach it then.
+const ASKS_AGAIN_AFTER: Duration = Duration::from_millis(100);
 
 const SHADOW: &str = "CIB_shadow is set, and this would act on the cluster itself. Unset it, or work \
                       on the shadow copy: rota -f \"$(crm_shadow --file)\"";
@@ -200,17 +206,29 @@ impl Client {
         Ok(reply.into_inner())
     }
 
-    /// Waits until there is nothing left to do.
+    /// Waits until there is nothing left to do, also when the daemon is started anew meanwhile: whoever waits may
+    /// have constraints to take back, and the service would stay down.
     ///
     /// # Errors
     /// When that has not come about in time; the text says what is still going on.
     pub fn wait_idle(&mut self, patience: Duration) -> Result<(), Error> {
-        let timeout_ms = millis(patience);
-        let reply = self
-            .runtime
-            .block_on(self.admin.wait_idle(WaitRequest { timeout_ms }))
-            .map_err(answer)?
-            .into_inner();
+        let began = Instant::now();
+        let mut went: Option<Instant> = None;
+        let reply = loop {
+            let timeout_ms = millis(patience.saturating_sub(began.elapsed()));
+            let status =
+                match self.runtime.block_on(self.admin.wait_idle(WaitRequest { timeout_ms })) {
+                    Ok(reply) => break reply.into_inner(),
+                    Err(status) => status,
+                };
+            if is_cut_short(&status) {
+                went = Some(Instant::now());
+            }
+            if began.elapsed() >= patience || went.is_none_or(|at| at.elapsed() >= BACK_WITHIN) {
+                return Err(answer(status));
+            }
+            std::thread::sleep(ASKS_AGAIN_AFTER);
+        };
         if reply.idle {
             return Ok(());
         }
@@ -364,8 +382,18 @@ fn no_daemon(socket: &str, error: &(dyn std::error::Error + 'static)) -> Error {
     ))
 }
 
+/// Whether the connection broke under a call. What the daemon itself says has no source.
+fn is_cut_short(status: &tonic::Status) -> bool {
+    status.code() != tonic::Code::Unavailable && std::error::Error::source(status).is_some()
+}
+
 fn answer(status: tonic::Status) -> Error {
     match status.code() {
+        // Not a refusal: that promises that nothing was changed.
+        _ if is_cut_short(&status) => Error::NoDaemon(format!(
+            "the daemon has gone before it answered ({}). What was asked for may have been done: see 'rota status'",
+            status.message()
+        )),
         tonic::Code::Unavailable => Error::NoDaemon(status.message().to_owned()),
         tonic::Code::PermissionDenied => Error::Forbidden(status.message().to_owned()),
         tonic::Code::Unimplemented if status.message().is_empty() => Error::Refused(

@@ -138,7 +138,9 @@ fn sets_of(config: &mut Config) -> impl Iterator<Item = &mut NvSet> {
 /// Changes the cluster's configuration, anew as long as others are faster.
 fn change(client: &mut Client, with: &dyn Fn(&mut Config)) -> Result<(), Error> {
     for attempt in 1..=ATTEMPTS {
-        let (cib, _) = client.cib_and_name(Histories::LeftOut)?;
+        // The connection may be to a daemon that has died since it was used last.
+        let mut read = || client.cib_and_name(Histories::LeftOut);
+        let (cib, _) = read().or_else(|_| read())?;
         let mut changed = cib.config.clone();
         with(&mut changed);
         let edits = diff(&cib.config, &changed);

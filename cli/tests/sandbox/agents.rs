@@ -24,6 +24,7 @@ fi
 on=$OCF_RESKEY_log.on-$OCF_RESKEY_CRM_meta_on_node
 if [ "$1" = monitor ]; then [ -e "$on" ] || exit 7; exit 0; fi
 echo "$1 $OCF_RESKEY_tone" >> "$OCF_RESKEY_log"
+while [ -e "$OCF_RESKEY_log.hold" ]; do sleep 0.1; done
 case $1 in start) : > "$on" ;; stop) rm -f "$on" ;; esac
 exit 0
 "#;
@@ -57,9 +58,23 @@ fn slow_a_changed_parameter_is_taken_up_by_an_agent_that_can_and_else_needs_a_re
     assert_eq!(told(&other), "start higher\n");
     assert!(told(&log).ends_with("stop higher\n"), "stopped as what it was: {}", told(&log));
 
+    // Who waits for a restart outlasts its daemon: the bans stayed, and the service down for twenty minutes.
+    let hold = sandbox.dir.join("other.log.hold");
+    std::fs::write(&hold, "").expect("a file");
+    std::thread::scope(|threads| {
+        let restart = threads.spawn(|| on_n1(&["resource", "restart", "m"]));
+        while !told(&other).contains("stop") && !restart.is_finished() {
+            std::thread::sleep(Duration::from_millis(50));
+        }
+        sandbox.say(&["crash", "n1"]);
+        std::fs::remove_file(&hold).expect("it is there");
+    });
+    let restarted = "start higher\nstop higher\nstart higher\n";
+    assert_eq!(told(&other), restarted);
+
     on_n1(&["resource", "delete", "m"]);
     on_n1(&["wait"]);
-    assert_eq!(told(&other), "start higher\nstop higher\n", "its definition is gone");
+    assert_eq!(told(&other), format!("{restarted}stop higher\n"), "its definition is gone");
 }
 
 /// An agent with roles that rates n1 highest, and cannot be promoted on n3.

@@ -150,9 +150,6 @@ pub const MAY_HAVE_HIT: Duration = Duration::from_secs(5);
 /// that sees to the "on". An election takes a fraction of it.
 pub const OWED_ON_PATIENCE: Duration = Duration::from_secs(5);
 
-// Or a supply could be on again within the time in which a fencer takes two proofs for simultaneous.
-const _: () = assert!(OWED_ON_PATIENCE.as_millis() > rota_fencing::SUPPLIES_WITHIN.as_millis());
-
 /// How soon a fence device that did not let a node in is asked again: services wait for it.
 pub const LET_IN_PAUSE: Duration = Duration::from_secs(5);
 

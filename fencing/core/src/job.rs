@@ -63,8 +63,6 @@ enum State {
 struct Found {
     by: DeviceProof,
     seen: u64,
-    /// When the device was asked.
-    began: Moment,
 }
 
 /// The job for one target. All requests for it are merged here.
@@ -315,7 +313,7 @@ impl FencingJob {
         todo: &mut Vec<Effect>,
     ) {
         let Some(attempt) = self.ledger.outstanding.get(&id).cloned() else { return };
-        let Attempt { device, agent, executor, round, seen, action, began } = attempt;
+        let Attempt { device, agent, executor, round, seen, action } = attempt;
         if around.only_permits(&device) {
             // An older Rota on that node takes it for one.
             return self.reply_arrived(id, &Reply::Works, now, around, todo);
@@ -330,7 +328,7 @@ impl FencingJob {
         }
         let by = DeviceProof { device: device.clone(), agent, executor, how };
         self.off.insert(device.clone(), executor);
-        self.proofs.insert(device, Found { by, seen, began });
+        self.proofs.insert(device, Found { by, seen });
         let proven = |level: &Vec<DeviceId>| {
             let mut proving = level.iter().filter(proves).peekable();
             proving.peek().is_some() && proving.all(|device| self.proofs.contains_key(device))

@@ -104,7 +104,6 @@ pub(crate) struct Attempt {
     pub round: u32,
     /// The newest request that stood when it began.
     pub seen: u64,
-    pub began: Moment,
 }
 
 /// Why a device is not asked to switch a node off that is heard from another machine.
@@ -307,7 +306,6 @@ impl Leg {
                 action: self.action,
                 round: ledger.round,
                 seen: ledger.seen,
-                began: now,
             },
         );
         todo.extend([

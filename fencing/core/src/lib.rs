@@ -37,7 +37,7 @@ pub use fencer::{Effect, Event, Fencer, JobView};
 pub use history::{History, HistoryEntry, Outcome, Recorded};
 pub use job::{FencingJob, JobEvent, Phase};
 pub use leg::{AttemptId, Surroundings};
-pub use limits::{HISTORY_ENTRIES_MAX, SUPPLIES_WITHIN};
+pub use limits::HISTORY_ENTRIES_MAX;
 pub use params::{Finding, TIMEOUT};
 pub use proof::{DeviceProof, Proof, Reply, Verdict};
 pub use request::{Action, Chance, Pause, Request, RequestDelay, Wish};

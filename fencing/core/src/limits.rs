@@ -22,10 +22,6 @@ pub(crate) const RETRY_MAX: Duration = Duration::from_secs(60);
 /// is asked: covers the way to the executor and back.
 pub(crate) const REPLY_GRACE: Duration = Duration::from_millis(500);
 
-/// Within so long all supplies of a host have to be seen off for that to prove that they were off together. Whoever
-/// drove one and hears no leader switches it on again, five seconds after at the earliest.
-pub const SUPPLIES_WITHIN: Duration = Duration::from_secs(4);
-
 /// Reasons kept per round; a round of nine levels with three executors each fits.
 pub(crate) const REASONS_MAX: usize = 32;
 

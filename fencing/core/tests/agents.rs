@@ -33,11 +33,14 @@ fn what_only_permits_is_asked_before_anything_is_switched_and_proves_nothing() {
         let both = ["run 2 on n1: bmc off n3", "run 3 on n1: pdu off n3"];
         assert_eq!(w.reply(1, reply), both, "two supplies at once");
         assert_eq!(w.reply(2, off_reply()), [""; 0]);
-        let proven = w.reply(3, off_reply());
+        assert_eq!(w.reply(3, off_reply()), ["run 4 on n1: ping off n3"], "the second turn");
+        w.reply(4, Reply::Works);
+        w.reply(5, off_reply());
+        let proven = w.reply(6, off_reply());
         let proof = "PROVEN n3 boot 7: bmc (fence_test) by node 1: off twice; \
                      pdu (fence_test) by node 1: off twice";
         assert_eq!(proven[0], proof);
-        assert_eq!(proven[2..], ["run 4 on n1: bmc on n3", "run 5 on n1: pdu on n3"]);
+        assert_eq!(proven[2..], ["run 7 on n1: bmc on n3", "run 8 on n1: pdu on n3"]);
     }
 }
 

@@ -124,8 +124,9 @@ fn two_supplies() -> World {
     World::new(devices, topology, vec![node(1, &[])])
 }
 
+/// An "on" of an earlier fencing may have come between the two.
 #[test]
-fn all_supplies_off_before_the_proof_then_all_on() {
+fn all_supplies_off_twice_before_the_proof_then_all_on() {
     let mut w = two_supplies();
     assert_eq!(
         w.ask(request("n3", Wish::Reboot, 7)),
@@ -134,32 +135,18 @@ fn all_supplies_off_before_the_proof_then_all_on() {
     assert_eq!(w.reply(2, off_reply()), [""; 0]);
     assert_eq!(
         w.reply(1, off_reply()),
+        ["run 3 on n1: psu-a off n3 plug 3", "run 4 on n1: psu-b off n3 plug 3"]
+    );
+    assert_eq!(w.reply(3, off_reply()), [""; 0]);
+    assert_eq!(
+        w.reply(4, off_reply()),
         [
             "PROVEN n3 boot 7: psu-a (fence_test) by node 1: off twice; \
              psu-b (fence_test) by node 1: off twice",
             "note n3 boot 7 Reboot by policy: proven",
-            "run 3 on n1: psu-a on n3 plug 3",
-            "run 4 on n1: psu-b on n3 plug 3",
+            "run 5 on n1: psu-a on n3 plug 3",
+            "run 6 on n1: psu-b on n3 plug 3",
         ]
-    );
-}
-
-/// Whoever drove the fast one may have lost its leader, and have switched it on again.
-#[test]
-fn supplies_that_were_seen_off_one_long_after_the_other_are_asked_once_more() {
-    let mut w = two_supplies();
-    w.ask(request("n3", Wish::Reboot, 7));
-    assert_eq!(w.reply(1, off_reply()), [""; 0]);
-    w.at(8000);
-    assert_eq!(
-        w.reply(2, off_reply()),
-        ["run 3 on n1: psu-a off n3 plug 3", "run 4 on n1: psu-b off n3 plug 3"]
-    );
-    assert_eq!(w.reply(3, off_reply()), [""; 0]);
-    w.at(16000);
-    assert!(
-        w.reply(4, off_reply())[0].starts_with("PROVEN"),
-        "strips that are always slow prove it, too"
     );
 }
 
@@ -183,7 +170,9 @@ fn a_supply_proven_in_an_earlier_round_does_not_count_in_the_next() {
     w.reply(3, unreachable());
     assert_eq!(w.at(2000).len(), 2, "both supplies again");
     assert_eq!(w.reply(4, off_reply()), [""; 0], "psu-b must show it anew");
-    assert!(w.reply(5, off_reply())[0].starts_with("PROVEN"));
+    assert_eq!(w.reply(5, off_reply()).len(), 2, "the second turn");
+    w.reply(6, off_reply());
+    assert!(w.reply(7, off_reply())[0].starts_with("PROVEN"));
 }
 
 #[test]
@@ -196,7 +185,9 @@ fn a_late_word_of_one_supply_from_an_earlier_round_does_not_count_either() {
     // Attempt 1 of the first round: psu-a was off once. It may be on again by now.
     assert_eq!(w.reply(1, off_reply()), [""; 0]);
     assert_eq!(w.reply(5, off_reply()), [""; 0], "psu-b alone is no level");
-    assert!(w.reply(4, off_reply())[0].starts_with("PROVEN"));
+    assert_eq!(w.reply(4, off_reply()).len(), 2, "the second turn");
+    w.reply(6, off_reply());
+    assert!(w.reply(7, off_reply())[0].starts_with("PROVEN"));
 }
 
 #[test]
@@ -476,14 +467,15 @@ fn the_action_limit_queues_other_targets() {
 fn an_off_asked_during_the_on_of_two_supplies_waits_for_them() {
     let mut w = two_supplies();
     w.ask(request("n3", Wish::Reboot, 7));
-    w.reply(1, off_reply());
-    w.reply(2, off_reply());
-    // 3 and 4 switch on. An "on" that lands between two "off"s would falsify the proof.
+    for attempt in 1..=4 {
+        w.reply(attempt, off_reply());
+    }
+    // 5 and 6 switch on. An "on" that lands between two "off"s would falsify the proof.
     assert_eq!(w.ask(request("n3", Wish::Off, 8)), [""; 0]);
-    assert_eq!(w.reply(3, Reply::On), [""; 0]);
+    assert_eq!(w.reply(5, Reply::On), [""; 0]);
     assert_eq!(
-        w.reply(4, Reply::On),
-        ["run 5 on n1: psu-a off n3 plug 3", "run 6 on n1: psu-b off n3 plug 3"]
+        w.reply(6, Reply::On),
+        ["run 7 on n1: psu-a off n3 plug 3", "run 8 on n1: psu-b off n3 plug 3"]
     );
 }
 

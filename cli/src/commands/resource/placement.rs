@@ -249,6 +249,15 @@ pub(super) fn put(work: &mut Work<'_>, id: &Text, asked: &Asked<'_>, node: &str,
         }
         Some(end) => location.rules.push(until_rule(id, node, score, &end)),
     }
+    let outlasts = |old: &Constraint| match old {
+        Constraint::Location(old) if old.id == *id && old.node.is_some() => {
+            location.node.is_none() || old.role != location.role
+        }
+        _ => false,
+    };
+    if work.config.constraints.iter().any(outlasts) {
+        work.remark(format!("this takes the place of {id}, which was to stay until it is cleared"));
+    }
     work.config.constraints.retain(|constraint| constraint.id() != id);
     work.config.constraints.push(Constraint::Location(location));
 }

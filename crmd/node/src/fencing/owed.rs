@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use rota_fencing::{Action, AttemptId, Reply};
 use rota_ids::{Moment, NodeName, Text};
+use serde::{Deserialize, Serialize};
 
 use crate::event::Effect;
 use crate::limits::{
@@ -48,10 +49,20 @@ struct Debt {
     /// The card was told to switch the host off, and nobody waits for it any more: till then it may yet
     /// do so, and no leader sees to what comes of it.
     may_act_until: Option<Moment>,
-    /// The fencing is over: a host that is heard now is not about to be switched off.
-    is_over: bool,
+    stage: Stage,
     /// The log has had word of it, or the host was heard again: it is not only this node that knows.
     is_seen_to: bool,
+}
+
+/// How far the reboot is that a debt belongs to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum Stage {
+    /// A host that is heard may be about to go off by its other supply.
+    Fencing,
+    /// A leader has asked for "on".
+    Over,
+    /// The host has been there since. If it is silent now, that is another story: somebody may want it off.
+    Back,
 }
 
 /// How a node is to which an "on" is owed by a device.
@@ -89,7 +100,7 @@ impl Owed {
             tried: 0,
             under_way: None,
             may_act_until: before.and_then(|debt| debt.may_act_until),
-            is_over: false,
+            stage: Stage::Fencing,
             is_seen_to: false,
         };
         self.driven.insert(key, debt);
@@ -111,11 +122,15 @@ impl Owed {
         let key = (order.target.clone(), order.device.clone());
         if order.action == Action::On {
             self.driven.entry(key).and_modify(|debt| {
-                (debt.due, debt.is_over) = (now + OWED_ON_PATIENCE, true);
+                (debt.due, debt.stage) = (now + OWED_ON_PATIENCE, Stage::Over);
             });
             return;
         }
-        self.driven.entry(key.clone()).and_modify(|debt| debt.is_over = false);
+        // A look at the power, as before each race, changes nothing.
+        if order.action != Action::Off {
+            return;
+        }
+        self.driven.entry(key.clone()).and_modify(|debt| debt.stage = Stage::Fencing);
         match self.driven.get_mut(&key).filter(|debt| debt.may_act_until.is_none()) {
             // An order that is said again, or that fails, brings no new debt for the one that it would end.
             Some(debt) if order.then_on => {
@@ -142,7 +157,7 @@ impl Owed {
     pub fn is_back(&mut self, target: &NodeName, is_supply: impl Fn(&Text) -> bool) {
         self.forget_unless_slow(target, |device| !is_supply(device));
         for debt in self.driven.values_mut().filter(|debt| debt.order.target == *target) {
-            debt.is_over = true;
+            debt.stage = Stage::Back;
         }
         self.asked.remove(target);
     }
@@ -202,7 +217,7 @@ impl Owed {
             else {
                 return true;
             };
-            (debt.may_act_until, debt.is_over) = (None, true);
+            (debt.may_act_until, debt.stage) = (None, Stage::Back);
             seen.is_supply
         });
         for debt in self.driven.values_mut() {
@@ -213,7 +228,8 @@ impl Owed {
                 // Switched on now, it would not be off by all its supplies when the last one is seen off.
                 Some(_) => !(seen.is_heard || is_led && seen.is_to_be_off),
                 // A supply that stays off would be missed only when the other one fails.
-                None if seen.is_supply && seen.is_heard => debt.is_over || !is_led,
+                None if debt.stage == Stage::Back => seen.is_heard,
+                None if seen.is_supply && seen.is_heard => debt.stage == Stage::Over || !is_led,
                 // The DC that asked is gone, and the next one fences nobody: maintenance has begun. Or the proof
                 // was needed no more before it arrived: the host had said that it has stopped everything.
                 None => !is_led || is_given_up && (seen.is_unclean || !debt.is_seen_to),

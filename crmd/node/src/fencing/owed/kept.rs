@@ -7,7 +7,7 @@ use rota_ids::{Moment, WallTime};
 use rota_replica::LogIndex;
 use serde::{Deserialize, Serialize};
 
-use super::Owed;
+use super::{Owed, Stage};
 use crate::limits::{ON_AGAIN_WITHIN_S, OWED_ON_PATIENCE, OWED_ON_RENEWED_S};
 use crate::message::DeviceOrder;
 
@@ -27,7 +27,7 @@ struct KeptDebt {
     order: Box<DeviceOrder>,
     /// The device had not said that the host is off.
     may_act: bool,
-    is_over: bool,
+    stage: Stage,
     is_seen_to: bool,
 }
 
@@ -50,14 +50,14 @@ impl Owed {
     /// Makes the debts of the earlier life those of this one.
     pub fn take_up(&mut self) {
         let Some(began) = self.recalled_at.take() else { return };
-        for KeptDebt { order, may_act, is_over, is_seen_to } in self.kept.debts.clone() {
+        for KeptDebt { order, may_act, stage, is_seen_to } in self.kept.debts.clone() {
             let key = (order.target.clone(), order.device.clone());
             match may_act {
                 true => self.called_off(order, began),
                 false => self.switched_off(order, began),
             }
             self.driven.entry(key).and_modify(|debt| {
-                (debt.is_over, debt.is_seen_to) = (is_over, is_seen_to);
+                (debt.stage, debt.is_seen_to) = (stage, is_seen_to);
             });
         }
     }
@@ -76,13 +76,13 @@ impl Owed {
         let ended = self.driven.values().map(|debt| KeptDebt {
             order: debt.order.clone(),
             may_act: debt.may_act_until.is_some(),
-            is_over: debt.is_over,
+            stage: debt.stage,
             is_seen_to: debt.is_seen_to,
         });
         let under_way = shots.filter(|order| order.then_on).map(|order| KeptDebt {
             order: Box::new(order.clone()),
             may_act: true,
-            is_over: false,
+            stage: Stage::Fencing,
             is_seen_to: false,
         });
         let debts: Vec<KeptDebt> = ended.chain(under_way).collect();

@@ -257,6 +257,24 @@ fn a_supply_is_asked_until_it_is_on_though_the_host_is_back_by_the_other_one() {
     assert!(owed.is_empty());
 }
 
+/// Somebody had it switched off for good while this node was away.
+#[test]
+fn a_supply_of_a_host_that_was_back_is_not_switched_on_while_it_is_silent() {
+    let mut owed = Owed::default();
+    owed.switched_off(off_by("strip-b"), at(0));
+    owed.is_back(&"n3".into(), |_| true);
+    assert_eq!(begun(&mut owed, 10), None);
+    assert_eq!(begun(&mut owed, 600), None);
+}
+
+#[test]
+fn a_look_at_the_power_ends_no_debt() {
+    let mut owed = Owed::default();
+    owed.switched_off(off(true), at(0));
+    owed.led(&DeviceOrder { action: Action::Status, ..*off(false) }, at(1));
+    assert!(!owed.is_empty());
+}
+
 /// What a daemon leaves that is killed at the second 1000 of the wall, with 50 entries read and a device at work.
 fn left_behind() -> Kept {
     let mut owed = Owed::default();

@@ -34,9 +34,6 @@ impl<S: LogStore> Node<S> {
             let Some(device) = device.filter(|_| state.node_named(&order.target).is_some()) else {
                 return false;
             };
-            if device.params == order.params {
-                return true;
-            }
             let Some(plug) = device.targets.plug(&order.target) else { return false };
             (order.agent, order.params) = (device.agent.clone(), device.params.clone());
             order.plug = plug;
