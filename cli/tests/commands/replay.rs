@@ -137,14 +137,14 @@ fn a_move_says_which_ban_it_lifts() {
 fn a_ban_for_a_while_says_that_it_replaces_one_for_good() {
     let mut shop = xml::read(SHOP.as_bytes()).expect("a readable Cib");
     let ban = "<cib validate-with='pacemaker-3.9'><configuration><crm_config/><nodes/><resources/><constraints>\
-        <rsc_location id='cli-ban-c-all-on-n3' rsc='c-all' role='Started' node='n3' score='-INFINITY'/>\
+        <rsc_location id='cli-ban-c-all-on-n2' rsc='c-all' role='Started' node='n2' score='-INFINITY'/>\
         </constraints></configuration></cib>";
     shop.config.constraints = xml::read(ban.as_bytes()).expect("a readable Cib").config.constraints;
     let says_so = |rest: &str| {
         let line = format!("rota resource ban c-all {rest}");
         let made = run(&words(&line)[1..], &crate::on_file(&shop)).expect("a ban");
-        made.messages.iter().any(|one| one.contains("takes the place of cli-ban-c-all-on-n3"))
+        made.messages.iter().any(|one| one.contains("takes the place of cli-ban-c-all-on-n2"))
     };
-    assert!(says_so("n3 lifetime=3s") && says_so("n3 --promoted"));
-    assert!(!says_so("n3") && !says_so("n2 lifetime=3s"));
+    assert!(says_so("n2 lifetime=3s") && says_so("n2 --promoted"));
+    assert!(!says_so("n2") && !says_so("n1 lifetime=3s"));
 }

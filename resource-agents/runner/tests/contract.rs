@@ -306,7 +306,12 @@ async fn operations_can_be_cancelled_in_line_and_running() {
     };
     let (a, b, ()) = tokio::join!(runner.run(running), runner.run(waiting), cancel);
     assert_eq!((a.status, b.status), (Status::Cancelled, Status::Cancelled));
-    assert!(a.exec_time > Duration::ZERO && b.exec_time == Duration::ZERO);
+    // Not by its time: on a busy host the agent is at work before the runner has heard that it began.
+    assert_eq!(a.exit_reason, "cancelled");
+    assert_eq!(
+        (b.exit_reason.as_str(), b.exec_time),
+        ("cancelled before it began", Duration::ZERO)
+    );
 }
 
 #[tokio::test]
