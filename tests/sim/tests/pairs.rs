@@ -340,12 +340,14 @@ fn who_is_killed_in_the_middle_of_a_reboot_ends_it_when_it_is_started_again() {
     for (host, is_killed_at_once) in [(0, true), (0, false), (1, true), (1, false)] {
         let mut world = pair();
         let since = world.now;
-        world.hosts[host].card = if is_killed_at_once { Mood::Slow } else { Mood::Mute };
         world.pause(host, 600 * SECOND);
-        let is_told = |w: &World| {
-            w.story.iter().any(|(at, line)| *at > since && line.contains("is told 'off'"))
+        let is_told = |w: &World, what: &str| {
+            w.story.iter().any(|(at, line)| *at > since && line.contains(what))
         };
-        until(&mut world, 20 * SECOND, "nobody is shot", is_told);
+        // Nobody shoots before a card has answered.
+        until(&mut world, 20 * SECOND, "nobody looks", |w| is_told(w, "is told 'status'"));
+        world.hosts[host].card = if is_killed_at_once { Mood::Slow } else { Mood::Mute };
+        until(&mut world, 20 * SECOND, "nobody is shot", |w| is_told(w, "is told 'off'"));
         world.run_for(if is_killed_at_once { 0 } else { SECOND });
         world.hosts[host].card = Mood::Good;
         world.crash(1 - host, 300 * MS);
