@@ -62,6 +62,8 @@ pub struct Profile {
     pub regrets: bool,
     /// Whether a service is looked for while it migrates, by agents that answer long after they have looked.
     pub hasty: bool,
+    /// Whether daemons are killed while they drive a card. Not by itself: the seeds that tests replay would be others.
+    pub drivers: bool,
 }
 
 impl Profile {
@@ -90,6 +92,7 @@ impl Profile {
         logs: 0,
         regrets: false,
         hasty: false,
+        drivers: false,
     };
 
     /// The profile of a seed: some kinds are left out, so that others show what they do alone.
@@ -153,7 +156,7 @@ pub enum Undo {
     Packages,
     /// What lay in wait for the DC strikes.
     Ambush,
-    /// Or it kills the daemon of this host, which drives a card.
+    /// The daemon of this host, which drives a card, is killed.
     KillDriver(usize),
     /// What was aimed at a migration from the one to the other strikes.
     Migration(usize, usize),

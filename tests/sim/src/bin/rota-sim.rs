@@ -85,6 +85,9 @@ struct Args {
     /// Each host has two power supplies, and lives on by one of them.
     #[arg(long)]
     supplies: bool,
+    /// Daemons are killed while they have a host switched off.
+    #[arg(long)]
+    drivers: bool,
     /// Put this bug into each world.
     #[arg(long)]
     bug: Option<Bug>,
@@ -105,6 +108,7 @@ fn plan(args: &Args, seed: u64) -> Plan {
     setup.watchdog_has_s = args.watchdog_has.unwrap_or(setup.watchdog_has_s);
     profile.regrets = args.regrets;
     profile.hasty = args.hasty;
+    profile.drivers = args.drivers;
     if args.tangled {
         setup = setup.tangled(seed);
     }

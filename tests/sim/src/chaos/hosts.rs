@@ -173,12 +173,11 @@ impl World {
         }
     }
 
-    /// A card is told to switch a host off: now and then the ambush is for the daemon that drives it.
+    /// A card is told to switch a host off: now and then the daemon that drives it is killed.
     pub(crate) fn spring_on_driver(&mut self, driver: usize) {
-        if !(self.ambush && self.rng.chance(300)) {
+        if !(self.profile.drivers && self.rng.chance(150)) {
             return self.spring();
         }
-        self.ambush = false;
         let soon = self.rng.between(0, 400 * MS);
         self.later(soon, What::Undo(Undo::KillDriver(driver)));
     }
