@@ -3,11 +3,12 @@
 mod agreed;
 mod document;
 mod doors;
+mod idle;
 mod soon;
 
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use hyper_util::rt::TokioIo;
 use rota_cib::Version;
@@ -20,7 +21,7 @@ use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{
     AlterRequest, ChangeReply, ChangeRequest, FenceRequest, HistoryRequest, PrivateReply,
     PrivateRequest, RemoveNodeRequest, SetDelayedRequest, SetPrivateRequest, StatusRequest,
-    StopRequest, TryDevicesRequest, WaitRequest,
+    StopRequest, TryDevicesRequest,
 };
 use soon::soon;
 use tokio::runtime::LocalRuntime;
@@ -34,12 +35,6 @@ const MESSAGE_MAX: usize = 256 << 20;
 
 /// Of HTTP/2. With the usual 16 kB a large CIB takes hundreds of calls of the kernel on each side.
 const FRAME_BYTES: u32 = 256 << 10;
-
-/// How long a daemon that has died is waited for: its supervisor starts it again.
-const BACK_WITHIN: Duration = Duration::from_secs(10);
-
-/// Between two tries to reach it then.
-const ASKS_AGAIN_AFTER: Duration = Duration::from_millis(100);
 
 const SHADOW: &str = "CIB_shadow is set, and this would act on the cluster itself. Unset it, or work \
                       on the shadow copy: rota -f \"$(crm_shadow --file)\"";
@@ -204,40 +199,6 @@ impl Client {
     pub fn private(&mut self) -> Result<PrivateReply, Error> {
         let reply = self.runtime.block_on(self.admin.private(PrivateRequest {})).map_err(answer)?;
         Ok(reply.into_inner())
-    }
-
-    /// Waits until there is nothing left to do, also when the daemon is started anew meanwhile: whoever waits may
-    /// have constraints to take back, and the service would stay down.
-    ///
-    /// # Errors
-    /// When that has not come about in time; the text says what is still going on.
-    pub fn wait_idle(&mut self, patience: Duration) -> Result<(), Error> {
-        let began = Instant::now();
-        let mut went: Option<Instant> = None;
-        let reply = loop {
-            let timeout_ms = millis(patience.saturating_sub(began.elapsed()));
-            let status =
-                match self.runtime.block_on(self.admin.wait_idle(WaitRequest { timeout_ms })) {
-                    Ok(reply) => break reply.into_inner(),
-                    Err(status) => status,
-                };
-            if is_cut_short(&status) {
-                went = Some(Instant::now());
-            }
-            if began.elapsed() >= patience || went.is_none_or(|at| at.elapsed() >= BACK_WITHIN) {
-                return Err(answer(status));
-            }
-            std::thread::sleep(ASKS_AGAIN_AFTER);
-        };
-        if reply.idle {
-            return Ok(());
-        }
-        let pending = if reply.pending.is_empty() {
-            "the DC knows what; this node does not".to_owned()
-        } else {
-            reply.pending
-        };
-        Err(Error::TimedOut(format!("still going on: {pending}")))
     }
 
     /// Has a node fenced, or confirms by hand that it is off. What came of it.

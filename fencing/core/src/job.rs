@@ -399,25 +399,4 @@ impl FencingJob {
         let took = now.since(self.began);
         Effect::Note(self.requests.entry(&self.ledger.target, outcome, took))
     }
-
-    // ---- looking -----------------------------------------------------------------------------
-
-    /// What stands asked, in the order of asking.
-    pub fn requests(&self) -> impl Iterator<Item = &Request> {
-        self.requests.iter()
-    }
-
-    /// Whether the target is to stay off.
-    pub(crate) fn stays_off(&self) -> bool {
-        self.requests.stay_off()
-    }
-
-    /// The devices at work for this job.
-    pub(crate) fn devices_at_work(&self) -> impl Iterator<Item = &DeviceId> {
-        let legs = match &self.state {
-            State::Trying { legs, .. } | State::TurningOn { legs } => legs.as_slice(),
-            State::Delaying { .. } | State::Exhausted { .. } | State::Ended => &[],
-        };
-        legs.iter().filter(|leg| leg.running_on().is_some()).map(|leg| &leg.device)
-    }
 }

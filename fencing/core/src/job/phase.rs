@@ -1,8 +1,10 @@
-//! How far a job is, for people.
+//! How far a job is, for people and for the fencer.
 
 use rota_ids::{Moment, Text};
 
 use super::{FencingJob, State};
+use crate::device::DeviceId;
+use crate::request::Request;
 
 /// A job's state as people see it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,5 +48,24 @@ impl FencingJob {
             State::TurningOn { .. } => Phase::TurningOn,
             State::Ended => Phase::Ended,
         }
+    }
+
+    /// What stands asked, in the order of asking.
+    pub fn requests(&self) -> impl Iterator<Item = &Request> {
+        self.requests.iter()
+    }
+
+    /// Whether the target is to stay off.
+    pub(crate) fn stays_off(&self) -> bool {
+        self.requests.stay_off()
+    }
+
+    /// The devices at work for this job.
+    pub(crate) fn devices_at_work(&self) -> impl Iterator<Item = &DeviceId> {
+        let legs = match &self.state {
+            State::Trying { legs, .. } | State::TurningOn { legs } => legs.as_slice(),
+            State::Delaying { .. } | State::Exhausted { .. } | State::Ended => &[],
+        };
+        legs.iter().filter(|leg| leg.running_on().is_some()).map(|leg| &leg.device)
     }
 }

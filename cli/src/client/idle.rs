@@ -1,0 +1,50 @@
+//! Waiting until the cluster has nothing left to do.
+
+use std::time::{Duration, Instant};
+
+use rota_wire::admin::WaitRequest;
+
+use super::{Client, answer, is_cut_short, millis};
+use crate::error::Error;
+
+/// How long a daemon that has died is waited for: its supervisor starts it again.
+const BACK_WITHIN: Duration = Duration::from_secs(10);
+
+/// Between two tries to reach it then.
+const ASKS_AGAIN_AFTER: Duration = Duration::from_millis(100);
+
+impl Client {
+    /// Waits until there is nothing left to do, also when the daemon is started anew meanwhile: whoever waits may
+    /// have constraints to take back, and the service would stay down.
+    ///
+    /// # Errors
+    /// When that has not come about in time; the text says what is still going on.
+    pub fn wait_idle(&mut self, patience: Duration) -> Result<(), Error> {
+        let began = Instant::now();
+        let mut went: Option<Instant> = None;
+        let reply = loop {
+            let timeout_ms = millis(patience.saturating_sub(began.elapsed()));
+            let status =
+                match self.runtime.block_on(self.admin.wait_idle(WaitRequest { timeout_ms })) {
+                    Ok(reply) => break reply.into_inner(),
+                    Err(status) => status,
+                };
+            if is_cut_short(&status) {
+                went = Some(Instant::now());
+            }
+            if began.elapsed() >= patience || went.is_none_or(|at| at.elapsed() >= BACK_WITHIN) {
+                return Err(answer(status));
+            }
+            std::thread::sleep(ASKS_AGAIN_AFTER);
+        };
+        if reply.idle {
+            return Ok(());
+        }
+        let pending = if reply.pending.is_empty() {
+            "the DC knows what; this node does not".to_owned()
+        } else {
+            reply.pending
+        };
+        Err(Error::TimedOut(format!("still going on: {pending}")))
+    }
+}
