@@ -244,9 +244,14 @@ impl Local {
         self.untold.values()
     }
 
-    /// The log holds the result of this call.
-    pub fn told(&mut self, call: i64) {
-        self.changed |= self.untold.remove(&call).is_some();
+    /// The log holds this result. A number alone does not say which: a life that has lost its memory uses those of
+    /// earlier ones again. (A start was told once more, behind its stop, and the service was shown as running.)
+    pub fn told(&mut self, result: &OperationResult) {
+        let call = result.record.call_id;
+        if self.untold.get(&call).is_some_and(|untold| untold.life == result.life) {
+            self.untold.remove(&call);
+            self.changed = true;
+        }
     }
 
     /// The log holds the end of this order.

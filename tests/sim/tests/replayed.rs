@@ -258,3 +258,10 @@ fn who_stays_for_a_slow_card_switches_on_what_that_has_switched_off() {
     fine(&world);
     assert!(world.hosts[1].boot.is_some(), "n2 is off\n{}", common::tail(&world));
 }
+
+/// A daemon that had lost its memory numbered its results as an earlier one had. The next one read those in the log,
+/// and took them for the ones that it had yet to tell.
+#[test]
+fn a_start_is_not_told_again_behind_its_stop() {
+    replay(140_001_733, 3, 490, |setup, seed| with_a_witness(setup, seed).tangled(seed));
+}

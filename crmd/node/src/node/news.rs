@@ -35,7 +35,7 @@ impl<S: LogStore> Node<S> {
             && proposal.id.node == self.config.me
             && result.life.boot == self.config.life.boot
         {
-            self.local.told(result.record.call_id);
+            self.local.told(result);
             self.forget_what_was_seen_to(result);
         }
         if let Some(resource) = failures_forgotten(&proposal.entry, self.config.me) {

@@ -265,3 +265,19 @@ fn a_fence_device_is_watched_over_rather_than_run() {
     host.take(at(11), order(4, token(5, 1), device("stop")));
     assert_eq!((host.begun().len(), host.told()), (0, vec![0]));
 }
+
+/// Each new life of the daemon reads the log again, and who loses its memory uses numbers a second time.
+#[test]
+fn the_result_of_another_life_with_the_same_number_is_not_the_one_that_waits() {
+    let mut host = Host::new();
+    host.take(at(0), order(1, token(5, 1), op("start", 0)));
+    let start = host.begun()[0].0;
+    host.ended(at(10), start, ended(0, ExecStatus::Done));
+    let own = host.local.untold().next().unwrap().clone();
+    let mut other = own.clone();
+    other.life.start = StartId(7);
+    host.local.told(&other);
+    assert_eq!(host.local.untold().count(), 1);
+    host.local.told(&own);
+    assert_eq!(host.local.untold().count(), 0);
+}
