@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::Text;
 use crate::nvset::NvSet;
+use crate::value::parse_duration;
 
 /// Anything that the cluster can be asked to run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -133,6 +134,21 @@ pub struct Operation {
     pub parameters: Vec<NvSet>,
     /// Sets of meta attributes under the operation.
     pub meta: Vec<NvSet>,
+}
+
+impl Operation {
+    /// Whether it has an interval.
+    pub fn recurs(&self) -> bool {
+        parse_duration(&self.interval).is_some_and(|interval| !interval.is_zero())
+    }
+
+    /// Whether it counts for nothing: it has an interval, and is a step that only a plan may take. A promotion that
+    /// is repeated makes a master of each replica. (Pacemaker 2.1.5 passes over the same ones.)
+    pub fn is_void(&self) -> bool {
+        const STEPS: [&str; 7] =
+            ["start", "stop", "promote", "demote", "migrate_to", "migrate_from", "reload-agent"];
+        STEPS.contains(&self.name.as_str()) && self.recurs()
+    }
 }
 
 /// Services that run together, started in order.

@@ -14,8 +14,6 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::resource::Operation;
-use crate::value::parse_duration;
 use crate::{Config, Text};
 
 /// Something wrong, or probably wrong.
@@ -168,8 +166,7 @@ pub fn validate(config: &Config) -> Vec<Finding> {
 pub fn spoiling(config: &Config) -> Vec<Finding> {
     let mut findings = Findings(ids::doubled(config));
     for primitive in config.all_primitives() {
-        let recurs = |op: &&Operation| parse_duration(&op.interval).is_some_and(|i| !i.is_zero());
-        let recurring = primitive.operations.ops.iter().filter(recurs);
+        let recurring = primitive.operations.ops.iter().filter(|op| op.recurs());
         values::intervals(&primitive.id, recurring, &mut findings);
     }
     findings.0

@@ -217,3 +217,26 @@ fn who_may_be_promoted_is_looked_at_when_its_failure_has_expired() {
         assert_eq!(rota_check::check(&cib, &graph, true), [], "{operation}");
     }
 }
+
+/// `op promote interval=1s` was repeated like a monitor, on each replica: all three were masters.
+#[test]
+fn no_step_is_repeated_whatever_interval_it_is_given() {
+    let steps =
+        ["start", "stop", "promote", "demote", "migrate_to", "migrate_from", "reload-agent"];
+    let roles = ["", r#"role="Promoted""#, r#"role="Unpromoted""#, r#"role="Stopped""#];
+    let repeated = |name: &str, role: &str| {
+        let with = format!(
+            r#"type="Stateful"><operations><op id="o" name="{name}" interval="1s" {role}/></operations>
+            </primitive></clone>"#
+        );
+        let document = document([("", 9, PRIMARY), ("", 5, REPLICA), ("", 5, REPLICA)])
+            .replace(r#"type="Stateful"/></clone>"#, &with);
+        let cib = rota_cib::xml::read(document.as_bytes()).unwrap();
+        let graph = plan(&cib, NOW, &Options::default()).graph;
+        operations(&graph, name).iter().filter(|(_, op)| op.interval > 0).count()
+    };
+    assert_eq!(repeated("monitor", ""), 2);
+    for (name, role) in steps.into_iter().flat_map(|name| roles.map(|role| (name, role))) {
+        assert_eq!(repeated(name, role), 0, "{name} {role}");
+    }
+}

@@ -24,12 +24,8 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     if node_maintained {
         return;
     }
-    let ops: Vec<_> = world.prims[prim]
-        .ops
-        .iter()
-        .filter(|op| op.interval_ms > 0 && !op.ambiguous)
-        .filter(|op| op.name != "start" && op.name != "stop")
-        .collect();
+    let ops: Vec<_> =
+        world.prims[prim].ops.iter().filter(|op| op.interval_ms > 0 && !op.ambiguous).collect();
     if ops.is_empty() || rsc.orphan {
         return;
     }

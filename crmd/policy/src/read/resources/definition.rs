@@ -82,13 +82,11 @@ impl<'a> Maker<'_, 'a> {
     }
 
     pub(super) fn operations(&self, p: &'a Primitive) -> Vec<&'a Operation> {
-        match &p.operations.id_ref {
-            Some(id) => {
-                let cib = self.world.cib;
-                find_operations(cib, id).unwrap_or_else(|| p.operations.ops.iter().collect())
-            }
-            None => p.operations.ops.iter().collect(),
-        }
+        let shared =
+            p.operations.id_ref.as_ref().and_then(|id| find_operations(self.world.cib, id));
+        let mut all = shared.unwrap_or_else(|| p.operations.ops.iter().collect());
+        all.retain(|op| !op.is_void());
+        all
     }
 
     pub(super) fn operation(&self, conf: &PrimConf<'a>, source: &'a Operation) -> OpConf<'a> {
