@@ -94,7 +94,7 @@ fn give_up_a_failed_role(client: &mut Client, put: &Standing) -> Result<(), Erro
     let nodes = nodes.join(", ");
     put.take_back(client)?;
     Err(Error::Unsettled(format!(
-        "{id} has failed to be promoted on {nodes}, and the move is given up: the role goes by the scores again   -> rota status {id}"
+        "{id} has failed to be promoted on {nodes}, and the move is given up: the role goes by the scores again, unless that failure blocks it   -> rota status {id}"
     )))
 }
 

@@ -56,7 +56,10 @@ impl Restart {
         let report = client.status();
         put.remove(client)?;
         ended.map_err(|error| {
-            Error::TimedOut(format!("{error}. It starts again once it has stopped"))
+            Error::TimedOut(format!(
+                "{error}. The restart is called off: what has begun to stop starts again, the rest is not \
+                 restarted; give it more time with --wait=SECONDS"
+            ))
         })?;
         if !self.is_there(&report?) {
             return Ok(());

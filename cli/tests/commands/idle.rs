@@ -59,10 +59,13 @@ fn every_option_has_a_reader_or_says_that_it_has_none() {
     assert!(read.is_empty(), "read, though they are said to have no effect: {read:?}");
 }
 
-/// The remarks on a command in a cluster that has a clone `c-clone` and a service `web`.
+/// The remarks on a command in a cluster that has a clone `c-clone`, promotable `p` and `q`, and a service `web`.
 fn remarks(line: &str) -> String {
     let text = r#"<cib><configuration><nodes><node id="1" uname="n1"/></nodes><resources>
         <clone id="c-clone"><primitive id="c" class="ocf" provider="pacemaker" type="Stateful"/></clone>
+        <master id="p-clone"><primitive id="p" class="ocf" provider="pacemaker" type="Stateful"/></master>
+        <master id="q-clone"><primitive id="q" class="ocf" provider="pacemaker" type="Stateful">
+        <operations><op id="q-look" name="monitor" interval="8s"/></operations></primitive></master>
         <primitive id="web" class="ocf" provider="heartbeat" type="Dummy"/></resources></configuration></cib>"#;
     let cib = rota_cib::xml::read(text.as_bytes()).expect("a readable Cib");
     let done = run(&words(line), &crate::on_file(&cib));
@@ -75,6 +78,16 @@ fn what_does_nothing_where_it_stands_is_said_when_it_comes_in() {
         ("resource op add web start on-fail=demote", "no effect on the start of web"),
         ("resource op add web stop on-fail=demote", "no effect on the stop of web"),
         ("resource op add c monitor interval=9s on-fail=demote", "role=Promoted"),
+        (
+            "resource op add c promote interval=1s",
+            "the promote of c with interval=1s has no effect",
+        ),
+        ("resource op add web stop interval=9s timeout=90s", "nor have its timeout"),
+        ("resource op add web start start-delay=5s", "'start-delay=5s' has no effect"),
+        ("resource op add web stop on-fail=restart", "without end"),
+        ("resource op add web monitor interval=9s role=Promoted", "while it is Started"),
+        ("resource op add p monitor interval=9s", "while it is Promoted"),
+        ("resource op add p monitor interval=9s role=Promoted", "while it is Unpromoted"),
         ("constraint order web then web", "circle: web -> web"),
         ("resource meta c clone-max=2", "rota resource meta c-clone clone-max=2"),
         ("constraint location web rule date-spec hours=25-30", "hours go from 0 to 23"),
@@ -84,7 +97,9 @@ fn what_does_nothing_where_it_stands_is_said_when_it_comes_in() {
         assert!(remarks(line).contains(said), "{line}: {}", remarks(line));
     }
     for line in [
-        "resource op add c monitor interval=9s role=Promoted on-fail=demote",
+        "resource op add q monitor interval=9s role=Promoted on-fail=demote",
+        "resource op add web monitor interval=9s start-delay=5s",
+        "resource op add web monitor interval=9s role=Stopped",
         "resource op add c promote on-fail=demote",
         "resource meta c-clone clone-max=2",
         "constraint order c-clone then web",

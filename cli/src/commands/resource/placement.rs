@@ -323,14 +323,25 @@ pub(super) fn clear(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError
         !(is_meant && role_fits && (!only_expired || is_expired(c, now, &zone, &index)))
     });
     if work.config.constraints.len() == before {
-        let around =
-            original.resource_holding(asked.resource).filter(|top| top.id() != asked.resource);
-        let around = around
-            .map(|top| format!("; it is a part of '{0}': rota resource clear {0}", top.id()))
-            .unwrap_or_default();
+        let around = clear_instead(&original, asked.resource).unwrap_or_default();
         work.remark(format!("there was nothing to clear for '{}'{around}", asked.resource));
     }
     Ok(())
+}
+
+/// What may have been meant where there is nothing to clear: the whole of a part, or a part that was moved or banned.
+fn clear_instead(config: &rota_cib::Config, id: &str) -> Option<String> {
+    let top = config.resource_holding(id)?;
+    if top.id() != id {
+        return Some(format!("; it is a part of '{0}': rota resource clear {0}", top.id()));
+    }
+    let is_placed = |part: &&str| {
+        let (prefer, ban) = (format!("cli-prefer-{part}"), format!("cli-ban-{part}-on-"));
+        let is_it = |c: &Location| c.id == prefer || c.id.starts_with(&ban);
+        config.constraints.iter().any(|c| matches!(c, Constraint::Location(c) if is_it(c)))
+    };
+    let part = top.ids().into_iter().filter(|part| *part != id).find(is_placed)?;
+    Some(format!("; for its part there is: rota resource clear {part}"))
 }
 
 /// The node of a constraint, directly or in the rule that gives it an end.

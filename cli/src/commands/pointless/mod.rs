@@ -1,14 +1,15 @@
 //! What may be written, and does nothing where it stands. It is said when it comes in, and by `cluster verify`.
 
+mod operations;
+
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use rota_cib::constraint::{Constraint, Location, Role};
+use rota_cib::constraint::{Constraint, Location};
 use rota_cib::nvset::NvSet;
-use rota_cib::resource::{Operation, Resource};
+use rota_cib::resource::Resource;
 use rota_cib::rule::{Condition, DateTest, Rule};
 use rota_cib::validate::{Problem, validate};
-use rota_cib::value::parse_duration;
 use rota_cib::{Config, date, zone};
 
 use super::sets::value;
@@ -70,9 +71,12 @@ fn circles(config: &Config) -> Vec<String> {
 pub(super) fn all(config: &Config) -> Vec<String> {
     let mut found = Vec::new();
     for primitive in config.all_primitives() {
-        found.extend(primitive.operations.ops.iter().filter_map(|op| on_fail(&primitive.id, op)));
+        found.extend(
+            primitive.operations.ops.iter().flat_map(|op| operations::odd(&primitive.id, op)),
+        );
     }
     for resource in &config.resources {
+        found.extend(operations::unwatched(resource));
         let inside = resource.primitives().iter().map(|one| (&one.id, &one.meta));
         for (id, meta) in inside.chain(resource.group().map(|group| (&group.id, &group.meta))) {
             found.extend(clone_options(resource, id, meta));
@@ -86,24 +90,6 @@ pub(super) fn all(config: &Config) -> Vec<String> {
     }
     config.all_sets(|_, _, set| set.rule.iter().for_each(|rule| dates(rule, &mut found)));
     found
-}
-
-/// "Pacemaker Explained", "Operation Properties".
-fn on_fail(resource: &str, op: &Operation) -> Option<String> {
-    let own = |name: &str| op.attributes.iter().find(|(known, _)| known == name);
-    let option = |name: &str| own(name).map(|(_, set)| set).or_else(|| value(&op.meta, name));
-    let is_of_promoted = || {
-        let recurs = parse_duration(&op.interval).is_some_and(|interval| !interval.is_zero());
-        let role = option("role").and_then(|role| Role::parse(role));
-        op.name == "promote" || op.name == "monitor" && recurs && role == Some(Role::Promoted)
-    };
-    let word = option("on-fail")?;
-    let why = match word.as_str() {
-        "demote" if !is_of_promoted() => "it is for promote, and for a monitor with role=Promoted",
-        "stop" | "standby" if op.name == "stop" => "what does not stop is fenced, or blocked",
-        _ => return None,
-    };
-    Some(format!("'on-fail={word}' has no effect on the {} of {resource}: {why}", op.name))
 }
 
 fn discovery(location: &Location) -> Option<String> {
