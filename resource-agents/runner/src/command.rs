@@ -109,7 +109,12 @@ fn executable(path: PathBuf) -> Result<PathBuf, Box<Outcome>> {
 }
 
 /// Puts a keeper before a program: it starts the program and writes the result file.
-pub(crate) fn below_keeper(config: &Config, invocation: &mut Invocation, result: &Path) {
+pub(crate) fn below_keeper(
+    config: &Config,
+    request: &Request,
+    invocation: &mut Invocation,
+    result: &Path,
+) {
     let Some(keeper) = &config.keeper else { return };
     let mut args: Vec<_> = keeper.args.iter().map(Into::into).collect();
     args.push(result.into());
@@ -117,6 +122,7 @@ pub(crate) fn below_keeper(config: &Config, invocation: &mut Invocation, result:
     args.push(program.into());
     args.append(&mut invocation.args);
     invocation.args = args;
+    invocation.env.insert(crate::keeper::KEEPS.to_owned(), crate::unlisted::label(request));
 }
 
 /// What an init script's exit code means. LSB Core 3.1 §20.2: `status` has codes of its own, the

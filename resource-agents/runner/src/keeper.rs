@@ -25,6 +25,9 @@ const NOT_STARTED: u8 = 127;
 /// The word before the process group, in a result file that has no result yet.
 const GROUP: &str = "group";
 
+/// A variable of the keeper alone, by which a daemon without a journal learns what it is at.
+pub(crate) const KEEPS: &str = "ROTA_KEEPS";
+
 /// Runs the keeper to its end and gives its own exit code: the agent's. One that was killed takes the
 /// keeper with it.
 ///
@@ -38,7 +41,7 @@ pub fn main(args: impl IntoIterator<Item = OsString>) -> u8 {
     let _ = write_line(Path::new(&result), &format!("{GROUP} {}", std::process::id()));
     let _pipes = [File::open("/proc/self/fd/1"), File::open("/proc/self/fd/2")];
     let mut command = Command::new(program);
-    command.args(args);
+    command.args(args).env_remove(KEEPS);
     let agent = loop {
         match command.spawn() {
             // The daemon ends us when the action's time is up.

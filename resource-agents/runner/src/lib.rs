@@ -27,6 +27,7 @@ mod request;
 mod runner;
 mod stuck;
 mod systemd;
+mod unlisted;
 
 pub use environment::environment;
 pub use orphan::{InFlight, Recovered, RecoveredOutcome};

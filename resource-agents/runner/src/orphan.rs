@@ -63,7 +63,7 @@ pub struct InFlight {
     pub action: Action,
     pub(crate) begun: Begun,
     result: PathBuf,
-    keeper: Pid,
+    pub(crate) keeper: Pid,
     streams: Streams,
     turn: Turn,
 }
@@ -85,7 +85,6 @@ impl InFlight {
         keeper: Pid,
         queues: &Queues,
     ) -> Option<Self> {
-        let pipe = |fd: u8| open_pipe(keeper, fd).ok();
         Some(Self {
             op: begun.op,
             note: begun.note.clone(),
@@ -94,7 +93,7 @@ impl InFlight {
             begun: begun.clone(),
             result: journal.result_path(begun.op),
             keeper,
-            streams: Streams::new(pipe(1), pipe(2), OUTPUT_BYTES),
+            streams: streams_of(keeper),
             turn: queues.occupy(&begun.resource, begun.op)?,
         })
     }
@@ -127,6 +126,12 @@ async fn poll_end(keeper: Pid, result: &Path) -> End {
     }
 }
 
+/// What the agent of a keeper writes from now on.
+pub(crate) fn streams_of(keeper: Pid) -> Streams {
+    let pipe = |fd: u8| open_pipe(keeper, fd).ok();
+    Streams::new(pipe(1), pipe(2), OUTPUT_BYTES)
+}
+
 /// A second reading end of a pipe that another process holds.
 fn open_pipe(pid: Pid, fd: u8) -> io::Result<Receiver> {
     let path = format!("/proc/{pid}/fd/{fd}");
@@ -140,11 +145,7 @@ pub(crate) fn keepers(results: &[PathBuf]) -> BTreeMap<PathBuf, Pid> {
     if results.is_empty() {
         return found;
     }
-    for entry in fs::read_dir("/proc").into_iter().flatten().flatten() {
-        let Some(pid) = entry.file_name().to_str().and_then(|name| name.parse().ok()) else {
-            continue;
-        };
-        let pid = Pid::from_raw(pid);
+    for pid in processes() {
         if let Some(result) = results.iter().find(|result| is_keeper_of(pid, result)) {
             found.insert(result.clone(), pid);
         }
@@ -152,10 +153,16 @@ pub(crate) fn keepers(results: &[PathBuf]) -> BTreeMap<PathBuf, Pid> {
     found
 }
 
+/// All processes of this host.
+pub(crate) fn processes() -> impl Iterator<Item = Pid> {
+    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
+    entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).map(Pid::from_raw)
+}
+
 /// Whether a process is the keeper that will write this file. Its own child looks the same for the
 /// moment between fork and exec, but does not lead a group. Anybody may give a process of his own the
 /// same arguments: a keeper runs as the user that we are.
-fn is_keeper_of(pid: Pid, result: &Path) -> bool {
+pub(crate) fn is_keeper_of(pid: Pid, result: &Path) -> bool {
     let owner = fs::metadata(format!("/proc/{pid}")).map(|found| found.uid());
     if owner.ok() != Some(nix::unistd::geteuid().as_raw()) {
         return false;

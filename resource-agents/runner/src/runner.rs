@@ -22,6 +22,7 @@ use crate::queue::{Queues, Turn};
 use crate::request::{Action, Agent, Class, OpId, Request};
 use crate::stuck::Stuck;
 use crate::systemd;
+use crate::unlisted::occupy;
 
 /// Where things are on this host, and what agents are told beside their request.
 #[derive(Clone, Debug)]
@@ -126,8 +127,13 @@ impl Runner {
             journal = Some(Mutex::new(opened));
         }
         let (metadata, systemd) = (Cache::default(), systemd::Host::default());
-        let inner = Inner { config, queues, journal, metadata, stuck, systemd };
-        Ok((Self(Arc::new(inner)), recovered))
+        let inner = Arc::new(Inner { config, queues, journal, metadata, stuck, systemd });
+        let dir = inner.config.journal.iter();
+        for (one, turn) in dir.flat_map(|dir| occupy(dir, &recovered.in_flight, &inner.queues)) {
+            let inner = Arc::clone(&inner);
+            tokio::spawn(async move { one.outlast(turn, &inner.stuck).await });
+        }
+        Ok((Self(inner), recovered))
     }
 
     /// Runs one action: waits for the resource's turn, then for the agent. Always ends.
@@ -252,7 +258,7 @@ impl Runner {
         let (began, started) = (Instant::now(), wall_now());
         let result = self.journal().filter(|_| kept).map(|j| j.result_path(request.op));
         if let Some(result) = &result {
-            below_keeper(&self.0.config, &mut invocation, result);
+            below_keeper(&self.0.config, request, &mut invocation, result);
         }
         let mut ended = child::run(invocation, request.timeout, turn.stop()).await;
         if let Some(result) = &result {

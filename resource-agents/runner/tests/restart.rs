@@ -201,3 +201,29 @@ async fn a_stop_is_not_believed_while_an_earlier_start_hangs() {
         assert!(outcome.exit_reason.contains("hangs in the kernel"), "{}", outcome.exit_reason);
     }
 }
+
+/// A look found nothing in the middle of a start, and the service was started on another node as well.
+#[tokio::test]
+async fn an_agent_is_waited_for_also_when_the_journal_is_gone() {
+    let world = orphaned();
+    std::fs::remove_dir_all(world.path("journal")).unwrap();
+    world.agent("look", "[ -e done ] || exit 7");
+    let (runner, recovered) = restart(&world);
+    assert!(recovered.in_flight.is_empty() && recovered.finished.is_empty());
+    let look = |resource| runner.run(request("ocf:test:look", resource, Action::Monitor));
+    let others = async {
+        assert_eq!(look("db").await.code, OcfCode::NotRunning, "nobody else waits");
+        tokio::time::sleep(Duration::from_millis(300)).await;
+        go(&world);
+    };
+    assert_eq!(tokio::join!(look("web"), others).0.code, OcfCode::Ok);
+}
+
+#[tokio::test]
+async fn an_agent_that_no_journal_names_is_ended_when_its_time_is_up() {
+    let world = orphaned_with(Duration::from_secs(4));
+    std::fs::remove_dir_all(world.path("journal")).unwrap();
+    let (runner, _) = restart(&world);
+    runner.run(request("ocf:test:quick", "web", Action::Stop)).await;
+    assert!(!alive(&world.read("agent")));
+}

@@ -1,0 +1,86 @@
+//! Agents that an earlier daemon began and that no journal names: somebody has emptied the run directory.
+//!
+//! Nobody waits for their results any more. But what is asked of their resources waits for their ends: a look in the
+//! middle of a start found nothing, the service was started elsewhere, and then it came up here.
+
+use std::ffi::OsStr;
+use std::fs;
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
+use std::pin::pin;
+use std::time::Duration;
+
+use nix::unistd::Pid;
+use rota_ids::Text;
+use tokio::time::{Instant, sleep};
+
+use crate::child::{End, left_hanging, watch};
+use crate::keeper::KEEPS;
+use crate::limits::ORPHAN_POLL;
+use crate::orphan::{InFlight, is_keeper_of, processes, streams_of};
+use crate::queue::{Queues, Turn};
+use crate::request::{OpId, Request};
+use crate::stuck::Stuck;
+
+/// No run of a daemon has this number, so nobody cancels it.
+const NOBODYS: OpId = OpId(u64::MAX);
+
+/// A keeper at work, as far as it says itself what it does.
+#[derive(Debug)]
+pub(crate) struct Unlisted {
+    keeper: Pid,
+    result: PathBuf,
+    resource: Text,
+    timeout: Duration,
+}
+
+/// The value of [`KEEPS`] for the keeper of this request.
+pub(crate) fn label(request: &Request) -> String {
+    format!("{} {}", request.timeout.as_millis(), request.resource)
+}
+
+/// Takes the resources of all keepers that write into this directory and are not `known`.
+pub(crate) fn occupy(dir: &Path, known: &[InFlight], queues: &Queues) -> Vec<(Unlisted, Turn)> {
+    let others = processes().filter(|pid| known.iter().all(|one| one.keeper != *pid));
+    let found = others.filter_map(|pid| Unlisted::read(pid, dir));
+    found.filter_map(|one| queues.occupy(&one.resource, NOBODYS).map(|turn| (one, turn))).collect()
+}
+
+impl Unlisted {
+    fn read(keeper: Pid, dir: &Path) -> Option<Self> {
+        let strings = |file: &str| fs::read(format!("/proc/{keeper}/{file}")).ok();
+        let arguments = strings("cmdline")?;
+        let mut paths =
+            arguments.split(|byte| *byte == 0).map(|it| Path::new(OsStr::from_bytes(it)));
+        let result = paths.find(|path| path.parent() == Some(dir))?.to_owned();
+        // A container on this host may have a cluster of its own, with the same paths.
+        let space = |pid: Pid| fs::read_link(format!("/proc/{pid}/ns/pid")).ok();
+        if !is_keeper_of(keeper, &result) || space(keeper) != space(Pid::this()) {
+            return None;
+        }
+        let variables = strings("environ")?;
+        let mut texts = variables.split(|byte| *byte == 0).filter_map(|it| str::from_utf8(it).ok());
+        let said = texts.find_map(|text| text.strip_prefix(KEEPS)?.strip_prefix('='))?;
+        let (millis, resource) = said.split_once(' ')?;
+        let timeout = Duration::from_millis(millis.parse().ok()?);
+        Some(Self { keeper, result, resource: resource.into(), timeout })
+    }
+
+    /// Keeps the turn until the agent has ended. When it began is not known: it has its whole time once more.
+    pub(crate) async fn outlast(self, turn: Turn, stuck: &Stuck) {
+        let Self { keeper, result, resource, timeout } = self;
+        tracing::warn!(%resource, %keeper, "an agent runs that the journal does not name: it is waited for");
+        // Its file says nothing: a new operation may have got its number.
+        let ended = pin!(async {
+            while is_keeper_of(keeper, &result) {
+                sleep(ORPHAN_POLL).await;
+            }
+            End::Lost
+        });
+        let deadline = Instant::now() + timeout;
+        let end = watch(ended, keeper, &mut streams_of(keeper), deadline, turn.stop()).await;
+        if let Some(group) = left_hanging(&end, keeper).await {
+            stuck.hangs(&resource, group);
+        }
+    }
+}
