@@ -296,6 +296,10 @@ pub enum Mark {
     Recovered,
     /// It is that of a reload, which stands for the start.
     Reloaded,
+    /// The repeated operation that failed here is repeated no more.
+    Ended,
+    /// That operation had gone well again before it was ended, and took its own record along.
+    Over,
 }
 
 impl Mark {
@@ -303,6 +307,8 @@ impl Mark {
         match self {
             Self::Recovered => "rota-recovered",
             Self::Reloaded => "rota-reloaded",
+            Self::Ended => "rota-ended",
+            Self::Over => "rota-over",
         }
     }
 }

@@ -9,7 +9,7 @@ use crate::state::ClusterState;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = WATCHED;
+pub const LEVEL: u32 = ENDS;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -91,6 +91,9 @@ pub const UNSEEN: u32 = 23;
 /// target of a migration is looked at when its source has forgotten it; and a look that may have begun before it
 /// was asked for is made again.
 pub const WATCHED: u32 = 24;
+
+/// Since then the failure of a monitor says when that monitor has been ended, and whether it was well again before.
+pub const ENDS: u32 = 25;
 
 /// The private attribute by which a member says its level. Programs from before there were levels keep it
 /// for the others, and have none.

@@ -46,7 +46,6 @@ use seen::Seen;
 pub use survivor::Gone;
 pub use watchdogs::Watchdogs;
 
-use crate::book;
 use crate::entry::{CodecError, Entry, Member, Proposal, ProposalId, Roster};
 use crate::event::Plugs;
 use crate::keys::KeyChange;
@@ -306,7 +305,7 @@ impl ClusterState {
             Entry::Result(result) => self.result(result, at, news),
             Entry::Cancelled { node, order, resource, operation, interval } => {
                 if let Some(id) = self.node_named(node).map(|member| member.id) {
-                    self.change(&book::cancelled(id, resource, operation, *interval), at)?;
+                    self.repeated_no_more(id, (resource, operation, *interval), at)?;
                 }
                 news.push(News::Operation {
                     order: Some(*order),

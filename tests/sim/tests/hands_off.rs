@@ -2,12 +2,13 @@
 
 mod common;
 
-use rota_cib::change::{Change, Configure};
+use rota_cib::change::{Change, Configure, OperationFilter};
 use rota_node::Ask;
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
 use rota_sim::client::Step;
 use rota_sim::clock::{MS, SECOND, Time};
+use rota_sim::habits::Habits;
 use rota_sim::pieces::{Kind, Piece};
 use rota_sim::script::Character;
 use rota_sim::world::World;
@@ -113,5 +114,83 @@ fn who_waits_is_answered_also_when_its_own_node_becomes_the_dc() {
     let is_told = |w: &World, host| w.client.done.contains(&Step::Cleanup(host));
     let all_told = |w: &World| (0..3).all(|host| host == dc || is_told(w, host));
     until(&mut world, 60 * SECOND, "somebody waits for ever", all_told);
+    fine(&world);
+}
+
+/// A service `db` with this answer to a failed monitor, and its host.
+fn watched(on_fail: &'static str) -> (World, usize) {
+    let db = Piece { on_fail: vec![("monitor", on_fail)], ..Piece::plain("db", Kind::Single) };
+    let world = cluster(vec![db], Vec::new());
+    let host = place(&world, "db");
+    (world, host)
+}
+
+/// The exit code of the newest record of a repeated monitor of `db`.
+fn last_answer(world: &World) -> Option<i32> {
+    let cib = world.cib()?;
+    let histories = cib.status.nodes.iter().flat_map(|state| &state.history);
+    let records = histories.filter(|one| one.id == "db").flat_map(|one| &one.operations);
+    records.filter(|op| op.interval_ms > 0).max_by_key(|op| op.call_id).map(|op| op.rc)
+}
+
+fn fails_once(world: &mut World, host: usize) {
+    world.trick(host, "db", "monitor", Trick::Fail);
+    until(world, 60 * SECOND, "it does not fail", |w| last_answer(w) != Some(0));
+}
+
+/// Maintenance took the record along which said that it was well again: it was restarted, or never watched again.
+#[test]
+fn a_failure_that_is_over_does_not_come_back_with_maintenance() {
+    for on_fail in ["restart", "ignore", "block"] {
+        let (mut world, host) = watched(on_fail);
+        manage(&mut world, false);
+        fails_once(&mut world, host);
+        until(&mut world, 60 * SECOND, "it stays failed", |w| last_answer(w) == Some(0));
+        manage(&mut world, true);
+        let since = world.now;
+        for on in [true, false] {
+            world.administer(Deed::Maintenance(on));
+            world.run_for(5 * SECOND);
+        }
+        assert_eq!(last_answer(&world), Some(0), "{on_fail}\n{}", tail(&world));
+        assert_eq!(told(&world, since, "db_stop_0"), 0, "{on_fail}\n{}", tail(&world));
+        fails_once(&mut world, host);
+        fine(&world);
+    }
+}
+
+/// The cleanup left this failure, and its monitor took it for forgotten: the service stayed blocked though it was well.
+#[test]
+fn the_end_of_a_failure_is_told_after_a_cleanup_of_another_one() {
+    let (mut world, host) = watched("block");
+    fails_once(&mut world, host);
+    let filter = OperationFilter::FailuresOf { operation: "start".into(), interval_ms: None };
+    world.change(Change::ForgetOperations { resource: "db".into(), node: None, filter });
+    until(&mut world, 60 * SECOND, "it stays failed", |w| last_answer(w) == Some(0));
+    fine(&world);
+}
+
+/// Its old answer "not promoted" is the last one on record while its monitor rests.
+#[test]
+fn who_was_promoted_again_by_hand_stays_so_through_maintenance_and_a_reload() {
+    let habits = Habits { reloads: true, ..Habits::NONE };
+    let db = Piece { habits, ..Piece::promotable("db", Character::Stateful) };
+    let mut world = cluster(vec![db], Vec::new());
+    let primary = world.promoted("db")[0];
+    manage(&mut world, false);
+    world.kill_service(primary, "db");
+    world.hosts[primary].run.services.active.insert("db".into());
+    world.run_for(30 * SECOND);
+    world.hosts[primary].run.services.promoted.insert("db".into());
+    world.run_for(30 * SECOND);
+    manage(&mut world, true);
+    let since = world.now;
+    for deed in [Deed::Maintenance(true), Deed::Tune(0), Deed::Maintenance(false)] {
+        world.administer(deed);
+        world.run_for(5 * SECOND);
+    }
+    assert!(told(&world, since, "db_reload") > 0, "{}", tail(&world));
+    assert_eq!(told(&world, since, "db_promote_0"), 0, "{}", tail(&world));
+    assert_eq!(world.promoted("db"), [primary]);
     fine(&world);
 }

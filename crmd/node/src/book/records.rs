@@ -275,6 +275,23 @@ pub fn cancelled(node: NodeId, resource: &Text, operation: &Text, interval_ms: u
     Change::ForgetOperations { resource: resource.clone(), node: Some(uuid(node)), filter }
 }
 
+/// The failure of an operation that is about to be [`cancelled`], marked with what only the record that goes could say.
+/// (After maintenance a service that had long been well again was restarted, or never watched again.)
+pub fn ended_failure(cib: &Cib, node: NodeId, key: (&Text, &Text, u32)) -> Option<Change> {
+    let (node, (resource, operation, interval_ms)) = (uuid(node), key);
+    let state = cib.status.nodes.iter().find(|state| state.id == node)?;
+    let history = state.history.iter().find(|one| one.id == *resource)?;
+    let is_it = |op: &&OperationRecord| op.operation == *operation && op.interval_ms == interval_ms;
+    let mut own = history.operations.iter().filter(is_it);
+    let mut record = own.clone().find(|op| op.has_failed())?.clone();
+    record.mark(status::Mark::Ended);
+    if own.any(|op| !op.has_failed() && op.call_id > record.call_id) {
+        record.mark(status::Mark::Over);
+    }
+    let resource = history.clone();
+    Some(Change::RecordOperation(Box::new(Recorded { node, resource, record })))
+}
+
 /// What tasks that only change the Cib change in it.
 pub fn changes_of_task(task: &Task, node: Option<NodeId>, cib: &Cib) -> Vec<Change> {
     let node = node.map(uuid);

@@ -206,11 +206,12 @@ pub(super) fn last_role(history: &ResourceHistory) -> Option<(&OperationRecord, 
 /// Whether an instance may be promoted after this operation; none if it says nothing of that.
 fn role_told(record: &OperationRecord) -> Option<bool> {
     let has_failed = record.has_failed();
+    let rc = if record.is_marked(Mark::Over) { record.expected_rc() } else { record.rc };
     match record.operation.as_str() {
         "promote" => Some(true),
         "demote" => Some(has_failed),
         "start" | "stop" if !has_failed => Some(false),
-        "monitor" => match state_of_exit(record.rc) {
+        "monitor" => match state_of_exit(rc) {
             PROMOTED | FAILED_PROMOTED => Some(true),
             0 | 7 => Some(false),
             _ => None,

@@ -205,11 +205,13 @@ impl Local {
     }
 
     /// The log has forgotten failures of a resource here, perhaps one that nothing was done about
-    /// yet: what goes on failing must be told again.
+    /// yet, and perhaps not all: the next answer of a monitor that has failed is told, whatever it is. (That it was
+    /// well again went untold, and the service stayed blocked.)
     pub fn failures_forgotten(&mut self, resource: &str) {
         for recurring in self.recurring.values_mut() {
-            if is_instance_of(&recurring.op.key.resource, resource) && recurring.told.is_some() {
-                recurring.told = Some(recurring.op.expected_rc);
+            let has_failed = recurring.told.is_some_and(|rc| rc != recurring.op.expected_rc);
+            if has_failed && is_instance_of(&recurring.op.key.resource, resource) {
+                recurring.told = None;
                 self.changed = true;
             }
         }

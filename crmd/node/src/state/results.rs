@@ -1,16 +1,28 @@
 //! How operations ended, and who has yet to hear of it.
 
 use rota_cib::change::Change;
-use rota_ids::{NodeName, Text, WallTime, leaf};
+use rota_ids::{NodeId, NodeName, Text, WallTime, leaf};
 use rota_transition::ResourceOp;
 
 use crate::book;
 use crate::entry::{Member, OperationResult};
-use crate::level::{DISPLACED, LOCKS, RECOVERIES, RELOADS, ROLES, STAYS, SUCCESSORS};
+use crate::level::{DISPLACED, ENDS, LOCKS, RECOVERIES, RELOADS, ROLES, STAYS, SUCCESSORS};
 
 use super::{ClusterState, Ended, News};
 
 impl ClusterState {
+    /// An operation of a resource, with its name and interval, is repeated no more on a node.
+    pub(super) fn repeated_no_more(
+        &mut self,
+        node: NodeId,
+        key: (&Text, &Text, u32),
+        at: WallTime,
+    ) -> Result<(), Text> {
+        let failure = book::ended_failure(&self.cib, node, key).filter(|_| self.level() >= ENDS);
+        let cancelled = book::cancelled(node, key.0, key.1, key.2);
+        self.change_all(failure.into_iter().chain([cancelled]).collect(), at)
+    }
+
     pub(super) fn result(
         &mut self,
         result: &OperationResult,

@@ -1,7 +1,7 @@
 //! Recorded operations against their definitions: what changed, what is wanted no more.
 
 use rota_cib::Text;
-use rota_cib::status::{OperationRecord, ResourceHistory};
+use rota_cib::status::{Mark, OperationRecord, ResourceHistory};
 
 use crate::act::actions::{Actions, Outdated, Verb};
 use crate::act::records::{hidden_only, is_memory};
@@ -136,6 +136,10 @@ fn recurring(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, op:
     acts.compared.watched_ops.entry((rid, nid)).or_default().push(key.clone());
     if op.digest.as_ref() != Some(&digest) && !hidden_only(world, rid, nid, op) {
         forget_failures(world, acts, rid, nid);
+        return;
+    }
+    // A monitor whose first answer was a failure has no other record, so only the mark says that it has ended.
+    if op.is_marked(Mark::Ended) {
         return;
     }
     // What has lapsed or has not been heard of since it was ordered is begun anew.

@@ -86,6 +86,10 @@ pub(super) fn record(
         reading.role = role;
     }
     conclude(world, op, reading, result, history);
+    if op.is_marked(Mark::Over) {
+        // As if the record of its next answer were still there.
+        success(world, op, reading, op.expected_rc(), history);
+    }
 }
 
 /// Whether a change of role was tried after all that is known, which is what watches have seen. (An old answer
