@@ -2,7 +2,9 @@
 
 mod common;
 
-use rota_cib::change::{Change, Configure, OperationFilter};
+use rota_cib::change::{
+    AttributeChange, AttributeKind, Change, Configure, Lifetime, NewValue, OperationFilter,
+};
 use rota_node::Ask;
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
@@ -163,6 +165,15 @@ fn a_failure_that_is_over_does_not_come_back_with_maintenance() {
 #[test]
 fn the_end_of_a_failure_is_told_after_a_cleanup_of_another_one() {
     let (mut world, host) = watched("block");
+    // A cleanup that finds nothing to forget comes into no log.
+    world.change(Change::SetAttribute(AttributeChange {
+        node: world.hosts[host].id.to_string().into(),
+        name: "last-failure-db#start_0".into(),
+        value: NewValue::Set("1".into()),
+        lifetime: Lifetime::UntilReboot,
+        kind: AttributeKind::Plain,
+        set: None,
+    }));
     fails_once(&mut world, host);
     let filter = OperationFilter::FailuresOf { operation: "start".into(), interval_ms: None };
     world.change(Change::ForgetOperations { resource: "db".into(), node: None, filter });
