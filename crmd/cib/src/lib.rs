@@ -15,6 +15,7 @@
 
 pub mod acl;
 pub mod change;
+mod clones;
 pub mod constraint;
 pub mod date;
 pub mod evaluate;

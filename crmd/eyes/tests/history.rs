@@ -230,19 +230,24 @@ fn a_stop_has_the_reason_of_its_own_plan_and_not_of_the_latest() {
 /// A primary that people stopped had an outage, for it serves no more from its demotion on.
 #[test]
 fn a_demotion_that_people_asked_for_is_no_outage() {
-    let db = "<resources><clone id='c'><meta_attributes id='m'><nvpair id='p' name='promotable' \
-              value='true'/></meta_attributes><primitive id='web' class='ocf' provider='heartbeat' \
-              type='Stateful'/></clone></resources>";
-    let mut past = Past::new();
-    let step = past.small.configure(db);
-    past.keep(step);
-    for task in ["start", "promote"] {
-        let step = past.small.ended(2, ("web:0", task, 0), 0, 0);
+    let web = "<primitive id='web' class='ocf' provider='heartbeat' type='Stateful'/>";
+    let roles =
+        "<meta_attributes id='m'><nvpair id='p' name='promotable' value='true'/></meta_attributes>";
+    // The second is how older schemas write it.
+    for db in
+        [format!("<clone id='c'>{roles}{web}</clone>"), format!("<master id='c'>{web}</master>")]
+    {
+        let mut past = Past::new();
+        let step = past.small.configure(&format!("<resources>{db}</resources>"));
         past.keep(step);
+        for task in ["start", "promote"] {
+            let step = past.small.ended(2, ("web:0", task, 0), 0, 0);
+            past.keep(step);
+        }
+        past.planned(1, true);
+        let step = past.small.ordered(2, ("web:0", "demote", 0), 1, 1);
+        assert!(is_wanted_end(&past.keep(step)), "{db}");
     }
-    past.planned(1, true);
-    let step = past.small.ordered(2, ("web:0", "demote", 0), 1, 1);
-    assert!(is_wanted_end(&past.keep(step)));
 }
 
 /// `rota cluster stop` is no change of the configuration, and people's wish all the same.

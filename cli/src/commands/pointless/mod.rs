@@ -76,7 +76,7 @@ pub(super) fn all(config: &Config) -> Vec<String> {
         );
     }
     for resource in &config.resources {
-        found.extend(operations::unwatched(resource));
+        found.extend(operations::unwatched(config, resource));
         let inside = resource.primitives().iter().map(|one| (&one.id, &one.meta));
         for (id, meta) in inside.chain(resource.group().map(|group| (&group.id, &group.meta))) {
             found.extend(clone_options(resource, id, meta));

@@ -1,9 +1,9 @@
 //! Operations that do not do what they seem to ("Pacemaker Explained", "Operation Properties").
 
-use rota_cib::Text;
 use rota_cib::constraint::Role;
 use rota_cib::resource::{Operation, Primitive, Resource};
-use rota_cib::value::{parse_bool, parse_duration};
+use rota_cib::value::parse_duration;
+use rota_cib::{Config, Text};
 
 use crate::commands::sets::value;
 
@@ -60,12 +60,9 @@ fn on_fail(resource: &str, op: &Operation) -> Option<String> {
 }
 
 /// Roles in which a service is watched by none of its monitors: it would die, and be shown as running.
-pub(super) fn unwatched(top: &Resource) -> Vec<String> {
+pub(super) fn unwatched(config: &Config, top: &Resource) -> Vec<String> {
     let is_promotable = match top {
-        Resource::Clone(clone) => {
-            let said = value(&clone.meta, "promotable").and_then(|word| parse_bool(word));
-            clone.written_as_master || said == Some(true)
-        }
+        Resource::Clone(clone) => config.is_promotable(clone),
         Resource::Primitive(_) | Resource::Group(_) => false,
         Resource::Bundle(_) => return Vec::new(),
     };

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use rota_cib::resource::Resource;
 use rota_cib::status::{CANCELLED, DONE, NodeState, state_of_exit};
-use rota_cib::value::parse_bool;
 use rota_cib::{Cib, Config};
 use rota_ids::{NodeName, Text, leaf};
 
@@ -136,7 +135,5 @@ impl Services {
 }
 
 fn is_promotable(config: &Config, resource: &str) -> bool {
-    let Some(Resource::Clone(clone)) = config.resource_holding(resource) else { return false };
-    let value = clone.meta.iter().find_map(|set| set.get("promotable"));
-    value.and_then(|value| parse_bool(value)).unwrap_or(false)
+    matches!(config.resource_holding(resource), Some(Resource::Clone(clone)) if config.is_promotable(clone))
 }

@@ -3,10 +3,8 @@
 //! One that is taken for a mere replica, and is none, has another one promoted beside it.
 
 use rota_cib::change::{Change, Recorded};
-use rota_cib::nvset::NvSet;
-use rota_cib::resource::{Clone_, CloneChild, Resource};
+use rota_cib::resource::{Clone_, Resource};
 use rota_cib::status::{self, Mark, OperationRecord, ResourceHistory, state_of_exit};
-use rota_cib::value::parse_bool;
 use rota_cib::{Cib, Config};
 use rota_ids::{NodeId, leaf};
 
@@ -22,21 +20,14 @@ const FAILED_PROMOTED: i32 = 9;
 /// The action by which a resource takes up parameters while it runs (OCF resource agent API 1.1).
 const RELOAD: &str = "reload-agent";
 
-/// Whether any of the option sets of a clone says so. To wait where a rule would have said otherwise costs
-/// a moment.
-pub fn clone_says(config: &Config, clone: &Clone_, name: &str) -> bool {
-    let says = |set: &NvSet| set.get(name).and_then(|word| parse_bool(word)).unwrap_or(false);
-    option_sets(config, clone).any(says)
-}
-
 /// Whether an instance, as a history names it, is none that the configuration has for its resource: there are fewer
 /// now, or they have begun or ceased to be told apart.
 pub fn is_surplus(config: &Config, id: &str) -> bool {
     let number = id.rsplit_once(':').and_then(|(_, number)| number.parse::<usize>().ok());
     match config.resource_holding(leaf(id)) {
-        Some(Resource::Clone(clone)) if clone_says(config, clone, "globally-unique") => {
+        Some(Resource::Clone(clone)) if config.clone_says(clone, "globally-unique") => {
             let said =
-                option_sets(config, clone).filter_map(|set| set.get("clone-max")?.parse().ok());
+                config.clone_sets(clone).filter_map(|set| set.get("clone-max")?.parse().ok());
             let most = said.min().unwrap_or(config.nodes.len());
             number.is_none_or(|number| number >= most)
         }
@@ -48,8 +39,8 @@ pub fn is_surplus(config: &Config, id: &str) -> bool {
 /// Whether a service is cloned without a limit, so that each node may have its instance.
 pub(super) fn may_run_everywhere(config: &Config, resource: &str) -> bool {
     let Some(Resource::Clone(clone)) = config.resource_holding(resource) else { return false };
-    let is_limited = option_sets(config, clone).any(|set| set.get("clone-max").is_some());
-    !is_limited && !clone_says(config, clone, "globally-unique")
+    let is_limited = config.clone_sets(clone).any(|set| set.get("clone-max").is_some());
+    !is_limited && !config.clone_says(clone, "globally-unique")
 }
 
 /// Whether an instance that may run may be promoted: by anything that was done or seen last, or since nothing tells.
@@ -69,24 +60,11 @@ pub fn found_in_its_role(config: &Config, history: ResourceHistory) -> ResourceH
     found
 }
 
-fn option_sets<'a>(config: &'a Config, clone: &'a Clone_) -> impl Iterator<Item = &'a NvSet> {
-    let child = match &clone.child {
-        CloneChild::Primitive(one) => &one.meta,
-        CloneChild::Group(group) => &group.meta,
-    };
-    clone.meta.iter().chain(child).chain(&config.rsc_defaults)
-}
-
-/// Whether a clone has roles.
-pub fn is_promotable(config: &Config, clone: &Clone_) -> bool {
-    clone.written_as_master || clone_says(config, clone, "promotable")
-}
-
 /// What a monitor would find of a resource that runs where nobody knows in which role: then it counts as
 /// promoted, and is demoted before it is stopped.
 pub(super) fn found_at_worst(config: &Config, resource: &str) -> i32 {
     match config.resource_holding(leaf(resource)) {
-        Some(Resource::Clone(clone)) if is_promotable(config, clone) => PROMOTED,
+        Some(Resource::Clone(clone)) if config.is_promotable(clone) => PROMOTED,
         _ => 0,
     }
 }
@@ -137,7 +115,7 @@ pub fn has_successor(cib: &Cib, node: NodeId, resource: &str) -> bool {
 
 /// How many instances may be promoted, at most, whatever rules say.
 fn promoted_max(config: &Config, clone: &Clone_) -> usize {
-    let values = option_sets(config, clone).flat_map(|set| {
+    let values = config.clone_sets(clone).flat_map(|set| {
         ["promoted-max", "master-max"].into_iter().filter_map(|name| set.get(name)?.parse().ok())
     });
     values.max().unwrap_or(1)

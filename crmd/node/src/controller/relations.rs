@@ -14,8 +14,6 @@ use rota_cib::resource::{Primitive, Resource};
 use rota_cib::{Cib, Config};
 use rota_ids::{NodeName, Text, leaf};
 
-use crate::book;
-
 /// Something that is, or is to be, under way on a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Doing {
@@ -159,11 +157,11 @@ impl Relations {
             Resource::Primitive(_) => (Kind::OneAtATime, false),
             Resource::Group(_) => (Kind::OneAtATime, true),
             Resource::Clone(clone) => {
-                let says = |name: &str| book::clone_says(config, clone, name);
+                let says = |name: &str| config.clone_says(clone, name);
                 let ordered = says("ordered");
                 let kind = if says("notify") {
                     Kind::OneAtATime
-                } else if book::is_promotable(config, clone) {
+                } else if config.is_promotable(clone) {
                     Kind::Promotable { ordered }
                 } else {
                     Kind::Loose { ordered }

@@ -1,0 +1,29 @@
+//! What kind of clone a clone is, for those who have no planner at hand to evaluate rules.
+
+use crate::Config;
+use crate::nvset::NvSet;
+use crate::resource::{Clone_, CloneChild};
+use crate::value::parse_bool;
+
+impl Config {
+    /// The sets that a clone takes its options from: its own, those of what it clones, and the defaults.
+    pub fn clone_sets<'a>(&'a self, clone: &'a Clone_) -> impl Iterator<Item = &'a NvSet> {
+        let child = match &clone.child {
+            CloneChild::Primitive(one) => &one.meta,
+            CloneChild::Group(group) => &group.meta,
+        };
+        clone.meta.iter().chain(child).chain(&self.rsc_defaults)
+    }
+
+    /// Whether any of the option sets of a clone says so, whatever its rule. To wait where a rule would have said
+    /// otherwise costs a moment.
+    pub fn clone_says(&self, clone: &Clone_, name: &str) -> bool {
+        let says = |set: &NvSet| set.get(name).and_then(|word| parse_bool(word)).unwrap_or(false);
+        self.clone_sets(clone).any(says)
+    }
+
+    /// Whether a clone has roles: by an option, or because it is a `<master>` of an older schema.
+    pub fn is_promotable(&self, clone: &Clone_) -> bool {
+        clone.written_as_master || self.clone_says(clone, "promotable")
+    }
+}
