@@ -7,6 +7,7 @@ use rota_cib::{Cib, Text};
 use rota_node::report::{FencingReport, Restraint, StatusReport};
 
 use crate::client::Client;
+use crate::commands::forgetting::failures_on;
 use crate::compat::view::{Instance, View, meant};
 use crate::edit::now;
 use crate::error::Error;
@@ -187,7 +188,27 @@ impl Asked<'_> {
         let words = self.words.iter().copied().filter(|word| !word.starts_with('-'));
         let known = words.flat_map(|word| self.stands_for(word, view));
         let several = matches!(self.verb, "enable" | "manage" | "unmanage") || self.ends_it();
-        known.take(if several { usize::MAX } else { 1 }).collect()
+        let named: Vec<Text> = known.take(if several { usize::MAX } else { 1 }).collect();
+        let is_unnamed = self.words.iter().all(|word| word.starts_with('-') || word.contains('='));
+        if is_unnamed && matches!(self.verb, "cleanup" | "refresh") {
+            self.retried(view)
+        } else {
+            named
+        }
+    }
+
+    /// What a clean-up without a name is about: whatever had failed, where and in what the words say.
+    fn retried(&self, view: &View) -> Vec<Text> {
+        let allows = |key: &str, value: &str| {
+            self.words.iter().filter_map(|word| word.strip_prefix(key)).all(|said| said == value)
+        };
+        let states = self.before.cib.status.nodes.iter();
+        let all = states.filter(|state| allows("node=", &state.uname)).flat_map(failures_on);
+        let ids: BTreeSet<&str> = all
+            .filter(|(_, record)| allows("operation=", &record.operation))
+            .map(|(id, _)| id)
+            .collect();
+        ids.into_iter().filter(|id| !meant(view, id).is_empty()).map(Text::from).collect()
     }
 
     /// What a word means: itself, what a tag stands for, or what was in a group or clone that is gone.
@@ -377,6 +398,18 @@ mod tests {
         restraint.left_behind.insert("n2".into(), now.cib.status.nodes[0].history.to_vec());
         let told = asked.left_running(&now, &restraint).unwrap();
         assert!(told.starts_with("web: n2 has left with it running"), "{told}");
+    }
+
+    /// `cleanup --wait` ended with 0 while the start that it had brought about failed again.
+    #[test]
+    fn a_cleanup_without_a_name_answers_for_what_had_failed() {
+        let (well, failed) = (view("Started", 0), view("Started", 1));
+        let judge = |before, words, now| Asked { verb: "cleanup", words, before }.judge(now, &[]);
+        assert_eq!(judge(&failed, &["--wait"], &failed), Err("web has failed on n1".to_owned()));
+        assert_eq!(judge(&failed, &["node=n1"], &well), Ok(vec!["web runs on n1.".to_owned()]));
+        assert_eq!(judge(&failed, &["node=n2"], &failed), Ok(Vec::new()));
+        assert_eq!(judge(&failed, &["operation=monitor"], &failed), Ok(Vec::new()));
+        assert_eq!(judge(&well, &[], &well), Ok(Vec::new()));
     }
 
     /// `move --wait=2` said "runs" of a start that took six seconds.

@@ -108,3 +108,13 @@ fn what_a_lost_node_ran_is_not_forgotten() {
         .expect_err("it is lost");
     assert!(refused.contains("rota stonith confirm n2"), "{refused}");
 }
+
+#[test]
+fn a_cleanup_of_an_operation_that_has_not_failed_says_what_has() {
+    let said = |words| forgotten(MEMBER, "lsb", ("start", 1), words).expect("it is taken");
+    assert_eq!(said("resource cleanup web operation=start"), "all");
+    assert_eq!(
+        said("resource cleanup web operation=strat"),
+        "all; warning: no 'strat' is on record as failed; what has failed stays: start"
+    );
+}

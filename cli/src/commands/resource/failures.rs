@@ -11,7 +11,7 @@ use rota_cib::status::NodeState;
 use rota_cib::value::{parse_duration, parse_score};
 
 use super::super::error::UserError;
-use super::super::forgetting::Lost;
+use super::super::forgetting::{Lost, failures_on};
 use super::super::node::check_node;
 use super::super::work::Work;
 use super::super::{find, words};
@@ -161,7 +161,30 @@ pub(in super::super) fn cleanup(
     if resources.is_empty() {
         work.remark("there is nothing to forget");
     }
+    if let Some(operation) = meant.operation {
+        warn_of_other_failures(work, &resources, node.as_deref(), operation);
+    }
     forget(work, resources, node.as_ref(), &filter)
+}
+
+/// Agents may have actions of any name, so a misspelt one cannot be refused: but it leaves all as it was.
+fn warn_of_other_failures(
+    work: &mut Work<'_>,
+    resources: &BTreeSet<Text>,
+    node: Option<&str>,
+    operation: &str,
+) {
+    let states = work.context.cib.status.nodes.iter();
+    let all = states.filter(|state| node.is_none_or(|node| state.id == node)).flat_map(failures_on);
+    let meant =
+        all.filter(|(resource, _)| resources.iter().any(|id| without_instance(id) == *resource));
+    let failed: BTreeSet<&str> = meant.map(|(_, record)| record.operation.as_str()).collect();
+    if !failed.is_empty() && !failed.contains(operation) {
+        let failed = Vec::from_iter(failed).join(", ");
+        work.remark(format!(
+            "warning: no '{operation}' is on record as failed; what has failed stays: {failed}"
+        ));
+    }
 }
 
 /// Forgets on the node with this id, or on all but those that are lost.
