@@ -197,3 +197,30 @@ fn role_told(record: &OperationRecord) -> Option<bool> {
         _ => None,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The monitor of a primary said "not running" once and "promoted" ever after. When it ended, in maintenance,
+    /// it took the good record along.
+    #[test]
+    fn a_primary_whose_failure_is_over_may_be_promoted() {
+        for (mark, expected) in [("", false), ("rota-over='true'", true)] {
+            let xml = format!(
+                "<cib validate-with='pacemaker-3.9'><configuration><crm_config/><nodes/><resources/>
+                </configuration><status><node_state id='1' uname='n1'><lrm><lrm_resources>
+                <lrm_resource id='db' class='ocf' provider='pacemaker' type='Stateful'>
+                <lrm_rsc_op id='db_last_failure_0' operation='monitor' interval='1000' call-id='5' {mark}
+                transition-key='1:1:8:x' rc-code='7' op-status='0'/>
+                </lrm_resource></lrm_resources></lrm></node_state></status></cib>"
+            );
+            let cib = rota_cib::xml::read(xml.as_bytes()).unwrap();
+            assert_eq!(
+                may_be_promoted(&cib.config, &cib.status.nodes[0].history[0]),
+                expected,
+                "{mark}"
+            );
+        }
+    }
+}
