@@ -189,12 +189,16 @@ impl Asked<'_> {
         let known = words.flat_map(|word| self.stands_for(word, view));
         let several = matches!(self.verb, "enable" | "manage" | "unmanage") || self.ends_it();
         let named: Vec<Text> = known.take(if several { usize::MAX } else { 1 }).collect();
-        let is_unnamed = self.words.iter().all(|word| word.starts_with('-') || word.contains('='));
-        if is_unnamed && matches!(self.verb, "cleanup" | "refresh") {
-            self.retried(view)
-        } else {
-            named
-        }
+        if self.is_cleanup_of_all() { self.retried(view) } else { named }
+    }
+
+    fn is_cleanup_of_all(&self) -> bool {
+        let mut plain =
+            self.words.iter().filter(|word| !word.starts_with('-') && !word.contains('='));
+        matches!(
+            (self.verb, plain.next(), plain.next()),
+            ("cleanup" | "refresh", None, _) | ("failcount", Some(&"reset"), None)
+        )
     }
 
     /// What a clean-up without a name is about: whatever had failed, where and in what the words say.
@@ -410,6 +414,11 @@ mod tests {
         assert_eq!(judge(&failed, &["node=n2"], &failed), Ok(Vec::new()));
         assert_eq!(judge(&failed, &["operation=monitor"], &failed), Ok(Vec::new()));
         assert_eq!(judge(&well, &[], &well), Ok(Vec::new()));
+        assert!(
+            Asked { verb: "failcount", words: &["reset"], before: &failed }
+                .judge(&failed, &[])
+                .is_err()
+        );
     }
 
     /// `move --wait=2` said "runs" of a start that took six seconds.
