@@ -7,7 +7,7 @@ use rota_cib::{Cib, Text};
 use rota_node::report::{FencingReport, Restraint, StatusReport};
 
 use crate::client::Client;
-use crate::commands::forgetting::failures_on;
+use crate::commands::failed::Meant;
 use crate::compat::view::{Instance, View, meant};
 use crate::edit::now;
 use crate::error::Error;
@@ -189,30 +189,21 @@ impl Asked<'_> {
         let known = words.flat_map(|word| self.stands_for(word, view));
         let several = matches!(self.verb, "enable" | "manage" | "unmanage") || self.ends_it();
         let named: Vec<Text> = known.take(if several { usize::MAX } else { 1 }).collect();
-        if self.is_cleanup_of_all() { self.retried(view) } else { named }
-    }
-
-    fn is_cleanup_of_all(&self) -> bool {
-        let mut plain =
-            self.words.iter().filter(|word| !word.starts_with('-') && !word.contains('='));
-        matches!(
-            (self.verb, plain.next(), plain.next()),
-            ("cleanup" | "refresh", None, _) | ("failcount", Some(&"reset"), None)
-        )
+        self.retried(view).unwrap_or(named)
     }
 
     /// What a clean-up without a name is about: whatever had failed, where and in what the words say.
-    fn retried(&self, view: &View) -> Vec<Text> {
-        let allows = |key: &str, value: &str| {
-            self.words.iter().filter_map(|word| word.strip_prefix(key)).all(|said| said == value)
+    fn retried(&self, view: &View) -> Option<Vec<Text>> {
+        let words =
+            Vec::from_iter(self.words.iter().copied().filter(|word| !word.starts_with('-')));
+        let (("cleanup" | "refresh", given) | ("failcount", ["reset", given @ ..])) =
+            (self.verb, words.as_slice())
+        else {
+            return None;
         };
-        let states = self.before.cib.status.nodes.iter();
-        let all = states.filter(|state| allows("node=", &state.uname)).flat_map(failures_on);
-        let ids: BTreeSet<&str> = all
-            .filter(|(_, record)| allows("operation=", &record.operation))
-            .map(|(id, _)| id)
-            .collect();
-        ids.into_iter().filter(|id| !meant(view, id).is_empty()).map(Text::from).collect()
+        let asked = Meant::read(given).ok().filter(|asked| asked.resource.is_none())?;
+        let failed = asked.failed(&self.before.cib).into_iter();
+        Some(failed.filter(|id| !meant(view, id).is_empty()).map(Text::from).collect())
     }
 
     /// What a word means: itself, what a tag stands for, or what was in a group or clone that is gone.
@@ -413,6 +404,8 @@ mod tests {
         assert_eq!(judge(&failed, &["node=n1"], &well), Ok(vec!["web runs on n1.".to_owned()]));
         assert_eq!(judge(&failed, &["node=n2"], &failed), Ok(Vec::new()));
         assert_eq!(judge(&failed, &["operation=monitor"], &failed), Ok(Vec::new()));
+        assert!(judge(&failed, &["operation=start", "interval=0"], &failed).is_err());
+        assert_eq!(judge(&failed, &["operation=start", "interval=5s"], &failed), Ok(Vec::new()));
         assert_eq!(judge(&well, &[], &well), Ok(Vec::new()));
         assert!(
             Asked { verb: "failcount", words: &["reset"], before: &failed }

@@ -3,18 +3,10 @@
 //! deleted at once.)
 
 use rota_cib::change::{Change, OperationFilter, is_noop};
-use rota_cib::status::{NodeState, OperationRecord};
+use rota_cib::status::NodeState;
 use rota_cib::value::parse_bool;
 use rota_cib::{Cib, Text};
 use rota_ids::{WallTime, leaf};
-
-/// The resource and the operation of each failure in a node's history.
-pub fn failures_on(state: &NodeState) -> impl Iterator<Item = (&str, &OperationRecord)> {
-    state.history.iter().flat_map(|history| {
-        let failed = history.operations.iter().filter(|record| record.has_failed());
-        failed.map(|record| (leaf(&history.id), record))
-    })
-}
 
 /// The nodes that are no members, and not proven off.
 pub struct Lost<'c> {

@@ -19,6 +19,7 @@ mod complete;
 mod constraint;
 mod counting;
 mod error;
+pub mod failed;
 mod find;
 mod forecast;
 pub mod forgetting;

@@ -4,12 +4,12 @@ use rota_cib::change::{Change, OperationFilter};
 use rota_cib::failures::{count_name, parse_name};
 use rota_cib::value::{parse_duration, parse_score};
 use rota_cib::{Cib, Score, Text};
+use rota_ids::leaf;
 
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::attribute::known_node;
 use super::fail::{Failure, NO_SUCH, Outcome, USAGE};
 use super::source::Source;
-use super::view::without_number;
 
 /// Its options.
 pub const SPECS: &[Spec] = &[
@@ -39,7 +39,7 @@ pub fn run(words: &[String]) -> Outcome {
     let cib = source.cib_without_history()?;
     let node_id = known_node(TOOL, &cib, &node)?;
     if command == "delete" {
-        let is_configured = cib.config.resource_holding(without_number(resource)).is_some();
+        let is_configured = cib.config.resource_holding(leaf(resource)).is_some();
         // What was deleted may have left its failures.
         if !is_configured && count(&cib, resource, &node, None) == Score::ZERO {
             let words = format!("{TOOL}: there is no resource '{resource}', and no failure of one");

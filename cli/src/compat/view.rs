@@ -8,7 +8,7 @@ use rota_cib::index::Index;
 use rota_cib::options::{CLUSTER, find};
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Text};
-use rota_ids::WallTime;
+use rota_ids::{WallTime, leaf};
 use rota_node::report::{NodeCondition, StatusReport};
 use rota_policy::Options;
 use rota_policy::picture::{self, Picture, Sort};
@@ -78,7 +78,7 @@ impl View {
 
     /// A meta attribute of a resource, of what it stands in, or the default for all.
     pub fn meta(&self, resource: &str, name: &str) -> Option<&Text> {
-        let (config, id) = (&self.cib.config, without_number(resource));
+        let (config, id) = (&self.cib.config, leaf(resource));
         let own = self.holders.get(id).and_then(|at| config.resources.get(*at));
         let inner = own.and_then(|r| r.primitives().iter().find(|p| p.id == id));
         let sets = inner.map(|p| &p.meta).into_iter().chain(own.map(|r| r.meta()));
@@ -160,13 +160,5 @@ pub fn meant<'v>(view: &'v View, id: &str) -> Vec<&'v Instance> {
     match whole {
         Some(resource) => resource.instances(),
         None => view.instances().filter(|one| one.id == id || one.full_id == id).collect(),
-    }
-}
-
-/// The id without the number of an instance.
-pub fn without_number(id: &str) -> &str {
-    match id.rsplit_once(':') {
-        Some((name, number)) if number.bytes().all(|b| b.is_ascii_digit()) => name,
-        Some(_) | None => id,
     }
 }

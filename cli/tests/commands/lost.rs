@@ -117,4 +117,9 @@ fn a_cleanup_of_an_operation_that_has_not_failed_says_what_has() {
         said("resource cleanup web operation=strat"),
         "all; warning: no 'strat' is on record as failed; what has failed stays: start"
     );
+    assert_eq!(said("resource cleanup web operation=start interval=0"), "all");
+    assert_eq!(
+        said("resource cleanup web operation=start interval=5s"),
+        "all; warning: no 'start interval=5s' is on record as failed; what has failed stays: start"
+    );
 }

@@ -8,13 +8,15 @@ use rota_cib::change::{Change, OperationFilter};
 use rota_cib::failures::parse_name;
 use rota_cib::resource::Resource;
 use rota_cib::status::NodeState;
-use rota_cib::value::{parse_duration, parse_score};
+use rota_cib::value::parse_score;
+use rota_ids::leaf;
 
 use super::super::error::UserError;
-use super::super::forgetting::{Lost, failures_on};
+use super::super::failed::Meant;
+use super::super::find;
+use super::super::forgetting::Lost;
 use super::super::node::check_node;
 use super::super::work::Work;
-use super::super::{find, words};
 
 /// How much is forgotten.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -25,73 +27,30 @@ pub(in super::super) enum Depth {
     Everything,
 }
 
-/// What history is meant.
-pub(in super::super) struct Meant<'a> {
-    resource: Option<&'a str>,
-    node: Option<&'a str>,
-    operation: Option<&'a str>,
-    interval_ms: Option<u32>,
-}
-
-impl Meant<'_> {
-    /// Whether failures of an operation are meant.
-    fn takes(&self, operation: Option<(&str, u32)>) -> bool {
-        let Some(wanted) = self.operation else { return true };
-        operation.is_some_and(|(name, interval_ms)| {
-            name == wanted && self.interval_ms.is_none_or(|wanted| wanted == interval_ms)
-        })
-    }
-}
-
-/// `[RESOURCE] [node=NODE] [operation=OPERATION [interval=TIME]]`
-pub(in super::super) fn history_words<'a>(
-    work: &Work<'_>,
-    given: &[&'a str],
-) -> Result<Meant<'a>, UserError> {
-    let (resource, options) = match given.split_first() {
-        Some((resource, options)) if !resource.contains('=') => (Some(*resource), options),
-        _ => (None, given),
-    };
-    // What was deleted may still run somewhere, and have failed there.
-    // An instance is a member of its clone.
-    let resource = resource.map(without_instance);
-    if let Some(resource) = resource.filter(|id| !is_remembered(work, id)) {
-        find::check(&work.config, resource)?;
-    }
-    if let Some(node) =
-        options.iter().find(|word| work.config.nodes.iter().any(|node| node.uname == **word))
-    {
+/// Reads what is meant, and refuses names that the cluster does not know.
+fn history_words<'a>(work: &Work<'_>, given: &[&'a str]) -> Result<Meant<'a>, UserError> {
+    let is_node = |word: &&&str| work.config.nodes.iter().any(|node| node.uname == **word);
+    if let Some(node) = given.iter().skip(1).find(is_node) {
         return Err(UserError::refused(
             format!("'{node}' is no option"),
             format!("write node={node}"),
         ));
     }
-    let mut options = words::pairs(options)?;
-    let node = words::take(&mut options, "node");
-    if let Some(node) = node {
+    let meant = Meant::read(given)?;
+    // What was deleted may still run somewhere, and have failed there.
+    if let Some(resource) = meant.resource.filter(|id| !is_remembered(work, id)) {
+        find::check(&work.config, resource)?;
+    }
+    if let Some(node) = meant.node {
         check_node(work, node)?;
     }
-    let operation = words::take(&mut options, "operation");
-    let interval_ms = match words::take(&mut options, "interval") {
-        None => None,
-        Some(_) if operation.is_none() => {
-            return Err(UserError::refused("'interval' needs 'operation'", "say which operation"));
-        }
-        Some(text) => {
-            let time = parse_duration(text).ok_or_else(|| {
-                UserError::refused(format!("'{text}' is no length of time"), "write 10s")
-            })?;
-            Some(u32::try_from(time.as_millis()).unwrap_or(u32::MAX))
-        }
-    };
-    words::nothing_left(&options, &["node", "operation", "interval"])?;
-    Ok(Meant { resource, node, operation, interval_ms })
+    Ok(meant)
 }
 
 /// Whether a node has a history of a resource, configured or not.
 fn is_remembered(work: &Work<'_>, id: &str) -> bool {
     let histories = work.context.cib.status.nodes.iter().flat_map(|state| &state.history);
-    histories.map(|history| without_instance(&history.id)).any(|known| known == id)
+    histories.map(|history| leaf(&history.id)).any(|known| known == id)
 }
 
 /// The primitives that an id means; itself, if it is no longer configured.
@@ -138,11 +97,7 @@ pub(in super::super) fn cleanup(
                 "leave 'operation' out, or use: rota resource cleanup",
             ));
         }
-        (Depth::Failures, None) => OperationFilter::Failed,
-        (Depth::Failures, Some(operation)) => OperationFilter::FailuresOf {
-            operation: operation.into(),
-            interval_ms: meant.interval_ms,
-        },
+        (Depth::Failures, _) => meant.filter(),
     };
     // One that nobody knows must not come to mean all of them, forced or not.
     let known = |name: &str| {
@@ -161,30 +116,10 @@ pub(in super::super) fn cleanup(
     if resources.is_empty() {
         work.remark("there is nothing to forget");
     }
-    if let Some(operation) = meant.operation {
-        warn_of_other_failures(work, &resources, node.as_deref(), operation);
+    if let Some(warning) = meant.misses(work.context.cib, &resources) {
+        work.remark(warning);
     }
     forget(work, resources, node.as_ref(), &filter)
-}
-
-/// Agents may have actions of any name, so a misspelt one cannot be refused: but it leaves all as it was.
-fn warn_of_other_failures(
-    work: &mut Work<'_>,
-    resources: &BTreeSet<Text>,
-    node: Option<&str>,
-    operation: &str,
-) {
-    let states = work.context.cib.status.nodes.iter();
-    let all = states.filter(|state| node.is_none_or(|node| state.id == node)).flat_map(failures_on);
-    let meant =
-        all.filter(|(resource, _)| resources.iter().any(|id| without_instance(id) == *resource));
-    let failed: BTreeSet<&str> = meant.map(|(_, record)| record.operation.as_str()).collect();
-    if !failed.is_empty() && !failed.contains(operation) {
-        let failed = Vec::from_iter(failed).join(", ");
-        work.remark(format!(
-            "warning: no '{operation}' is on record as failed; what has failed stays: {failed}"
-        ));
-    }
 }
 
 /// Forgets on the node with this id, or on all but those that are lost.
@@ -220,25 +155,18 @@ fn forget(
     Ok(())
 }
 
-fn without_instance(id: &str) -> &str {
-    match id.rsplit_once(':') {
-        Some((name, number)) if number.bytes().all(|b| b.is_ascii_digit()) => name,
-        _ => id,
-    }
-}
-
 /// Primitives with history or failure counts, of those to be cleaned.
 fn with_history(work: &Work<'_>, resource: Option<&str>, node: Option<&str>) -> Vec<Text> {
     let meant = resource.map(|resource| to_clean(work, resource));
     let mut found = BTreeMap::new();
     let states = work.context.cib.status.nodes.iter();
     for state in states.filter(|state| node.is_none_or(|node| state.id == node)) {
-        let histories = state.history.iter().map(|history| without_instance(&history.id));
+        let histories = state.history.iter().map(|history| leaf(&history.id));
         let counts = state.attributes.iter().flat_map(|set| &set.pairs);
         let counts = counts.filter_map(|pair| parse_name(pair.name.as_deref()?));
         for name in histories.chain(counts.map(|count| count.resource)) {
             // Instances of a clone that are not alike are counted under their own names.
-            let is_it = |id: &Text| id == without_instance(name);
+            let is_it = |id: &Text| id == leaf(name);
             if meant.as_ref().is_none_or(|meant| meant.iter().any(is_it)) {
                 found.insert(Text::from(name), ());
             }
@@ -277,7 +205,7 @@ fn show(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
         }
         for Count { resource, operation, count } in counts_of(state) {
             // Instances of a clone that are not alike are counted under their own names.
-            let is_it = |id: &Text| id == without_instance(resource);
+            let is_it = |id: &Text| id == leaf(resource);
             let is_meant =
                 members.as_ref().is_none_or(|ids| ids.iter().any(is_it)) && meant.takes(operation);
             if !is_meant {

@@ -4,11 +4,12 @@ use rota_cib::failures::parse_name;
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 use rota_cib::value::{parse_duration, parse_score};
 use rota_cib::{Score, Text};
+use rota_ids::leaf;
 use rota_node::report::{FencingReport, NodeCondition};
 
 pub use rota_cib::status_words::{rc_text, status_text};
 
-use super::super::view::{View, without_number};
+use super::super::view::View;
 
 /// With this an agent says that nothing runs (OCF 1.1, chapter 3.7).
 const NOT_RUNNING: i32 = 7;
@@ -27,7 +28,7 @@ pub fn count(state: &NodeState, resource: &str) -> Count {
     let mut count = Count::default();
     for pair in state.attributes.iter().flat_map(|set| &set.pairs) {
         let Some(name) = pair.name.as_deref().and_then(parse_name) else { continue };
-        if name.resource != resource && name.resource != without_number(resource) {
+        if name.resource != resource && name.resource != leaf(resource) {
             continue;
         }
         let value = pair.value.as_deref().unwrap_or_default();
@@ -92,7 +93,7 @@ pub fn failed(view: &View) -> Vec<Failed<'_>> {
             }
             // What nobody manages may be stopped by people. An instance that is blocked is no reason to be
             // silent about the others.
-            let id = without_number(&history.id);
+            let id = leaf(&history.id);
             let is_left = view.instances().any(|one| one.id == id && !one.managed && !one.blocked);
             ops.retain(|op| !is_over(&history.id, op));
             ops.retain(|op| !is_left || op.rc != NOT_RUNNING);
@@ -109,7 +110,7 @@ pub fn failed(view: &View) -> Vec<Failed<'_>> {
 
 /// The name of a history's resource: instances that are all alike have no numbers.
 pub fn known_as<'h>(view: &View, history: &'h str) -> &'h str {
-    let id = without_number(history);
+    let id = leaf(history);
     if id == history {
         return history;
     }

@@ -1,10 +1,11 @@
 //! `--resource` and `--node`: only what concerns them. The counts stay those of the whole cluster.
 
 use rota_cib::Text;
+use rota_ids::leaf;
 use rota_policy::picture::{Instance, Shown};
 
 use super::super::args::Args;
-use super::super::view::{View, without_number};
+use super::super::view::View;
 
 /// The names that a word means: itself, or what bears the tag of this name.
 fn meant(view: &View, word: &str) -> Vec<Text> {
@@ -32,7 +33,7 @@ pub fn to_bans(view: &mut View, args: &Args) {
 /// Leaves one resource, with what it stands in and what stands in it.
 pub fn to_resource(view: &mut View, word: &str) {
     let names = meant(view, word);
-    let is_meant = |id: &Text| names.contains(id) || names.iter().any(|n| n == without_number(id));
+    let is_meant = |id: &Text| names.contains(id) || names.iter().any(|n| n == leaf(id));
     view.picture.resources.retain_mut(|shown| {
         if is_meant(shown.id()) {
             return true;
@@ -62,7 +63,7 @@ pub fn to_resource(view: &mut View, word: &str) {
     });
     let left: Vec<Text> = view.instances().map(|one| one.id.clone()).collect();
     for state in &mut view.cib.status.nodes {
-        state.history.retain(|known| left.iter().any(|id| id == without_number(&known.id)));
+        state.history.retain(|known| left.iter().any(|id| id == leaf(&known.id)));
     }
 }
 

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use rota_cib::{Cib, Text};
+use rota_ids::leaf;
 
 use super::super::args::Args;
 use super::super::fail::{Failure, NO_SUCH, Outcome, USAGE};
 use super::super::result;
 use super::super::tree::element;
-use super::super::view::without_number;
 use super::subject::parameters;
 use super::{TOOL, find};
 
@@ -17,7 +17,7 @@ pub fn run(cib: &Cib, id: &str, args: &Args, words: &[String]) -> Outcome {
     let node = args.value("node").ok_or_else(|| {
         Failure::new(USAGE, format!("{TOOL}: --digests wants a node: --node NAME"))
     })?;
-    let inner = find(cib, id)?.primitives().iter().find(|p| p.id == without_number(id));
+    let inner = find(cib, id)?.primitives().iter().find(|p| p.id == leaf(id));
     let primitive = inner.ok_or_else(|| {
         Failure::new(NO_SUCH, format!("{TOOL}: --digests wants a primitive resource"))
     })?;
@@ -27,8 +27,7 @@ pub fn run(cib: &Cib, id: &str, args: &Args, words: &[String]) -> Outcome {
     }
     // Which parameters are secrets the agent said when it ran there.
     let state = cib.status.nodes.iter().find(|state| state.uname == node);
-    let history =
-        state.and_then(|s| s.history.iter().find(|h| without_number(&h.id) == primitive.id));
+    let history = state.and_then(|s| s.history.iter().find(|h| leaf(&h.id) == primitive.id));
     let operations = history.map(|history| history.operations.as_slice()).unwrap_or_default();
     let secrets: Vec<&str> = operations
         .iter()

@@ -2,13 +2,14 @@
 
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue, Recorded};
 use rota_cib::{Cib, Text};
+use rota_ids::leaf;
 use rota_policy::simulate;
 
 use super::super::args::Args;
 use super::super::fail::{ERROR, Failure, NO_SUCH, Outcome, USAGE};
 use super::super::source::{Source, now};
+use super::super::view::View;
 use super::super::view::meant;
-use super::super::view::{View, without_number};
 use super::TOOL;
 
 /// Records a failed monitor of the resource on a node, as if its agent had reported it.
@@ -25,7 +26,7 @@ pub fn run(source: &mut Source, cib: &Cib, id: &str, args: &Args) -> Outcome {
         return Err(Failure::new(NO_SUCH, format!("{TOOL}: {id} is not active on {node}")));
     };
     let state = cib.status.nodes.iter().find(|state| state.uname == node);
-    let of_it = |h: &&rota_cib::status::ResourceHistory| without_number(&h.id) == one.id;
+    let of_it = |h: &&rota_cib::status::ResourceHistory| leaf(&h.id) == one.id;
     let (Some(state), Some(history)) = (state, state.and_then(|s| s.history.iter().find(of_it)))
     else {
         return Err(Failure::new(NO_SUCH, format!("{TOOL}: {node} knows nothing of {id}")));

@@ -7,13 +7,14 @@ use rota_cib::failures::counted_instances;
 use rota_cib::resource::Resource;
 use rota_cib::status::NodeState;
 use rota_cib::{Cib, Text};
+use rota_ids::leaf;
 
 use super::super::args::Args;
 use super::super::crm_failcount::operation;
 use super::super::fail::{Failure, Outcome, UNSAFE};
 use super::super::source::{Source, node_id};
-use super::super::view::without_number;
 use super::{TOOL, find, no_node};
+use crate::commands::failed::Meant;
 use crate::commands::forgetting::Lost;
 use crate::edit::now;
 
@@ -24,18 +25,15 @@ pub fn run(source: &mut Source, args: &Args, everything: bool) -> Outcome {
         None => None,
         Some(name) => Some(node_id(&cib, name).ok_or_else(|| no_node(name))?),
     };
-    let filter = match (everything, operation(args)?) {
-        (true, _) => OperationFilter::All,
-        (false, None) => OperationFilter::Failed,
-        (false, Some((name, interval_ms))) => {
-            OperationFilter::FailuresOf { operation: name.into(), interval_ms }
-        }
-    };
     let named = args.value("resource");
+    let asked = Meant { resource: named, node: args.value("node"), operation: operation(args)? };
+    let filter = if everything { OperationFilter::All } else { asked.filter() };
     let meant = match named {
         None => all(&cib),
         Some(id) => meant_by(&cib, id, args.has("force"))?,
     };
+    let missed = asked.misses(&cib, &meant.iter().cloned().collect()).filter(|_| !everything);
+    missed.iter().for_each(|warning| eprintln!("{TOOL}: {warning}"));
     let lost = Lost::of(&cib, now());
     let mut count = 0;
     for state in cib.status.nodes.iter().filter(|s| node.as_ref().is_none_or(|id| s.id == *id)) {
@@ -75,7 +73,7 @@ pub fn run(source: &mut Source, args: &Args, everything: bool) -> Outcome {
 }
 
 fn has_history(state: &NodeState, resource: &str, only_failed: bool) -> bool {
-    let mut known = state.history.iter().filter(|known| without_number(&known.id) == resource);
+    let mut known = state.history.iter().filter(|known| leaf(&known.id) == resource);
     known.any(|known| !only_failed || known.operations.iter().any(|op| op.has_failed()))
         || !counted_instances(state, resource).is_empty()
 }
@@ -103,7 +101,7 @@ fn forget(
 
 /// What nodes remember, configured or not.
 fn remembered(cib: &Cib) -> impl Iterator<Item = &str> {
-    cib.status.nodes.iter().flat_map(|state| &state.history).map(|known| without_number(&known.id))
+    cib.status.nodes.iter().flat_map(|state| &state.history).map(|known| leaf(&known.id))
 }
 
 /// All that is configured, and behind it what was deleted and has left its failures.
@@ -118,7 +116,7 @@ fn all(cib: &Cib) -> Vec<Text> {
 
 /// A member stands for its whole group, unless it is meant `alone`; a clone or group for all inside.
 fn meant_by(cib: &Cib, id: &str, alone: bool) -> Result<Vec<Text>, Failure> {
-    let plain = without_number(id);
+    let plain = leaf(id);
     let holding = match find(cib, id) {
         // It may be deleted, and have left its failures.
         Err(_) if remembered(cib).any(|known| known == plain) => return Ok(vec![plain.into()]),

@@ -18,11 +18,12 @@ use std::time::Duration;
 use rota_cib::resource::{CloneChild, Resource};
 use rota_cib::value::parse_duration;
 use rota_cib::{Cib, Text};
+use rota_ids::leaf;
 
 use super::args::{Args, Spec, Takes::Nothing, Takes::Perhaps, Takes::Value};
 use super::fail::{CONFIG, Failure, NO_SUCH, Outcome, USAGE};
 use super::source::{Source, known_name};
-use super::view::{View, meant, without_number};
+use super::view::{View, meant};
 
 /// Its options.
 pub const SPECS: &[Spec] = &[
@@ -257,7 +258,7 @@ fn no_node(name: &str) -> Failure {
 /// With code 105, if there is none.
 fn find<'c>(cib: &'c Cib, id: &str) -> Result<&'c Resource, Failure> {
     let holding = cib.config.resource_holding(id);
-    holding.or_else(|| cib.config.resource_holding(without_number(id))).ok_or_else(|| {
+    holding.or_else(|| cib.config.resource_holding(leaf(id))).ok_or_else(|| {
         let words = format!(
             "{TOOL}: Resource '{id}' not found\nError performing operation: No such object"
         );

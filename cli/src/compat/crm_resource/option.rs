@@ -6,6 +6,7 @@ use rota_cib::index::Index;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::{CloneChild, Primitive, Resource};
 use rota_cib::{Cib, Text};
+use rota_ids::leaf;
 
 use super::super::args::Args;
 use super::super::attribute::several;
@@ -13,7 +14,6 @@ use super::super::fail::{Failure, Outcome};
 use super::super::result;
 use super::super::source::{Source, now};
 use super::super::tree::{Element, element};
-use super::super::view::without_number;
 use super::{TOOL, cloned, find, invalid};
 
 /// Which sets of a resource are meant.
@@ -148,7 +148,7 @@ fn value(cib: &Cib, holding: &Resource, id: &str, name: &str, args: &Args) -> Op
 /// `--get-parameter`.
 pub fn get(cib: &Cib, id: &str, name: &str, args: &Args, words: &[String]) -> Outcome {
     let holding = find(cib, id)?;
-    let value = value(cib, holding, without_number(id), name, args);
+    let value = value(cib, holding, leaf(id), name, args);
     // An agent that asks for what is not there is told so, and goes on.
     let is_cloned = matches!(holding, Resource::Clone(_)) && holding.id() != id;
     let shown = if is_cloned { format!("{id}:0") } else { id.to_owned() };
@@ -198,7 +198,7 @@ impl Whose {
 /// Which resource's meta attribute is changed: a clone's, rather than that of what it clones, unless that
 /// has a value of its own.
 fn target(cib: &Cib, id: &str, name: &str, kind: Kind, args: &Args) -> (Text, Whose) {
-    let id = without_number(id);
+    let id = leaf(id);
     let asks_for_meta = kind == Kind::Meta && !args.has("force");
     let holding = cib.config.resource_holding(id).filter(|_| asks_for_meta);
     let Some((clone, child)) = holding.and_then(cloned) else { return (id.into(), Whose::Its) };

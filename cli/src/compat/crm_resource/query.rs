@@ -4,6 +4,7 @@ use std::process::Command;
 
 use rota_cib::Cib;
 use rota_cib::constraint::{Constraint, Role};
+use rota_ids::leaf;
 
 use super::super::args::Args;
 use rota_policy::picture::text::{Show, instance};
@@ -13,7 +14,7 @@ use super::super::fail::{ERROR, Failure, NO_SUCH, Outcome};
 use super::super::result;
 use super::super::stonith_admin::devices;
 use super::super::tree::{Element, element};
-use super::super::view::{View, meant, without_number};
+use super::super::view::{View, meant};
 use super::TOOL;
 use super::agents::ocf_root;
 use crate::agents::HostAgents;
@@ -78,9 +79,8 @@ pub fn xml(view: &View, document: &str, id: &str) -> Outcome {
     }
     out!("Resource XML:");
     let root = super::super::tree::Element::parse(document).map_err(|e| Failure::new(ERROR, e))?;
-    let path = root.find(&|element| {
-        element.name != "lrm_resource" && element.get("id") == Some(without_number(id))
-    });
+    let path =
+        root.find(&|element| element.name != "lrm_resource" && element.get("id") == Some(leaf(id)));
     if let Some(found) = path.and_then(|path| root.at(&path)) {
         out!("{}", found.text().trim_end());
     }
@@ -92,7 +92,7 @@ pub fn operations(view: &View, args: &Args) -> Outcome {
     let (node, resource) = (args.value("node"), args.value("resource"));
     for state in view.cib.status.nodes.iter().filter(|s| node.is_none_or(|n| s.uname == n)) {
         for known in &state.history {
-            if !resource.is_none_or(|id| without_number(&known.id) == id || known.id == id) {
+            if !resource.is_none_or(|id| leaf(&known.id) == id || known.id == id) {
                 continue;
             }
             let one = view.instances().find(|one| one.full_id == known.id || one.id == known.id);

@@ -6,11 +6,12 @@ use std::time::Duration;
 use rota_cib::Cib;
 use rota_cib::resource::Resource;
 use rota_cib::value::parse_duration;
+use rota_ids::leaf;
 
 use super::super::args::Args;
 use super::super::fail::{ERROR, Failure, NO_SUCH, Outcome};
 use super::super::source::Source;
-use super::super::view::{View, meant, without_number};
+use super::super::view::{View, meant};
 use super::{PATIENCE, TOOL, cloned, find};
 use crate::client::Client;
 use crate::error::Error;
@@ -19,7 +20,7 @@ use crate::{edit, settled};
 /// Restarts a resource, or the instance of a clone on one node.
 pub fn run(source: &mut Source, cib: &Cib, id: &str, args: &Args) -> Outcome {
     let holding = find(cib, id)?;
-    let id = whole(holding, without_number(id));
+    let id = whole(holding, leaf(id));
     let node = args.value("node");
     if !is_active(&View::of(source)?, id, node) {
         let place = node.map_or("anywhere".to_owned(), |node| format!("on {node}"));

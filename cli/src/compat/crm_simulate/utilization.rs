@@ -2,6 +2,7 @@
 
 use rota_cib::Cib;
 use rota_cib::nvset::NvSet;
+use rota_ids::leaf;
 use rota_policy::Plan;
 
 /// Names with amounts.
@@ -32,7 +33,7 @@ pub fn lines(cib: &Cib, plan: &Plan) -> Vec<String> {
     let mut lines: Vec<String> = nodes.iter().map(|(n, has)| line("Original", n, has)).collect();
     let primitives: Vec<_> = cib.config.resources.iter().flat_map(|r| r.primitives()).collect();
     for placed in &plan.placements {
-        let id = crate::compat::view::without_number(&placed.resource);
+        let id = leaf(&placed.resource);
         let primitive = primitives.iter().find(|primitive| primitive.id == id);
         let place = nodes
             .iter_mut()
