@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use rota_cib::constraint::Role;
 use rota_cib::{Cib, Text};
+use rota_ids::leaf;
 use rota_node::report::{FencingReport, Restraint, StatusReport};
 
 use crate::client::Client;
@@ -68,7 +69,11 @@ pub fn found(
     if let Some(left) = asked.left_running(&view, &restraint) {
         return Err(Error::Unsettled(left));
     }
-    let mut found = asked.judge(&view, &reasons).map_err(Error::Unsettled)?;
+    let failures = asked.failed_meanwhile(&view);
+    let with_failures =
+        |wrong| Error::Unsettled([vec![wrong], failures.clone()].concat().join("\n"));
+    let mut found = asked.judge(&view, &reasons).map_err(with_failures)?;
+    found.extend(failures);
     found.extend(asked.paid(&view, &fenced));
     found.extend(asked.left_blocked(&view));
     Ok(found)
@@ -92,6 +97,16 @@ fn emptied(view: &View, words: &[&str], own: &str, fenced: &[Text]) -> Result<Ve
     let hosts: BTreeSet<&Text> = fenced.iter().filter(|host| is_meant(host)).collect();
     let said = |host| format!("{host} was fenced meanwhile   -> rota history {host}");
     left.map_or_else(|| Ok(hosts.into_iter().map(said).collect()), Err)
+}
+
+/// A line for each member of a group that runs nowhere while others do: it is disabled, or nobody manages it.
+fn stopped_members(all: &[&Instance]) -> Vec<String> {
+    let running: BTreeSet<&Text> =
+        all.iter().filter(|one| one.is_active()).map(|one| &one.id).collect();
+    let stopped =
+        all.iter().map(|one| &one.id).filter(|id| !running.is_empty() && !running.contains(id));
+    let said = |id| format!("{id} is stopped   -> rota resource why {id}");
+    BTreeSet::from_iter(stopped).into_iter().map(said).collect()
 }
 
 /// What is said of a host that a stop has cost.
@@ -146,12 +161,15 @@ impl Asked<'_> {
                 true => format!("{id} is stopped."),
                 false => format!("{id} runs on {}.", Vec::from_iter(places).join(", ")),
             });
+            lines.extend(stopped_members(&instances));
             let promoted = instances.iter().filter(|one| one.role == Role::Promoted);
             let places: BTreeSet<&str> =
                 promoted.flat_map(|one| &one.nodes).map(Text::as_str).collect();
             if !places.is_empty() {
                 lines.push(format!("{id} is promoted on {}.", Vec::from_iter(places).join(", ")));
-            } else if instances.iter().any(|one| one.promotable && one.is_active()) {
+            } else if leaf(id) == id.as_str()
+                && instances.iter().any(|one| one.promotable && one.is_active())
+            {
                 // No error: many an agent gives its scores with a later monitor.
                 lines.push(format!("{id} is not promoted anywhere   -> rota resource why {id}"));
             }
@@ -173,6 +191,28 @@ impl Asked<'_> {
             named.iter().flat_map(|id| self.places(self.before, id)).collect();
         let hosts = places.into_iter().filter(|host| fenced.contains(host));
         hosts.map(|host| was_fenced(host)).collect()
+    }
+
+    /// A line for each failure that is new: a resource that runs elsewhere is not where somebody hoped for it.
+    fn failed_meanwhile(&self, view: &View) -> Vec<String> {
+        let named = self.named(view);
+        let ids: BTreeSet<&str> =
+            named.iter().flat_map(|id| meant(view, id)).map(|one| one.id.as_str()).collect();
+        let mut lines = BTreeSet::new();
+        for state in &view.cib.status.nodes {
+            let node = state.uname.as_str();
+            let here = Meant { resource: None, node: Some(node), operation: None };
+            let old = Vec::from_iter(here.on_nodes(&self.before.cib));
+            let new =
+                here.on_nodes(&view.cib).filter(|one| ids.contains(one.0) && !old.contains(one));
+            lines.extend(new.map(|(id, record)| {
+                format!(
+                    "{} of {id} failed on {node} meanwhile   -> rota status {id}",
+                    record.operation
+                )
+            }));
+        }
+        lines.into_iter().collect()
     }
 
     /// A line for whatever else was to go along, and is blocked where it was.
@@ -337,6 +377,24 @@ mod tests {
         let group = Group { whole, members: vec![address, web] };
         view.picture.resources = vec![Shown::Group(group)];
         assert_eq!(judge("enable front", &view), Ok(vec!["front runs on n1.".to_owned()]));
+
+        // Nothing was said of a member that a refresh had found stopped.
+        let Some(Shown::Group(group)) = view.picture.resources.first_mut() else {
+            panic!("it is one")
+        };
+        group.members[1] = Instance { id: "web".into(), managed: false, ..Instance::default() };
+        let lines = judge("refresh front", &view).unwrap();
+        assert_eq!(lines, ["front runs on n1.", "web is stopped   -> rota resource why web"]);
+    }
+
+    /// `cleanup node=n2 --wait` said where a clone ran, and not that its start on n2 had failed once more.
+    #[test]
+    fn a_failure_that_came_with_the_command_is_named() {
+        let (well, failed) = (view("Started", 0), view("Started", 1));
+        let said =
+            |before| Asked { verb: "cleanup", words: &["web"], before }.failed_meanwhile(&failed);
+        assert_eq!(said(&well), ["start of web failed on n1 meanwhile   -> rota status web"]);
+        assert!(said(&failed).is_empty());
     }
 
     #[test]

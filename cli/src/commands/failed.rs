@@ -89,7 +89,10 @@ impl<'a> Meant<'a> {
     }
 
     /// The primitive and the operation of each failure on the nodes that are meant.
-    fn on_nodes<'c>(&self, cib: &'c Cib) -> impl Iterator<Item = (&'c str, &'c OperationRecord)> {
+    pub fn on_nodes<'c>(
+        &self,
+        cib: &'c Cib,
+    ) -> impl Iterator<Item = (&'c str, &'c OperationRecord)> {
         let states = cib.status.nodes.iter();
         let states = states.filter(|state| self.node.is_none_or(|node| state.uname == node));
         states.flat_map(|state| &state.history).flat_map(|history| {

@@ -178,7 +178,7 @@ fn with_history(work: &Work<'_>, resource: Option<&str>, node: Option<&str>) -> 
 /// What follows `failcount`.
 pub(in super::super) const FAILCOUNT_FORMS: &str = "\
 [show] [ID] [node=NODE] [operation=ACTION [interval=TIME]] [--full]
-reset [ID] [node=NODE] [operation=ACTION [interval=TIME]]";
+reset [ID] [node=NODE] [operation=ACTION [interval=TIME]] [--strict]";
 
 /// Whether the words behind `failcount` have failures forgotten.
 pub(in super::super) fn is_reset(given: &[&str]) -> bool {

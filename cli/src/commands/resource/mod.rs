@@ -249,9 +249,14 @@ pub(super) const VERBS: &[Verb] = &[
         |work, words| cleanup(work, words, Depth::Everything),
     )
     .needing(Needs::Histories),
-    Verb::question("resource failcount", FAILCOUNT_FORMS, "failures that count", failcount)
-        .changing_if(is_reset)
-        .needing(Needs::Histories),
+    Verb::question(
+        "resource failcount",
+        FAILCOUNT_FORMS,
+        "failures that count; reset is a cleanup, also of a member's group",
+        failcount,
+    )
+    .changing_if(is_reset)
+    .needing(Needs::Histories),
 ];
 
 /// Deletes resources, with all that is inside and all that refers to them.
