@@ -90,3 +90,23 @@ fn the_only_one_that_can_be_promoted_is_tried_again_and_ever_more_slowly() {
     world.hosts[only].run.services.broken.clear();
     until(&mut world, 12 * SECOND, "nobody is promoted", |w| w.promoted("db") == [only]);
 }
+
+/// The failed demotion took the place of the failed promotion in the history: that node was tried for ever.
+#[test]
+fn who_can_neither_be_promoted_nor_demoted_does_not_keep_others_from_it() {
+    let mut world = cluster(vec![Piece::promotable("db", Character::Stateful)], Vec::new());
+    let best = promoted(&world);
+    let wish = format!("node='{}' role='Promoted' score='500'", world.name(best));
+    common::constrain(&mut world, &format!("<rsc_location id='wish' rsc='db-clone' {wish}/>"));
+    for step in ["promote", "demote"] {
+        world.hosts[best].run.services.broken.insert(("db".into(), step.into()), Trick::Fail);
+    }
+    world.trick(best, "db", "monitor", Trick::Fail);
+    world.run_for(30 * SECOND);
+    let (successor, since) = (promoted(&world), world.now);
+    assert_ne!(successor, best);
+    world.run_for(60 * SECOND);
+    let changes = |(at, line): &(_, String)| *at > since && line.contains("mote_0");
+    assert!(!world.story.iter().any(changes), "the role stays\n{}", tail(&world));
+    fine(&world);
+}

@@ -26,6 +26,7 @@ impl FailCounts {
                 let entry = by_name.entry(resource_part(rest)).or_default();
                 let more = crate::score::parse(value).unwrap_or(0);
                 entry.count = crate::score::sum(entry.count, more);
+                entry.of_promotion |= more > 0 && rest.ends_with("#promote_0");
             } else if let Some(rest) = name.strip_prefix("last-failure-") {
                 let entry = by_name.entry(resource_part(rest)).or_default();
                 entry.last_failure = entry.last_failure.max(lenient_integer(value).unwrap_or(0));
@@ -36,6 +37,7 @@ impl FailCounts {
             let entry = by_base.entry(base(name).into()).or_default();
             entry.count = crate::score::sum(entry.count, count.count);
             entry.last_failure = entry.last_failure.max(count.last_failure);
+            entry.of_promotion |= count.of_promotion;
         }
         Self { by_name, by_base }
     }
@@ -116,6 +118,16 @@ pub(super) fn failure_expired(
         && op.interval_ms > 0
         && world.rscs[rid].serves.is_some_and(|n| !world.nodes[n].remote_was_fenced);
     expired && result != status::DONE && !fact && !waits
+}
+
+/// Notes a failed promotion that counts still. Its record may be gone: a history holds the last failure alone, and
+/// the demotion that follows is likely to fail as well. (That node was tried for ever, and there was no primary.)
+pub(super) fn note_failed_promotion(world: &mut World<'_>, nid: Nid, rid: Rid) {
+    let rsc = &world.rscs[rid];
+    if rsc.fail_counts.iter().any(|(n, count)| *n == nid && count.count > 0 && count.of_promotion) {
+        let id = rsc.conf_id.clone();
+        world.failed_promotions.insert((id, nid));
+    }
 }
 
 /// The fail count is to be cleared, and counts no more.

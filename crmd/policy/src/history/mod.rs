@@ -216,6 +216,7 @@ fn resource_history(
         record(world, nid, rid, op, &mut reading, history);
     }
     world.rscs[rid].failures_stay = stay;
+    failure::note_failed_promotion(world, nid, rid);
     place(world, nid, rid, &reading, old_role);
     reading.role > Role::Stopped
 }

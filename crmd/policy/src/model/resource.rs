@@ -167,6 +167,8 @@ pub(crate) struct FailCount {
     pub count: i32,
     /// When the last of them was, in seconds since 1970; 0: nobody knows.
     pub last_failure: i64,
+    /// Whether a promotion is among them.
+    pub of_promotion: bool,
 }
 
 impl Rsc {
