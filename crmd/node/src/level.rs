@@ -9,7 +9,7 @@ use crate::state::ClusterState;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = ENDS;
+pub const LEVEL: u32 = TRIED;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -94,6 +94,9 @@ pub const WATCHED: u32 = 24;
 
 /// Since then the failure of a monitor says when that monitor has been ended, and whether it was well again before.
 pub const ENDS: u32 = 25;
+
+/// Since then the instances of a clone are owed the end of a start, promotion or demotion that has failed.
+pub const TRIED: u32 = 26;
 
 /// The private attribute by which a member says its level. Programs from before there were levels keep it
 /// for the others, and have none.

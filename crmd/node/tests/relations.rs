@@ -54,6 +54,9 @@ fn who_waits_for_whom() {
         ("start db n1", "start vip n1", false),
         ("start ip n1", "promote galera n2", true),
         ("start ip n1", "start galera n2", false),
+        // A step has ended when all have heard of it.
+        ("start ip n1", "post_notify_promote galera n3", true),
+        ("start ip n1", "post_notify_start galera n3", false),
         // What has nothing to do with it goes on.
         ("start lone n1", "start db n1", false),
         // A group is one.
@@ -68,8 +71,8 @@ fn who_waits_for_whom() {
         ("stop galera n2", "promote galera n1", false),
         // With notifications there is one step at a time.
         ("demote redis n2", "start redis n1", true),
-        ("promote redis n2", "notify redis n3", true),
-        ("start redis n3", "notify redis n1", true),
+        ("promote redis n2", "pre_notify_start redis n3", true),
+        ("start redis n3", "post_notify_stop redis n1", true),
         // A look is waited for by nobody.
         ("stop db n1", "monitor db n1", false),
         ("monitor db n2", "start db n1", false),

@@ -16,6 +16,8 @@ pub enum Progress {
     Done,
     /// It failed, as the log says. Those behind it never begin, unless it was allowed to fail.
     Failed,
+    /// No agent will say how it ended, if it began at all. For those behind it that is a failure.
+    WrittenOff,
     /// It has not begun and will not: its plan was replaced, and it is part of no unit of work
     /// that has begun.
     Dropped,
@@ -24,14 +26,14 @@ pub enum Progress {
 impl Progress {
     /// Whether its end is known, or it will never begin.
     pub const fn is_over(self) -> bool {
-        matches!(self, Self::Done | Self::Failed | Self::Dropped)
+        matches!(self, Self::Done | Self::Failed | Self::WrittenOff | Self::Dropped)
     }
 
     /// Whether actions that have this one as an input may count it as complete.
     pub const fn is_complete(self, can_fail: bool) -> bool {
         match self {
             Self::Done => true,
-            Self::Failed => can_fail,
+            Self::Failed | Self::WrittenOff => can_fail,
             Self::Waiting { .. } | Self::Ready | Self::InFlight | Self::Dropped => false,
         }
     }

@@ -54,6 +54,8 @@ pub enum Input {
     Confirmed(ActionId),
     /// The log holds this action's failure.
     Failed(ActionId),
+    /// The log will hold no end of this action.
+    WriteOff(ActionId),
     /// The plan is stale: hand out nothing more but what belongs to units of work that have begun.
     Drain,
 }
@@ -78,7 +80,7 @@ pub enum Effect {
 #[derive(Clone, Debug)]
 pub struct Executor {
     pub(crate) graph: Graph,
-    outputs: Vec<Vec<ActionId>>,
+    pub(crate) outputs: Vec<Vec<ActionId>>,
     pub(crate) progress: Vec<Progress>,
     ready: Ready,
     /// The actions that fence: they are asked for at every step, and are few.
@@ -226,6 +228,7 @@ impl Executor {
             Input::Adopt(id) => return self.enter_in_flight(id),
             Input::Confirmed(id) => self.enter_ended(id, Progress::Done),
             Input::Failed(id) => self.enter_ended(id, Progress::Failed),
+            Input::WriteOff(id) => self.enter_ended(id, Progress::WrittenOff),
             Input::Drain => self.draining = true,
         }
         if self.draining {
@@ -238,9 +241,14 @@ impl Executor {
     /// What belongs to no unit of work that has begun will not be done. Whether that takes away
     /// anything that an agent was to do.
     pub(crate) fn drain(&mut self) -> bool {
+        self.drain_awaiting(&self.awaiting_proof())
+    }
+
+    /// The same, with what may yet be waited for beside such units.
+    pub(crate) fn drain_awaiting(&mut self, awaited: &BTreeSet<ActionId>) -> bool {
         let mut is_broken = false;
         self.draining = true;
-        let carried = self.carried();
+        let carried = self.carried(awaited);
         self.ready.clear();
         for index in 0..self.graph.actions.len() {
             if self.progress[index].is_over() || self.progress[index] == Progress::InFlight {
@@ -324,7 +332,7 @@ impl Executor {
         // The log may speak of an action twice (a result told again after a change of DC), and
         // of one that was held back here but had been done by an older order.
         match self.progress[id.index()] {
-            Progress::Done | Progress::Failed | Progress::Dropped => return,
+            Progress::Done | Progress::Failed | Progress::WrittenOff | Progress::Dropped => return,
             Progress::InFlight => {
                 self.in_flight_total -= 1;
                 self.fencing -= u32::from(matches!(action.task, Task::Fence { .. }));

@@ -16,7 +16,7 @@ mod write_off;
 
 pub use abort::AbortReason;
 pub use action::Progress;
-pub use carry::Carried;
+pub use carry::{Carried, is_told_if_it_fails};
 pub use executor::Executor;
 pub use graph::{
     Action, ActionId, Digests, FenceAction, Graph, InUnit, Interval, OpKey, Params, Part,

@@ -31,7 +31,7 @@ impl Executor {
             } else {
                 is_missed = true;
                 if is_off || !begun {
-                    self.write_off(id, Progress::Failed);
+                    self.write_off(id, Progress::WrittenOff);
                 }
             }
         }
@@ -52,7 +52,7 @@ impl Executor {
             let has_begun =
                 self.progress[index].is_over() || self.progress[index] == Progress::InFlight;
             if is_main && !moves && !has_begun && is_meant(action) {
-                self.write_off(action.id, Progress::Failed);
+                self.write_off(action.id, Progress::WrittenOff);
             }
         }
         self.drain();

@@ -2,7 +2,9 @@
 
 use rota_ids::NodeName;
 use rota_transition::executor::{Effect, Executor, Input, Limits};
-use rota_transition::{Action, ActionId, Graph, InUnit, Part, Progress, ResourceOp, Task, UnitId};
+use rota_transition::{
+    Action, ActionId, FenceAction, Graph, InUnit, Part, Progress, ResourceOp, Task, UnitId,
+};
 
 fn op(id: u32, operation: &str, node: &str, inputs: &[u32]) -> Action {
     Action {
@@ -221,4 +223,83 @@ fn a_unit_has_not_begun_because_somebody_is_lost_who_was_to_hear_of_it() {
     e.step_holding(Input::Begin, &|_| true, &mut Vec::new());
     e.lose(&NodeName::from("b"), false);
     assert!(e.into_carried().is_none());
+}
+
+/// MariaDB's replicas went on following a primary that had crashed, failed their monitors and were restarted.
+#[test]
+fn others_hear_of_a_step_that_has_failed_but_not_of_a_stop_nor_of_what_no_agent_has_ended() {
+    let told = |operation, end: fn(ActionId) -> Input| {
+        let actions = vec![
+            part(Part::Main, op(0, operation, "a", &[])),
+            part(Part::After, point(1, &[0])),
+            part(Part::After, op(2, "notify", "b", &[1])),
+        ];
+        let mut e = Executor::new(Graph { actions, ..Graph::default() }, Limits { per_node: 8 });
+        step(&mut e, Input::Begin);
+        step(&mut e, Input::Drain);
+        step(&mut e, end(ActionId(0))) == [2]
+    };
+    for operation in ["start", "promote", "demote"] {
+        assert!(told(operation, Input::Failed), "{operation}");
+        assert!(!told(operation, Input::WriteOff), "{operation}");
+    }
+    assert!(!told("stop", Input::Failed));
+}
+
+/// Another clone has announced its start, which is ordered after this one's.
+#[test]
+fn nothing_begins_behind_a_step_that_has_failed_though_all_have_heard_of_it() {
+    let next = |part, action| Action { unit: Some(InUnit { unit: UnitId(2), part }), ..action };
+    let actions = vec![
+        part(Part::Main, op(0, "start", "a", &[])),
+        part(Part::Main, op(1, "start", "b", &[])),
+        part(Part::After, op(2, "notify", "b", &[0, 1])),
+        next(Part::Before, op(3, "notify", "b", &[])),
+        next(Part::Main, op(4, "start", "a", &[2, 3])),
+    ];
+    let mut e = Executor::new(Graph { actions, ..Graph::default() }, Limits { per_node: 8 });
+    assert_eq!(step(&mut e, Input::Begin), [0, 1, 3]);
+    step(&mut e, done(3));
+    step(&mut e, Input::Drain);
+    step(&mut e, Input::Failed(ActionId(0)));
+    assert_eq!(step(&mut e, done(1)), [2]);
+    assert_eq!(step(&mut e, done(2)), []);
+    assert!(e.is_finished());
+}
+
+/// `a` is fenced, which stops an address and then an instance there; `b` hears of that. The plan has become stale.
+fn stale_behind_fencing() -> Executor {
+    let task = Task::Fence {
+        target: NodeName::from("a"),
+        action: FenceAction::Off,
+        devices: Vec::new(),
+        delay_s: 0,
+    };
+    let actions = vec![
+        Action { task, ..point(0, &[]) },
+        point(1, &[0]),
+        part(Part::Before, op(2, "notify", "b", &[])),
+        part(Part::Main, point(3, &[0, 1, 2])),
+        part(Part::After, op(4, "notify", "b", &[3])),
+        op(5, "start", "b", &[1]),
+    ];
+    let mut e = Executor::new(Graph { actions, ..Graph::default() }, Limits { per_node: 8 });
+    assert_eq!(step(&mut e, Input::Begin), [0, 2]);
+    assert_eq!(step(&mut e, Input::Drain), []);
+    e
+}
+
+#[test]
+fn others_hear_of_what_a_fencing_did_whose_proof_comes_before_the_next_plan() {
+    let mut e = stale_behind_fencing();
+    assert_eq!(step(&mut e, done(2)), []);
+    assert_eq!(step(&mut e, done(0)), [4]);
+}
+
+#[test]
+fn what_waits_for_a_proof_is_left_to_a_plan_that_comes_before_it() {
+    let mut rest = stale_behind_fencing().into_carried().expect("a notification is in flight");
+    let told = rest.ids[&ActionId(2)];
+    assert_eq!(step(&mut rest.executor, Input::Confirmed(told)), []);
+    assert!(rest.executor.is_finished());
 }

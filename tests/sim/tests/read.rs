@@ -279,6 +279,17 @@ fn replicas_hear_that_a_primary_has_stopped_which_was_shot_alive() {
     assert_eq!(told(&world, since, "begins pg_post_notify_stop"), 2, "{}", tail(&world));
 }
 
+/// The view came a moment before the proof: the plan was stale by then, and the next one found nothing there.
+#[test]
+fn replicas_hear_that_a_primary_has_stopped_whose_proof_comes_with_the_view() {
+    let (mut world, primary) = doomed_primary();
+    world.hosts[primary].card = Mood::Good;
+    let since = world.now;
+    world.administer(Deed::Ban(1, primary, 600));
+    world.run_for(30 * SECOND);
+    assert_eq!(told(&world, since, "begins pg_post_notify_stop"), 2, "{}", tail(&world));
+}
+
 /// While the primary's host is being shot, the stop fails on the others as well. The next plan held all three for
 /// doomed and told nobody anything; then two were spared.
 #[test]

@@ -8,7 +8,7 @@ use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
 use rota_sim::client::Step;
 use rota_sim::clock::{SECOND, Time};
-use rota_sim::pieces::Piece;
+use rota_sim::pieces::{Kind, Piece};
 use rota_sim::script::Character;
 use rota_sim::world::{What, World};
 
@@ -105,4 +105,64 @@ fn replicas_hear_of_the_stop_of_a_lost_primary_though_another_plan_comes() {
     assert!(!hears(&world, "pre_notify_stop"), "too late\n{}", tail(&world));
     world.administer(Deed::Add);
     until(&mut world, 60 * SECOND, "nobody hears of the stop", |w| hears(w, "post_notify_stop"));
+}
+
+/// The demotion of a primary that has crashed fails. Replicas that hear nothing of its end go on following it.
+#[test]
+fn replicas_hear_of_a_demotion_that_has_failed_also_from_the_next_dc() {
+    for dc_dies in [false, true] {
+        let (mut world, dc) = promoting_beside_the_dc();
+        world.run_for(60 * SECOND);
+        let (primary, since) = (world.promoted("redis")[0], world.now);
+        let was = |w: &World, what: &str| {
+            w.story.iter().filter(|(at, line)| *at > since && line.contains(what)).count()
+        };
+        world.trick(primary, "redis", "demote", Trick::Fail);
+        if dc_dies {
+            world.loses = Some(|letter| {
+                let Message::Order(order) = letter else { return false };
+                matches!(&order.task, OrderTask::Run(op) if op.key.operation == "post_notify_demote")
+            });
+        }
+        world.kill_service(primary, "redis");
+        until(&mut world, 30 * SECOND, "no demotion fails", |w| was(w, "FAILS redis_demote") > 0);
+        if dc_dies {
+            world.run_for(SECOND);
+            world.crash(dc, 5 * SECOND);
+            world.loses = None;
+        }
+        until(&mut world, 20 * SECOND, "they hear nothing", |w| {
+            was(w, "begins redis_post_notify_demote") == 2
+        });
+        world.run_for(90 * SECOND);
+        fine(&world);
+    }
+}
+
+/// The next plan took the promotion for done, and the address came up while replicas followed the old primary.
+#[test]
+fn what_comes_after_a_promotion_waits_until_all_have_heard_of_it_though_another_plan_comes() {
+    let pieces =
+        vec![Piece::promotable("redis", Character::Redis), Piece::plain("vip", Kind::Single)];
+    let mut world = cluster(pieces, Vec::new());
+    let order = "first='redis-clone' first-action='promote' then='vip' then-action='start'";
+    let with = "rsc='vip' with-rsc='redis-clone' with-rsc-role='Promoted' score='INFINITY'";
+    let both = format!("<rsc_order id='after' {order}/><rsc_colocation id='with' {with}/>");
+    common::constrain(&mut world, &both);
+    world.run_for(10 * SECOND);
+    let (old, since) = (world.promoted("redis")[0], world.now);
+    let last = |w: &World, what: &str| {
+        w.story.iter().rposition(|(at, line)| *at > since && line.contains(what))
+    };
+    (0..3).for_each(|each| world.trick(each, "redis", "promote", Trick::Slow));
+    world.administer(Deed::Demote(0, old, 600));
+    until(&mut world, 30 * SECOND, "nobody is promoted", |w| {
+        last(w, "begins redis_promote").is_some()
+    });
+    world.trick(old, "redis", "notify", Trick::Slow);
+    world.administer(Deed::Add);
+    world.run_for(60 * SECOND);
+    let heard = last(&world, "ends redis_post_notify_promote");
+    assert!(heard.is_some() && heard < last(&world, "begins vip_start"), "{}", tail(&world));
+    fine(&world);
 }

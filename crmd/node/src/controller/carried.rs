@@ -364,11 +364,7 @@ fn expect(node: &NodeName, what: ExpectedEnd, state: &ClusterState) -> Expected 
 
 pub(super) fn doing(action: &Action) -> Option<Doing> {
     match (&action.task, &action.node) {
-        (Task::Resource(op), Some(node)) => Some(Doing {
-            resource: op.leaf().into(),
-            node: node.clone(),
-            operation: op.operation.clone(),
-        }),
+        (Task::Resource(op), Some(node)) => Some(Doing::of(op, node)),
         _ => None,
     }
 }
@@ -383,6 +379,5 @@ fn stopped(given: &Given) -> Option<(NodeId, Text)> {
 
 pub(super) fn doing_of(given: &Given, state: &ClusterState) -> Option<Doing> {
     let OrderTask::Run(op) = &given.order.task else { return None };
-    let node = state.name_of(given.node)?.clone();
-    Some(Doing { resource: op.leaf().into(), node, operation: op.operation.clone() })
+    Some(Doing::of(op, state.name_of(given.node)?))
 }

@@ -47,8 +47,9 @@ impl Controller {
         if self.has_settled(&given, desk) || self.has_kept_old_parameters(&given, desk) {
             self.stale(AbortReason::Status, desk);
         }
+        let end = if unexpected { StepInput::Failed } else { StepInput::Confirmed };
         match given.place {
-            Some(place) => self.walk_at(place, outcome(unexpected), desk),
+            Some(place) => self.walk_at(place, end, desk),
             None => self.go_on(desk),
         }
     }
@@ -80,8 +81,9 @@ impl Controller {
         self.stale(AbortReason::Membership, desk);
         let is_notification =
             matches!(&given.order.task, OrderTask::Run(op) if op.is_notification());
+        let end = if is_notification { StepInput::Confirmed } else { StepInput::WriteOff };
         match given.place {
-            Some(place) => self.walk_at(place, outcome(!is_notification), desk),
+            Some(place) => self.walk_at(place, end, desk),
             None => self.go_on(desk),
         }
     }
@@ -175,10 +177,6 @@ impl Controller {
             _ => None,
         })
     }
-}
-
-fn outcome(unexpected: bool) -> fn(rota_transition::ActionId) -> StepInput {
-    if unexpected { StepInput::Failed } else { StepInput::Confirmed }
 }
 
 /// What a look finds that belongs to no plan, nobody has expected.

@@ -9,7 +9,7 @@ use crate::order::OrderTask;
 use super::{Controller, Desk, Place};
 
 impl Controller {
-    /// What others are to hear when this action has ended well.
+    /// What others are to hear when this action has ended.
     pub(super) fn afterwards(&self, action: &Action, place: Place) -> Option<Box<Notices>> {
         let (Task::Resource(step), Some(at)) = (&action.task, action.unit) else { return None };
         if at.part != Part::Main {

@@ -265,7 +265,7 @@ impl Controller {
     /// An action that was handed out cannot be ordered.
     fn give_up(&mut self, place: Place, desk: &mut Desk<'_>) {
         self.stale(AbortReason::Membership, desk);
-        self.walk_at(place, StepInput::Failed, desk);
+        self.walk_at(place, StepInput::WriteOff, desk);
     }
 
     /// Whether another node has yet to answer an order about a resource of which there may be one

@@ -13,6 +13,7 @@ use rota_cib::nvset::NvSet;
 use rota_cib::resource::{Primitive, Resource};
 use rota_cib::{Cib, Config};
 use rota_ids::{NodeName, Text, leaf};
+use rota_transition::ResourceOp;
 
 /// Something that is, or is to be, under way on a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,8 +22,21 @@ pub struct Doing {
     pub resource: Text,
     /// Where.
     pub node: NodeName,
-    /// What: start, stop, promote …
+    /// What: start, stop, promote, post_notify_promote …
     pub operation: Text,
+}
+
+impl Doing {
+    /// This operation on that node.
+    pub(super) fn of(op: &ResourceOp, node: &NodeName) -> Self {
+        let operation = if op.is_notification() { &op.key.operation } else { &op.operation };
+        Self { resource: op.leaf().into(), node: node.clone(), operation: operation.clone() }
+    }
+
+    /// The step that has not ended meanwhile: that of a clone ends when its instances have heard of it.
+    fn step(&self) -> &str {
+        self.operation.strip_prefix("post_notify_").unwrap_or(&self.operation)
+    }
 }
 
 /// How the members of a family wait for each other.
@@ -146,7 +160,7 @@ impl Relations {
     fn is_held_by_rule(&self, wanted: &Doing, under_way: &Doing) -> bool {
         let rules = self.firsts.get(&under_way.resource).into_iter().flatten();
         rules.filter_map(|&number| self.rules.get(number)).any(|rule| {
-            is(&under_way.operation, &rule.first_action)
+            is(under_way.step(), &rule.first_action)
                 && is(&wanted.operation, &rule.then_action)
                 && rule.then.contains(&wanted.resource)
         })

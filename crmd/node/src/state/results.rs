@@ -2,11 +2,11 @@
 
 use rota_cib::change::Change;
 use rota_ids::{NodeId, NodeName, Text, WallTime, leaf};
-use rota_transition::ResourceOp;
+use rota_transition::{ResourceOp, is_told_if_it_fails};
 
 use crate::book;
 use crate::entry::{Member, OperationResult};
-use crate::level::{DISPLACED, ENDS, LOCKS, RECOVERIES, RELOADS, ROLES, STAYS, SUCCESSORS};
+use crate::level::{DISPLACED, ENDS, LOCKS, RECOVERIES, RELOADS, ROLES, STAYS, SUCCESSORS, TRIED};
 
 use super::{ClusterState, Ended, News};
 
@@ -95,7 +95,7 @@ impl ClusterState {
             // What it answered is of no consequence.
             return self.forget_notices(|node, op| is_here(node, op) && op.key.operation == *what);
         }
-        if result.is_unexpected() {
+        if result.is_unexpected() && !(is_told_if_it_fails(what) && self.level() >= TRIED) {
             return;
         }
         if what == "stop" {

@@ -130,7 +130,7 @@ impl World {
         if well && pretends {
             self.harmed(place, &op.resource);
         }
-        if well {
+        if well || op.operation != "stop" {
             self.expect_to_be_told(place, &op);
         }
     }

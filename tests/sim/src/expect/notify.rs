@@ -1,5 +1,5 @@
-//! *Notify*: what ended well is told to all who should hear of it, before the clone's next step;
-//! and nobody is told the same twice at once.
+//! *Notify*: what has ended, but for a stop that failed, is told to all who should hear of it, before the
+//! clone's next step; and nobody is told the same twice at once.
 
 use std::collections::BTreeMap;
 
@@ -195,7 +195,7 @@ impl Owed {
     fn what(&self) -> String {
         let whom: Vec<String> = self.whom.keys().map(|host| format!("n{}", host + 1)).collect();
         format!(
-            "post_notify_{} of {} (which ended well on n{}) on {}",
+            "post_notify_{} of {} (which ended on n{}) on {}",
             self.operation,
             self.leaf,
             self.place + 1,
