@@ -76,6 +76,13 @@ fn a_look_from_before_an_arrival_is_made_again() {
     holds("--hosts 3 --moving --hasty --seed 240000008 --until 90");
 }
 
+/// The look was ordered while the service counted as arrived. A later plan that expected nothing there waited for the
+/// same look, took "as expected" for its own, and started the service elsewhere as well.
+#[test]
+fn a_look_that_expects_to_find_something_does_not_answer_for_one_that_does_not() {
+    holds("--hosts 3 --moving --hasty --seed 140006071 --until 290");
+}
+
 /// A fault of the checker: it knew of the hang before the cluster could.
 #[test]
 fn either_of_two_that_are_deaf_may_go_though_one_has_just_begun_to_hang() {

@@ -49,6 +49,25 @@ pub fn is_same_look(task: &Task, under_way: &ResourceOp) -> bool {
         && op.operation == under_way.operation
         && op.interval == under_way.interval
         && op.params == under_way.params
+        // The log says only whether it ended as its own order expected.
+        && op.expected_rc == under_way.expected_rc
         && (&op.class, &op.provider, &op.agent)
             == (&under_way.class, &under_way.provider, &under_way.agent)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_look_is_shared_only_by_who_expects_the_same() {
+        let look = |expected_rc| ResourceOp {
+            operation: "monitor".into(),
+            expected_rc,
+            ..ResourceOp::default()
+        };
+        let wanted = Task::Resource(Box::new(look(7)));
+        assert!(is_same_look(&wanted, &look(7)));
+        assert!(!is_same_look(&wanted, &look(0)));
+    }
 }
