@@ -106,3 +106,9 @@ fn a_host_is_switched_on_again_though_its_proof_was_needed_no_more() {
 fn a_node_alone_stops_its_services_when_it_learns_that_maintenance_has_ended() {
     holds("--hosts 3 --watchdog 10 --seed 140005239 --until 160");
 }
+
+/// A fault of the checker: the daemon had ended in the middle of a reboot, and came back without a quorum.
+#[test]
+fn who_cannot_know_that_a_host_is_wanted_off_ends_its_reboot() {
+    holds("--hosts 3 --moving --seed 140004124 --until 420");
+}

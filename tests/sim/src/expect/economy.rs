@@ -7,7 +7,7 @@ use rota_ids::Text;
 use rota_transition::ResourceOp;
 
 use crate::clock::{SECOND, Time};
-use crate::host::{Host, OWN_CLUSTER};
+use crate::host::OWN_CLUSTER;
 use crate::pieces::Kind;
 use crate::world::World;
 
@@ -27,9 +27,6 @@ const NOTICED_WITHIN: Time = SECOND;
 
 /// How long a host whose letters do not arrive may yet be taken for one that follows.
 pub(super) const FOLLOWS_WITHIN: Time = 4 * SECOND;
-
-/// How long who drives a card may not know yet what somebody was promised.
-const HEARD_WITHIN: Time = 2 * SECOND;
 
 /// A failure that is a cause to shoot its host, once.
 #[derive(Clone, Debug)]
@@ -64,10 +61,6 @@ pub(super) struct Economy {
     owes_since: BTreeMap<usize, (u64, Time)>,
     /// When that was.
     shot_at: BTreeMap<usize, Time>,
-    /// Which boot somebody has asked to end for good, by host; and whether the cluster knew of it.
-    ends: BTreeMap<usize, (Option<rota_ids::BootId>, bool)>,
-    /// Whom somebody wants to stay off, and since when.
-    stays_off: BTreeMap<usize, Time>,
     /// Whom somebody wanted fenced, and when.
     asked: BTreeMap<usize, Time>,
     /// Since when a host is no node any more.
@@ -82,49 +75,6 @@ impl World {
     /// Something was done to a host that may well cost its membership.
     pub(crate) fn trouble(&mut self, place: usize) {
         self.expect.economy.trouble.insert(place, self.now);
-    }
-
-    /// Somebody was told that this host will be switched off, and not on again.
-    pub(crate) fn is_to_stay_off(&mut self, place: usize) {
-        // A request is about the boot of its moment, or the one before if there is none: another one has
-        // answered it.
-        let boot = self.hosts[place].boot;
-        if self.expect.economy.ends.get(&place) == Some(&(boot, true)) {
-            self.expect.economy.stays_off.insert(place, self.now);
-        }
-    }
-
-    /// Somebody asks for a host to be switched off for good.
-    pub(crate) fn asked_to_end(&mut self, place: usize) {
-        self.asked_to_fence(place);
-        // Till it is a member the cluster knows only of the boot before.
-        let is_known = self.dc().is_some_and(|(dc, ..)| self.is_seen_by(dc, place));
-        let boot = self.hosts[place].boot;
-        self.expect.economy.ends.insert(place, (boot, is_known || boot.is_none()));
-    }
-
-    /// Nothing is promised any more, whichever answer comes first or is lost.
-    pub(crate) fn asked_to_take_back(&mut self, place: usize) {
-        self.may_be_switched_on(place);
-        self.expect.economy.ends.entry(place).and_modify(|(_, is_promised)| *is_promised = false);
-    }
-
-    /// It is on, or somebody wants it to be.
-    pub(crate) fn may_be_switched_on(&mut self, place: usize) {
-        self.expect.economy.stays_off.remove(&place);
-    }
-
-    /// A card is about to switch a host on, as one host asked at `told_at`.
-    pub(crate) fn expect_switched_on(&mut self, executor: usize, target: usize, told_at: Time) {
-        let wanted_off = self.expect.economy.stays_off.get(&target);
-        // Who stands still in the middle of a reboot hears nothing, and ends it when it wakes.
-        let Host { paused_until, hung_until, .. } = self.hosts[executor];
-        let woke = [paused_until, hung_until].into_iter().filter(|at| *at <= told_at).max();
-        let knows = |at: &Time| told_at > woke.unwrap_or(0).max(*at) + HEARD_WITHIN;
-        let is_against_it = wanted_off.is_some_and(knows);
-        if is_against_it && self.hosts[target].boot.is_none() {
-            self.violated(format!("n{} is switched on, and somebody wants it off", target + 1));
-        }
     }
 
     /// Somebody wants it fenced, whatever that costs.
@@ -217,6 +167,7 @@ impl World {
 
     pub(super) fn look_for_causes(&mut self) {
         self.note_who_is_reached();
+        self.note_who_is_back();
         self.let_causes_age();
         let outsiders = self.outsiders();
         for place in 0..self.hosts.len() {
@@ -248,9 +199,7 @@ impl World {
         for place in 0..self.hosts.len() {
             let waits = self.hosts[place].off_by_card
                 && self.hosts[place].boot.is_none()
-                && !self.expect.economy.stays_off.contains_key(&place)
-                // Whatever whoever asked for that was told: the request may outlive a DC, and a boot.
-                && !self.expect.economy.ends.contains_key(&place);
+                && !self.may_stay_off(place);
             let owed = self.still_works_who_shot(place) || working * 2 > voters.len();
             if !waits || !owed || !good {
                 self.expect.economy.off_since.remove(&place);
@@ -301,6 +250,9 @@ impl World {
     pub(crate) fn inherits_debts(&mut self, place: usize, serial: u64) {
         let memory = self.hosts[place].run.memory.as_deref().unwrap_or_default();
         let remembers = memory.windows(OWN_CLUSTER.len()).any(|bytes| bytes == OWN_CLUSTER);
+        if let Some((_, ran)) = self.expect.economy.owes_since.get(&place) {
+            self.was_away(place, *ran);
+        }
         let (now, owes) = (self.now, &mut self.expect.economy.owes_since);
         let heir = owes.get(&place).filter(|(_, ran)| remembers && now <= ran + INHERITS_WITHIN);
         let first = heir.map_or(serial, |(first, _)| *first);

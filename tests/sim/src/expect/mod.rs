@@ -21,6 +21,7 @@ mod outsiders;
 mod patience;
 mod rest;
 mod shown;
+mod stays_off;
 mod truth;
 mod wishes;
 
@@ -37,6 +38,7 @@ pub struct Expect {
     owed: Vec<notify::Owed>,
     rest: rest::Rest,
     economy: economy::Economy,
+    stays_off: stays_off::StaysOff,
     honesty: honesty::Honesty,
     patience: patience::Patience,
     shown: shown::Shown,
