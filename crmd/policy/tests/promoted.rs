@@ -176,6 +176,29 @@ fn nobody_is_promoted_beside_a_failed_demotion_that_no_stop_follows() {
     }
 }
 
+/// A monitor with `on-fail=block` failed as well: no stop followed, and only the plan's checker kept another one
+/// from being promoted.
+#[test]
+fn nobody_is_promoted_beside_a_failed_demotion_that_another_failure_blocks() {
+    let (demote, monitor) = (("demote", 1, 0), ("monitor", 1, 8));
+    for failed in [[demote, monitor], [monitor, demote]] {
+        for (on_fail, promotes) in [("block", 0), ("restart", 1)] {
+            let watched = format!(
+                r#"type="Stateful"><operations><op id="o" name="monitor" interval="15s" role="Promoted"
+                on-fail="{on_fail}"/></operations></primitive></clone>"#
+            );
+            let text = document([("", 1, &failed), ("", 900, REPLICA), ("", 800, REPLICA)])
+                .replace(r#"type="Stateful"/></clone>"#, &watched)
+                .replace(r#"last_failure_0" operation="demote""#, r#"last_0" operation="demote""#);
+            let cib = rota_cib::xml::read(text.as_bytes()).unwrap();
+            let options = Options { awaits_recovery: true, ..Options::default() };
+            let graph = plan(&cib, NOW, &options).graph;
+            assert_eq!(operations(&graph, "promote").len(), promotes, "{on_fail}: {failed:?}");
+            assert_eq!(rota_check::check(&cib, &graph, true), [], "{on_fail}: {failed:?}");
+        }
+    }
+}
+
 /// PostgreSQL's agent waits for the answer of each instance that it is told of: as long as a wreck stood, no other
 /// one could be promoted.
 #[test]

@@ -112,3 +112,9 @@ fn a_node_alone_stops_its_services_when_it_learns_that_maintenance_has_ended() {
 fn who_cannot_know_that_a_host_is_wanted_off_ends_its_reboot() {
     holds("--hosts 3 --moving --seed 140004124 --until 420");
 }
+
+/// The demotion timed out, then a monitor with `on-fail=block` failed. The plan's checker refused the promotion.
+#[test]
+fn no_promotion_is_planned_beside_one_that_is_blocked_after_its_demotion_has_failed() {
+    holds("--hosts 3 --tangled --seed 140003553 --until 320");
+}

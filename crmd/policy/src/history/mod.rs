@@ -198,6 +198,7 @@ fn resource_history(
         fail_next: None,
         hopeless: false,
         promotion_failed: false,
+        demotion_failed: false,
         spared: None,
     };
     let old_role = world.rscs[rid].role;

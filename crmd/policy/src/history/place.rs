@@ -13,6 +13,9 @@ pub(super) fn place(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading
     }
     let role = if world.has_left(nid) { Role::Stopped } else { reading.role };
     let on_fail = in_force(world, nid, rid, reading, role);
+    // Another failure blocks it, before or after the demotion: nobody ends what it may still be.
+    let is_left = on_fail == OnFail::Block && reading.demotion_failed && role > Role::Stopped;
+    let role = if is_left && world.asked.awaits_recovery { Role::Promoted } else { role };
     if let Some(next) = reading.fail_next {
         limit(world, rid, next, Limit::Failure);
     }

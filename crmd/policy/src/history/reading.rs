@@ -51,6 +51,8 @@ pub(super) struct Reading {
     pub hopeless: bool,
     /// The last promotion failed, and nothing has succeeded since.
     pub promotion_failed: bool,
+    /// The last step was a demotion that failed: it counts as a replica only because a stop is to follow.
+    pub demotion_failed: bool,
     /// Why a failed stop blocks the resource rather than costing the node its life.
     pub spared: Option<Spared>,
 }

@@ -85,6 +85,9 @@ pub(super) fn record(
     if let Some(role) = why_role {
         reading.role = role;
     }
+    if op.interval_ms == 0 {
+        reading.demotion_failed = task == "demote" && result != status::DONE && rc != 7;
+    }
     conclude(world, op, reading, result, history);
     if op.is_marked(Mark::Over) {
         // As if the record of its next answer were still there.
