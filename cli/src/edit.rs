@@ -61,7 +61,11 @@ pub fn take_file(words: &mut Vec<String>) -> Result<Option<String>, Error> {
 
 fn on_cluster(words: &[String]) -> Result<Outcome, Error> {
     let mut client = Client::connect()?;
+    // Most commands are worked out without histories: old failures would pass for theirs.
+    let waits = words.iter().any(|word| word.starts_with("--wait"));
+    let whole = if waits { Some(client.cib()?) } else { None };
     let (outcome, before) = make(&mut client, words)?;
+    let before = whole.filter(|_| commands::needs(words) != Needs::Histories).unwrap_or(before);
     finish(&mut client, &outcome, words, &before)?;
     Ok(outcome)
 }

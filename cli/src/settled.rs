@@ -60,8 +60,9 @@ pub fn found(
         report.fencing_history.iter().filter(is_new).map(|one| one.target.0.clone()).collect();
     if empties {
         let own = report.via.to_string();
-        return emptied(&View::new(cib, Some(report)), &words, &own, &fenced)
-            .map_err(Error::Unsettled);
+        let view = View::new(cib, Some(report));
+        let lines = emptied(&view, &words, &own, &fenced).map_err(Error::Unsettled)?;
+        return Ok([lines, lost(&View::new(before.cib.clone(), None), &view)].concat());
     }
     let restraint = report.restraint.clone();
     let view = View::new(cib, Some(report));
@@ -97,6 +98,20 @@ fn emptied(view: &View, words: &[&str], own: &str, fenced: &[Text]) -> Result<Ve
     let hosts: BTreeSet<&Text> = fenced.iter().filter(|host| is_meant(host)).collect();
     let said = |host| format!("{host} was fenced meanwhile   -> rota history {host}");
     left.map_or_else(|| Ok(hosts.into_iter().map(said).collect()), Err)
+}
+
+/// A line for each service that ran before and runs nowhere now, or has lost its primary.
+fn lost(before: &View, now: &View) -> Vec<String> {
+    let those = |view: &View, is_so: fn(&Instance) -> bool| -> BTreeSet<Text> {
+        let services = view.instances().filter(|one| !one.agent.starts_with("stonith:"));
+        services.filter(|one| is_so(one)).map(|one| one.id.clone()).collect()
+    };
+    let gone = |is_so| &those(before, is_so) - &those(now, is_so);
+    let stopped = gone(Instance::is_active);
+    let demoted = &gone(|one| one.is_active() && one.role == Role::Promoted) - &stopped;
+    let said = |id, what| format!("{id} {what} now   -> rota resource why {id}");
+    let stopped = stopped.into_iter().map(|id| said(id, "runs nowhere"));
+    stopped.chain(demoted.into_iter().map(|id| said(id, "is promoted nowhere"))).collect()
 }
 
 /// A line for each member of a group that runs nowhere while others do: it is disabled, or nobody manages it.
@@ -385,6 +400,16 @@ mod tests {
         group.members[1] = Instance { id: "web".into(), managed: false, ..Instance::default() };
         let lines = judge("refresh front", &view).unwrap();
         assert_eq!(lines, ["front runs on n1.", "web is stopped   -> rota resource why web"]);
+    }
+
+    /// `node standby --wait` was silent, though what had run there could start nowhere else.
+    #[test]
+    fn what_a_standby_has_cost_is_named() {
+        let (runs, mut stopped) = (view("Started", 0), view("Started", 0));
+        let web = Instance { id: "web".into(), ..Instance::default() };
+        stopped.picture.resources = vec![Shown::Primitive(web)];
+        assert_eq!(lost(&runs, &stopped), ["web runs nowhere now   -> rota resource why web"]);
+        assert!(lost(&runs, &runs).is_empty() && lost(&stopped, &stopped).is_empty());
     }
 
     /// `cleanup node=n2 --wait` said where a clone ran, and not that its start on n2 had failed once more.

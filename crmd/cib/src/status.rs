@@ -300,6 +300,10 @@ pub enum Mark {
     Ended,
     /// That operation had gone well again before it was ended, and took its own record along.
     Over,
+    /// This promotion has been followed by a monitor, whose record has gone since.
+    Seen,
+    /// This stop failed on an instance whose role nobody knew: the probe before it had failed as well.
+    Doubted,
 }
 
 impl Mark {
@@ -309,6 +313,8 @@ impl Mark {
             Self::Reloaded => "rota-reloaded",
             Self::Ended => "rota-ended",
             Self::Over => "rota-over",
+            Self::Seen => "rota-seen",
+            Self::Doubted => "rota-doubted",
         }
     }
 }

@@ -199,6 +199,43 @@ fn nobody_is_promoted_beside_a_failed_demotion_that_another_failure_blocks() {
     }
 }
 
+/// After a refresh in maintenance, the probe of the primary failed: it was taken for a replica.
+#[test]
+fn nobody_is_promoted_beside_an_unknown_role_that_no_stop_ends() {
+    let maintenance = r#"<nvpair id="m9" name="maintenance" value="true"/>"#;
+    let (unknown, replica): (&[Done], &[Done]) = (&[("monitor", 1, 7)], &[("monitor", 0, 7)]);
+    for (attributes, found, second, promotes) in [
+        (maintenance, unknown, REPLICA, 0),
+        (maintenance, replica, REPLICA, 1),
+        ("", unknown, REPLICA, 1),
+        // Who serves goes on, though another one is better.
+        (maintenance, unknown, PRIMARY, 0),
+    ] {
+        let cib = cluster([(attributes, 1, found), ("", 800, second), ("", 900, REPLICA)]);
+        let graph = plan(&cib, NOW, &Options { awaits_recovery: true, ..Options::default() }).graph;
+        assert_eq!(operations(&graph, "promote").len(), promotes, "{attributes} {found:?}");
+        assert!(operations(&graph, "demote").is_empty(), "{attributes} {found:?}");
+    }
+}
+
+/// A replica had been promoted by hand, and was blocked for that. The other replica got the role of the primary.
+#[test]
+fn what_is_promoted_and_blocked_takes_up_its_place_wherever_it_ranks() {
+    let watched = r#"type="Stateful"><operations><op id="o" name="monitor" interval="15s" role="Promoted"
+        on-fail="block"/></operations></primitive></clone>"#;
+    let blocked: &[Done] = &[("start", 0, 0), ("monitor", 9, 8)];
+    for (max, changes) in [(1, 0), (2, 1)] {
+        let max = format!(r#"<nvpair id="m3" name="promoted-max" value="{max}"/><nvpair id="m2""#);
+        let text = document([("", 10, PRIMARY), ("", 100, REPLICA), ("", 1, blocked)])
+            .replace(r#"type="Stateful"/></clone>"#, watched)
+            .replace(r#"<nvpair id="m2""#, &max);
+        let cib = rota_cib::xml::read(text.as_bytes()).unwrap();
+        let graph = plan(&cib, NOW, &Options { awaits_recovery: true, ..Options::default() }).graph;
+        assert_eq!(operations(&graph, "promote").len(), changes, "{max}");
+        assert_eq!(operations(&graph, "demote").len(), changes, "{max}");
+    }
+}
+
 /// PostgreSQL's agent waits for the answer of each instance that it is told of: as long as a wreck stood, no other
 /// one could be promoted.
 #[test]

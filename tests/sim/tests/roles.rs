@@ -110,3 +110,28 @@ fn who_can_neither_be_promoted_nor_demoted_does_not_keep_others_from_it() {
     assert!(!world.story.iter().any(changes), "the role stays\n{}", tail(&world));
     fine(&world);
 }
+
+/// The cleanup took along all that said that it was promoted, and its failed stop the failed probe.
+#[test]
+fn a_primary_whose_agent_fails_at_everything_is_not_taken_for_a_replica_after_a_refresh() {
+    let mut world = cluster(vec![Piece::promotable("db", Character::Stateful)], Vec::new());
+    let old = promoted(&world);
+    for step in ["monitor", "demote", "stop"] {
+        world.hosts[old].run.services.broken.insert(("db".into(), step.into()), Trick::Error);
+    }
+    for _ in 0..3 {
+        world.run_for(30 * SECOND);
+        fine(&world);
+        assert_eq!(promoted(&world), old);
+        world.administer(Deed::Refresh(0));
+    }
+    world.run_for(30 * SECOND);
+
+    world.hosts[old].run.services.broken.clear();
+    world.administer(Deed::Refresh(0));
+    world.run_for(30 * SECOND);
+    world.administer(Deed::Demote(0, old, 600));
+    world.run_for(30 * SECOND);
+    assert_ne!(promoted(&world), old);
+    fine(&world);
+}

@@ -96,6 +96,28 @@ pub fn keep_its_role(cib: &Cib, node: NodeId, result: &OperationResult) -> Optio
         .then(|| Change::RecordOperation(Box::new(Recorded { node: id, resource, record: found })))
 }
 
+/// A stop that failed takes the place of a probe that failed, too, and would pass for that of a replica. (After a
+/// cleanup another one was promoted beside a primary whose agent failed at everything.)
+pub fn keep_the_doubt(cib: &Cib, node: NodeId, changes: &mut [Change]) {
+    let is_doubt =
+        |op: &OperationRecord| op.is_probe() && op.has_failed() || op.is_marked(Mark::Doubted);
+    for change in changes {
+        let Change::RecordOperation(recorded) = change else { continue };
+        if recorded.record.operation != "stop" || !recorded.record.has_failed() {
+            continue;
+        }
+        let id = &recorded.resource.id;
+        let states = cib.status.nodes.iter().filter(|state| state.id == recorded.node);
+        let is_unknown = states.flat_map(|state| &state.history).any(|one| {
+            one.id == *id && last_role(one).is_none() && one.operations.iter().any(is_doubt)
+        });
+        let has_roles = found_at_worst(&cib.config, id) == PROMOTED;
+        if is_unknown && has_roles && !has_successor(cib, node, id) {
+            recorded.record.mark(Mark::Doubted);
+        }
+    }
+}
+
 /// Whether as many other instances are promoted as there may be: then there is nobody to be kept from it. (A primary
 /// had died with its host, and could be neither demoted nor stopped when that came back. The one that had taken over
 /// was demoted for it.)

@@ -3,13 +3,15 @@
 
 use std::collections::BTreeSet;
 
+use rota_cib::change::{Change, Recorded};
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::{Operation, Primitive};
-use rota_cib::status::ResourceHistory;
+use rota_cib::status::{Mark, OperationRecord, ResourceHistory};
 use rota_cib::{Cib, Config};
-use rota_ids::{NodeName, Text, duration, leaf};
+use rota_ids::{NodeId, NodeName, Text, duration, leaf};
 
 use super::roles::is_reload;
+use super::uuid;
 
 /// A score that no agent gives and every wish of an administrator (INFINITY) outdoes.
 const FOR_NOW: &str = "500000";
@@ -54,9 +56,25 @@ pub fn favour_the_newly_promoted(cib: &mut Cib) -> BTreeSet<(NodeName, Text)> {
 /// Whether a resource was promoted on a node and has been looked at since.
 pub fn has_settled(cib: &Cib, node: &NodeName, id: &Text) -> bool {
     let mut states = cib.status.nodes.iter().filter(|state| state.uname == node.0);
-    let has_answered =
-        |one: &ResourceHistory| promoted_by(one).is_some_and(|call| is_looked_at_after(one, call));
-    states.any(|state| state.history.iter().any(|one| one.id == *id && has_answered(one)))
+    states.any(|state| state.history.iter().any(|one| one.id == *id && settled(one).is_some()))
+}
+
+/// A monitor that is ended takes its record along: this keeps on the promotion that it has been looked at. (The old
+/// primary passed for a new one in the middle of a switch-over, which was called off again and again.)
+pub fn keep_settled(cib: &Cib, node: NodeId, resource: &Text) -> Option<Change> {
+    let node = uuid(node);
+    let state = cib.status.nodes.iter().find(|state| state.id == node)?;
+    let history = state.history.iter().find(|one| one.id == *resource)?;
+    let mut record = settled(history).filter(|op| !op.is_marked(Mark::Seen))?.clone();
+    record.mark(Mark::Seen);
+    let resource = ResourceHistory { operations: Vec::new(), ..history.clone() };
+    Some(Change::RecordOperation(Box::new(Recorded { node, resource, record })))
+}
+
+/// The same in a history that is to be planned with, while the end of the monitor is under way.
+pub(super) fn mark_settled(history: &mut ResourceHistory) {
+    let Some(id) = settled(history).map(|op| op.id.clone()) else { return };
+    history.operations.iter_mut().filter(|op| op.id == id).for_each(|op| op.mark(Mark::Seen));
 }
 
 /// Resources with a monitor of their own for the promoted role, be it their template's.
@@ -92,19 +110,25 @@ fn watched_when_promoted(config: &Config) -> BTreeSet<Text> {
 
 /// Whether it was promoted, and no repeated monitor has ended since.
 fn has_yet_to_answer(history: &ResourceHistory) -> bool {
-    promoted_by(history).is_some_and(|call| !is_looked_at_after(history, call))
+    promoted_by(history).is_some_and(|promotion| !is_looked_at_after(history, promotion))
+}
+
+/// Its promotion, if one has.
+fn settled(history: &ResourceHistory) -> Option<&OperationRecord> {
+    promoted_by(history).filter(|promotion| is_looked_at_after(history, promotion))
 }
 
 /// The call that promoted it, if nothing has changed it since.
-fn promoted_by(history: &ResourceHistory) -> Option<i64> {
+fn promoted_by(history: &ResourceHistory) -> Option<&OperationRecord> {
     let steps =
         history.operations.iter().filter(|op| op.interval_ms == 0 && op.operation != "notify");
     let last = steps.max_by_key(|op| op.call_id)?;
-    (last.operation == "promote" && last.rc == 0 && !is_reload(last)).then_some(last.call_id)
+    (last.operation == "promote" && last.rc == 0 && !is_reload(last)).then_some(last)
 }
 
-fn is_looked_at_after(history: &ResourceHistory, call: i64) -> bool {
-    history.operations.iter().any(|op| op.interval_ms > 0 && op.call_id > call)
+fn is_looked_at_after(history: &ResourceHistory, promotion: &OperationRecord) -> bool {
+    let is_later = |op: &OperationRecord| op.interval_ms > 0 && op.call_id > promotion.call_id;
+    promotion.is_marked(Mark::Seen) || history.operations.iter().any(is_later)
 }
 
 fn score<'s>(sets: &'s [NvSet], name: &str) -> Option<&'s Text> {
@@ -113,6 +137,8 @@ fn score<'s>(sets: &'s [NvSet], name: &str) -> Option<&'s Text> {
 
 #[cfg(test)]
 mod tests {
+    use rota_transition::OpKey;
+
     use super::*;
 
     /// A database that was promoted on n1 by call 5, whose monitor ended with `call` last.
@@ -154,6 +180,28 @@ mod tests {
         {
             let settling = favour_the_newly_promoted(&mut promoted(resource, call));
             assert_eq!(!settling.is_empty(), settles, "{resource}, monitor {call}");
+        }
+
+        // The end of its monitor, on record or under way, does not make it a new one.
+        let (node, name, id) = (NodeId(1), NodeName("n1".into()), Text::from("pg"));
+        for (call, settles) in [(3, true), (6, false)] {
+            let (mut ended, mut ending) = (promoted(&own, call), promoted(&own, call));
+            let cancelled = crate::book::cancelled(node, &id, &"monitor".into(), 15_000);
+            for change in keep_settled(&ended, node, &id).into_iter().chain([cancelled]) {
+                rota_cib::change::apply(&mut ended, &change, rota_ids::WallTime(0)).unwrap();
+            }
+            let key = OpKey { resource: id.clone(), operation: "monitor".into(), interval: 15_000 };
+            crate::book::write_ended(&mut ending, &name, &key);
+            for mut cib in [ended, ending] {
+                assert!(
+                    cib.status.nodes[0].history[0].operations.iter().all(|op| op.interval_ms == 0)
+                );
+                assert_eq!(
+                    !favour_the_newly_promoted(&mut cib).is_empty(),
+                    settles,
+                    "monitor {call}"
+                );
+            }
         }
     }
 }

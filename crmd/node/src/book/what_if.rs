@@ -102,6 +102,7 @@ pub fn write_ended(cib: &mut Cib, node: &NodeName, key: &OpKey) {
         let is_it = |record: &OperationRecord| {
             record.operation == key.operation && record.interval_ms == key.interval
         };
+        super::settling::mark_settled(history);
         history.operations.retain(|record| !is_it(record));
     }
 }

@@ -6,7 +6,9 @@ use rota_transition::{ResourceOp, is_told_if_it_fails};
 
 use crate::book;
 use crate::entry::{Member, OperationResult};
-use crate::level::{DISPLACED, ENDS, LOCKS, RECOVERIES, RELOADS, ROLES, STAYS, SUCCESSORS, TRIED};
+use crate::level::{
+    DISPLACED, DOUBTS, ENDS, LOCKS, RECOVERIES, RELOADS, ROLES, STAYS, SUCCESSORS, TRIED,
+};
 
 use super::{ClusterState, Ended, News};
 
@@ -20,7 +22,8 @@ impl ClusterState {
     ) -> Result<(), Text> {
         let failure = book::ended_failure(&self.cib, node, key).filter(|_| self.level() >= ENDS);
         let cancelled = book::cancelled(node, key.0, key.1, key.2);
-        self.change_all(failure.into_iter().chain([cancelled]).collect(), at)
+        let seen = book::keep_settled(&self.cib, node, key.0).filter(|_| self.level() >= DOUBTS);
+        self.change_all(failure.into_iter().chain(seen).chain([cancelled]).collect(), at)
     }
 
     pub(super) fn result(
@@ -51,6 +54,9 @@ impl ClusterState {
         }
         if self.level() >= RECOVERIES {
             book::keep_recovered(&self.cib, &mut changes);
+        }
+        if self.level() >= DOUBTS {
+            book::keep_the_doubt(&self.cib, node, &mut changes);
         }
         if self.level() >= ROLES && book::says_too_little(&self.cib, node, result) {
             changes.clear();

@@ -12,6 +12,7 @@ mod primitive;
 pub(crate) mod promote;
 
 mod scratch;
+pub(crate) mod seats;
 mod sort;
 mod tickets;
 mod utilization;

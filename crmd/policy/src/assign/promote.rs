@@ -7,6 +7,7 @@ use smol_str::format_smolstr;
 use super::Assign;
 use super::colocate::{self, Wish};
 use super::scratch::Toward;
+use super::seats::Seats;
 use crate::assign::Assignment;
 use crate::model::{Cand, Nid, NoQuorum, Rid, Scores};
 use crate::score::{INF, sum, text};
@@ -114,15 +115,18 @@ fn promote_best(world: &mut Assignment<'_>, clone: Rid, order: &[(i32, Rid)]) {
         world.rscs[clone].clone_conf().map_or((0, 0), |c| (c.promoted_max, c.promoted_node_max));
     let mut promoted = order.iter().filter(|&&(_, child)| is_out_of_reach(world, child)).count();
     let mut per_node: rustc_hash::FxHashMap<Nid, usize> = rustc_hash::FxHashMap::default();
+    let mut seats = Seats::new(world, order, max);
     for &(_, child) in order {
         let rsc = &world.rscs[child];
         let Some(nid) = world.choice[child].assigned else { continue };
+        let has_room = seats.has_room_for(world, child, promoted);
         if promoted >= max || is_out_of_reach(world, child) {
             demoted(world, child);
             continue;
         }
         let count = per_node.entry(nid).or_default();
-        let may = world.choice[child].promotion.is_some_and(|p| p >= 0)
+        let may = has_room
+            && world.choice[child].promotion.is_some_and(|p| p >= 0)
             && (*count < node_max || !rsc.is_managed())
             && world.choice[clone].allowed[nid].present
             && (rsc.is_managed() || promoted_for_good(world, child))
@@ -209,7 +213,7 @@ fn set_role(world: &mut Assignment<'_>, rid: Rid, role: Role) {
 }
 
 /// Whether something in an instance is promoted and must not be touched.
-fn promoted_for_good(world: &Assignment<'_>, rid: Rid) -> bool {
+pub(super) fn promoted_for_good(world: &Assignment<'_>, rid: Rid) -> bool {
     let fixed = |r: Rid| !world.rscs[r].is_managed() && world.rscs[r].role == Role::Promoted;
     fixed(rid) || world.rscs[rid].children.iter().any(|&c| fixed(c))
 }

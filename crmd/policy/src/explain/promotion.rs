@@ -86,9 +86,19 @@ pub(super) fn facts(world: &Assignment<'_>, clone: Rid, leaf: Rid, nid: Nid) -> 
     facts
 }
 
-/// That another instance has the better claim to the promoted role; none if none is promoted.
+/// That another instance has the better claim to the promoted role; none if none is promoted, or may be.
 pub(super) fn better(world: &Assignment<'_>, clone: Rid, leaf: Rid) -> Option<Reason> {
     let rsc = &world.rscs[leaf];
+    let is_in_doubt = |&other: &Rid| crate::assign::seats::is_in_doubt(world, other);
+    if let Some(other) = world.leaves(clone).into_iter().find(is_in_doubt) {
+        let other = &world.rscs[other];
+        let (id, node) = (&other.conf_id, &world.nodes[*other.running_on.first()?].name);
+        let words = format_smolstr!(
+            "{id} on {node} may be promoted: its probe failed, and nobody stops it (mend it there, then: rota \
+             resource cleanup {id} node={node})"
+        );
+        return Some(Reason::Other { words });
+    }
     let winner = world.leaves(clone).into_iter().find(|&other| {
         let o = &world.rscs[other];
         other != leaf

@@ -199,6 +199,7 @@ fn resource_history(
         hopeless: false,
         promotion_failed: false,
         demotion_failed: false,
+        role_is_open: false,
         spared: None,
     };
     let old_role = world.rscs[rid].role;

@@ -24,6 +24,7 @@ pub(super) fn place(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading
         if reading.promotion_failed {
             world.rscs[rid].promotion_failed = true;
         }
+        world.rscs[rid].role_is_open |= reading.role_is_open && world.asked.awaits_recovery;
         if harm(on_fail, role) == Condition::Broken {
             world.rscs[rid].stops_for_failure.push(nid);
         }

@@ -53,6 +53,8 @@ pub(super) struct Reading {
     pub promotion_failed: bool,
     /// The last step was a demotion that failed: it counts as a replica only because a stop is to follow.
     pub demotion_failed: bool,
+    /// Its probe failed without telling a role, and nothing has told one since.
+    pub role_is_open: bool,
     /// Why a failed stop blocks the resource rather than costing the node its life.
     pub spared: Option<Spared>,
 }

@@ -88,6 +88,9 @@ pub(super) fn record(
     if op.interval_ms == 0 {
         reading.demotion_failed = task == "demote" && result != status::DONE && rc != 7;
     }
+    let tells_a_role = result == status::DONE || why_role.is_some();
+    reading.role_is_open =
+        !tells_a_role && (reading.role_is_open || probe || op.is_marked(Mark::Doubted));
     conclude(world, op, reading, result, history);
     if op.is_marked(Mark::Over) {
         // As if the record of its next answer were still there.

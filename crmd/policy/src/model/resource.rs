@@ -120,6 +120,8 @@ pub(crate) struct Rsc {
     pub stops_for_failure: Vec<Nid>,
     /// Its last promotion failed: it is not promoted again before it was well in the other role.
     pub promotion_failed: bool,
+    /// It is active, and nobody knows in which role: its probe failed.
+    pub role_is_open: bool,
     /// Its role is known from the record of a start only (promotable).
     pub just_started: bool,
     /// Its highest role anywhere.

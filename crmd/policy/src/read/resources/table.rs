@@ -74,6 +74,7 @@ pub(crate) fn add(world: &mut World<'_>, new: New<'_>, instance: Instance) -> Ri
         running_on: Vec::new(),
         held_on: Vec::new(),
         promotion_failed: false,
+        role_is_open: false,
         known_on: Vec::new(),
         records: Vec::new(),
         dangling: Vec::new(),
