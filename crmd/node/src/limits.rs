@@ -202,6 +202,9 @@ pub const STOOD_STILL: Duration = Duration::from_millis(400);
 /// sync of a slow disk.
 pub const GIVEN_UP: Duration = Duration::from_secs(3);
 
+/// For so long after such a pause a node reads what has piled up for it.
+pub const BACKLOG: Duration = Duration::from_millis(400);
+
 /// How long a new leader that hears no majority yet waits with its first plan: as long as heartbeats
 /// must be steady (`rota_membership::Timing::steady`), and some more.
 pub const REGROUPS: Duration = Duration::from_millis(1_500);

@@ -8,7 +8,7 @@ use rota_membership::{Birth, Group, Hearing, Report, Row, View, choose_warily};
 use rota_replica::Members;
 
 use crate::following::Following;
-use crate::limits::{RETURNS_AGAIN, STOOD_STILL};
+use crate::limits::{BACKLOG, GIVEN_UP, RETURNS_AGAIN, STOOD_STILL};
 use crate::state::ClusterState;
 use standing::is_being_fenced;
 
@@ -57,6 +57,8 @@ pub struct Neighbours {
     /// When this node last did something, and when it last did so after a pause.
     awake: Moment,
     woke: Option<Moment>,
+    /// When it last came back from a pause in which the others may have given it up.
+    came_back: Option<Moment>,
 }
 
 impl Neighbours {
@@ -77,16 +79,26 @@ impl Neighbours {
             distrusted: None,
             awake: Moment::default(),
             woke: None,
+            came_back: None,
         }
     }
 
     /// This node does something; how long it has done nothing before.
     pub fn is_awake(&mut self, now: Moment) -> Duration {
+        let is_first = self.awake == Moment::default();
         let slept = now.since(std::mem::replace(&mut self.awake, now));
         if slept >= STOOD_STILL {
             self.woke = Some(now);
         }
+        if slept >= GIVEN_UP && !is_first {
+            self.came_back = Some(now);
+        }
         slept
+    }
+
+    /// Whether what this node reads now may have waited for it while the others gave it up.
+    pub fn reads_its_backlog(&self, now: Moment) -> bool {
+        self.came_back.is_some_and(|at| now.since(at) < BACKLOG)
     }
 
     /// Takes in a report.

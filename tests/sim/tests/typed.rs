@@ -118,3 +118,9 @@ fn who_cannot_know_that_a_host_is_wanted_off_ends_its_reboot() {
 fn no_promotion_is_planned_beside_one_that_is_blocked_after_its_demotion_has_failed() {
     holds("--hosts 3 --tangled --seed 140003553 --until 320");
 }
+
+/// Its loop hung for 51 s and nobody could fence it. The orders that had piled up were 40 s old.
+#[test]
+fn who_wakes_after_it_was_given_up_starts_nothing_for_old_orders() {
+    holds("--hosts 3 --tangled --seed 150001061 --until 140");
+}

@@ -126,6 +126,14 @@ impl<S: LogStore> Node<S> {
         if self.waits_for_lease() && order.brings_up() {
             return self.guard.held.extend((from == self.config.me).then_some(order));
         }
+        // What it was ordered behind may be long gone, and this node out of the view. A DC that still
+        // wants it says it again.
+        if order.brings_up()
+            && from != self.config.me
+            && self.neighbours.reads_its_backlog(now.moment)
+        {
+            return;
+        }
         let id = order.id;
         if order.task == OrderTask::Leave && order.token >= self.local.newest() {
             self.local.see(order.token);
