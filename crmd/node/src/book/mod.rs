@@ -1,6 +1,7 @@
 //! How what happens is written down: as changes of the Cib, with Pacemaker's names and numbers.
 
 mod awaited;
+mod carried_role;
 mod hands_off;
 mod left;
 mod members;
@@ -26,6 +27,7 @@ use rota_transition::executor::Limits;
 use crate::state::News;
 
 pub use awaited::*;
+pub use carried_role::*;
 pub use hands_off::*;
 pub use left::*;
 pub use members::*;

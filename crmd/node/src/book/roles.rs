@@ -6,7 +6,7 @@ use rota_cib::change::{Change, Recorded};
 use rota_cib::resource::{Clone_, Resource};
 use rota_cib::status::{self, Mark, OperationRecord, ResourceHistory, state_of_exit};
 use rota_cib::{Cib, Config};
-use rota_ids::{NodeId, leaf};
+use rota_ids::{NodeId, Text, leaf};
 
 use crate::entry::OperationResult;
 
@@ -18,7 +18,7 @@ const PROMOTED: i32 = 8;
 const FAILED_PROMOTED: i32 = 9;
 
 /// The action by which a resource takes up parameters while it runs (OCF resource agent API 1.1).
-const RELOAD: &str = "reload-agent";
+pub(super) const RELOAD: &str = "reload-agent";
 
 /// Whether an instance, as a history names it, is none that the configuration has for its resource: there are fewer
 /// now, or they have begun or ceased to be told apart.
@@ -48,8 +48,13 @@ pub(super) fn may_run_everywhere(config: &Config, resource: &str) -> bool {
 pub(super) fn may_be_promoted(config: &Config, history: &ResourceHistory) -> bool {
     let done = history.operations.iter().filter(|record| record.interval_ms == 0);
     let is_by_deed = done.max_by_key(|record| record.call_id).and_then(role_told) == Some(true);
-    let may_have_roles = || found_at_worst(config, &history.id) == PROMOTED;
-    is_by_deed || last_role(history).map_or_else(may_have_roles, |(_, is_promoted)| is_promoted)
+    let may_have_roles = || has_roles(config, &history.id);
+    let doubts = || history.operations.iter().filter(|record| record.is_marked(Mark::Doubted));
+    let stands = |(last, is_promoted): &(&OperationRecord, bool)| {
+        *is_promoted || doubts().all(|doubt| doubt.call_id < last.call_id)
+    };
+    let told = last_role(history).filter(stands);
+    is_by_deed || told.map_or_else(may_have_roles, |(_, is_promoted)| is_promoted)
 }
 
 /// A history that says nothing but that an instance was found running, in the role that this one gives it.
@@ -69,8 +74,13 @@ pub(super) fn found_at_worst(config: &Config, resource: &str) -> i32 {
     }
 }
 
-/// A stop that failed takes the place of the promotion on record. The instance may be what it was, and stay so
-/// where nobody is fenced for it: this keeps its role in its history.
+/// Whether a resource is an instance of a clone that promotes.
+pub(super) fn has_roles(config: &Config, resource: &str) -> bool {
+    found_at_worst(config, resource) == PROMOTED
+}
+
+/// Before [`crate::level::CARRIED`]. A stop that failed takes the place of the promotion on record. The instance may
+/// be what it was, and stay so where nobody is fenced for it: this keeps its role in its history.
 pub fn keep_its_role(cib: &Cib, node: NodeId, result: &OperationResult) -> Option<Change> {
     if result.record.operation != "stop" || !result.is_unexpected() {
         return None;
@@ -79,6 +89,15 @@ pub fn keep_its_role(cib: &Cib, node: NodeId, result: &OperationResult) -> Optio
     let state = cib.status.nodes.iter().find(|state| state.id == id)?;
     let history = state.history.iter().find(|history| history.id == result.resource)?;
     let (last, is_promoted) = last_role(history)?;
+    is_promoted.then(|| found_promoted(id, history, last))
+}
+
+/// Puts on record that an instance was found promoted, at the time and with the parameters of `last`.
+pub(super) fn found_promoted(
+    node: Text,
+    history: &ResourceHistory,
+    last: &OperationRecord,
+) -> Change {
     let key = status::operation_key(&history.id, "monitor", 0);
     let found = OperationRecord {
         key: Some(key),
@@ -92,15 +111,17 @@ pub fn keep_its_role(cib: &Cib, node: NodeId, result: &OperationResult) -> Optio
         ..last.clone()
     };
     let resource = ResourceHistory { operations: Vec::new(), ..history.clone() };
-    is_promoted
-        .then(|| Change::RecordOperation(Box::new(Recorded { node: id, resource, record: found })))
+    Change::RecordOperation(Box::new(Recorded { node, resource, record: found }))
 }
 
-/// A stop that failed takes the place of a probe that failed, too, and would pass for that of a replica. (After a
-/// cleanup another one was promoted beside a primary whose agent failed at everything.)
+/// Whether a record says that nobody knows the role.
+pub(super) fn is_doubt(op: &OperationRecord) -> bool {
+    op.is_probe() && op.has_failed() || op.is_marked(Mark::Doubted)
+}
+
+/// Before [`crate::level::CARRIED`]. A stop that failed takes the place of a probe that failed, too, and would pass
+/// for that of a replica. (After a cleanup another one was promoted beside a primary whose agent failed at everything.)
 pub fn keep_the_doubt(cib: &Cib, node: NodeId, changes: &mut [Change]) {
-    let is_doubt =
-        |op: &OperationRecord| op.is_probe() && op.has_failed() || op.is_marked(Mark::Doubted);
     for change in changes {
         let Change::RecordOperation(recorded) = change else { continue };
         if recorded.record.operation != "stop" || !recorded.record.has_failed() {
@@ -111,8 +132,7 @@ pub fn keep_the_doubt(cib: &Cib, node: NodeId, changes: &mut [Change]) {
         let is_unknown = states.flat_map(|state| &state.history).any(|one| {
             one.id == *id && last_role(one).is_none() && one.operations.iter().any(is_doubt)
         });
-        let has_roles = found_at_worst(&cib.config, id) == PROMOTED;
-        if is_unknown && has_roles && !has_successor(cib, node, id) {
+        if is_unknown && has_roles(&cib.config, id) && !has_successor(cib, node, id) {
             recorded.record.mark(Mark::Doubted);
         }
     }

@@ -13,7 +13,7 @@ use rota_transition::{OpKey, ResourceOp};
 
 use super::members::{GONE, MEMBER, set_words};
 use super::records::{blank_record, is_watched_at_most, name_reload, transition_key};
-use super::roles::{found_at_worst, keep_recovered, keep_through_reload};
+use super::roles::{RELOAD, found_at_worst, keep_recovered, keep_through_reload};
 
 /// Writes an operation that may be under way into a Cib that is to be planned with, as pending.
 ///
@@ -59,6 +59,9 @@ pub fn write_done(
     // Its answer will not be believed: see [`super::says_too_little`]. (A service stayed stopped: its failure had
     // expired while a monitor of it was under way.)
     if op.interval > 0 && op.operation == "monitor" && is_watched_at_most(state, &op.resource) {
+        return;
+    }
+    if op.operation == RELOAD && super::reload_would_mislead(cib, node, &op.resource) {
         return;
     }
     let id = state.id.clone();

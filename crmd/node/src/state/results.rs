@@ -1,13 +1,14 @@
 //! How operations ended, and who has yet to hear of it.
 
 use rota_cib::change::Change;
+use rota_cib::status::Mark;
 use rota_ids::{NodeId, NodeName, Text, WallTime, leaf};
 use rota_transition::{ResourceOp, is_told_if_it_fails};
 
 use crate::book;
 use crate::entry::{Member, OperationResult};
 use crate::level::{
-    DISPLACED, DOUBTS, ENDS, LOCKS, RECOVERIES, RELOADS, ROLES, STAYS, SUCCESSORS, TRIED,
+    CARRIED, DISPLACED, DOUBTS, ENDS, LOCKS, RECOVERIES, RELOADS, ROLES, STAYS, SUCCESSORS, TRIED,
 };
 
 use super::{ClusterState, Ended, News};
@@ -44,7 +45,6 @@ impl ClusterState {
         let ended = if result.is_unexpected() { Ended::Unexpectedly } else { Ended::Well };
         self.note_a_stop(result, at);
         self.note_who_hears(result);
-        self.note_what_is_seen(result);
         if let Some(plugs) = &result.listed {
             self.listed.insert(result.resource.clone(), plugs.clone());
         }
@@ -54,9 +54,6 @@ impl ClusterState {
         }
         if self.level() >= RECOVERIES {
             book::keep_recovered(&self.cib, &mut changes);
-        }
-        if self.level() >= DOUBTS {
-            book::keep_the_doubt(&self.cib, node, &mut changes);
         }
         if self.level() >= ROLES && book::says_too_little(&self.cib, node, result) {
             changes.clear();
@@ -68,11 +65,14 @@ impl ClusterState {
             }
             book::keep_its_place(&self.cib, node, result, &mut changes);
         }
-        if self.level() >= ROLES
-            && let Some(kept) = book::keep_its_role(&self.cib, node, result)
-            && !(self.level() >= STAYS && book::has_successor(&self.cib, node, &result.resource))
-        {
-            changes.push(kept);
+        let would_mislead = self.level() >= CARRIED
+            && result.record.is_marked(Mark::Reloaded)
+            && book::reload_would_mislead(&self.cib, &result.node, &result.resource);
+        if would_mislead {
+            changes.clear();
+        } else {
+            self.keep_the_role(node, result, &mut changes);
+            self.note_what_is_seen(result);
         }
         if self.level() >= SUCCESSORS
             && result.record.operation == "promote"
@@ -90,6 +90,24 @@ impl ClusterState {
             ended,
         });
         Ok(None)
+    }
+
+    /// A failure does not make a replica of what may be promoted.
+    fn keep_the_role(&self, node: NodeId, result: &OperationResult, changes: &mut Vec<Change>) {
+        if self.level() >= CARRIED {
+            let mut unseen = self.unseen.get(&result.node).into_iter().flatten();
+            let forgotten = unseen.find(|one| one.id == result.resource);
+            return book::carry_the_role(&self.cib, node, result, forgotten, changes);
+        }
+        if self.level() >= DOUBTS {
+            book::keep_the_doubt(&self.cib, node, changes);
+        }
+        if self.level() >= ROLES
+            && let Some(kept) = book::keep_its_role(&self.cib, node, result)
+            && !(self.level() >= STAYS && book::has_successor(&self.cib, node, &result.resource))
+        {
+            changes.push(kept);
+        }
     }
 
     /// After a step of a clone its instances are to hear of it; after a notification one of them has.

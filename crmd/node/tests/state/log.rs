@@ -18,6 +18,7 @@ pub fn life(boot: u64, start: u32) -> Incarnation {
 }
 
 /// A cluster of n1, n2, n3, and how its log goes on.
+#[derive(Clone)]
 pub struct Log {
     pub state: ClusterState,
     pub number: u64,

@@ -9,6 +9,7 @@ mod log;
 mod members;
 mod private;
 mod proposals;
+mod roles;
 mod spared;
 mod unseen;
 mod witnesses;

@@ -10,7 +10,7 @@ fn private(node: &str, name: &str, value: NewValue) -> Entry {
     Entry::Private { node: node.into(), name: name.into(), value }
 }
 
-fn public(node: u32, name: &str, value: &str) -> Entry {
+pub fn public(node: u32, name: &str, value: &str) -> Entry {
     Entry::Change(Change::SetAttribute(AttributeChange {
         node: node.to_string().into(),
         name: name.into(),

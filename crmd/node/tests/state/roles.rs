@@ -1,0 +1,189 @@
+//! Whatever befalls a primary that never lets go of its role, in whichever order: no plan promotes another one and
+//! leaves it alone.
+
+use rota_cib::change::{Change, Configure, OperationFilter, diff};
+use rota_cib::status::{Mark, OperationRecord};
+use rota_cib::zone;
+use rota_node::entry::{Entry, OperationResult};
+use rota_node::level::{DOUBTS, LEVEL};
+use rota_node::report::Restraint;
+
+use crate::log::{Log, NOW, life};
+use crate::private::public;
+
+/// What befalls the instance on n1.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Step {
+    Reloads,
+    FailsToReload,
+    FailsToBeDemoted,
+    FailsToStop,
+    FailsInAProbe,
+    FailsInAMonitor,
+    IsFound,
+    IsWatched,
+    IsWatchedNoMore,
+    Refresh,
+    Cleanup,
+    Expiry,
+    /// The instance on n3 is found promoted as well.
+    HasARival,
+}
+
+const STEPS: [Step; 13] = [
+    Step::Reloads,
+    Step::FailsToReload,
+    Step::FailsToBeDemoted,
+    Step::FailsToStop,
+    Step::FailsInAProbe,
+    Step::FailsInAMonitor,
+    Step::IsFound,
+    Step::IsWatched,
+    Step::IsWatchedNoMore,
+    Step::Refresh,
+    Step::Cleanup,
+    Step::Expiry,
+    Step::HasARival,
+];
+
+/// The interval of the primary's monitor, in milliseconds.
+const EVERY: u32 = 1000;
+
+/// Writes down how an operation has ended: its name and interval, the exit code that was expected, and the one it had.
+fn ended(log: &mut Log, node: u32, (operation, interval_ms): (&str, u32), expected: i32, rc: i32) {
+    let is_reloaded = operation == "reload-agent" && rc == 0;
+    let mut record = OperationRecord {
+        operation: if is_reloaded { "start" } else { operation }.into(),
+        interval_ms,
+        rc,
+        call_id: i64::try_from(log.number).expect("a short log"),
+        transition_key: Some(format!("1:1:{expected}:x").into()),
+        last_rc_change: Some(NOW.0),
+        ..OperationRecord::default()
+    };
+    if is_reloaded {
+        record.mark(Mark::Reloaded);
+    }
+    log.propose(Entry::Result(Box::new(OperationResult {
+        node: format!("n{node}").as_str().into(),
+        life: life(node.into(), 1),
+        order: None,
+        resource: "db".into(),
+        class: "ocf".into(),
+        provider: Some("t".into()),
+        agent: "D".into(),
+        expected_rc: expected,
+        is_probe: record.is_probe(),
+        recorded: true,
+        record,
+        listed: None,
+        afterwards: None,
+    })));
+}
+
+fn befall(log: &mut Log, step: Step) {
+    let filter = match step {
+        Step::Reloads => return ended(log, 1, ("reload-agent", 0), 0, 0),
+        Step::FailsToReload => return ended(log, 1, ("reload-agent", 0), 0, 1),
+        Step::FailsToBeDemoted => return ended(log, 1, ("demote", 0), 0, 1),
+        Step::FailsToStop => return ended(log, 1, ("stop", 0), 0, 1),
+        Step::FailsInAProbe => return ended(log, 1, ("monitor", 0), 7, 1),
+        Step::FailsInAMonitor => return ended(log, 1, ("monitor", EVERY), 8, 1),
+        Step::IsFound => return ended(log, 1, ("monitor", 0), 7, 8),
+        Step::IsWatched => return ended(log, 1, ("monitor", EVERY), 8, 8),
+        Step::HasARival => return ended(log, 3, ("monitor", 0), 7, 8),
+        Step::IsWatchedNoMore => {
+            OperationFilter::Repeated { operation: "monitor".into(), interval_ms: EVERY }
+        }
+        Step::Refresh => OperationFilter::All,
+        Step::Cleanup => OperationFilter::Failed,
+        Step::Expiry => OperationFilter::Failures,
+    };
+    let (resource, node) = ("db".into(), Some("1".into()));
+    log.propose(Entry::Change(Change::ForgetOperations { resource, node, filter }));
+}
+
+/// The primary is on n1, the best score on n2. Nobody is fenced: what does not stop is blocked.
+fn cluster(level: u32) -> Log {
+    let mut log = Log::new();
+    log.all_understand(level);
+    let document = "<cib><configuration><crm_config><cluster_property_set id='o'>
+        <nvpair id='o1' name='stonith-enabled' value='false'/></cluster_property_set></crm_config>
+        <resources><clone id='c'><meta_attributes id='m'><nvpair id='m1' name='promotable' value='true'/>
+        </meta_attributes><primitive id='db' class='ocf' provider='t' type='D'/></clone></resources></configuration></cib>";
+    let wanted = rota_cib::xml::read(document.as_bytes()).expect("a CIB").config;
+    let mut after = log.state.cib.config.clone();
+    (after.resources, after.properties) = (wanted.resources, wanted.properties);
+    let edits = diff(&log.state.cib.config, &after);
+    log.propose(Entry::Change(Change::Configure(Configure { edits, ..Configure::default() })));
+    for (node, score) in [(1, "10"), (2, "100"), (3, "5")] {
+        ended(&mut log, node, ("start", 0), 0, 0);
+        log.propose(public(node, "master-db", score));
+    }
+    ended(&mut log, 1, ("promote", 0), 0, 0);
+    log
+}
+
+/// Whether n2 is promoted, and whether anything ends or finds out the role on n1.
+fn planned(log: &Log) -> (bool, bool) {
+    let options = Restraint::default().into_options(zone::UTC.clone());
+    let plan = rota_policy::plan(&log.state.cib, NOW, &options);
+    let does = |node: &str, tasks: &[&str]| {
+        let mut there = plan.explained.iter().filter(|it| it.node.as_deref() == Some(node));
+        there.any(|it| !it.needless && tasks.contains(&it.task.as_str()))
+    };
+    let is_probed = !log.has_history("n1", "db") && does("n1", &["monitor"]);
+    (does("n2", &["promote"]), is_probed || does("n1", &["demote", "stop"]))
+}
+
+/// Whether a second one is promoted: as things are, or when n1 goes into maintenance now.
+fn has_two(log: &Log) -> bool {
+    let mut resting = log.clone();
+    resting.propose(public(1, "maintenance", "true"));
+    [log, &resting].into_iter().any(|log| planned(log) == (true, false))
+}
+
+/// The ways of so many more steps that lead to two primaries.
+fn search(log: &Log, so_far: &[Step], more: usize, found: &mut Vec<Vec<Step>>) {
+    if has_two(log) {
+        return found.push(so_far.to_vec());
+    }
+    for step in STEPS.into_iter().filter(|_| more > 0) {
+        // What has failed so is stopped or blocked, and not reloaded.
+        let is_broken =
+            so_far.iter().any(|it| matches!(it, Step::FailsInAProbe | Step::FailsToStop));
+        if step == Step::Reloads && is_broken {
+            continue;
+        }
+        let mut next = log.clone();
+        befall(&mut next, step);
+        search(&next, &[so_far, &[step]].concat(), more - 1, found);
+    }
+}
+
+fn ways_to_two(level: u32, steps: usize) -> Vec<Vec<Step>> {
+    let mut found = Vec::new();
+    search(&cluster(level), &[], steps, &mut found);
+    found
+}
+
+#[test]
+fn nobody_is_promoted_beside_a_primary_whatever_befalls_it() {
+    assert_eq!(planned(&cluster(LEVEL)), (true, true), "n2 is next");
+    let found = ways_to_two(LEVEL, 4);
+    assert!(found.is_empty(), "{} ways, such as {:?}", found.len(), &found[..found.len().min(20)]);
+}
+
+/// The search finds what people have found.
+#[test]
+fn the_level_before_had_ways_to_two_primaries() {
+    let found = ways_to_two(DOUBTS, 2);
+    for way in [
+        &[Step::FailsToReload][..],
+        &[Step::Refresh, Step::Reloads],
+        &[Step::Refresh, Step::FailsToStop],
+        &[Step::HasARival, Step::FailsToStop],
+    ] {
+        assert!(found.iter().any(|it| it == way), "{way:?} is not among {found:?}");
+    }
+}
