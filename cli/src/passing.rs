@@ -12,7 +12,7 @@ use rota_node::report::{NodeCondition, StatusReport};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::client::Client;
-use crate::commands::Outcome;
+use crate::commands::{Outcome, PASSING};
 use crate::error::Error;
 use crate::standing::Standing;
 use crate::{edit, settled};
@@ -74,8 +74,9 @@ pub fn wait_and_remove(
         Err(_) if check(client).is_ok() => return put.remove(client),
         Err(error) => {
             return Err(Error::TimedOut(format!(
-                "{error}. The move goes on; its constraint ends by itself, or with: rota constraint \
-                 delete {}",
+                "{error}. The move goes on, and its constraint outlasts it (by up to {} minutes, if \
+                 no lifetime was given); when it is done: rota constraint delete {}",
+                PASSING.as_secs() / 60,
                 constraints.join(" ")
             )));
         }

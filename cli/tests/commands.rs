@@ -36,6 +36,8 @@ mod random;
 mod replay;
 #[path = "commands/stories.rs"]
 mod stories;
+#[path = "commands/under_way.rs"]
+mod under_way;
 
 /// What a command knows that works on a file, with the agents that are known by heart.
 fn on_file(cib: &rota_cib::Cib) -> commands::Context<'_> {

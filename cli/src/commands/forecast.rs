@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use rota_cib::change::{Author, apply};
 use rota_cib::constraint::Role;
+use rota_cib::status::PENDING;
 use rota_cib::{Cib, Config, Text};
 use rota_ids::{NodeName, WallTime};
 use rota_node::report::Restraint;
@@ -178,6 +179,7 @@ pub(super) fn try_move(
     let now = moment(context);
     let before = places(context, id, role);
     let mut cib = Cib { config: config.clone(), ..context.cib.clone() };
+    forget_what_is_under_way(&mut cib);
     let plan = planned(context, &cib);
     simulate::execute(&mut cib, &plan.graph, &Vec::new(), now);
     let moved = places_in(&cib, now, id, role);
@@ -197,6 +199,13 @@ pub(super) fn try_move(
     let plan = planned(context, &cib);
     simulate::execute(&mut cib, &plan.graph, &Vec::new(), now);
     if places_in(&cib, now, id, role) == moved { Move::Stays } else { Move::ComesBack }
+}
+
+/// No simulated step ends a pending record: a service that was starting seemed to be there for ever.
+fn forget_what_is_under_way(cib: &mut Cib) {
+    for history in cib.status.nodes.iter_mut().flat_map(|state| &mut state.history) {
+        history.operations.retain(|record| record.op_status != PENDING);
+    }
 }
 
 /// What keeps a resource off a node under a configuration, with the command that ends it.
