@@ -5,7 +5,7 @@ mod alone;
 use std::sync::Arc;
 
 use alone::{Alone, NOW};
-use rota_ids::WallTime;
+use rota_ids::{Text, WallTime};
 use rota_node::report::{NodeCondition, status};
 use rota_node::sight::Sight;
 
@@ -60,4 +60,64 @@ fn a_node_that_waits_to_leave_is_told_of() {
     let cib = rota_cib::xml::read(CIB.replace("<lrm id", wish).as_bytes());
     sight.state.cib = Arc::new(cib.expect("a good document"));
     assert_eq!([before, is_said(&sight)], [false, true]);
+}
+
+/// The cluster needs the node, and does not fence it. Status took it for lost, and all that failed there for well.
+#[test]
+fn all_that_does_not_stop_on_a_node_that_is_needed_is_blocked() {
+    let stuck = |id: &str, mark: &str| {
+        format!(
+            "<lrm_resource id='{id}' class='ocf' provider='t' type='D'><lrm_rsc_op id='{id}_last_0' operation='stop'
+            call-id='2' rc-code='1' op-status='0' interval='0' transition-key='1:1:0:x' {mark}/></lrm_resource>"
+        )
+    };
+    let text = format!(
+        "<cib validate-with='pacemaker-3.9' have-quorum='true'><configuration><crm_config/>
+        <nodes><node id='1' uname='n1'/></nodes><resources><primitive id='vip' class='ocf' provider='t' type='D'/>
+        <clone id='c'><meta_attributes id='m'><nvpair id='p' name='promotable' value='true'/></meta_attributes>
+        <primitive id='db' class='ocf' provider='t' type='D'/></clone></resources><constraints/></configuration>
+        <status><node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member' expected='member'>
+        <lrm id='1'><lrm_resources>{}{}</lrm_resources></lrm></node_state></status></cib>",
+        stuck("vip", ""),
+        stuck("db", "rota-doubted='true'")
+    );
+    let mut sight = Sight::of(&Alone::new().node);
+    sight.state.cib = Arc::new(rota_cib::xml::read(text.as_bytes()).expect("a good document"));
+    let shown = status(&sight, &"n1".into(), NOW).resources;
+    let is_doubted = |why: &Option<Text>| {
+        why.as_deref().is_some_and(|why: &str| why.contains("may be promoted"))
+    };
+    let said: Vec<_> =
+        shown.iter().map(|one| (one.failed, one.blocked, is_doubted(&one.why))).collect();
+    assert_eq!(said, [(true, true, false), (true, true, true)], "{shown:?}");
+}
+
+/// What is warned of when these words of [`CIB`] are others.
+fn warnings_with(edits: &[(&str, &str)]) -> String {
+    let text = edits.iter().fold(CIB.to_owned(), |text, (old, new)| text.replace(old, new));
+    let mut sight = Sight::of(&Alone::new().node);
+    sight.state.cib = Arc::new(rota_cib::xml::read(text.as_bytes()).expect("a good document"));
+    status(&sight, &"n1".into(), NOW).warnings.join("\n")
+}
+
+#[test]
+fn a_standby_is_not_hidden_by_maintenance() {
+    let is_said = |standby: &str| {
+        let node = format!(
+            "<node id='1' uname='n1'><instance_attributes id='a'><nvpair id='a1' name='maintenance' value='on'/>
+            <nvpair id='a2' name='standby' value='{standby}'/></instance_attributes></node>"
+        );
+        warnings_with(&[("<node id='1' uname='n1'/>", &node)]).contains("n1 is in standby as well")
+    };
+    assert_eq!([is_said("off"), is_said("on")], [false, true]);
+}
+
+/// `resource manage` without `--monitor` had left them off, and a dead service was shown as started.
+#[test]
+fn a_service_whose_monitors_are_disabled_is_told_of() {
+    let is_said = |enabled: &str| {
+        let edits = [("on-fail='standby'", enabled), ("rc-code='7'", "rc-code='0'")];
+        warnings_with(&edits).contains("rota resource manage vip --monitor")
+    };
+    assert_eq!([is_said("enabled='true'"), is_said("enabled='false'")], [false, true]);
 }

@@ -33,4 +33,4 @@ pub use graph::agents;
 pub use plan::{Placed, Plan, plan, plan_since};
 pub use read::options::{fences, recheck_interval};
 pub use reads::reads_attribute;
-pub use running::{Running, in_standby_by_failure, lacks_fencer, running, unclean};
+pub use running::{Running, in_standby_by_failure, lacks_fencer, running, running_under, unclean};

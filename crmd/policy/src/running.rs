@@ -29,6 +29,8 @@ pub struct Running {
     pub doing: Option<Text>,
     /// Whether it failed.
     pub failed: bool,
+    /// Whether it may be promoted, whatever its role says.
+    pub role_is_open: bool,
     /// Whether the cluster manages it.
     pub managed: bool,
     /// Whether nothing can be done about it.
@@ -65,8 +67,12 @@ pub fn in_standby_by_failure(cib: &Cib, now: WallTime, zone: &Zone) -> BTreeSet<
 /// Every primitive and instance, in configured order. The zone is that of dates in rules that name
 /// none.
 pub fn running(cib: &Cib, now: WallTime, zone: &Zone) -> Vec<Running> {
-    let options = Options { zone: zone.clone(), ..Options::default() };
-    let world = state(cib, now, &options);
+    running_under(cib, now, &Options { zone: zone.clone(), ..Options::default() })
+}
+
+/// The same as a plan with these options sees it: on a node that is not fenced for a failure, the others count.
+pub fn running_under(cib: &Cib, now: WallTime, options: &Options) -> Vec<Running> {
+    let world = state(cib, now, options);
     let mut found = Vec::new();
     for &top in &world.top {
         collect(&world, top, Spares::LeftOut, &mut Vec::new(), &mut found);
@@ -130,6 +136,7 @@ fn collect(
             .collect(),
         doing: rsc.pending_task.as_ref().and_then(|(task, _)| doing(task)).map(Text::from),
         failed: rsc.has_failed(),
+        role_is_open: rsc.role_is_open && rsc.role == Role::Unpromoted,
         managed: rsc.is_managed(),
         blocked: rsc.is_blocked(),
         disabled: rsc.meta.target_role == Some(Role::Stopped),

@@ -1,6 +1,8 @@
 //! What is unwell and has not failed, so that nothing else would tell of it.
 
 use rota_cib::Cib;
+use rota_cib::options::ENABLED;
+use rota_cib::resource::Primitive;
 use rota_cib::status::{OperationRecord, ResourceHistory, state_of_exit};
 use rota_ids::{Text, leaf};
 
@@ -33,6 +35,24 @@ pub(super) fn alerts(state: &ClusterState) -> Vec<Text> {
         }));
     }
     found
+}
+
+/// Services that are managed and whose monitors are all switched off: dead, they look well.
+pub(super) fn unwatched(cib: &Cib, resources: &[ResourceReport]) -> Option<Text> {
+    let is_unwatched = |one: &&Primitive| {
+        let mut monitors = one.operations.ops.iter().filter(|op| op.name == "monitor").peekable();
+        let runs =
+            |it: &ResourceReport| leaf(&it.id) == one.id && it.managed && !it.nodes.is_empty();
+        monitors.peek().is_some()
+            && monitors.all(|op| !ENABLED.of(&op.attributes))
+            && resources.iter().any(runs)
+    };
+    let ids: Vec<&str> =
+        cib.config.all_primitives().filter(is_unwatched).map(|one| one.id.as_str()).collect();
+    (!ids.is_empty()).then(|| {
+        let (named, typed) = (ids.join(", "), ids.join(" "));
+        format!("nobody watches {named}, for the monitors are disabled: rota resource manage {typed} --monitor").into()
+    })
 }
 
 /// Services that run, and say that they are more likely to fail soon (OCF 1.1, exit codes 190 and 191).

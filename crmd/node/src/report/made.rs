@@ -20,8 +20,9 @@ use crate::state::ClusterState;
 pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     let state = &sight.state;
     let cib = &*sight.cib();
-    let running = rota_policy::running(cib, now, &sight.zone);
     let restraint = Restraint::of(sight);
+    let running =
+        rota_policy::running_under(cib, now, &restraint.clone().into_options(sight.zone.clone()));
     let failed = rota_policy::in_standby_by_failure(cib, now, &sight.zone);
     let mut report = StatusReport {
         cluster: state.name.clone(),
@@ -59,6 +60,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     report.warnings.extend(sight.doings.refused.clone());
     report.warnings.extend(left_alone);
     report.warnings.extend(leaving(sight));
+    report.warnings.extend(standby_behind_maintenance(state, &report.nodes));
     report.warnings.extend(failed.iter().map(in_standby_by_failure));
     report.warnings.extend(fences::off_and_heard(sight));
     report.warnings.extend(fences::copies(sight));
@@ -70,6 +72,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     report.warnings.extend(watchdogs::warnings(sight, now));
     report.warnings.extend(fences::mistaken(sight, now));
     report.warnings.extend(ailing::degraded(cib, &report.resources));
+    report.warnings.extend(ailing::unwatched(cib, &report.resources));
     report.warnings.extend(ailing::alerts(state));
     report.warnings.extend(state.left_behind.iter().map(|(node, left)| {
         let ids: Vec<&str> = left.iter().map(|one| one.id.as_str()).collect();
@@ -85,10 +88,12 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
 
 fn resource(sight: &Sight, restraint: &Restraint, found: rota_policy::Running) -> ResourceReport {
     let spared = restraint.blocks(&found);
+    let is_spared = spared.is_some();
     let left = restraint.left_running(&found.id).filter(|_| found.nodes.is_empty());
+    let why = spared.or(left).or_else(|| sight.stuck.get(&found.id).cloned());
     ResourceReport {
-        blocked: found.blocked || spared.is_some(),
-        why: spared.or(left).or_else(|| sight.stuck.get(&found.id).cloned()),
+        blocked: found.blocked || is_spared,
+        why: if found.role_is_open { Some(with_doubt(why)) } else { why },
         doing: found.doing,
         id: found.id,
         agent: found.agent,
@@ -99,6 +104,14 @@ fn resource(sight: &Sight, restraint: &Restraint, found: rota_policy::Running) -
         managed: found.managed,
         disabled: found.disabled,
     }
+}
+
+/// Says as well that an instance is no mere replica, before the command that ends the reason.
+fn with_doubt(why: Option<Text>) -> Text {
+    const DOUBT: &str = "it may be promoted, and keeps another one from that";
+    let Some(why) = why else { return DOUBT.into() };
+    let (reason, command) = why.split_at(why.find(" -> ").unwrap_or(why.len()));
+    format!("{}; {DOUBT}{command}", reason.trim_end()).into()
 }
 
 const fn role(role: Role) -> &'static str {
@@ -152,17 +165,32 @@ fn condition(
         (Some(_), None) => return lost,
         (Some(_), Some(_)) => {}
     }
-    let is_true = |attribute: &str| {
-        book::node_attribute(&state.cib, name, attribute)
-            .is_some_and(|value| rota_cib::value::parse_bool(&value) == Some(true))
-    };
-    if is_true("maintenance") {
+    if is_true(state, name, "maintenance") {
         NodeCondition::Maintenance
-    } else if is_true("standby") || failed.contains(name) {
+    } else if is_true(state, name, "standby") || failed.contains(name) {
         NodeCondition::Standby
     } else {
         NodeCondition::Online
     }
+}
+
+fn is_true(state: &ClusterState, node: &NodeName, attribute: &str) -> bool {
+    book::node_attribute(&state.cib, node, attribute)
+        .is_some_and(|value| rota_cib::value::parse_bool(&value) == Some(true))
+}
+
+/// A node is shown in one condition, and whoever ended its maintenance emptied it.
+fn standby_behind_maintenance(state: &ClusterState, nodes: &[NodeReport]) -> Vec<Text> {
+    let hides = |node: &&NodeReport| {
+        node.state == NodeCondition::Maintenance
+            && !node.witness
+            && is_true(state, &node.name, "standby")
+    };
+    let said = |NodeReport { name, .. }: &NodeReport| {
+        format!("{name} is in standby as well: what runs there leaves when its maintenance ends")
+            .into()
+    };
+    nodes.iter().filter(hides).map(said).collect()
 }
 
 /// Who was told to stop and is still there: it goes without another word when what holds it is mended.

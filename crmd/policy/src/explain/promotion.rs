@@ -94,7 +94,7 @@ pub(super) fn better(world: &Assignment<'_>, clone: Rid, leaf: Rid) -> Option<Re
         let other = &world.rscs[other];
         let (id, node) = (&other.conf_id, &world.nodes[*other.running_on.first()?].name);
         let words = format_smolstr!(
-            "{id} on {node} may be promoted: its probe failed, and nobody stops it (mend it there, then: rota \
+            "{id} on {node} may be promoted: its role is not known, and nobody stops it (mend it there, then: rota \
              resource cleanup {id} node={node})"
         );
         return Some(Reason::Other { words });

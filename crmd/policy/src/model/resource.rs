@@ -120,7 +120,7 @@ pub(crate) struct Rsc {
     pub stops_for_failure: Vec<Nid>,
     /// Its last promotion failed: it is not promoted again before it was well in the other role.
     pub promotion_failed: bool,
-    /// It is active, and nobody knows in which role: its probe failed.
+    /// It is active, and nobody knows in which role: its probe failed, or its record says so.
     pub role_is_open: bool,
     /// Its role is known from the record of a start only (promotable).
     pub just_started: bool,
