@@ -8,6 +8,7 @@ use crate::world::{What, World};
 mod agents;
 mod hosts;
 mod ills;
+mod meddling;
 mod members;
 mod mend;
 mod migrations;
@@ -56,6 +57,8 @@ pub struct Profile {
     pub dc: u64,
     /// Migrations, and what hits them while they are under way.
     pub moves: u64,
+    /// Steps of a primary, and administrators who do not wait for their end.
+    pub meddles: u64,
     /// Whether logs are large, so that daemons need long to open them.
     pub logs: u64,
     /// Whether administrators take back what they have asked to be fenced.
@@ -89,6 +92,7 @@ impl Profile {
         lies: 0,
         dc: 0,
         moves: 0,
+        meddles: 0,
         logs: 0,
         regrets: false,
         hasty: false,
@@ -135,6 +139,11 @@ impl Profile {
     pub fn moving(self) -> Self {
         Self { moves: 20, pace_ms: self.pace_ms.clamp(3_000, 6_000), ..self }
     }
+
+    /// The same where every other deed is a step of a primary.
+    pub fn meddling(self) -> Self {
+        Self { meddles: 20, pace_ms: self.pace_ms.clamp(3_000, 6_000), ..self }
+    }
 }
 
 /// The end of something that chance did.
@@ -160,6 +169,8 @@ pub enum Undo {
     KillDriver(usize),
     /// What was aimed at a migration from the one to the other strikes.
     Migration(usize, usize),
+    /// Somebody does not wait for the step of this piece on this host.
+    Meddle(usize, usize),
     /// Whoever is no node any more joins again.
     Member(usize),
     /// The disk has room, and is quick.
@@ -194,6 +205,7 @@ impl World {
         let weights = [
             p.power, p.crash, p.pause, p.cut, p.weather, p.cards, p.agents, p.admin, p.store,
             p.change, p.walls, p.edits, p.disk, p.post, p.members, p.memory, p.lies, p.dc, p.moves,
+            p.meddles,
         ];
         let mut dice = self.rng.below(weights.iter().sum());
         let mut kind = 0;
@@ -224,6 +236,7 @@ impl World {
             16 => self.strike_truth(host),
             17 => self.lie_in_wait(),
             18 => self.strike_migrant(),
+            19 => self.strike_primary(),
             _ => self.client_step(Step::Change),
         }
     }

@@ -32,6 +32,8 @@ pub struct Plan {
     pub verbose: bool,
     /// See [`crate::net::Net::migrates_apart`].
     pub migrates_apart: bool,
+    /// The level of the program on all hosts: an older one has the faults that later ones have mended.
+    pub level: u32,
     /// A deliberate bug.
     pub bug: Option<Bug>,
     /// Faults other than the seed's own.
@@ -59,6 +61,7 @@ impl Plan {
             minutes,
             verbose: false,
             migrates_apart: false,
+            level: rota_node::level::LEVEL,
             bug,
             profile,
             setup,
@@ -95,6 +98,7 @@ pub fn run(plan: &Plan) -> Outcome {
     let mut world = World::new(plan.seed, setup);
     world.profile = plan.profile.clone().unwrap_or_else(|| Profile::of_seed(plan.seed));
     world.net.migrates_apart = plan.migrates_apart;
+    world.hosts.iter_mut().for_each(|host| host.level = plan.level);
     world.bug = plan.bug;
     world.verbose = plan.verbose;
     world.tell(format!("seed {}: {:?} {:?}", plan.seed, world.setup, world.profile));

@@ -4,9 +4,11 @@
 use rota_cib::change::{Change, Configure, OperationFilter, diff};
 use rota_cib::status::{Mark, OperationRecord};
 use rota_cib::zone;
+use rota_ids::WallTime;
 use rota_node::entry::{Entry, OperationResult};
 use rota_node::level::{DOUBTS, LEVEL};
 use rota_node::report::Restraint;
+use rota_transition::Task;
 
 use crate::log::{Log, NOW, life};
 use crate::private::public;
@@ -45,6 +47,9 @@ const STEPS: [Step; 13] = [
     Step::Expiry,
     Step::HasARival,
 ];
+
+/// When the plans are made.
+const LATER: WallTime = WallTime(NOW.0 + 100);
 
 /// The interval of the primary's monitor, in milliseconds.
 const EVERY: u32 = 1000;
@@ -104,13 +109,14 @@ fn befall(log: &mut Log, step: Step) {
 }
 
 /// The primary is on n1, the best score on n2. Nobody is fenced: what does not stop is blocked.
-fn cluster(level: u32) -> Log {
+fn cluster(level: u32, options: &str) -> Log {
     let mut log = Log::new();
     log.all_understand(level);
-    let document = "<cib><configuration><crm_config><cluster_property_set id='o'>
+    let document = format!("<cib><configuration><crm_config><cluster_property_set id='o'>
         <nvpair id='o1' name='stonith-enabled' value='false'/></cluster_property_set></crm_config>
         <resources><clone id='c'><meta_attributes id='m'><nvpair id='m1' name='promotable' value='true'/>
-        </meta_attributes><primitive id='db' class='ocf' provider='t' type='D'/></clone></resources></configuration></cib>";
+        </meta_attributes><primitive id='db' class='ocf' provider='t' type='D'>{options}</primitive></clone>
+        </resources></configuration></cib>");
     let wanted = rota_cib::xml::read(document.as_bytes()).expect("a CIB").config;
     let mut after = log.state.cib.config.clone();
     (after.resources, after.properties) = (wanted.resources, wanted.properties);
@@ -127,13 +133,14 @@ fn cluster(level: u32) -> Log {
 /// Whether n2 is promoted, and whether anything ends or finds out the role on n1.
 fn planned(log: &Log) -> (bool, bool) {
     let options = Restraint::default().into_options(zone::UTC.clone());
-    let plan = rota_policy::plan(&log.state.cib, NOW, &options);
-    let does = |node: &str, tasks: &[&str]| {
-        let mut there = plan.explained.iter().filter(|it| it.node.as_deref() == Some(node));
-        there.any(|it| !it.needless && tasks.contains(&it.task.as_str()))
+    let plan = rota_policy::plan(&log.state.cib, LATER, &options);
+    let on = |node: &'static str| {
+        let there = plan.graph.actions.iter().filter(move |it| it.node == Some(node.into()));
+        there.filter_map(|it| if let Task::Resource(op) = &it.task { Some(op) } else { None })
     };
-    let is_probed = !log.has_history("n1", "db") && does("n1", &["monitor"]);
-    (does("n2", &["promote"]), is_probed || does("n1", &["demote", "stop"]))
+    let settles =
+        on("n1").any(|op| op.is_probe || matches!(op.operation.as_str(), "demote" | "stop"));
+    (on("n2").any(|op| op.operation == "promote"), settles)
 }
 
 /// Whether a second one is promoted: as things are, or when n1 goes into maintenance now.
@@ -152,7 +159,7 @@ fn search(log: &Log, so_far: &[Step], more: usize, found: &mut Vec<Vec<Step>>) {
         // What has failed so is stopped or blocked, and not reloaded.
         let is_broken =
             so_far.iter().any(|it| matches!(it, Step::FailsInAProbe | Step::FailsToStop));
-        if step == Step::Reloads && is_broken {
+        if is_broken && matches!(step, Step::Reloads | Step::FailsToReload) {
             continue;
         }
         let mut next = log.clone();
@@ -161,23 +168,46 @@ fn search(log: &Log, so_far: &[Step], more: usize, found: &mut Vec<Vec<Step>>) {
     }
 }
 
-fn ways_to_two(level: u32, steps: usize) -> Vec<Vec<Step>> {
+fn ways_to_two(level: u32, options: &str, steps: usize) -> Vec<Vec<Step>> {
     let mut found = Vec::new();
-    search(&cluster(level), &[], steps, &mut found);
+    search(&cluster(level, options), &[], steps, &mut found);
     found
 }
 
 #[test]
 fn nobody_is_promoted_beside_a_primary_whatever_befalls_it() {
-    assert_eq!(planned(&cluster(LEVEL)), (true, true), "n2 is next");
-    let found = ways_to_two(LEVEL, 4);
+    assert_eq!(planned(&cluster(LEVEL, "")), (true, true), "n2 is next");
+    let found = ways_to_two(LEVEL, "", 4);
     assert!(found.is_empty(), "{} ways, such as {:?}", found.len(), &found[..found.len().min(20)]);
+}
+
+#[test]
+fn nor_with_other_words_on_failures() {
+    let on_fail = |operation: &str, word: &str| {
+        let when =
+            if operation == "monitor" { "interval='1s' role='Promoted'" } else { "interval='0'" };
+        format!("<operations><op id='op' name='{operation}' {when} on-fail='{word}'/></operations>")
+    };
+    let expires = "<meta_attributes id='t'><nvpair id='t1' name='failure-timeout' value='10'/></meta_attributes>";
+    let words = ["ignore", "block", "stop", "standby", "demote"];
+    let all = ["reload-agent", "monitor", "demote"]
+        .into_iter()
+        .flat_map(|it| words.map(|word| on_fail(it, word)));
+    let mut wrong = Vec::new();
+    for options in all.chain([expires.to_owned()]) {
+        let found = ways_to_two(LEVEL, &options, 3);
+        let some = &found[..found.len().min(8)];
+        wrong.extend(
+            found.first().map(|_| format!("{options}: {} ways, such as {some:?}", found.len())),
+        );
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
 /// The search finds what people have found.
 #[test]
 fn the_level_before_had_ways_to_two_primaries() {
-    let found = ways_to_two(DOUBTS, 2);
+    let found = ways_to_two(DOUBTS, "", 2);
     for way in [
         &[Step::FailsToReload][..],
         &[Step::Refresh, Step::Reloads],

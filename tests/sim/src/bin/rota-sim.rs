@@ -76,6 +76,9 @@ struct Args {
     /// It is looked for meanwhile, by agents that answer long after they have looked.
     #[arg(long, requires = "moving")]
     hasty: bool,
+    /// A primary reloads, is demoted and stopped again and again, and administrators do not wait for that.
+    #[arg(long, requires = "rough")]
+    meddling: bool,
     /// Services migrate on a network of their own, which no cut reaches.
     #[arg(long)]
     migrates_apart: bool,
@@ -88,6 +91,9 @@ struct Args {
     /// Daemons are killed while they have a host switched off.
     #[arg(long)]
     drivers: bool,
+    /// All hosts run a program of this level.
+    #[arg(long, default_value_t = rota_node::level::LEVEL)]
+    level: u32,
     /// Put this bug into each world.
     #[arg(long)]
     bug: Option<Bug>,
@@ -119,6 +125,9 @@ fn plan(args: &Args, seed: u64) -> Plan {
     if args.moving {
         (setup, profile) = (setup.with_a_migrant(), profile.moving());
     }
+    if args.meddling {
+        (setup, profile) = (setup.with_a_primary(), profile.meddling());
+    }
     if args.segregated {
         setup = setup.segregated(seed);
     }
@@ -131,6 +140,7 @@ fn plan(args: &Args, seed: u64) -> Plan {
     Plan {
         verbose: args.verbose,
         bug: args.bug,
+        level: args.level,
         migrates_apart: args.migrates_apart,
         setup,
         profile,

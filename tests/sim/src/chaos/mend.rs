@@ -36,6 +36,7 @@ impl World {
             Undo::KillDriver(_) if self.calm => {}
             Undo::KillDriver(host) => self.crash(host, 300 * crate::clock::MS),
             Undo::Migration(source, target) => self.strike_migration(source, target),
+            Undo::Meddle(piece, host) => self.meddle(piece, host),
             Undo::Member(host) => self.see_to_membership(host),
             Undo::Disk(host) => {
                 self.hosts[host].disk.log.fill(false);

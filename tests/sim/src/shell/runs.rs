@@ -24,6 +24,7 @@ impl World {
         }
         self.expect_queued(place, &op);
         self.aim_at_migration(place, &op);
+        self.aim_at_step(place, &op);
         self.hosts[place].run.services.unannounced.remove(&op.resource);
         let now = self.now;
         let begun = self.hosts[place].run.services.ask(&mut self.rng, now, run, op.clone());
