@@ -302,7 +302,7 @@ pub enum Mark {
     Over,
     /// This promotion has been followed by a monitor, whose record has gone since.
     Seen,
-    /// This stop failed on an instance whose role nobody knew: the probe before it had failed as well.
+    /// This stop or reload failed on an instance that may be promoted, and no other record says so.
     Doubted,
 }
 

@@ -1,11 +1,15 @@
 //! Seeds that once found a fault in the engine, with the words by which `rota-sim` was called.
 
-use std::process::Command;
+use std::process::{Command, Output};
+
+fn simulated(words: &str) -> Output {
+    let mut sim = Command::new(env!("CARGO_BIN_EXE_rota-sim"));
+    sim.arg("--rough").args(words.split(' ')).output().expect("it is built")
+}
 
 #[track_caller]
 fn holds(words: &str) {
-    let mut sim = Command::new(env!("CARGO_BIN_EXE_rota-sim"));
-    let done = sim.arg("--rough").args(words.split(' ')).output().expect("it is built");
+    let done = simulated(words);
     assert!(done.status.success(), "{words}:\n{}", String::from_utf8_lossy(&done.stdout));
 }
 
@@ -123,4 +127,13 @@ fn no_promotion_is_planned_beside_one_that_is_blocked_after_its_demotion_has_fai
 #[test]
 fn who_wakes_after_it_was_given_up_starts_nothing_for_old_orders() {
     holds("--hosts 3 --tangled --seed 150001061 --until 140");
+}
+
+/// People had found the kind first: commands in the middle of a primary's steps.
+#[test]
+fn meddling_makes_two_primaries_of_the_level_before_and_no_more() {
+    let words = "--hosts 3 --meddling --seed 170000056 --until 130";
+    let before = simulated(&format!("{words} --level 27")).stdout;
+    assert!(String::from_utf8_lossy(&before).contains("ms is promoted on n1 and n2"));
+    holds(words);
 }

@@ -1,5 +1,7 @@
 //! Results that take the place of what told an instance's role, and tell none themselves: a reload, and a stop that
 //! has failed. What was known before them goes on record with them, also when people have had it forgotten meanwhile.
+//!
+//! Whether the resource is promotable is not asked: it may have ceased to be so, and be so again in a moment.
 
 use rota_cib::Cib;
 use rota_cib::change::Change;
@@ -9,14 +11,14 @@ use rota_ids::{NodeId, NodeName, Text};
 use crate::entry::OperationResult;
 
 use super::records::is_watched_at_most;
-use super::roles::{RELOAD, found_promoted, has_roles, has_successor, is_doubt, last_role};
+use super::roles::{RELOAD, found_promoted, has_successor, is_doubt, last_role};
 use super::uuid;
 
 /// Whether the end of a reload would be all that is known of an instance, and pass for the start of a replica. It is
 /// left out then, and the instance looked for. (A primary was refreshed while it reloaded, and another one promoted.)
 pub fn reload_would_mislead(cib: &Cib, node: &NodeName, resource: &Text) -> bool {
     let mut states = cib.status.nodes.iter().filter(|state| state.uname == node.0);
-    has_roles(&cib.config, resource) && states.all(|state| is_watched_at_most(state, resource))
+    states.all(|state| is_watched_at_most(state, resource))
 }
 
 /// Adds to the changes for a stop or a reload that has failed what the instance was before: by its history, or by the
@@ -31,7 +33,7 @@ pub fn carry_the_role(
     let failure = &result.record;
     let is_stop = failure.operation == "stop";
     let is_meant = (is_stop || failure.operation == RELOAD) && result.is_unexpected();
-    if !is_meant || !has_roles(&cib.config, &result.resource) {
+    if !is_meant {
         return;
     }
     let id = uuid(node);

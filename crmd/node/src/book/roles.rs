@@ -75,7 +75,7 @@ pub(super) fn found_at_worst(config: &Config, resource: &str) -> i32 {
 }
 
 /// Whether a resource is an instance of a clone that promotes.
-pub(super) fn has_roles(config: &Config, resource: &str) -> bool {
+fn has_roles(config: &Config, resource: &str) -> bool {
     found_at_worst(config, resource) == PROMOTED
 }
 

@@ -30,9 +30,11 @@ enum Step {
     Expiry,
     /// The instance on n3 is found promoted as well.
     HasARival,
+    /// Its clone is not promotable for a while.
+    HasNoRoles,
 }
 
-const STEPS: [Step; 13] = [
+const STEPS: [Step; 14] = [
     Step::Reloads,
     Step::FailsToReload,
     Step::FailsToBeDemoted,
@@ -46,6 +48,7 @@ const STEPS: [Step; 13] = [
     Step::Cleanup,
     Step::Expiry,
     Step::HasARival,
+    Step::HasNoRoles,
 ];
 
 /// When the plans are made.
@@ -86,6 +89,15 @@ fn ended(log: &mut Log, node: u32, (operation, interval_ms): (&str, u32), expect
     })));
 }
 
+fn make_promotable(log: &mut Log, word: &str) {
+    let mut after = log.state.cib.config.clone();
+    after.resources[0].meta_mut()[0].pairs[0].value = Some(word.into());
+    let edits = diff(&log.state.cib.config, &after);
+    if !edits.is_empty() {
+        log.propose(Entry::Change(Change::Configure(Configure { edits, ..Configure::default() })));
+    }
+}
+
 fn befall(log: &mut Log, step: Step) {
     let filter = match step {
         Step::Reloads => return ended(log, 1, ("reload-agent", 0), 0, 0),
@@ -97,6 +109,7 @@ fn befall(log: &mut Log, step: Step) {
         Step::IsFound => return ended(log, 1, ("monitor", 0), 7, 8),
         Step::IsWatched => return ended(log, 1, ("monitor", EVERY), 8, 8),
         Step::HasARival => return ended(log, 3, ("monitor", 0), 7, 8),
+        Step::HasNoRoles => return make_promotable(log, "false"),
         Step::IsWatchedNoMore => {
             OperationFilter::Repeated { operation: "monitor".into(), interval_ms: EVERY }
         }
@@ -145,9 +158,11 @@ fn planned(log: &Log) -> (bool, bool) {
 
 /// Whether a second one is promoted: as things are, or when n1 goes into maintenance now.
 fn has_two(log: &Log) -> bool {
+    let mut log = log.clone();
+    make_promotable(&mut log, "true");
     let mut resting = log.clone();
     resting.propose(public(1, "maintenance", "true"));
-    [log, &resting].into_iter().any(|log| planned(log) == (true, false))
+    [&log, &resting].into_iter().any(|log| planned(log) == (true, false))
 }
 
 /// The ways of so many more steps that lead to two primaries.
