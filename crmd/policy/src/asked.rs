@@ -34,7 +34,8 @@ pub struct Options {
     /// Whether a failure for which a node is to be fenced, or that of a migration, outlasts `failure-timeout` until
     /// that has been seen to. (In Pacemaker it is forgotten on time.) Nor is what was sent away taken for well,
     /// nor the failure of what was deleted forgotten before its stop, nor that of a demotion ignored, nor what is
-    /// blocked after one, or after a failed probe, taken for a replica.
+    /// blocked after one, or after a failed probe, taken for a replica, nor what has to be restarted pushed off a
+    /// node that is being left.
     pub awaits_recovery: bool,
     /// Resources that may run on a node, having migrated there or lost their history: they are looked for there, whatever `resource-discovery` says.
     pub doubted: BTreeSet<(Text, NodeName)>,

@@ -129,59 +129,6 @@ fn digests_for_reloads_and_secrets_come_from_what_the_agent_says_and_stay_as_rec
     );
 }
 
-/// What a plan does with a migratable service that has to leave n1, and was begun there with another value
-/// of one parameter.
-fn moved_with_change(changed: &str) -> Graph {
-    let resources = |state: &str, color: &str| {
-        let inner = format!(
-            r#"<instance_attributes id="i"><nvpair id="i1" name="state" value="{state}"/>
-               <nvpair id="i2" name="color" value="{color}"/></instance_attributes>
-               <meta_attributes id="m"><nvpair id="m1" name="allow-migrate" value="true"/>
-               </meta_attributes>"#
-        );
-        dummy("a", &inner)
-    };
-    let first = cluster(NO_FENCING, &resources("/run/a", "red"), "", ["", ""]);
-    let begun = operation(&plan(&first, NOW, &Options::default()).graph, "a", "start").clone();
-    let agent = AgentParams { fixed: Some(vec!["state".into()]), secret: Vec::new() };
-    let restart = agent.digests(&begun.params, 0, false).restart.unwrap();
-    let names = format!(r#"op-force-restart=" state " op-restart-digest="{restart}""#);
-    let all = format!(r#"op-digest="{}""#, begun.digests.all);
-    let runs = record("a", "start", 0, &names);
-    let runs = runs.replace(r#"op-digest="f2317cad3d54cec5d7d7aa7d0bf35cf8""#, &all);
-    let away = r#"<rsc_location id="l" rsc="a" node="n1" score="-INFINITY"/>"#;
-    let now = match changed {
-        "state" => resources("/run/b", "red"),
-        "color" => resources("/run/a", "blue"),
-        _ => resources("/run/a", "red"),
-    };
-    let absent = record("a", "monitor", 7, "");
-    let cib = cluster(NO_FENCING, &now, away, [&runs, &absent]);
-    let made = plan(&cib, NOW, &Options::default());
-    if changed == "color" {
-        let arrives = operation(&made.graph, "a", "migrate_from");
-        assert_eq!(arrives.digests.all, begun.digests.all, "it runs on with what it had");
-        assert_ne!(arrives.digests.all, arrives.digests.start, "and is to take up the rest");
-    }
-    made.graph
-}
-
-/// Once pushed, nobody would have known any more that it runs with the old parameters.
-#[test]
-fn what_runs_with_older_parameters_is_not_pushed_unless_it_can_take_them_up_there() {
-    let does = |graph: &Graph, wanted: &str| {
-        graph.actions.iter().any(
-            |a| matches!(&a.task, Task::Resource(op) if op.resource == "a" && op.operation == wanted),
-        )
-    };
-    for changed in ["nothing", "color"] {
-        let graph = moved_with_change(changed);
-        assert!(does(&graph, "migrate_to") && !does(&graph, "start"), "{changed} changed");
-    }
-    let graph = moved_with_change("state");
-    assert!(does(&graph, "start") && !does(&graph, "migrate_to"));
-}
-
 /// With notifications the order was lost: instances were started that had not been stopped yet.
 #[test]
 fn what_builds_on_a_clone_that_starts_instances_is_not_pushed_whether_these_are_told_or_not() {

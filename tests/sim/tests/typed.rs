@@ -137,3 +137,9 @@ fn meddling_makes_two_primaries_of_the_level_before_and_no_more() {
     assert!(String::from_utf8_lossy(&before).contains("ms is promoted on n1 and n2"));
     holds(words);
 }
+
+/// It was edited while its node was in standby. At the target no agent found it, so none stopped it.
+#[test]
+fn what_was_edited_is_not_pushed_off_a_node_in_standby() {
+    holds("--hosts 5 --seed 180000323 --until 80");
+}

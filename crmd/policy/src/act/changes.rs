@@ -68,15 +68,51 @@ fn one(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, history: 
         return;
     }
     for op in ops {
-        let task = op.operation.as_str();
         if op.interval_ms > 0 {
             recurring(world, acts, rid, nid, op);
-        } else if matches!(task, "start" | "promote" | "demote" | "migrate_from")
-            || (task == "monitor" && op.rc != 7)
-        {
+        } else {
             definition(world, acts, rid, nid, op);
         }
     }
+}
+
+/// What a resource needs that runs on a node, to be as it is configured by now. [`check`] does not ask that of a
+/// node that is being left, since everything stops there; but what migrates does not stop.
+pub(crate) fn outdated_on(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Option<Outdated> {
+    let mut needs = None;
+    for (.., history) in world.records.iter().filter(|(of, on, _)| (*of, *on) == (rid, nid)) {
+        if class_changed(world, rid, history) {
+            return Some(Outdated::Restart);
+        }
+        for op in active(history).into_iter().filter(|op| op.interval_ms == 0) {
+            match outdated(world, rid, nid, op) {
+                Some(Outdated::Restart) => return Some(Outdated::Restart),
+                reload => needs = reload.or(needs),
+            }
+        }
+    }
+    needs
+}
+
+/// What it takes that the parameters of this record give way to the present ones; nothing if they are the same, or
+/// if the record does not say how the resource runs.
+fn outdated(world: &Assignment<'_>, rid: Rid, nid: Nid, op: &OperationRecord) -> Option<Outdated> {
+    let task = match op.operation.as_str() {
+        // What came by migration or was promoted is started anew like any other.
+        "start" | "migrate_from" | "promote" => "start",
+        "demote" => "demote",
+        "monitor" if op.rc != 7 => "monitor",
+        _ => return None,
+    };
+    let digest = world.digest(world.planned(rid, Some(nid), task, op.interval_ms));
+    if op.digest.as_ref() == Some(&digest) || hidden_only(world, rid, nid, op) {
+        return None;
+    }
+    // What is just being started is started anew: it may have read the older ones.
+    if !world.rscs[rid].start_pending && reloadable(world, rid, nid, op) {
+        return Some(Outdated::Reload(op.digest.clone().unwrap_or_default()));
+    }
+    Some(Outdated::Restart)
 }
 
 /// Records since the last start, in order; what came before has no meaning any more.
@@ -163,31 +199,18 @@ fn definition(
     if !world.rscs[rid].is_managed() {
         return;
     }
-    // What came by migration or was promoted is started anew like any other.
-    let task: &str = match op.operation.as_str() {
-        "migrate_from" | "promote" => "start",
-        other => other,
-    };
-    let digest = world.digest(world.planned(rid, Some(nid), task, op.interval_ms));
-    if op.digest.as_ref() == Some(&digest) {
-        return;
-    }
-    if hidden_only(world, rid, nid, op) {
-        return;
-    }
+    let Some(needs) = outdated(world, rid, nid, op) else { return };
     // With what parameters a failed attempt was made nobody knows where it is not on record.
     let (is_known, went_well) = (op.digest.is_some(), op.op_status == 0);
     if (is_known && went_well) || ((is_known || went_well) && goes_on(world, rid)) {
         forget_failures(world, acts, rid, nid);
     }
     let_in_again(world, acts, rid, nid, "Device parameters changed");
-    // What is just being started is started anew: it may have read the older ones.
-    if !world.rscs[rid].start_pending && reloadable(world, rid, nid, op) {
-        let runs_with = op.digest.clone().unwrap_or_default();
-        acts.compared.outdated.insert(rid, Outdated::Reload(runs_with));
+    let is_reloaded = matches!(needs, Outdated::Reload(_));
+    acts.compared.outdated.insert(rid, needs);
+    if is_reloaded {
         return;
     }
-    acts.compared.outdated.insert(rid, Outdated::Restart);
     let Some(place) = world.choice[rid].assigned else { return };
     let aid = crate::act::create::act(world, acts, rid, Verb::Start, Some(place), false);
     acts.acts[aid].optional = false;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::act::actions::{Actions, Aid, Edge, Extra, Outdated, Verb, blank, edge};
+use crate::act::changes::outdated_on;
 use crate::assign::Assignment;
 use crate::model::{Nid, Rid};
 
@@ -16,8 +17,18 @@ pub(crate) fn consider(
     partial: bool,
 ) {
     let (Some(source), Some(target)) = (current, chosen) else { return };
-    if !may(world, acts, rid, (source, target), partial) {
+    if !may(world, rid, (source, target), partial) {
         return;
+    }
+    let is_compared = world.asked.awaits_recovery || world.can_run(source);
+    match is_compared.then(|| outdated_on(world, rid, source)).flatten() {
+        // What is pushed runs on as it was begun, and the new parameters would never count. (Pacemaker pushes
+        // it all the same.)
+        Some(Outdated::Restart) if !partial => return,
+        Some(reload @ Outdated::Reload(_)) => {
+            acts.compared.outdated.entry(rid).or_insert(reload);
+        }
+        Some(Outdated::Restart) | None => {}
     }
     let (Some(start), Some(stop)) =
         (acts.find(rid, Verb::Start, Some(target)), acts.find(rid, Verb::Stop, Some(source)))
@@ -59,7 +70,7 @@ pub(crate) fn consider(
 }
 
 /// Whether a resource may go from one node to another while it runs; `partial`: it is on its way.
-fn may(world: &Assignment<'_>, acts: &Actions, rid: Rid, way: (Nid, Nid), partial: bool) -> bool {
+fn may(world: &Assignment<'_>, rid: Rid, way: (Nid, Nid), partial: bool) -> bool {
     let (source, target) = way;
     let rsc = &world.rscs[rid];
     rsc.meta.allow_migrate
@@ -70,9 +81,6 @@ fn may(world: &Assignment<'_>, acts: &Actions, rid: Rid, way: (Nid, Nid), partia
         && rsc.dangling.is_empty()
         // Where one is half done it is not known whether there is anything to push.
         && (partial || (rsc.running_on.len() == 1 && rsc.migration_source.is_none()))
-        // What is pushed runs on as it was begun, and the new parameters would never count. (Pacemaker pushes
-        // it all the same.)
-        && (partial || !matches!(acts.compared.outdated.get(&rid), Some(Outdated::Restart)))
         && world.choice[rid].is_to_run()
         && world.presence[source].is_sound()
         && world.presence[target].is_sound()

@@ -1,0 +1,100 @@
+//! What may migrate whose definition has changed since it was started.
+#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
+
+use rota_ids::WallTime;
+use rota_policy::agents::AgentParams;
+use rota_policy::{Options, plan};
+use rota_transition::{Graph, ResourceOp, Task};
+
+/// Why the service does not stay on n1.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Leaves {
+    Banned,
+    Standby,
+    Shutdown,
+}
+
+/// The service's agent, a parameter that takes a restart, and one that the agent takes up while it runs.
+type Definition = [&'static str; 3];
+
+const BEGUN: Definition = ["Dummy", "/run/a", "red"];
+
+/// The plan for a service that is so defined now, and has this history on n1.
+fn planned([agent, state, color]: Definition, leaves: Leaves, history: &str) -> Graph {
+    let is = |reason| leaves == reason;
+    let (standby, shutdown) = (is(Leaves::Standby), i32::from(is(Leaves::Shutdown)));
+    let score = if is(Leaves::Banned) { "-INFINITY" } else { "0" };
+    let member = r#"in_ccm="true" crmd="online" join="member" expected="member""#;
+    let text = format!(
+        r#"<cib validate-with="pacemaker-3.7" crm_feature_set="3.16.1" epoch="1" num_updates="0"
+        admin_epoch="0" have-quorum="1" dc-uuid="2"><configuration><crm_config><cluster_property_set id="o">
+        <nvpair id="o1" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+        <nodes><node id="1" uname="n1"><instance_attributes id="n">
+        <nvpair id="n1s" name="standby" value="{standby}"/></instance_attributes></node>
+        <node id="2" uname="n2"/></nodes>
+        <resources><primitive id="a" class="ocf" provider="pacemaker" type="{agent}">
+        <instance_attributes id="i"><nvpair id="i1" name="state" value="{state}"/>
+        <nvpair id="i2" name="color" value="{color}"/></instance_attributes>
+        <meta_attributes id="m"><nvpair id="m1" name="allow-migrate" value="true"/></meta_attributes>
+        </primitive></resources>
+        <constraints><rsc_location id="l" rsc="a" node="n1" score="{score}"/></constraints></configuration>
+        <status><node_state id="1" uname="n1" {member}><transient_attributes id="1">
+        <instance_attributes id="t"><nvpair id="t1" name="shutdown" value="{shutdown}"/></instance_attributes>
+        </transient_attributes><lrm id="1"><lrm_resources>{history}</lrm_resources></lrm></node_state>
+        <node_state id="2" uname="n2" {member}/></status></cib>"#
+    );
+    let cib = rota_cib::xml::read(text.as_bytes()).unwrap();
+    let living = Options { awaits_recovery: true, ..Options::default() };
+    plan(&cib, WallTime(1_700_000_000), &living).graph
+}
+
+fn find<'g>(graph: &'g Graph, operation: &str) -> Option<&'g ResourceOp> {
+    graph.actions.iter().find_map(|action| match &action.task {
+        Task::Resource(op) if op.operation == operation => Some(&**op),
+        _ => None,
+    })
+}
+
+/// The history that this start leaves.
+fn history(start: &ResourceOp) -> String {
+    let agent = AgentParams { fixed: Some(vec!["state".into()]), secret: Vec::new() };
+    let restart = agent.digests(&start.params, 0, false).restart.unwrap();
+    format!(
+        r#"<lrm_resource id="a" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="a_last_0"
+        operation="start" interval="0" call-id="2" rc-code="0" op-status="0" transition-key="1:1:0:x"
+        op-digest="{}" op-force-restart=" state " op-restart-digest="{restart}"/></lrm_resource>"#,
+        start.digests.all
+    )
+}
+
+/// Once pushed, nobody would have known any more that it runs as it was defined before.
+#[test]
+fn only_what_runs_as_configured_or_can_take_that_up_is_pushed_for_whatever_reason_it_leaves() {
+    let first = planned(BEGUN, Leaves::Banned, "");
+    let begun = find(&first, "start").unwrap();
+    let changes = [
+        (BEGUN, "pushed"),
+        (["Dummy", "/run/a", "blue"], "pushed, to be reloaded"),
+        (["Dummy", "/run/b", "red"], "restarted"),
+        (["Stateful", "/run/a", "red"], "restarted"),
+    ];
+    let mut wrong = Vec::new();
+    for leaves in [Leaves::Banned, Leaves::Standby, Leaves::Shutdown] {
+        for (now, expected) in changes {
+            let graph = planned(now, leaves, &history(begun));
+            let done = match (find(&graph, "migrate_from"), find(&graph, "start")) {
+                (Some(arrives), None) if arrives.digests.all != begun.digests.all => {
+                    "passed off as new"
+                }
+                (Some(arrives), None) if arrives.digests.all == arrives.digests.start => "pushed",
+                (Some(_), None) => "pushed, to be reloaded",
+                (None, Some(_)) => "restarted",
+                _ => "neither, or both",
+            };
+            if done != expected {
+                wrong.push(format!("{leaves:?}, {now:?}: {done}, not {expected}"));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
