@@ -143,3 +143,9 @@ fn meddling_makes_two_primaries_of_the_level_before_and_no_more() {
 fn what_was_edited_is_not_pushed_off_a_node_in_standby() {
     holds("--hosts 5 --seed 180000323 --until 80");
 }
+
+/// The refresh had left no history from which the target could tell what it was to stop.
+#[test]
+fn a_minority_stops_what_migrates_to_it_though_it_was_refreshed_on_the_way() {
+    holds("--hosts 3 --moving --seed 180001497 --until 420");
+}

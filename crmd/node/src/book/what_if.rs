@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use crate::order::Order;
-use crate::state::Migration;
 use rota_cib::change::{Change, Recorded};
 use rota_cib::node::Node as NodeEntry;
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
@@ -134,17 +133,6 @@ pub(super) fn history_for<'c>(
         state.history.len() - 1
     });
     state.history.get_mut(at)
-}
-
-/// Writes a migrating resource down as active on its target: what it is, its source's history
-/// tells.
-pub fn write_arrived(cib: &mut Cib, open: &Migration) {
-    let find = |cib: &Cib, node: &NodeName| {
-        let state = cib.status.nodes.iter().find(|state| state.uname == node.0)?;
-        state.history.iter().find(|history| history.id == open.resource).cloned()
-    };
-    let Some(known) = find(cib, &open.source).or_else(|| find(cib, &open.target)) else { return };
-    write_found(cib, &open.target, known);
 }
 
 /// Whether anything is known of what a resource did on a node.

@@ -73,11 +73,8 @@ pub(super) fn alone(
             book::write_pending(&mut cib, name, op, Some(order), now);
         }
     }
-    for open in state.migrations.iter().filter(|open| open.target == *name) {
-        book::write_arrived(&mut cib, open);
-    }
-    // Its source is gone or has stopped it, and nobody has looked here since. (It left with that.)
-    for doubted in state.unasked_on(name) {
+    // Also if its source is gone or has stopped it, and nobody has looked here since. (It left with that.)
+    for doubted in state.on_its_way_to(name).chain(state.unasked_on(name)) {
         book::write_found(&mut cib, name, doubted);
     }
     let signs = book::signs(&cib, name, state.unseen.get(name));

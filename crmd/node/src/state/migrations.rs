@@ -69,9 +69,13 @@ impl ClusterState {
         let mut found = book::half_migrated(&self.cib, node, is_open);
         found.extend(self.unasked_on(node));
         // Of one that is under way no history says anything yet.
-        let awaited = self.awaited_on(node).filter(|_| self.level() >= SIGHTINGS);
-        found.extend(awaited.filter_map(|resource| self.as_found(resource)));
+        found.extend(self.on_its_way_to(node).filter(|_| self.level() >= SIGHTINGS));
         found
+    }
+
+    /// What may arrive on a node at any moment, as if it had been found; also when a refresh has left no history of it.
+    pub(crate) fn on_its_way_to(&self, node: &NodeName) -> impl Iterator<Item = ResourceHistory> {
+        self.awaited_on(node).filter_map(|resource| self.as_found(resource))
     }
 
     /// What may have arrived on a node and has not been looked for since, as if it had been found.
