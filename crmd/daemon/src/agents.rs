@@ -332,6 +332,7 @@ mod tests {
                  expected='member'><lrm id='{id}'><lrm_resources><lrm_resource id='vm' class='ocf' \
                  provider='t' type='D'><lrm_rsc_op id='vm_last_0' operation_key='vm_monitor_0' \
                  operation='monitor' call-id='1' rc-code='{rc}' op-status='0' interval='0' \
+                 op-digest='f2317cad3d54cec5d7d7aa7d0bf35cf8' \
                  transition-magic='0:{rc};1:1:7:x'/></lrm_resource></lrm_resources></lrm></node_state>"
             )
         };
