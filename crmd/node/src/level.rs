@@ -9,7 +9,7 @@ use crate::state::ClusterState;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = CARRIED;
+pub const LEVEL: u32 = OWED;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -103,6 +103,9 @@ pub const DOUBTS: u32 = 27;
 
 /// Since then no reload and no failed stop makes a replica of what may be promoted, be its history forgotten.
 pub const CARRIED: u32 = 28;
+
+/// Since then the target of a migration is looked at as soon as its source owes no stop, for whatever reason.
+pub const OWED: u32 = 29;
 
 /// The private attribute by which a member says its level. Programs from before there were levels keep it
 /// for the others, and have none.

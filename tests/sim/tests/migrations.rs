@@ -3,6 +3,7 @@
 mod common;
 
 use rota_cib::change::{Change, Configure, Edit, List};
+use rota_node::level::OWED;
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
 use rota_sim::chaos::Profile;
@@ -13,7 +14,7 @@ use rota_sim::run::{Plan, run};
 use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 
-use common::{cluster, constrain, cut_off, fine, place, tail, until};
+use common::{cluster, constrain, cut_off, fine, place, stands_at, tail, until};
 
 fn is_told(world: &World, since: Time, what: &str) -> bool {
     world.story.iter().any(|(at, line)| *at >= since && line.contains(what))
@@ -21,10 +22,18 @@ fn is_told(world: &World, since: Time, what: &str) -> bool {
 
 /// A migration has just begun, and goes so. With its source and its target.
 fn migrating(trick: Trick, before: impl FnOnce(&mut World)) -> (World, usize, usize) {
+    let mut world = cluster(vec![migrant()], Vec::new());
+    before(&mut world);
+    migrate(world, trick)
+}
+
+fn migrant() -> Piece {
     let mut vm = Piece::plain("vm", Kind::Migrating);
     vm.habits.literal = true;
-    let mut world = cluster(vec![vm], Vec::new());
-    before(&mut world);
+    vm
+}
+
+fn migrate(mut world: World, trick: Trick) -> (World, usize, usize) {
     let (source, since) = (place(&world, "vm"), world.now);
     world.trick(source, "vm", "migrate_to", trick);
     world.administer(Deed::Ban(0, source, 3));
@@ -108,19 +117,21 @@ fn a_target_that_leaves_has_left_running_what_may_have_arrived() {
     place(&world, "vm");
 }
 
+/// No node is to be asked whether it runs there.
+fn never(world: &mut World) {
+    let nodes = (0..3).map(|host| world.name(host).to_string());
+    let place = |node| {
+        format!(
+            "<rsc_location id='never-{node}' rsc='vm' node='{node}' score='0' resource-discovery='never'/>"
+        )
+    };
+    constrain(world, &nodes.map(place).collect::<String>());
+    world.run_for(5 * SECOND);
+}
+
 /// Its source lost its power when it had arrived, and the target was never to be asked.
 #[test]
 fn a_target_is_asked_though_a_constraint_says_never() {
-    let never = |world: &mut World| {
-        let nodes = (0..3).map(|host| world.name(host).to_string());
-        let constraints: String = nodes
-            .map(|node| {
-                format!(r#"<rsc_location id="never-{node}" rsc="vm" node="{node}" score="0" resource-discovery="never"/>"#)
-            })
-            .collect();
-        constrain(world, &constraints);
-        world.run_for(5 * SECOND);
-    };
     let (mut world, source, target) = migrating(Trick::Slow, never);
     world.administer(Deed::Ban(0, target, 600));
     arrives_unheard(&mut world, source);
@@ -280,4 +291,46 @@ fn what_is_edited_and_never_arrives_is_started_anew() {
     fine(&world);
     let runs_as = &world.hosts[place(&world, "vm")].run.services.editions;
     assert_eq!(runs_as.get("vm").map(|edition| edition.as_str()), Some("2"));
+}
+
+/// A migration breaks off, its target is asked too soon, and the stop at its source fails and expires.
+fn expiring(level: u32, dc: usize, trick: Trick, is_probed: bool) -> World {
+    let vm = Piece { failure_timeout_s: Some(10), ..migrant() };
+    let mut world = stands_at(level, Setup::of_pieces(vec![vm], Vec::new()));
+    lead(&mut world, dc);
+    // Quorum can spare neither of the others: nobody is fenced for the stop.
+    world.later(0, What::Client(Step::Leave(2)));
+    world.run_for(10 * SECOND);
+    if !is_probed {
+        never(&mut world);
+    }
+    let (mut world, source, target) = migrate(world, trick);
+    world.trick(source, "vm", "stop", Trick::Fail);
+    world.administer(Deed::Ban(0, target, 600));
+    world.run_for(SECOND);
+    world.crash(world.leaders()[0].0, 200 * MS);
+    world.run_for(SECOND);
+    world.administer(Deed::Refresh(0));
+    world.run_for(60 * SECOND);
+    world
+}
+
+/// The target was to be asked again after a stop at the source that never ended well.
+#[test]
+fn a_target_is_asked_when_a_failure_at_the_source_expires() {
+    let ways = [Trick::Slow, Trick::Lie, Trick::Hang].map(|trick| [(trick, false), (trick, true)]);
+    let ways = ways.concat();
+    let wrong_at = |level| -> Vec<String> {
+        let all = (0..2).flat_map(|dc| ways.iter().map(move |way| (dc, way.0, way.1)));
+        let judge = |(dc, trick, is_probed)| {
+            let world = expiring(level, dc, trick, is_probed);
+            let (found, active) = (&world.violation, world.active("vm"));
+            (found.is_some() || active.len() != 1)
+                .then(|| format!("DC {dc}, {trick:?}, {is_probed}: {found:?}, on {active:?}"))
+        };
+        all.filter_map(judge).collect()
+    };
+    assert_eq!(wrong_at(OWED), Vec::<String>::new());
+    let before = wrong_at(OWED - 1);
+    assert!(before.iter().any(|one| one.contains("vm is active on")), "{before:?}");
 }

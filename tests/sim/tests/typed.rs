@@ -149,3 +149,12 @@ fn what_was_edited_is_not_pushed_off_a_node_in_standby() {
 fn a_minority_stops_what_migrates_to_it_though_it_was_refreshed_on_the_way() {
     holds("--hosts 3 --moving --seed 180001497 --until 420");
 }
+
+/// The source's stop failed and expired; the target had been asked before the service arrived.
+#[test]
+fn what_has_arrived_unseen_runs_twice_at_the_level_before_and_no_more() {
+    let words = "--hosts 3 --moving --migrates-apart --seed 190000107 --until 370";
+    let before = simulated(&format!("{words} --level 28")).stdout;
+    assert!(String::from_utf8_lossy(&before).contains("vm is active on n1 and n2"));
+    holds(words);
+}

@@ -29,6 +29,7 @@ impl ClusterState {
             let is_sent = self.being_sent.iter().all(|(sent, _)| sent != resource);
             self.look_at_targets(|open| is_sent && open.resource == *resource, at, news)?;
         }
+        self.settle_migrations(at, news)?;
         self.give_up_lost_sources(at, news)?;
         self.find_deleted_arrivals(at)?;
         if changed {

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::book;
 use crate::entry::OperationResult;
-use crate::level::{ARRIVALS, RECOVERIES, SIGHTINGS, WATCHED};
+use crate::level::{ARRIVALS, OWED, RECOVERIES, SIGHTINGS, WATCHED};
 use crate::order::OrderId;
 
 use super::{ClusterState, News};
@@ -138,12 +138,35 @@ impl ClusterState {
                 |open: &Migration| open.resource == result.resource && open.source == result.node;
             self.look_at_targets(is_from_here, at, news)?;
         }
+        self.settle_migrations(at, news)?;
         self.migrants.retain(|id, _| {
             let open = self.migrations.iter().map(|open| &open.resource);
             open.chain(self.may_have_arrived.iter().map(|(id, _)| id)).any(|known| known == id)
         });
         self.arrivals.retain(|id, _| self.migrants.contains_key(id));
         Ok(())
+    }
+
+    /// All that keeps a resource from being started while its migration is open is that its source must stop it first.
+    /// Where that is no longer so, however it came about, the target is asked. (A failed stop had expired.)
+    pub(super) fn settle_migrations(
+        &mut self,
+        at: WallTime,
+        news: &mut Vec<News>,
+    ) -> Result<(), Text> {
+        if self.level() < OWED {
+            return Ok(());
+        }
+        let unguarded = self.migrations.iter().filter(|open| !self.source_owes_a_stop(open));
+        let unguarded: BTreeSet<Migration> = unguarded.cloned().collect();
+        self.look_at_targets(|open| unguarded.contains(open), at, news)
+    }
+
+    fn source_owes_a_stop(&self, open: &Migration) -> bool {
+        let is_it = |one: &ResourceHistory| one.id == open.resource;
+        self.being_sent.contains(&(open.resource.clone(), open.source.clone()))
+            || self.may_run_on(&open.source).any(is_it)
+            || book::half_migrated(&self.cib, &open.source, |_| false).iter().any(is_it)
     }
 
     /// A source has gone on sending after its migration was held for over, as one does that was given up without

@@ -10,7 +10,13 @@ use rota_sim::world::World;
 
 /// A cluster that runs its services, and in which nothing breaks by itself.
 pub fn stands(setup: Setup) -> World {
+    stands_at(rota_node::level::LEVEL, setup)
+}
+
+/// The same with programs of this level: an older one has the faults that later ones have mended.
+pub fn stands_at(level: u32, setup: Setup) -> World {
     let mut world = World::new(7, setup);
+    world.hosts.iter_mut().for_each(|host| host.level = level);
     world.profile = Profile::CALM;
     world.settles = 25 * SECOND;
     world.found();
