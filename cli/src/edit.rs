@@ -16,7 +16,7 @@ use crate::agents::HostAgents;
 use crate::client::{Client, Histories};
 use crate::commands::{self, Context, Needs, Outcome, Wait};
 use crate::error::Error;
-use crate::{passing, settled};
+use crate::{overtaken, passing, settled};
 
 /// How often a command is worked out anew when somebody else changed the configuration meanwhile.
 pub const ATTEMPTS: usize = 20;
@@ -91,6 +91,12 @@ pub fn make(client: &mut Client, words: &[String]) -> Result<(Outcome, Cib), Err
         let author = Author { client: "rota".into(), ..Author::default() };
         let mut refused = None;
         let mut changes = outcome.changes_for(&cib, author);
+        // The first of them is what was worked out on a version.
+        if let Some(wanted) = outcome.config.as_ref().filter(|_| attempt == ATTEMPTS)
+            && let Some(attributes) = overtaken::as_attributes(&cib, wanted)
+        {
+            changes.splice(..1, attributes);
+        }
         if changes.is_empty() && commands::is_change(words) {
             changes.push(nothing_since(&cib));
         }

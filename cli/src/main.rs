@@ -24,6 +24,7 @@ mod live;
 mod merge;
 mod monitor;
 mod options;
+mod overtaken;
 mod passing;
 mod past;
 mod report;

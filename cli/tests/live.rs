@@ -12,6 +12,8 @@ mod backup;
 mod import;
 #[path = "live/mistakes.rs"]
 mod mistakes;
+#[path = "live/overtaken.rs"]
+mod overtaken;
 #[path = "live/past.rs"]
 mod past;
 #[path = "live/waits.rs"]

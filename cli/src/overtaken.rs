@@ -1,0 +1,97 @@
+//! The last try of a command that others have overtaken every time.
+//!
+//! A node's entry is put as a whole, so each lasting attribute that an agent writes meanwhile makes the command stale.
+//! On a busy cluster `node standby` never came through. Single attributes need no version. They are not the first
+//! choice, since several of them are not made in one step.
+
+use rota_cib::change::{self, AttributeChange, AttributeKind, Change, Lifetime, NewValue};
+use rota_cib::nvset::NvSet;
+use rota_cib::{Cib, Config, Text};
+use rota_ids::WallTime;
+
+/// What leads from the configuration of `cib` to `wanted`, attribute by attribute; none if anything else differs.
+pub fn as_attributes(cib: &Cib, wanted: &Config) -> Option<Vec<Change>> {
+    let mut changes = Vec::new();
+    for (old, new) in cib.config.nodes.iter().zip(&wanted.nodes) {
+        for (kind, before, after) in [
+            (AttributeKind::Plain, &old.attributes, &new.attributes),
+            (AttributeKind::Utilization, &old.utilization, &new.utilization),
+        ] {
+            changes.extend(differences(before, after).into_iter().map(|(set, name, value)| {
+                let (node, lifetime) = (old.id.clone(), Lifetime::Forever);
+                Change::SetAttribute(AttributeChange { node, name, value, lifetime, kind, set })
+            }));
+        }
+    }
+    let mut tried = cib.clone();
+    for one in &changes {
+        change::apply(&mut tried, one, WallTime::default()).ok()?;
+    }
+    (!changes.is_empty() && plain(tried.config) == plain(wanted.clone())).then_some(changes)
+}
+
+/// Set, name and new value of each attribute that is not the same.
+fn differences(before: &[NvSet], after: &[NvSet]) -> Vec<(Option<Text>, Text, NewValue)> {
+    let value = |sets: &[NvSet], id: &Option<Text>, name: &str| {
+        sets.iter().find(|set| set.id == *id).and_then(|set| set.get(name)).cloned()
+    };
+    let mut found = Vec::new();
+    for set in before.iter().chain(after) {
+        for name in set.pairs.iter().filter_map(|pair| pair.name.as_ref()) {
+            let new = value(after, &set.id, name);
+            let differs = new != value(before, &set.id, name);
+            let one = (set.id.clone(), name.clone(), new.map_or(NewValue::Unset, NewValue::Set));
+            if differs && !found.contains(&one) {
+                found.push(one);
+            }
+        }
+    }
+    found
+}
+
+/// Without that in which the two ways may differ: ids of new attributes, and sets that are left empty.
+fn plain(mut config: Config) -> Config {
+    for node in &mut config.nodes {
+        for sets in [&mut node.attributes, &mut node.utilization] {
+            sets.retain(|set| !set.pairs.is_empty() || set.id_ref.is_some());
+            sets.iter_mut().flat_map(|set| &mut set.pairs).for_each(|pair| pair.id = None);
+        }
+    }
+    config
+}
+
+#[cfg(test)]
+mod tests {
+    use rota_cib::xml;
+
+    use super::*;
+
+    fn cib(n1: &str, more: &str) -> Cib {
+        let text = format!(
+            "<cib><configuration><nodes><node id='1' uname='n1'>{n1}</node>{more}</nodes></configuration></cib>"
+        );
+        xml::read(text.as_bytes()).unwrap()
+    }
+
+    #[test]
+    fn only_what_is_nothing_but_attributes_is_made_of_them() {
+        let set = |tag: &str, more: &str, value: &str| {
+            format!("<{tag} id='s' {more}><nvpair id='p' name='a' value='{value}'/></{tag}>")
+        };
+        let (one, two) = (set("instance_attributes", "", "1"), set("instance_attributes", "", "2"));
+        let (scored, used) =
+            (set("instance_attributes", "score='5'", "2"), set("utilization", "", "4"));
+        for (before, after, more, count) in [
+            ("", &*one, "", Some(1)),
+            (&*one, &*two, "", Some(1)),
+            (&*one, "", "", Some(1)),
+            (&*one, &*used, "", Some(2)),
+            (&*one, &*one, "", None),
+            (&*one, &*scored, "", None),
+            (&*one, &*two, "<node id='2' uname='n2'/>", None),
+        ] {
+            let found = as_attributes(&cib(before, ""), &cib(after, more).config);
+            assert_eq!(found.map(|all| all.len()), count, "{before} to {after}{more}");
+        }
+    }
+}

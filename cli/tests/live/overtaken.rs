@@ -1,0 +1,50 @@
+//! Commands beside others who write without a pause.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use super::*;
+
+/// Ends the writers also when the test fails.
+struct Done<'a>(&'a AtomicBool);
+
+impl Drop for Done<'_> {
+    fn drop(&mut self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+}
+
+#[test]
+fn commands_on_nodes_come_through_while_others_write_lasting_attributes() {
+    let Some(cluster) = Cluster::start() else { return };
+    // So much to read that somebody is always faster.
+    let ballast: Vec<String> = (0..600).map(|number| format!("ballast{number}=1")).collect();
+    cluster.good(&format!("resource defaults update {} --force", ballast.join(" ")));
+    let is_done = AtomicBool::new(false);
+    let write = |name: &str| {
+        let mut count = 0;
+        while !is_done.load(Ordering::Relaxed) {
+            count += 1;
+            cluster.good(&format!("compat crm_attribute -N n1 -l forever -n {name} -v {count}"));
+        }
+        format!("{name}={count}")
+    };
+    let written = std::thread::scope(|scope| {
+        let writers = ["a", "b", "c"].map(|name| scope.spawn(move || write(name)));
+        let done = Done(&is_done);
+        for (line, shown_by, text, is_there) in [
+            ("node standby n1", "node attribute", "standby=on", true),
+            ("node unstandby n1", "node attribute", "standby=on", false),
+            ("node attribute n1 rack=7 row=2", "node attribute", "row=2", true),
+            ("node utilization n1 cpu=4", "node utilization", "cpu=4", true),
+        ] {
+            cluster.good(line);
+            assert_eq!(cluster.good(shown_by).contains(text), is_there, "{line}");
+        }
+        drop(done);
+        writers.map(|writer| writer.join().unwrap())
+    });
+    let shown = cluster.good("node attribute");
+    for last in written {
+        assert!(shown.split_whitespace().any(|word| word == last), "{last} is lost: {shown}");
+    }
+}
