@@ -3,7 +3,7 @@
 mod common;
 
 use rota_cib::change::{Change, Configure, Edit, List};
-use rota_node::level::OWED;
+use rota_node::level::{LEVEL, OWED};
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
 use rota_sim::chaos::Profile;
@@ -330,7 +330,7 @@ fn a_target_is_asked_when_a_failure_at_the_source_expires() {
         };
         all.filter_map(judge).collect()
     };
-    assert_eq!(wrong_at(OWED), Vec::<String>::new());
+    assert_eq!(wrong_at(LEVEL), Vec::<String>::new());
     let before = wrong_at(OWED - 1);
     assert!(before.iter().any(|one| one.contains("vm is active on")), "{before:?}");
 }
