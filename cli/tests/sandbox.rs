@@ -520,8 +520,15 @@ fn one_disk_of_three_is_enough_to_go_on() {
     let recover = |sure: &[&str]| {
         let mut command = Command::new(sandbox.programs.join("rotad"));
         command.arg("--config").arg(sandbox.dir.join("n3")).arg("recover").args(sure);
-        let done = command.output().unwrap();
-        (done.status.success(), String::from_utf8_lossy(&done.stdout).into_owned())
+        let deadline = Instant::now() + PATIENCE;
+        loop {
+            let done = command.output().unwrap();
+            let said = String::from_utf8_lossy(&[done.stdout, done.stderr].concat()).into_owned();
+            // On a busy machine the relay of a host that is off hangs up late, which passes for a daemon.
+            if !said.contains("the cluster lives") || Instant::now() > deadline {
+                return (done.status.success(), said);
+            }
+        }
     };
     let (done, said) = recover(&[]);
     assert!(!done && said.contains("No nodes any more: n1, n2."), "{said}");

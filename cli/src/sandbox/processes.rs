@@ -3,6 +3,7 @@
 //! A mark is inherited by whatever a host starts, however it detaches itself: that is what makes
 //! "all that runs on this host" a set that can be found again without root.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
@@ -67,7 +68,8 @@ fn has_mark(process: &Path, whose: Whose) -> bool {
     })
 }
 
-/// Kills them all, and those that they start meanwhile, until none is left.
+/// Kills them all, and those that they start meanwhile, until none is left and none holds a file or a
+/// port any more.
 ///
 /// # Errors
 /// When some do not go.
@@ -76,18 +78,29 @@ pub fn kill_all(whose: Whose) -> Result<(), Error> {
     const EMPTY_LOOKS: u32 = 4;
     let deadline = Instant::now() + PATIENCE;
     let mut empty_looks = 0;
+    // A process that dies loses its mark first and its locks last: with a thread that waits for the disk,
+    // much later.
+    let mut dying = BTreeSet::new();
     loop {
         let found = find(whose);
-        empty_looks = if found.is_empty() { empty_looks + 1 } else { 0 };
+        dying.extend(&found);
+        dying.retain(|pid| !has_ended(*pid));
+        empty_looks = if found.is_empty() && dying.is_empty() { empty_looks + 1 } else { 0 };
         if empty_looks == EMPTY_LOOKS {
             return Ok(());
         }
-        if !found.is_empty() && Instant::now() > deadline {
-            return Err(Error::TimedOut(format!("processes {found:?} cannot be killed")));
+        if !dying.is_empty() && Instant::now() > deadline {
+            return Err(Error::TimedOut(format!("processes {dying:?} cannot be killed")));
         }
         signal(&found, Signal::SIGKILL);
         std::thread::sleep(Duration::from_millis(1));
     }
+}
+
+/// Whether nothing is left of it but, at most, its exit code. The state is that of its first thread alone.
+fn has_ended(pid: Pid) -> bool {
+    let threads = || fs::read_dir(format!("/proc/{pid}/task")).map_or(0, Iterator::count);
+    matches!(state(pid), None | Some('Z' | 'X')) && threads() <= 1
 }
 
 /// Sends a signal to each; those that have ended meanwhile do not matter.
@@ -111,7 +124,8 @@ pub fn program(pid: Pid) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::process::Command;
+    use std::io::Read;
+    use std::process::{Command, Stdio};
 
     #[test]
     fn what_bears_a_mark_is_found_and_killed_with_its_children() {
@@ -135,6 +149,26 @@ mod tests {
         assert_eq!(find(Whose::Of(&dir.path().join("n"))).len(), 0);
         kill_all(Whose::Of(&host)).unwrap();
         assert_eq!(find(Whose::Below(dir.path())).len(), 0);
+        child.wait().unwrap();
+    }
+
+    /// To give back much memory takes a while, as it does to come back from a slow disk.
+    #[test]
+    fn who_was_killed_holds_no_file_any_more() {
+        let dir = tempfile::tempdir().unwrap();
+        let (host, log) = (dir.path().join("n1"), dir.path().join("log"));
+        // Locked by the child alone: what is open here, other tests' children have for a moment, too.
+        let mut child = Command::new("flock")
+            .arg("--no-fork")
+            .arg(&log)
+            .args(["dd", "if=/dev/zero", "bs=1G", "count=1", "iflag=fullblock"])
+            .env(MARK, &host)
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        child.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
+        kill_all(Whose::Of(&host)).unwrap();
+        fs::File::open(&log).unwrap().try_lock().unwrap();
         child.wait().unwrap();
     }
 }
