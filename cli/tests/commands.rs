@@ -6,8 +6,6 @@ mod agents;
 mod apart;
 #[path = "commands/book.rs"]
 mod book;
-#[path = "../src/commands/mod.rs"]
-mod commands;
 #[path = "commands/complete.rs"]
 mod complete;
 #[path = "commands/counting.rs"]
@@ -38,6 +36,8 @@ mod replay;
 mod stories;
 #[path = "commands/under_way.rs"]
 mod under_way;
+
+use crate::commands;
 
 /// What a command knows that works on a file, with the agents that are known by heart.
 fn on_file(cib: &rota_cib::Cib) -> commands::Context<'_> {

@@ -1,14 +1,8 @@
 //! The compat tools answer as the real ones do.
 
-#![expect(clippy::unwrap_used, reason = "a test may fail")]
-
-#[path = "compat/files.rs"]
 mod files;
-#[path = "compat/shown.rs"]
 mod shown;
-#[path = "compat/stories.rs"]
 mod stories;
-#[path = "compat/tried.rs"]
 mod tried;
 
 use std::path::{Path, PathBuf};

@@ -1,11 +1,11 @@
 //! The compat tools against a real daemon: a cluster of one node, and the shell library that all
 //! OCF agents use.
 
-#![expect(clippy::unwrap_used, reason = "a test may fail")]
-
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
+
+use rota_test_programs::skip;
 
 const ROTA: &str = env!("CARGO_BIN_EXE_rota");
 const SHELL_LIBRARY: &str = "/usr/lib/ocf/lib/heartbeat/ocf-shellfuncs";
@@ -26,11 +26,7 @@ impl Drop for Cluster {
 impl Cluster {
     /// Starts one, if the daemon has been built.
     fn start() -> Option<Self> {
-        let rotad = Path::new(ROTA).with_file_name("rotad");
-        if !rotad.exists() {
-            eprintln!("skipped: {} is not built ('cargo build -p rotad')", rotad.display());
-            return None;
-        }
+        let rotad = rota_test_programs::rotad_beside(ROTA)?;
         let directory = tempfile::tempdir().unwrap();
         let config = directory.path().join("etc");
         let port = rota_test_programs::own_port();
@@ -247,8 +243,7 @@ const CLIENTS: &[(&str, &str)] = &[
 fn slow_pcs_and_crmsh_read_and_edit() {
     let has = |program: &str| Command::new(program).arg("--version").output().is_ok();
     if !nix::unistd::geteuid().is_root() || !has("pcs") || !has("crm") {
-        assert!(std::env::var_os("CI").is_none(), "root, pcs and crmsh are needed");
-        eprintln!("skipped: root, pcs and crmsh are needed");
+        skip::missing("root, pcs and crmsh are needed");
         return;
     }
     let Some(cluster) = Cluster::start() else { return };
@@ -276,7 +271,7 @@ fn slow_pcs_and_crmsh_read_and_edit() {
 #[test]
 fn the_shell_library_of_the_agents_works_unmodified() {
     if !Path::new(SHELL_LIBRARY).exists() {
-        eprintln!("skipped: there is no {SHELL_LIBRARY}");
+        skip::missing(&format!("there is no {SHELL_LIBRARY}"));
         return;
     }
     let Some(cluster) = Cluster::start() else { return };
@@ -301,7 +296,7 @@ fn the_shell_library_of_the_agents_works_unmodified() {
 #[test]
 fn a_resource_is_restarted_and_said_to_have_failed() {
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
-        eprintln!("skipped: there is no ocf:pacemaker:Dummy");
+        skip::missing("there is no ocf:pacemaker:Dummy");
         return;
     }
     let Some(cluster) = Cluster::start() else { return };
@@ -345,7 +340,7 @@ fn a_resource_is_restarted_and_said_to_have_failed() {
 #[test]
 fn a_restart_takes_back_what_it_did_and_nothing_else() {
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
-        eprintln!("skipped: there is no ocf:pacemaker:Dummy");
+        skip::missing("there is no ocf:pacemaker:Dummy");
         return;
     }
     let Some(cluster) = Cluster::start() else { return };

@@ -1,8 +1,6 @@
 //! Several hosts, commanded from one of them: founded, stopped, started, taken out and let in again.
 //! What ssh does in earnest is done by a script that knows where each host's files are.
 
-#![expect(clippy::unwrap_used, reason = "a test may fail")]
-
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -10,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use rota_test_programs::skip;
 use rota_test_programs::write_program;
 
 const ROTA: &str = env!("CARGO_BIN_EXE_rota");
@@ -418,7 +417,7 @@ fn slow_whoever_has_the_last_log_is_told_so() {
 fn slow_a_host_whose_disk_fills_up_leaves_in_order() {
     let Some(hosts) = Hosts::new() else { return };
     if !may_mount() {
-        return eprintln!("skipped: no namespace of its own may be made here");
+        return skip::missing("could not create a mount namespace");
     }
     hosts.found();
     hosts.good("n3", "cluster stop");
@@ -585,7 +584,7 @@ fn a_daemon_outlives_the_terminal_in_which_it_was_started() {
 fn slow_what_a_node_leaves_running_is_known_to_all_who_foretell() {
     let Some(hosts) = Hosts::new() else { return };
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
-        return eprintln!("skipped: there is no ocf:pacemaker:Dummy");
+        return skip::missing("there is no ocf:pacemaker:Dummy");
     }
     hosts.found();
     let state = hosts.path("u.state");

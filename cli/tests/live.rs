@@ -1,22 +1,12 @@
 //! `rota` against a real daemon: a cluster of one node, asked as people ask it.
 
-#![expect(clippy::unwrap_used, reason = "a test may fail")]
-
-#[path = "live/access.rs"]
 mod access;
-#[path = "live/ailing.rs"]
 mod ailing;
-#[path = "live/backup.rs"]
 mod backup;
-#[path = "live/import.rs"]
 mod import;
-#[path = "live/mistakes.rs"]
 mod mistakes;
-#[path = "live/overtaken.rs"]
 mod overtaken;
-#[path = "live/past.rs"]
 mod past;
-#[path = "live/waits.rs"]
 mod waits;
 
 use std::fs::Permissions;
@@ -25,6 +15,8 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
+
+use rota_test_programs::skip;
 
 use nix::unistd::{Group, User, geteuid};
 
@@ -341,7 +333,7 @@ fn slow_a_daemon_that_stands_still_is_not_waited_for_for_ever() {
 fn failures_go_with_their_resource() {
     let Some(cluster) = Cluster::start() else { return };
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
-        return println!("skipped: ocf:pacemaker:Dummy is not installed");
+        return skip::missing("ocf:pacemaker:Dummy is not installed");
     }
     cluster.good("property set stonith-enabled=false");
     cluster.good("resource create doomed ocf:pacemaker:Dummy state=/nonexistent/state");
@@ -358,8 +350,7 @@ fn failures_go_with_their_resource() {
 /// A cluster of one node that runs `a`, `b` and a group; none without the agent for that.
 fn shop() -> Option<Cluster> {
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
-        assert!(std::env::var_os("CI").is_none(), "CI has ocf:pacemaker:Dummy");
-        eprintln!("skipped: there is no ocf:pacemaker:Dummy");
+        skip::missing("there is no ocf:pacemaker:Dummy");
         return None;
     }
     let cluster = Cluster::start()?;

@@ -1,13 +1,12 @@
 //! Commands that people know from `pcs`, given to both on the same CIB: both must leave the same
 //! configuration. `pcs` 0.11 is asked; it works on files and needs no cluster.
 
-#![expect(clippy::unwrap_used, reason = "a test may fail")]
-
 use std::path::Path;
 use std::process::Command;
 
 use rota_cib::nvset::NvSet;
 use rota_cib::{Config, xml};
+use rota_test_programs::skip;
 
 /// A small cluster with something of each kind.
 const SHOP: &str = r#"<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="5" num_updates="0" admin_epoch="0"><configuration>
@@ -268,8 +267,7 @@ fn slow_everything_else_is_what_pcs_makes_it() {
 #[track_caller]
 fn compare(name: &str, commands: &str) {
     if Command::new("pcs").arg("--version").output().is_err() {
-        assert!(std::env::var_os("CI").is_none(), "pcs is not installed");
-        eprintln!("skipped: pcs is not installed");
+        skip::missing("pcs is not installed");
         return;
     }
     let directory = tempfile::tempdir().unwrap();

@@ -3,9 +3,6 @@
 //! `ROTA_BIN_DIR` says where the programs are; otherwise those beside `rota` are used, and built
 //! when they are missing.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on says where")]
-
-#[path = "sandbox/agents.rs"]
 mod agents;
 
 use std::os::unix::process::CommandExt;

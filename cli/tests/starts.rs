@@ -1,7 +1,5 @@
 //! Starts of the daemon that fail, or must not be made.
 
-#![expect(clippy::unwrap_used, reason = "a test may fail")]
-
 use std::io::{BufRead, BufReader};
 use std::os::unix::net::UnixDatagram;
 use std::path::{Path, PathBuf};

@@ -5,6 +5,8 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use rota_test_programs::skip;
+
 const TOPOLOGIES: [&str; 3] = ["collapsed", "mixed", "segregated"];
 
 fn page(name: &str) -> String {
@@ -152,8 +154,7 @@ fn what_people_put_into_a_group_of_the_plan_stays_there() {
 
 fn pacemaker_places_everything_where_we_do(cib: &str) {
     if let Err(error) = Command::new("crm_simulate").arg("--version").output() {
-        assert!(std::env::var_os("CI").is_none(), "crm_simulate: {error}");
-        println!("skipped: crm_simulate is not installed");
+        skip::missing(&format!("could not run crm_simulate: {error}"));
         return;
     }
     let words = ["-S", "-x", cib];

@@ -1,6 +1,5 @@
 //! Answers to "why", as people see them: each `.why` file of `tests/corpus/why` holds commands
 //! about the CIB beside it, and what they print. `ROTA_BLESS=1 cargo test` writes the files anew.
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -19,7 +19,7 @@ fn cib() -> Cib {
 /// The remarks on a command, or the refusal.
 fn said(words: &str) -> Result<String, String> {
     let cib = cib();
-    let context = crate::on_file(&cib);
+    let context = super::on_file(&cib);
     let words: Vec<String> = words.split(' ').map(str::to_owned).collect();
     let done = run(&words, &context).map_err(|error| error.to_string())?;
     Ok(done.messages.join("\n"))

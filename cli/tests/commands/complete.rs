@@ -2,7 +2,7 @@
 
 use rota_cib::xml;
 
-use crate::agents::ByHeart;
+use super::agents::ByHeart;
 use crate::commands::{candidates, manual};
 
 const CIB: &str = r#"<cib validate-with="pacemaker-3.9"><configuration><crm_config/>

@@ -8,9 +8,9 @@ use rota_cib::value::parse_bool;
 use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
 
-use crate::agents::ByHeart;
+use super::agents::ByHeart;
+use super::stories::words;
 use crate::commands::{Context, run};
-use crate::stories::words;
 
 /// Services that stand still or run for a reason of their own. What `disable` and its kin write into the
 /// first set loses against each of them.

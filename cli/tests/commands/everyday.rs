@@ -4,7 +4,7 @@
 use rota_cib::xml;
 use rota_ids::WallTime;
 
-use crate::agents::ByHeart;
+use super::agents::ByHeart;
 use crate::commands::{Asked, Context, Run, UserError, run};
 
 /// What is used every day, in the order of `pcs`.
@@ -260,7 +260,7 @@ fn habits_are_served() {
 #[test]
 fn a_new_cluster_answers_too() {
     let cib = rota_cib::Cib::default();
-    let context = crate::on_file(&cib);
+    let context = super::on_file(&cib);
     for line in OF_NOTHING.lines() {
         let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
         run(&words, &context).unwrap_or_else(|error| panic!("{line}: {error}"));

@@ -8,23 +8,18 @@ use rota_cib::nvset::NvSet;
 use rota_cib::resource::Resource;
 use rota_cib::{Cib, Config, xml};
 use rota_ids::WallTime;
+use rota_test_programs::skip;
 
-use crate::agents::Installed;
+use super::agents::Installed;
 use crate::commands::{Context, run};
 
 fn files() -> Vec<PathBuf> {
-    let shared = std::env::var_os("ROTA_SHARED").map_or_else(
-        || PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../shared"),
-        PathBuf::from,
-    );
-    let folder = shared.join("reference/openstack");
+    let Some(folder) = skip::shared("reference/openstack") else { return Vec::new() };
     let entries = std::fs::read_dir(&folder).into_iter().flatten().flatten();
     let mut files: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
     files.retain(|path| path.extension().is_some_and(|e| e == "cmds"));
     files.sort();
-    if files.is_empty() {
-        println!("skipped: no commands in {} (set ROTA_SHARED)", folder.display());
-    }
+    assert!(!files.is_empty(), "no commands in {}", folder.display());
     files
 }
 
@@ -84,7 +79,7 @@ fn before(golden: &Cib) -> Cib {
 fn real_commands_make_the_configurations_that_pcs_made() {
     let files = files();
     if !files.is_empty() && !Installed::is_complete() {
-        println!("skipped: the agents are not installed");
+        skip::missing("the agents are not installed");
         return;
     }
     let mut commands = 0;
@@ -141,7 +136,7 @@ fn real_configurations_are_imported_to_the_letter_but_for_remote_nodes() {
     for commands in files() {
         let text = std::fs::read(commands.with_extension("")).expect("the Cib that they make");
         let mut theirs = xml::read(&text).expect("a Cib").config;
-        let (kept, remarks) = crate::commands::adopt(&theirs, &crate::agents::ByHeart);
+        let (kept, remarks) = crate::commands::adopt(&theirs, &super::agents::ByHeart);
         let is_said = |how: &str, id: &str| {
             remarks.iter().any(|line| line.starts_with(how) && line.contains(&format!("'{id}'")))
         };

@@ -40,7 +40,7 @@ fn every_command_has_a_name_of_its_own_and_help() {
 #[test]
 fn what_asks_the_living_cluster_touches_no_file() {
     let cib = Cib::default();
-    let context = crate::on_file(&cib);
+    let context = super::on_file(&cib);
     let mut asked: Vec<Live> = Vec::new();
     for verb in verbs() {
         let Run::Live(live) = verb.run else { continue };
@@ -55,7 +55,7 @@ fn what_asks_the_living_cluster_touches_no_file() {
 #[test]
 fn who_wants_to_unblock_the_quorum_is_told_the_ways_out() {
     let cib = Cib::default();
-    let context = crate::on_file(&cib);
+    let context = super::on_file(&cib);
     let said = run(&line("quorum unblock"), &context).expect_err("it is no command of ours");
     for way in ["cluster recover", "stonith confirm"] {
         assert!(said.to_string().contains(way), "{said}");
@@ -117,7 +117,7 @@ fn words_that_people_know_from_elsewhere_are_answered_with_what_to_type_here() {
 #[test]
 fn where_there_is_nothing_to_do_a_command_says_why_and_ends_well() {
     let cib = Cib::default();
-    let context = crate::on_file(&cib);
+    let context = super::on_file(&cib);
     for typed in [
         "stonith history cleanup n2",
         "host deauth n1 n2",
@@ -190,7 +190,7 @@ fn whatever_the_page_asks_for_is_a_command() {
 /// A question is answered without a quorum; that a change is needless is not.
 #[test]
 fn changes_are_told_from_questions() {
-    let is_change = |line: &str| crate::commands::is_change(&crate::stories::words(line));
+    let is_change = |line: &str| crate::commands::is_change(&super::stories::words(line));
     for line in ["node standby", "resource clear a", "node attribute n1 a=", "stonith disable f"] {
         assert!(is_change(line), "{line}");
     }

@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 
 use rota_cib::options::{CLUSTER, Known, META, OPERATION};
 
+use super::stories::words;
 use crate::commands::idle::IDLE;
 use crate::commands::run;
-use crate::stories::words;
 
 /// Written by tools for people to read.
 const NOTES: [&str; 2] = ["dc-version", "last-lrm-refresh"];
@@ -68,7 +68,7 @@ fn remarks(line: &str) -> String {
         <operations><op id="q-look" name="monitor" interval="8s"/></operations></primitive></master>
         <primitive id="web" class="ocf" provider="heartbeat" type="Dummy"/></resources></configuration></cib>"#;
     let cib = rota_cib::xml::read(text.as_bytes()).expect("a readable Cib");
-    let done = run(&words(line), &crate::on_file(&cib));
+    let done = run(&words(line), &super::on_file(&cib));
     done.unwrap_or_else(|error| panic!("{line}: {error}")).messages.concat()
 }
 

@@ -26,7 +26,7 @@ const LEFT: &str = r#"in_ccm="false" crmd="offline" join="down" expected="down""
 fn fencing_stays_on_while_a_node_is_lost_unless_forced() {
     let set = |state: &str, words: &str| {
         let cib = cib(state);
-        let context = crate::on_file(&cib);
+        let context = super::on_file(&cib);
         let words: Vec<String> = words.split(' ').map(str::to_owned).collect();
         run(&words, &context).map(|_| ()).map_err(|error| error.to_string())
     };
@@ -80,7 +80,7 @@ fn forgotten(state: &str, class: &str, did: (&str, u8), words: &str) -> Result<S
         <node_state id="2" uname="n2" {state}>{lrm}</node_state></status></cib>"#
     );
     let cib = xml::read(text.as_bytes()).expect("a readable Cib");
-    let outcome = run(&crate::stories::words(words), &crate::on_file(&cib));
+    let outcome = run(&super::stories::words(words), &super::on_file(&cib));
     let outcome = outcome.map_err(|error| error.to_string())?;
     let nodes = outcome.changes.iter().map(|change| match change {
         Change::ForgetOperations { node, .. } => node.as_deref().unwrap_or("all").to_owned(),

@@ -7,9 +7,9 @@ use rota_cib::resource::{Clone_, CloneChild, Primitive, Resource};
 use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
 
-use crate::agents::ByHeart;
+use super::agents::ByHeart;
+use super::stories::words;
 use crate::commands::{Context, Outcome, Restart, UserError, run};
-use crate::stories::words;
 
 /// `db` and `web` run on n1, as do `ip` and `www` of a group; the instances of `c` are told apart.
 fn shop() -> Cib {

@@ -4,9 +4,9 @@ use rota_cib::change::{Change, NewValue};
 use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
 
-use crate::agents::ByHeart;
+use super::agents::ByHeart;
+use super::stories::words;
 use crate::commands::{Context, MovedRole, run};
-use crate::stories::words;
 
 const NOW: WallTime = WallTime(1_714_564_800);
 

@@ -2,8 +2,8 @@
 
 use rota_cib::xml;
 
+use super::meant::done;
 use crate::commands::Outcome;
-use crate::meant::done;
 
 /// What stands in the configuration while it stops, as XML.
 fn meanwhile(outcome: &Outcome) -> String {

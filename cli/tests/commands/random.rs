@@ -201,7 +201,7 @@ fn base() -> Cib {
     let mut cib = xml::read(document.as_bytes()).expect("a readable base");
     for beginning in BEGINNINGS.iter().filter(|line| line.starts_with("resource create ")) {
         let words: Vec<String> = beginning.split(' ').map(str::to_owned).collect();
-        let context = Context { local_node: Some("n1"), ..crate::on_file(&cib) };
+        let context = Context { local_node: Some("n1"), ..super::on_file(&cib) };
         cib.config = run(&words, &context).expect(beginning).config.expect(beginning);
     }
     cib
@@ -214,7 +214,7 @@ fn random_commands_leave_a_valid_configuration() {
         let (mut cib, mut random) = (base(), Random(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15)));
         for _ in 0..150 {
             let words = random.command();
-            let context = Context { local_node: Some("n1"), ..crate::on_file(&cib) };
+            let context = Context { local_node: Some("n1"), ..super::on_file(&cib) };
             let result = catch_unwind(AssertUnwindSafe(|| run(&words, &context)));
             let Ok(result) = result else { panic!("seed {seed}: {words:?} panicked") };
             let Ok(outcome) = result else { continue };

@@ -4,8 +4,8 @@ use rota_cib::change::{Author, apply};
 use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
 
+use super::stories::words;
 use crate::commands::run;
-use crate::stories::words;
 
 const SHOP: &str = r#"<cib validate-with="pacemaker-3.9" epoch="5" num_updates="0" admin_epoch="0"><configuration>
 <crm_config><cluster_property_set id="cib-bootstrap-options">
@@ -36,7 +36,7 @@ const SHOP: &str = r#"<cib validate-with="pacemaker-3.9" epoch="5" num_updates="
 </configuration><status/></cib>"#;
 
 fn told(cib: &Cib, line: &str) -> String {
-    let context = crate::on_file(cib);
+    let context = super::on_file(cib);
     run(&words(line)[1..], &context).unwrap_or_else(|error| panic!("{line}: {error}")).text
 }
 
@@ -51,7 +51,7 @@ fn a_configuration_written_as_commands_makes_itself_again() {
         node.utilization.clear();
     }
     for line in commands.lines() {
-        let context = crate::on_file(&again);
+        let context = super::on_file(&again);
         let made = run(&words(line)[1..], &context).unwrap_or_else(|e| panic!("{line}: {e}"));
         for change in made.changes_for(&again.clone(), Author::default()) {
             apply(&mut again, &change, WallTime(0)).unwrap_or_else(|e| panic!("{line}: {e}"));
@@ -74,7 +74,7 @@ fn a_configuration_written_as_commands_makes_itself_again() {
 fn a_ban_with_an_end_is_understood_when_it_is_typed_again() {
     let mut shop = xml::read(SHOP.as_bytes()).expect("a readable Cib");
     let carry_out = |cib: &mut Cib, line: &str| {
-        let context = crate::on_file(cib);
+        let context = super::on_file(cib);
         let made = run(&words(line)[1..], &context).unwrap_or_else(|e| panic!("{line}: {e}"));
         cib.config = made.config.unwrap_or_else(|| panic!("{line}: nothing changed"));
     };
@@ -123,7 +123,7 @@ fn a_move_says_which_ban_it_lifts() {
     let shop = xml::read(SHOP.as_bytes()).expect("a readable Cib");
     let says_so = |node: &str| {
         let line = format!("rota resource move-with-constraint c-all {node} --promoted");
-        let made = run(&words(&line)[1..], &crate::on_file(&shop)).expect("a move");
+        let made = run(&words(&line)[1..], &super::on_file(&shop)).expect("a move");
         made.messages
             .iter()
             .any(|one| one.contains(&format!("lifts the ban of 'c-all' from {node}")))
@@ -142,7 +142,7 @@ fn a_ban_for_a_while_says_that_it_replaces_one_for_good() {
     shop.config.constraints = xml::read(ban.as_bytes()).expect("a readable Cib").config.constraints;
     let says_so = |rest: &str| {
         let line = format!("rota resource ban c-all {rest}");
-        let made = run(&words(&line)[1..], &crate::on_file(&shop)).expect("a ban");
+        let made = run(&words(&line)[1..], &super::on_file(&shop)).expect("a ban");
         made.messages.iter().any(|one| one.contains("takes the place of cli-ban-c-all-on-n2"))
     };
     assert!(says_so("n2 lifetime=3s") && says_so("n2 --promoted"));

@@ -10,8 +10,9 @@ use std::process::Command;
 use rota_cib::change::{Author, Change, Configure, apply};
 use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
+use rota_test_programs::skip;
 
-use crate::agents::ByHeart;
+use super::agents::ByHeart;
 use crate::commands::{Context, Needs, Wait, needs, run};
 
 /// Three nodes; `vip` ran on n1 in the past and failed there, as the status of stories says.
@@ -230,7 +231,7 @@ fn stories_are_told_as_written() {
 fn what_stories_make_follows_pacemakers_schema() {
     let schema = Path::new("/usr/share/pacemaker/pacemaker-3.9.rng");
     if !schema.exists() || Command::new("xmllint").arg("--version").output().is_err() {
-        println!("skipped: Pacemaker's schema and xmllint are not installed");
+        skip::missing("Pacemaker's schema and xmllint are not installed");
         return;
     }
     let folder = tempfile::tempdir().expect("a folder for documents");

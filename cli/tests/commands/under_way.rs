@@ -2,9 +2,9 @@
 
 use rota_cib::{Cib, xml};
 
+use super::on_file;
+use super::stories::words;
 use crate::commands::run;
-use crate::on_file;
-use crate::stories::words;
 
 /// Two nodes, and a service that is being started on the first.
 fn starting(constraints: &str) -> Cib {

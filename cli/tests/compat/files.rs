@@ -3,7 +3,7 @@
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::{Command, Stdio};
 
-use crate::{ROTA, run, stories, words};
+use super::{ROTA, run, stories, words};
 
 /// `pcs` keeps its file open, lets tools work on it, and reads it again from there.
 #[test]

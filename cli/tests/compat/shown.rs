@@ -1,9 +1,11 @@
 //! What tools show, and where.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
 
-use crate::{ROTA, run, stories, words};
+use rota_test_programs::skip;
+
+use super::{ROTA, run, stories, words};
 
 /// `crm_simulate -LS`, as agents call it, and what `pcs resource move` reads of it.
 #[test]
@@ -51,13 +53,7 @@ fn timeless(text: &str) -> Vec<String> {
 
 #[test]
 fn a_real_cluster_is_shown_as_the_real_tool_showed_it() {
-    let shared = std::env::var_os("ROTA_SHARED")
-        .map_or_else(|| Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared"), PathBuf::from);
-    let golden = shared.join("reference/golden");
-    if !golden.is_dir() {
-        eprintln!("skipped: there is no {}", golden.display());
-        return;
-    }
+    let Some(golden) = skip::shared("reference/golden") else { return };
     for state in ["up", "n3dead"] {
         let directory = tempfile::tempdir().unwrap();
         let cib = directory.path().join("cib.xml");
@@ -82,7 +78,7 @@ fn the_xml_of_crm_mon_follows_its_schema() {
     const SCHEMA: &str = "/usr/share/pacemaker/api/api-result.rng";
     let has_xmllint = Command::new("xmllint").arg("--version").output().is_ok();
     if !has_xmllint || !Path::new(SCHEMA).exists() {
-        eprintln!("skipped: xmllint and {SCHEMA} are needed");
+        skip::missing(&format!("xmllint and {SCHEMA} are needed"));
         return;
     }
     let directory = tempfile::tempdir().unwrap();

@@ -4,7 +4,7 @@
 //! CIB, so that later commands see what earlier ones changed. With `ROTA_RECORD=1` the stories are written anew by
 //! running the real tools of this host, all but that of what is refused in words of our own.
 
-use crate::{run, stories, words};
+use super::{run, stories, words};
 
 /// Answers that are not those of the real tools, or in other words.
 const OURS: &str = "refused";

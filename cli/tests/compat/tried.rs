@@ -2,7 +2,9 @@
 
 use std::process::{Command, Stdio};
 
-use crate::{ROTA, run, words};
+use rota_test_programs::skip;
+
+use super::{ROTA, run, words};
 
 /// `pcs` asks for it before it makes a resource of a unit or an init script.
 #[test]
@@ -11,7 +13,7 @@ fn services_that_cannot_speak_for_themselves_are_described() {
     let tool = |line: &str| run(&words(line), &[], &directory.path().join("none"), false);
     let units = tool("crm_resource --list-agents systemd");
     let Some(unit) = units.lines().find_map(|line| line.strip_prefix("  out: ")) else {
-        eprintln!("skipped: this host has no units");
+        skip::missing("this host has no units");
         return;
     };
     let shown = tool(&format!("crm_resource --show-metadata systemd:{unit}"));

@@ -6,8 +6,7 @@ use super::*;
 fn access_rules_bind_whoever_is_not_root() {
     let group = Group::from_name("haclient").unwrap().filter(|_| geteuid().is_root());
     let Some((user, group)) = User::from_name("nobody").unwrap().zip(group) else {
-        assert!(std::env::var_os("CI").is_none(), "CI has root and the group haclient");
-        return eprintln!("skipped: it takes root and the group haclient");
+        return skip::missing("it takes root and the group haclient");
     };
     let Some(cluster) = Cluster::start() else { return };
     for directory in ["", "etc"] {

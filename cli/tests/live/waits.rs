@@ -7,7 +7,7 @@ use super::*;
 #[test]
 fn a_restart_that_is_not_waited_for_bans_nothing() {
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
-        eprintln!("skipped: there is no ocf:pacemaker:Dummy");
+        skip::missing("there is no ocf:pacemaker:Dummy");
         return;
     }
     let Some(cluster) = Cluster::start() else { return };
@@ -37,7 +37,7 @@ fn a_restart_that_is_not_waited_for_bans_nothing() {
 #[test]
 fn what_is_deleted_together_stops_in_its_order() {
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
-        eprintln!("skipped: there is no ocf:pacemaker:Dummy");
+        skip::missing("there is no ocf:pacemaker:Dummy");
         return;
     }
     let Some(cluster) = Cluster::start() else { return };
@@ -73,7 +73,7 @@ fn what_is_deleted_together_stops_in_its_order() {
 #[test]
 fn a_cluster_is_not_forgotten_over_what_still_runs() {
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
-        eprintln!("skipped: there is no ocf:pacemaker:Dummy");
+        skip::missing("there is no ocf:pacemaker:Dummy");
         return;
     }
     let Some(mut cluster) = Cluster::start() else { return };
@@ -91,7 +91,7 @@ fn a_cluster_is_not_forgotten_over_what_still_runs() {
 #[test]
 fn a_restart_waits_for_its_own_service_alone() {
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
-        eprintln!("skipped: there is no ocf:pacemaker:Dummy");
+        skip::missing("there is no ocf:pacemaker:Dummy");
         return;
     }
     let Some(cluster) = Cluster::start() else { return };

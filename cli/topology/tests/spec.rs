@@ -4,6 +4,7 @@ use std::io::Write as _;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use rota_test_programs::skip;
 use rota_topology::{File, Plan, Topology, example, generate};
 
 /// All of a plan as one text.
@@ -127,8 +128,7 @@ fn objection(file: &File) -> Option<String> {
     {
         Ok(child) => child,
         Err(error) => {
-            assert!(std::env::var_os("CI").is_none(), "haproxy: {error}");
-            println!("skipped: haproxy is not installed");
+            skip::missing(&format!("could not run haproxy: {error}"));
             return None;
         }
     };

@@ -1,7 +1,5 @@
 //! The roles of "Pacemaker Explained", and what each lets people see and do.
 
-#![expect(clippy::unwrap_used, reason = "a test may fail")]
-
 use rota_access::Rights;
 use rota_cib::{Config, xml};
 use rota_tree::Element;

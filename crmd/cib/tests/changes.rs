@@ -1,10 +1,5 @@
 //! What changes do to a configuration, and that edits between two of them make one of the other.
 
-#![expect(clippy::unwrap_used, reason = "a test stops where its input is broken")]
-
-mod common;
-mod small;
-
 use proptest::prelude::*;
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Configure, Edit, Item, Lifetime, List, NewValue,
@@ -16,7 +11,9 @@ use rota_cib::status::{DONE, OperationRecord, ResourceHistory};
 use rota_cib::tag::Tag;
 use rota_cib::validate::Problem;
 use rota_cib::{Cib, Config, Text, Version, xml};
-use small::{NOW, attribute, cib, record, version};
+
+use crate::common;
+use crate::small::{NOW, attribute, cib, record, version};
 
 #[test]
 fn a_configuration_that_changed_meanwhile_refuses_edits_made_for_the_old_one() {

@@ -1,12 +1,12 @@
 //! No input makes the reader panic, and whatever it accepts survives writing and reading.
 
-mod common;
-
 use proptest::prelude::*;
 use rota_cib::date::{self, Calendar};
 use rota_cib::validate::validate;
 use rota_cib::zone::Zone;
 use rota_cib::{failures, near, value, xml};
+
+use crate::common;
 
 /// Reads, and if that works writes and reads again.
 fn survives(document: &[u8]) -> Result<(), TestCaseError> {

@@ -3,14 +3,12 @@
 //! The comparison shares no code with reader and writer: both documents become plain trees, and
 //! all elements and attributes are compared, but for what [`normalise`] lists.
 
-#![expect(clippy::unwrap_used, reason = "a test stops where its input is broken")]
-
-mod common;
-
 use std::collections::BTreeMap;
 
 use quick_xml::events::{BytesStart, Event};
 use rota_cib::xml;
+
+use crate::common;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 struct Tree {

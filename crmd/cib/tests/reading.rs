@@ -1,9 +1,9 @@
 //! Documents of others are read without loss of anything, and hostile ones are refused with a
 //! place and advice.
 
-mod common;
-
 use rota_cib::xml::{self, Problem};
+
+use crate::common;
 
 #[test]
 fn every_shared_document_reads() {

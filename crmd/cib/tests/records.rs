@@ -1,16 +1,13 @@
 //! What becomes of the status: records of operations, attributes, nodes, tickets.
 
-#![expect(clippy::unwrap_used, reason = "a test stops where its input is broken")]
-
-mod small;
-
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Lifetime, NewValue, NodeUpdate, OperationFilter,
     Refused, TicketAction, apply,
 };
 use rota_cib::status::{OperationRecord, PENDING};
 use rota_cib::{Cib, Text};
-use small::{NOW, attribute, cib, ids, record, records, version};
+
+use crate::small::{NOW, attribute, cib, ids, record, records, version};
 
 #[test]
 fn records_replace_each_other_as_pacemakers_do() {

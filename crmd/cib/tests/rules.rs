@@ -1,8 +1,6 @@
 //! Rules and sets with rules mean what "Pacemaker Explained" says; dates are checked against
 //! `crm_rule` where it is installed.
 
-#![expect(clippy::unwrap_used, reason = "a test stops where its input is broken")]
-
 use std::process::Command;
 use std::time::Duration;
 
@@ -10,6 +8,7 @@ use rota_cib::evaluate::{AgentName, RuleContext, resolve};
 use rota_cib::index::Index;
 use rota_cib::{Cib, date, xml};
 use rota_ids::WallTime;
+use rota_test_programs::skip;
 
 /// A document with one set of properties under a rule.
 fn document(inside_rule: &str) -> String {
@@ -147,7 +146,7 @@ fn date_holds(rule: &str, moment: i64) -> bool {
 #[test]
 fn dates_agree_with_crm_rule() {
     if Command::new("crm_rule").arg("--version").output().is_err() {
-        println!("skipped: crm_rule is not installed");
+        skip::missing("crm_rule is not installed");
         return;
     }
     let mut compared = 0;

@@ -1,9 +1,5 @@
 //! What is taken in can be read back: texts that no document can hold, ids that would stand twice.
 
-#![expect(clippy::unwrap_used, reason = "a test stops where its input is broken")]
-
-mod small;
-
 use proptest::prelude::*;
 use rota_cib::acl::AclSubject;
 use rota_cib::change::{
@@ -12,7 +8,8 @@ use rota_cib::change::{
 };
 use rota_cib::node::Node;
 use rota_cib::{Text, xml};
-use small::{NOW, attribute, cib, record};
+
+use crate::small::{NOW, attribute, cib, record};
 
 /// Any text, rich in what documents, terminals and tools stumble over.
 fn any_text() -> impl Strategy<Value = Text> {

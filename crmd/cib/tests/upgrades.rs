@@ -1,12 +1,10 @@
 //! Documents of older schemas say the same in today's words.
 
-#![expect(clippy::unwrap_used, reason = "a test stops where its input is broken")]
-
-mod common;
-
 use rota_cib::constraint::{Constraint, Role};
 use rota_cib::resource::Resource;
 use rota_cib::{Cib, xml};
+
+use crate::common;
 
 fn old() -> Cib {
     let path = common::own_documents().into_iter().find(|path| path.ends_with("old.xml")).unwrap();

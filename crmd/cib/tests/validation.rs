@@ -1,11 +1,9 @@
 //! Validation finds all that is wrong, says where, and finds nothing wrong with what is right.
 
-#![expect(clippy::unwrap_used, reason = "a test stops where its input is broken")]
-
-mod common;
-
 use rota_cib::validate::{Severity, validate};
 use rota_cib::{Cib, Config, xml};
+
+use crate::common;
 
 /// Findings for resources and constraints, as text.
 fn findings(resources: &str, more: &str) -> Vec<String> {

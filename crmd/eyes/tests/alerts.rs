@@ -1,9 +1,5 @@
 //! Who is told of what, and in which words: what was seen with a living Pacemaker 2.1.5.
 
-#![expect(clippy::unwrap_used, reason = "a test may fail")]
-
-mod small;
-
 use std::time::Duration;
 
 use rota_cib::zone::UTC;
@@ -12,7 +8,8 @@ use rota_eyes::{Happening, Step};
 use rota_fencing::{HistoryEntry, Outcome, Proof, Wish};
 use rota_ids::WallTime;
 use rota_node::entry::Entry;
-use small::Small;
+
+use crate::small::Small;
 
 /// The events of a step, each as the variables that an agent would find.
 fn told(step: &Step) -> Vec<String> {

@@ -1,9 +1,5 @@
 //! What is kept of the past, as people read it.
 
-#![expect(clippy::unwrap_used, reason = "a test may fail")]
-
-mod small;
-
 use std::collections::BTreeMap;
 
 use rota_cib::change::{Edit, Item};
@@ -14,7 +10,8 @@ use rota_eyes::{Me, Seen, Step};
 use rota_ids::{BootId, Incarnation, NodeId, StartId, Text};
 use rota_node::entry::Entry;
 use rota_node::{Logged, PlanTold};
-use small::{Small, life};
+
+use crate::small::{Small, life};
 
 const CLOCK: Clock = Clock { now_ms: 50_000, awake_ms: Some(20_000) };
 

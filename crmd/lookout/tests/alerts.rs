@@ -1,7 +1,5 @@
 //! Real agents: good ones, and those that hang, fail or never stop talking.
 
-#![expect(clippy::unwrap_used, reason = "a test may fail")]
-
 use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -14,6 +12,7 @@ use rota_ids::NodeId;
 use rota_lookout::alerts::Caller;
 use rota_lookout::health::Health;
 use rota_lookout::limits::{CALLS_AT_ONCE, CALLS_WAITING_MAX};
+use rota_test_programs::skip;
 use rota_test_programs::write_program;
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
@@ -145,7 +144,7 @@ fn a_flood_of_words_blocks_nobody_and_a_flood_of_events_waits_for_nobody() {
 fn the_samples_of_pacemaker_run_unmodified() {
     let sample = Path::new("/usr/share/pacemaker/alerts/alert_file.sh.sample");
     if !sample.exists() {
-        println!("skipped: no {}", sample.display());
+        skip::missing(&format!("no {}", sample.display()));
         return;
     }
     let mut bench = Bench::new();

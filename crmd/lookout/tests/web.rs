@@ -1,7 +1,5 @@
 //! The page and what it asks for, over real connections.
 
-#![expect(clippy::unwrap_used, reason = "a test may fail")]
-
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::sync::Arc;

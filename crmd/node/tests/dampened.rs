@@ -1,16 +1,15 @@
 //! Changes of an attribute with a delay wait for more, and come into the Cib at once.
 
-mod alone;
-
 use std::time::Duration;
 
-use alone::Alone;
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_node::entry::Dampening;
 use rota_node::{Ask, Effect, Event, RequestId, Told};
 
+use crate::alone::Alone;
+
 impl Alone {
-    fn ask(&mut self, ask: Ask) {
+    fn submit(&mut self, ask: Ask) {
         let request = RequestId(self.now);
         let effects = self.step(Event::Asked { request, ask });
         let is_done = |effect: &Effect| matches!(effect, Effect::Tell { told: Told::Done(_), .. });
@@ -21,7 +20,7 @@ impl Alone {
     fn write(&mut self, node: &str, value: &str, sets_delay: bool, delay_ms: u64) {
         let write = Some((node.into(), NewValue::Set(value.into())));
         let (name, delay) = ("ping".into(), Duration::from_millis(delay_ms));
-        self.ask(Ask::Dampened(Dampening { name, delay, sets_delay, write }));
+        self.submit(Ask::Dampened(Dampening { name, delay, sets_delay, write }));
     }
 
     /// What the Cib says of `ping` on n1 and n2.
@@ -64,8 +63,8 @@ fn what_nodes_write_within_the_delay_comes_at_once() {
             set: None,
         }))
     };
-    alone.ask(set("0"));
-    alone.ask(set("100"));
+    alone.submit(set("0"));
+    alone.submit(set("100"));
     let before = alone.log();
     for _ in 0..40 {
         alone.step(Event::Tick);

@@ -1,12 +1,11 @@
 //! Whom a node listens to: newcomers with a good secret, and nodes of its cluster.
 
-mod alone;
-
-use alone::{Alone, NOW};
 use prost::Message as _;
 use rota_ids::{NodeId, Term, WallTime};
 use rota_node::{Ask, Effect, Event, RequestId, Told};
 use rota_replica::record::{Envelope, Message, MessageType};
+
+use crate::alone::{Alone, NOW};
 
 impl Alone {
     /// Asks for something; the refusal, if it is one.

@@ -1,8 +1,5 @@
 //! What nobody waits for: ends that the log refuses, answers that never come, plans of yesterday.
 
-mod alone;
-
-use alone::{Alone, NOW, life};
 use rota_cib::change::{Change, Configure, Edit, Item, Place};
 use rota_cib::status::OperationRecord;
 use rota_fencing::{AttemptId, Reply, Wish};
@@ -16,6 +13,8 @@ use rota_node::order::{Order, OrderId, OrderTask, Token};
 use rota_node::planner::Ticket;
 use rota_node::{Ask, Effect, Event, Now, PlanJob, PlanMade, RequestId, Story, Told};
 use rota_transition::{OpKey, ResourceOp};
+
+use crate::alone::{Alone, NOW, life};
 
 impl Alone {
     fn propose(&mut self, number: u64, entry: Entry) {

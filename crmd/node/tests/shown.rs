@@ -1,13 +1,12 @@
 //! What `rota status` says of a node.
 
-mod alone;
-
 use std::sync::Arc;
 
-use alone::{Alone, NOW};
 use rota_ids::{Text, WallTime};
 use rota_node::report::{NodeCondition, status};
 use rota_node::sight::Sight;
+
+use crate::alone::{Alone, NOW};
 
 const CIB: &str = "
     <cib validate-with='pacemaker-3.9' have-quorum='true'><configuration><crm_config/>

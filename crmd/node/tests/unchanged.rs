@@ -1,14 +1,13 @@
 //! What changes nothing is answered, and leaves no trace in the log.
 
-mod alone;
-
-use alone::{Alone, NOW, life};
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_fencing::Wish;
 use rota_ids::NodeId;
 use rota_node::entry::{Entry, Proposal, ProposalId};
 use rota_node::message::Message;
 use rota_node::{Ask, Effect, Event, RequestId, Told};
+
+use crate::alone::{Alone, NOW, life};
 
 impl Alone {
     /// Asks for a change; the answer, and by how many entries the log has grown.

@@ -1,6 +1,5 @@
 //! Runs cases: own ones of `tests/corpus/policy`, and, where it lies beside the project, the
 //! suite of recorded Pacemaker results, with pass counts that must not fall.
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -8,6 +7,7 @@ use std::path::{Path, PathBuf};
 use rota_cib::zone::Zone;
 use rota_ids::WallTime;
 use rota_policy::{Options, plan, simulate};
+use rota_test_programs::skip;
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
@@ -56,14 +56,7 @@ fn own_cases_give_what_is_written() {
 }
 
 fn shared() -> Option<PathBuf> {
-    let dir = std::env::var_os("ROTA_SHARED")
-        .map_or_else(|| root().join("../shared"), PathBuf::from)
-        .join("sched-suite");
-    if dir.is_dir() {
-        return Some(dir);
-    }
-    eprintln!("skipped: no recorded results at {}", dir.display());
-    None
+    skip::shared("sched-suite")
 }
 
 /// The items of a section, white space collapsed.

@@ -1,5 +1,4 @@
 //! Configurations of many ties: whatever people write, a plan is made.
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
 
 use rota_cib::Cib;
 use rota_ids::WallTime;

@@ -1,6 +1,5 @@
 //! Explanations are complete and add up: on all own cases, and on the recorded ones where they lie
 //! beside the project.
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
 
 use std::path::{Path, PathBuf};
 
@@ -8,21 +7,18 @@ use rota_cib::Cib;
 use rota_ids::WallTime;
 use rota_policy::explain::{Explained, Fact, OnNode, Subject, Verdict, why_all};
 use rota_policy::{Options, plan, plan_since};
+use rota_test_programs::skip;
 use rota_transition::Task;
 
 const INF: i32 = 1_000_000;
 
 fn cases() -> Vec<(String, Cib, WallTime)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let shared =
-        std::env::var_os("ROTA_SHARED").map_or_else(|| root.join("../shared"), PathBuf::from);
-    if !shared.is_dir() {
-        eprintln!("own cases only: no recorded ones at {}", shared.display());
-    }
-    let (suite, fuzz) = (shared.join("sched-suite/xml"), shared.join("sched-fuzz/xml"));
+    let own = [root.join("tests/corpus/policy"), root.join("tests/corpus/why")];
+    let recorded = ["sched-suite/xml", "sched-fuzz/xml"].into_iter().filter_map(skip::shared);
     let mut paths = Vec::new();
-    for dir in [root.join("tests/corpus/policy"), root.join("tests/corpus/why"), suite, fuzz] {
-        let Ok(entries) = std::fs::read_dir(dir) else { continue };
+    for dir in own.into_iter().chain(recorded) {
+        let entries = std::fs::read_dir(dir).unwrap();
         paths.extend(entries.flatten().map(|entry| entry.path()));
     }
     paths.retain(|path| path.extension().is_some_and(|e| e == "xml"));

@@ -1,5 +1,4 @@
 //! What counts as a failure, and what a failed stop costs.
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
 
 use std::collections::BTreeSet;
 

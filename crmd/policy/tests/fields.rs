@@ -1,6 +1,5 @@
 //! What a plan carries for those who execute it, and what the checker holds against plans that
 //! were tampered with.
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
 
 use rota_check::{Finding, check};
 use rota_cib::Cib;

@@ -1,5 +1,4 @@
 //! What may migrate whose definition has changed since it was started.
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
 
 use rota_ids::WallTime;
 use rota_policy::agents::AgentParams;

@@ -1,27 +1,19 @@
 //! What instances are told about each other, against the graphs that Pacemaker recorded for the
 //! same states: every `notify_…` meta attribute of every operation that both plans have.
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use rota_ids::WallTime;
 use rota_policy::{Options, plan};
+use rota_test_programs::skip;
 use rota_transition::Task;
 
 /// Meta attributes by operation key and node.
 type Told = BTreeMap<(String, String), BTreeMap<String, String>>;
 
 fn suite() -> Option<PathBuf> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let dir = std::env::var_os("ROTA_SHARED")
-        .map_or_else(|| root.join("../shared"), PathBuf::from)
-        .join("sched-suite");
-    if dir.is_dir() {
-        return Some(dir);
-    }
-    eprintln!("skipped: no recorded results at {}", dir.display());
-    None
+    skip::shared("sched-suite")
 }
 
 /// Attributes of an element as written on one line: `name="value" …`.

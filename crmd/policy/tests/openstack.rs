@@ -1,13 +1,13 @@
 //! Clusters behind an OpenStack, and what Pacemaker does at each failure: the same here, or
 //! better with the reason written down. Runs where the recorded scenarios lie beside the
 //! project.
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use rota_cib::Cib;
 use rota_ids::WallTime;
 use rota_policy::{Options, plan, simulate};
+use rota_test_programs::skip;
 
 /// What happens to a cluster that runs well.
 enum Event {
@@ -41,14 +41,7 @@ const SCENARIOS: [(&str, Event); 12] = [
 const FORGOTTEN_AT_ONCE: &str = "Cluster action: clear_failcount for ";
 
 fn shared() -> Option<PathBuf> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let dir = std::env::var_os("ROTA_SHARED").map_or_else(|| root.join("../shared"), PathBuf::from);
-    let dir = dir.join("reference/openstack");
-    if dir.is_dir() {
-        return Some(dir);
-    }
-    eprintln!("skipped: no scenarios at {}", dir.display());
-    None
+    skip::shared("reference/openstack")
 }
 
 fn apply(cib: &mut Cib, event: &Event, now: WallTime) {

@@ -1,5 +1,4 @@
 //! Who is promoted beside one that has failed.
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,5 @@
 //! Every place of a configuration that can name a node attribute makes planning read it.
 
-#![expect(clippy::unwrap_used, reason = "a test stops where its input is broken")]
-
 use rota_cib::{Cib, xml};
 use rota_policy::reads_attribute;
 

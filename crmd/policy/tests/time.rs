@@ -1,6 +1,5 @@
 //! What time alone changes: each thing that expires names the moment at which the plan is to be
 //! made again, and from that moment on the plan is another one.
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
 
 use std::time::Duration;
 

@@ -1,5 +1,4 @@
 //! Fencing is on, and nothing could fence: a lost node costs no more than what ran there.
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
 
 use rota_cib::Cib;
 use rota_cib::zone::Zone;

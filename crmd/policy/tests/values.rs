@@ -1,6 +1,5 @@
 //! What the values of options mean to the planner: as Pacemaker reads them, with the default where
 //! they make no sense.
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
 
 use rota_cib::Cib;
 use rota_ids::WallTime;

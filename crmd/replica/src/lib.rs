@@ -28,7 +28,6 @@ pub mod record;
 mod salvage;
 mod store;
 
-#[cfg(any(test, feature = "testing"))]
 pub mod laws;
 
 pub use config::{Config, Effect, Input, LogIndex, Position, Role};

@@ -3,18 +3,15 @@
 //! raft-rs ends the process on much of this. Here the replica may refuse, or say that it cannot go on
 //! (an error), but it must not panic.
 
-#![expect(clippy::unwrap_used, reason = "a test may say what it expects")]
-
-#[expect(dead_code, reason = "only the other tests switch nodes off")]
-mod world;
-
 use prost::Message as _;
 use rota_ids::NodeId;
 use rota_replica::record::{
     ConfState, Entry, Envelope, Message, Snapshot, SnapshotBody, SnapshotMeta,
 };
 use rota_replica::{Input, Members};
-use world::{Random, World};
+
+use crate::world;
+use crate::world::{Random, World};
 
 /// Half of the time a number near the truth, where the edges are.
 fn number(random: &mut Random, near: u64) -> u64 {

@@ -4,15 +4,12 @@
 //! `world` checks each step. At the end the network heals, everyone is switched on, and all must
 //! agree on everything that was ever committed.
 
-#![expect(clippy::unwrap_used, reason = "a test may say what it expects")]
-
-mod world;
-
 use std::collections::BTreeMap;
 
 use rota_ids::NodeId;
 use rota_replica::{Input, Seat};
-use world::World;
+
+use crate::world::World;
 
 /// One seed: `count` voters, `ticks` of trouble.
 fn bad_day(seed: u64, count: u32, ticks: u64) -> u64 {

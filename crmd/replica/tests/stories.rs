@@ -1,14 +1,11 @@
 //! What a replica promises, told as stories.
 
-#![expect(clippy::unwrap_used, reason = "a test may say what it expects")]
-
-mod world;
-
 use rota_ids::NodeId;
 use rota_replica::{
     Effect, Error, Input, LogStore, MemStore, ProposeError, Refused, Role, Seat, StoreId,
 };
-use world::World;
+
+use crate::world::World;
 
 const ALICE: NodeId = NodeId(1);
 const BOB: NodeId = NodeId(2);

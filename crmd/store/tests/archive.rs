@@ -1,7 +1,5 @@
 //! The archive keeps what fits, and survives its own loss.
 
-#![expect(clippy::unwrap_used, reason = "a test may fail")]
-
 use std::fs;
 use std::path::Path;
 use std::time::Duration;

@@ -1,8 +1,6 @@
 //! Whatever is done to a store's files while it is closed, it is noticed, kept, and replaced by an
 //! empty one with a new id.
 
-#![expect(clippy::unwrap_used, reason = "a test may say what it expects")]
-
 use std::fs;
 use std::path::{Path, PathBuf};
 

@@ -1,7 +1,5 @@
 //! Both databases keep the laws of `LogStore`.
 
-#![expect(clippy::unwrap_used, reason = "a test may say what it expects")]
-
 use std::cell::Cell;
 use std::path::Path;
 

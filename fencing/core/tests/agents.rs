@@ -1,11 +1,10 @@
 //! Agents that are not like others: such as only permit, such as leave a host on, or off.
 
-mod common;
-
 use std::time::Duration;
 
-use common::*;
 use rota_fencing::*;
+
+use crate::common::*;
 
 fn device_of(agent: &str, id: &str, params: &[(&str, &str)]) -> Device {
     let (device, findings) = Device::from_params(id.into(), agent, params.iter().copied());

@@ -1,14 +1,13 @@
 //! The job's machine as a Graphviz picture, drawn by running it: every state, every event.
 //! A change of behaviour shows as a changed edge. Rewrite it with `ROTA_BLESS=1`.
 
-mod common;
-
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use common::*;
 use rota_fencing::*;
 use rota_ids::{BootId, Incarnation, StartId};
+
+use crate::common::*;
 
 const DEVICE: [(&str, &str); 3] =
     [("pcmk_host_list", "n3"), ("pcmk_reboot_retries", "1"), ("pcmk_delay_base", "1s")];

@@ -3,14 +3,13 @@
 //! Random devices, levels, nodes and events drive the fencer; an oracle that shares no code with
 //! it keeps its own account of what devices and people said. proptest prints the seed.
 
-mod common;
-
 use std::collections::{BTreeMap, BTreeSet};
 
-use common::*;
 use proptest::prelude::*;
 use rota_fencing::*;
 use rota_ids::{BootId, Incarnation, Moment, NodeId, NodeName, StartId};
+
+use crate::common::*;
 
 const DEVICES: [&str; 4] = ["a", "b", "c", "d"];
 

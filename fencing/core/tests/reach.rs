@@ -1,13 +1,13 @@
 //! Who could fence whom, said before anybody has to be fenced.
 
-mod common;
-
 use std::collections::BTreeMap;
 
-use common::{device, node, unreachable};
 use rota_fencing::reach::{Look, Reach, Turn, World, judged, learn, next_turn};
 use rota_fencing::{Device, DeviceId, Executor, Reply, Topology};
 use rota_ids::{BootId, WallTime};
+
+use crate::common;
+use crate::common::{device, node, unreachable};
 
 const HOUR: i64 = 3600;
 

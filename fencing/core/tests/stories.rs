@@ -1,12 +1,11 @@
 //! Each rule of fencing as a short story: what is sent, and every effect that follows.
 
-mod common;
-
 use std::time::Duration;
 
-use common::*;
 use rota_fencing::*;
 use rota_ids::{BootId, Incarnation, StartId};
+
+use crate::common::*;
 
 fn three() -> World {
     World::new(

@@ -1,12 +1,11 @@
 //! Devices that switch another host than the one that they are for: what is known of them is kept.
 
-mod common;
-
 use std::collections::BTreeSet;
 
-use common::*;
 use rota_fencing::*;
 use rota_ids::{Moment, NodeName};
+
+use crate::common::*;
 
 fn hear(nodes: &[&str], copies: &[&str]) -> Event {
     let names = |names: &[&str]| -> BTreeSet<NodeName> {

@@ -1,17 +1,15 @@
 //! The contract with upstream fence agents, against scripts that keep or break it, and against
 //! real ones where they are installed.
 
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
-
-mod common;
-
 use std::path::Path;
 use std::time::Duration;
 
-use common::*;
 use rota_fencing_devices::{
     Action, BuiltIn, DeviceCall, Error, Kind, Metadata, Params, Registry, Reply, Tools,
 };
+use rota_test_programs::skip;
+
+use crate::common::*;
 
 /// An agent that notes its input, what others can see of it, and answers as told.
 fn agent(directory: &Path, body: &str) -> Registry {
@@ -444,7 +442,7 @@ async fn descriptions_that_are_not_xml_are_errors() {
 async fn the_real_fence_ipmilan_describes_itself_and_fences() {
     if !Path::new("/usr/sbin/fence_ipmilan").is_file() || !Path::new("/usr/bin/ipmitool").is_file()
     {
-        eprintln!("skipped: fence_ipmilan or ipmitool is not installed");
+        skip::missing("fence_ipmilan or ipmitool is not installed");
         return;
     }
     let registry = Registry::default();

@@ -2,10 +2,6 @@
 //! ends right and in time, against our BMC and against OpenIPMI's, and nothing but "off" and "on" is
 //! ever ordered, however often it is sent.
 
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
-
-mod common;
-
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::net::SocketAddr;
@@ -14,11 +10,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
-use common::*;
 use rota_fencing_devices::ipmi;
 use rota_fencing_devices::ipmi::server::{Behaviour, Power};
 use rota_fencing_devices::{Action, Reply};
 use tokio::net::UdpSocket;
+
+use crate::common::*;
 
 /// What every action has.
 const DEADLINE: Duration = Duration::from_secs(60);

@@ -1,12 +1,12 @@
 //! What a device may never do: act for a host that it does not have, or keep its answer back.
 
-mod common;
-
 use std::time::{Duration, Instant};
 
-use common::*;
 use rota_fencing_devices::ipmi::{NAME, server::Behaviour};
 use rota_fencing_devices::{Action, Registry, Reply};
+use rota_test_programs::skip;
+
+use crate::common::*;
 
 #[tokio::test]
 async fn a_board_that_was_told_of_several_hosts_switches_none_off() {
@@ -50,7 +50,7 @@ async fn an_agent_that_not_even_a_kill_ends_keeps_no_answer_back() {
     let reply = registry.run(&call, Action::Off, Duration::from_secs(3)).await;
     let took = began.elapsed();
     if std::fs::read_to_string(directory.path().join("seized")).unwrap_or_default() != "0" {
-        eprintln!("skipped: nobody may trace here");
+        skip::unsupported("the kernel does not permit ptrace");
         return;
     }
     assert!(matches!(reply, Reply::TimedOut { .. }), "{reply}");

@@ -1,13 +1,9 @@
 //! The planning half and the acting half together: requests in, verdicts out, real devices
 //! between. What a node's shell does with the effects is done here in twenty lines.
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
-
-mod common;
 
 use std::collections::BTreeSet;
 use std::time::Instant;
 
-use common::*;
 use rota_fencing::{
     AttemptId, Chance, Device, Effect, Event, Executor, Fencer, Outcome, Proof, Request,
     RequestDelay, Topology, Wish,
@@ -15,6 +11,8 @@ use rota_fencing::{
 use rota_fencing_devices::ipmi::server::{Behaviour, Fate};
 use rota_fencing_devices::{DeviceCall, Params, Registry};
 use rota_ids::{Moment, NodeId};
+
+use crate::common::*;
 
 fn device(id: &str, params: &Params) -> Device {
     let pairs = params.iter().chain([("pcmk_host_list", "n3"), ("login_timeout", "1")]);

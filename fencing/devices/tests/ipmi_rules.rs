@@ -1,21 +1,18 @@
 //! The rules that the IPMI client learnt from running against BMCs that lose, repeat, delay, lie
 //! and refuse. Each rule is a test; the BMC is ours (`strangers.rs` has the independent ones).
 
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
-
-mod common;
-
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use common::*;
 use rota_fencing_devices::ipmi::server::{Behaviour, Bmc, Fate, Power, Way};
 use rota_fencing_devices::ipmi::{self, Suite};
 use rota_fencing_devices::{Action, Params, Reply};
 use tokio::net::UdpSocket;
+
+use crate::common::*;
 
 const OPEN_RESPONSE: u8 = 0x11;
 const RAKP2: u8 = 0x13;

@@ -1,11 +1,10 @@
 //! What is found out of a device without switching anything.
 
-mod common;
-
-use common::*;
 use rota_fencing_devices::ipmi;
 use rota_fencing_devices::ipmi::server::{Behaviour, Fate, Way};
 use rota_fencing_devices::{Registry, Reply};
+
+use crate::common::*;
 
 #[tokio::test]
 async fn a_bmc_tells_its_power_its_cipher_suite_and_its_round_trip() {

@@ -2,14 +2,13 @@
 //! Whom it trusts, and servers that are no BMC at all: `redfish_trust.rs`. The BMC is ours
 //! (`strangers.rs` has others).
 
-mod common;
-
 use std::time::Duration;
 
-use common::redfish::{always, fated, run, run_for, serve, serve_as, serve_plain};
-use common::{LONG, call, proven, refused, with};
 use rota_fencing_devices::redfish::server::{Behaviour, Fate, Power};
 use rota_fencing_devices::{Action, DeviceCall, Params, Registry, Reply, redfish};
+
+use crate::common::redfish::{always, fated, run, run_for, serve, serve_as, serve_plain};
+use crate::common::{LONG, call, proven, refused, with};
 
 const BUSY: Fate = Fate::Refused(503, "Base.1.12.ServiceTemporarilyUnavailable", "Later.");
 const NOT_READY: Fate = Fate::Refused(400, "IDRAC.2.8.SWC0700", "iDRAC is not ready.");

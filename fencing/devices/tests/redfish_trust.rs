@@ -1,20 +1,18 @@
 //! Whom the Redfish client trusts with the password, and what it makes of servers that lie, hang or
 //! talk nonsense.
 
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
-
-mod common;
-
 use std::time::{Duration, Instant};
 
-use common::redfish::{
-    always, at, fated, run, run_for, serve, serve_as, serve_plain, serve_self_signed,
-};
-use common::{proven, refused, with};
 use rota_fencing_devices::redfish::server::{Behaviour, Fate, Power};
 use rota_fencing_devices::{Action, Params, Registry, Reply, redfish};
+use rota_test_programs::skip;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
+
+use crate::common::redfish::{
+    always, at, fated, run, run_for, serve, serve_as, serve_plain, serve_self_signed,
+};
+use crate::common::{proven, refused, with};
 
 #[tokio::test]
 async fn a_certificate_that_nobody_vouches_for_is_refused_before_the_password_is_sent() {
@@ -189,8 +187,7 @@ async fn what_cannot_work_is_refused_before_anything_is_sent() {
 async fn whoever_comes_from_fence_redfish_keeps_every_parameter() {
     let registry = Registry::default();
     let Ok(theirs) = registry.metadata("fence_redfish").await else {
-        assert!(std::env::var_os("CI").is_none(), "fence_redfish is not installed");
-        eprintln!("skipped: fence_redfish is not installed");
+        skip::missing("fence_redfish is not installed");
         return;
     };
     let ours = registry.metadata(redfish::NAME).await.unwrap();

@@ -1,11 +1,10 @@
 //! Sessions that are kept open. One test: a process keeps one set of them.
 
-mod common;
-
-use common::*;
 use rota_fencing_devices::Action;
 use rota_fencing_devices::ipmi::server::{Behaviour, Fate};
 use rota_fencing_devices::ipmi::{keep_warm, keeps_session};
+
+use crate::common::*;
 
 #[tokio::test]
 async fn a_kept_session_saves_the_login_and_one_that_was_lost_costs_a_login() {

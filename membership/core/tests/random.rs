@@ -1,10 +1,7 @@
 //! Random faults on some nodes: the others never lose each other, and when the faults are over all
 //! hear all. `ROTA_SEED=n` runs one seed alone.
 
-#[cfg(test)]
-mod world;
-
-use world::World;
+use crate::world::World;
 
 const NODES: u64 = 5;
 /// Faults happen to these and to their wires only.

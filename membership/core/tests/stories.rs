@@ -3,12 +3,9 @@
 //! `ROTA_UPDATE=1 cargo test -p rota-membership --test stories` writes the outputs anew; review
 //! them as a diff. The commands are those of [`world::World::command`].
 
-#[cfg(test)]
-mod world;
-
 use std::path::Path;
 
-use world::World;
+use crate::world::World;
 
 #[test]
 fn stories() {

@@ -67,7 +67,7 @@ mod tests {
     fn only_what_begins_well_comes_in_until_the_filter_is_lifted() {
         for host in ["127.0.0.1:0", "[::1]:0"] {
             let Ok(socket) = UdpSocket::bind(host) else {
-                eprintln!("skipped: this host has no {host}");
+                rota_test_programs::skip::unsupported(&format!("this host has no {host}"));
                 continue;
             };
             socket.set_read_timeout(Some(Duration::from_secs(10))).unwrap();

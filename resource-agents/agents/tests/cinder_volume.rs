@@ -1,11 +1,10 @@
 //! `ocf:rota:cinder-volume` with the shell's idea of the service and of its database.
 
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
-
 use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
+use rota_test_programs::skip;
 use rota_test_programs::write_program;
 
 /// What `cinder-manage service list` says, as long as there is a database.
@@ -55,7 +54,7 @@ impl Service {
 #[test]
 fn the_host_may_stand_in_a_file_of_its_own_and_the_database_may_be_away() {
     if !nix::unistd::geteuid().is_root() {
-        println!("skipped: only root can run a service as somebody");
+        skip::missing("only root can run a service as somebody");
         return;
     }
     let service = Service::new();

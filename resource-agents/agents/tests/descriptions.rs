@@ -2,11 +2,12 @@
 
 use std::process::{Command, Stdio};
 
+use rota_test_programs::skip;
+
 #[test]
 fn each_description_follows_its_grammar() {
     if Command::new("xmllint").arg("--version").output().is_err() {
-        assert!(std::env::var_os("CI").is_none(), "xmllint is missing (libxml2-utils)");
-        println!("skipped: xmllint is not installed");
+        skip::missing("xmllint is not installed");
         return;
     }
     let agent = env!("CARGO_BIN_EXE_rota-agent");

@@ -1,15 +1,13 @@
 //! `ocf:rota:galera` as a cluster manager runs it, with the shell's idea of a server and of the
 //! cluster's tools (`galera/tools.sh`).
 
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
-
-#[path = "galera/gone.rs"]
 mod gone;
 
 use std::fs;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
+use rota_test_programs::skip;
 use rota_test_programs::write_program;
 use tempfile::TempDir;
 
@@ -323,7 +321,7 @@ fn a_start_needs_no_busy_cluster_manager() {
 #[test]
 fn a_stop_finds_the_server_whoever_owns_its_directory() {
     if !nix::unistd::geteuid().is_root() {
-        println!("skipped: only root can give a directory away");
+        skip::missing("only root can give a directory away");
         return;
     }
     let cluster = Cluster::that_serves();
@@ -365,7 +363,7 @@ fn a_stop_finds_the_server_when_its_data_was_removed() {
 #[test]
 fn a_stop_finds_a_server_that_was_started_a_moment_ago() {
     if !nix::unistd::geteuid().is_root() {
-        println!("skipped: only root can start a server for somebody");
+        skip::missing("only root can start a server for somebody");
         return;
     }
     let cluster = Cluster::after_a_crash([5, 9, 8]);

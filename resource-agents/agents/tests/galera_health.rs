@@ -1,8 +1,6 @@
 //! `ocf:rota:galera-health` with a client program that says what the test wants. Against a real
 //! Galera node it is tried by hand.
 
-mod hosts;
-
 use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -10,8 +8,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use hosts::{Host, hosts};
 use rota_test_programs::write_program;
+
+use crate::hosts::{Host, hosts};
 
 const SUCCESS: i32 = 0;
 const FAILED: i32 = 1;

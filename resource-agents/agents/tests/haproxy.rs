@@ -1,7 +1,5 @@
 //! `ocf:rota:haproxy` with the real HAProxy.
 
-mod hosts;
-
 use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -11,10 +9,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use hosts::{Ended, Host, hosts};
+use rota_test_programs::skip;
+
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tempfile::TempDir;
+
+use crate::hosts::{Ended, Host, hosts};
 
 const SUCCESS: i32 = 0;
 const FAILED: i32 = 1;
@@ -31,8 +32,7 @@ impl Balancer {
     /// None where HAProxy is not installed.
     fn new() -> Option<Self> {
         if Command::new("haproxy").arg("-v").output().is_err() {
-            assert!(std::env::var_os("CI").is_none(), "CI has to have HAProxy");
-            println!("skipped: HAProxy is not installed");
+            skip::missing("HAProxy is not installed");
             return None;
         }
         let [host] = hosts()?;

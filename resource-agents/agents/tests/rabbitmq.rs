@@ -1,8 +1,6 @@
 //! `ocf:rota:rabbitmq` with a server that only listens, or ends at once. Against real ones it is tried
 //! by `tests/services`.
 
-#![expect(clippy::unwrap_used, reason = "tests may say what they expect")]
-
 use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::TcpListener;

@@ -1,16 +1,15 @@
 //! `ocf:rota:vip` between real kernels.
 
-mod hosts;
-
 use std::fs;
 use std::io::Read as _;
 use std::net::{IpAddr, SocketAddr, TcpListener, TcpStream};
 use std::os::fd::AsRawFd as _;
 use std::time::Duration;
 
-use hosts::{Host, hosts};
 use rota_test_programs::write_program;
 use socket2::{Domain, Protocol, Socket, Type};
+
+use crate::hosts::{Host, hosts};
 
 const V4: &str = "10.0.0.100";
 const V6: &str = "2001:db8::100";

@@ -1,7 +1,5 @@
 //! An agent that must not act late does not, whatever becomes of its caller.
 
-#![expect(clippy::unwrap_used, reason = "a test stops where its stage is broken")]
-
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -30,7 +28,7 @@ async fn ends_without_its_caller(test: &str, signal: Signal, seconds: u64) -> bo
         return true;
     }
     let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args(["--exact", test]).env(AS_CALLER, seconds.to_string());
+    command.args(["--exact", &format!("orphans::{test}")]).env(AS_CALLER, seconds.to_string());
     let mut caller = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
     let mut said = String::new();
     BufReader::new(caller.stderr.as_mut().unwrap().take(100)).read_line(&mut said).unwrap();

@@ -205,8 +205,7 @@ mod tests {
         let own = nix::unistd::geteuid();
         assert!(passes(own.as_raw()));
         if !own.is_root() {
-            assert!(std::env::var_os("CI").is_none(), "root is needed");
-            eprintln!("skipped: root is needed");
+            rota_test_programs::skip::missing("root is needed");
             return;
         }
         assert!(!passes(65_534));

@@ -1,13 +1,13 @@
 //! The contract between manager and agent, by agents that try to break it.
 
-mod common;
-
 use std::io::{Read, Write};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use common::{World, alive, eventually, request};
 use rota_runner::{Action, OcfCode, Request, Status};
+use rota_test_programs::skip;
+
+use crate::common::{World, alive, eventually, request};
 
 #[tokio::test]
 async fn exit_codes_reasons_and_output_come_back() {
@@ -236,7 +236,7 @@ async fn nobody_else_waits_for_a_slow_disk() {
     let mut disk = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
     if disk.stdout.take().unwrap().read_exact(&mut [0]).is_err() {
         disk.wait().unwrap();
-        eprintln!("skipped: this file system knows no leases");
+        skip::unsupported("this file system knows no leases");
         return;
     }
     let runner = world.runner();

@@ -1,13 +1,12 @@
 //! What agents find in their environment.
 
-mod common;
-
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 use std::time::Duration;
 
-use common::{World, request};
 use rota_runner::{Action, Config, Request, environment};
+use rota_test_programs::skip;
+
+use crate::common::{World, request};
 
 fn seen(output: &str) -> BTreeMap<String, String> {
     output
@@ -71,15 +70,8 @@ fn of_its_own(name: &str) -> bool {
 
 #[test]
 fn every_action_of_a_real_cluster_has_the_same_environment_here() {
-    let shared = std::env::var_os("ROTA_SHARED").map_or_else(
-        || PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../shared")),
-        PathBuf::from,
-    );
-    let Ok(golden) = std::fs::read_to_string(shared.join("reference/services/golden-env.txt"))
-    else {
-        println!("skipped: no golden environments in {}", shared.display());
-        return;
-    };
+    let Some(golden) = skip::shared("reference/services/golden-env.txt") else { return };
+    let golden = std::fs::read_to_string(golden).unwrap();
     let config = Config {
         agents_log_facility: Some("daemon".into()),
         agents_log_file: Some("/var/log/pacemaker/pacemaker.log".into()),

@@ -1,18 +1,18 @@
 //! Unmodified upstream agents.
 
-mod common;
-
 use std::path::Path;
 use std::time::Duration;
 
-use common::{World, installed, request};
 use rota_runner::metadata::{MetadataError, ParameterFault};
 use rota_runner::{Action, OcfCode, Request, Runner, Status};
+use rota_test_programs::skip;
+
+use crate::common::{World, installed, request};
 
 fn missing(agent: &str) -> bool {
     let missing = !Path::new("/usr/lib/ocf/resource.d").join(agent).exists();
     if missing {
-        println!("skipped: {agent} is not installed");
+        skip::missing(&format!("{agent} is not installed"));
     }
     missing
 }
@@ -112,17 +112,19 @@ fn ipaddr2_in_its_own_network() {
         return runtime.block_on(ipaddr2());
     }
     if missing("heartbeat/IPaddr2") || !nix::unistd::geteuid().is_root() {
-        println!("skipped: needs root and ocf:heartbeat:IPaddr2");
+        skip::missing("needs root and ocf:heartbeat:IPaddr2");
         return;
     }
     let inside = std::process::Command::new("unshare")
         .args(["--net", "--"])
         .arg(std::env::current_exe().unwrap())
-        .args(["--exact", "ipaddr2_in_its_own_network", "--nocapture"])
+        .args(["--exact", "real_agents::ipaddr2_in_its_own_network", "--nocapture"])
         .env(INSIDE, "1")
-        .status()
+        .output()
         .unwrap();
-    assert!(inside.success());
+    assert!(inside.status.success(), "{inside:?}");
+    // A filter that matches no test succeeds as well.
+    assert!(String::from_utf8_lossy(&inside.stdout).contains(" 1 passed"), "{inside:?}");
 }
 
 async fn ipaddr2() {

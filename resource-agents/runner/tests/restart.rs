@@ -1,13 +1,12 @@
 //! The daemon is killed while agents run: they go on, and their results are found afterwards.
 
-mod common;
-
 use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Command};
 use std::time::{Duration, Instant};
 
-use common::{World, alive, eventually, request};
 use rota_runner::{Action, OcfCode, OpId, Recovered, Runner, Status};
+
+use crate::common::{World, alive, eventually, request};
 
 const WORLD: &str = "ROTA_TEST_WORLD";
 const TIMEOUT: &str = "ROTA_TEST_TIMEOUT_MS";
@@ -69,7 +68,7 @@ fn orphaned_during(action: Action, slow: &str, timeout: Duration) -> World {
 
 fn start_daemon(world: &World, action: Action, timeout: Duration) -> Child {
     Command::new(std::env::current_exe().expect("test set-up"))
-        .args(["--exact", "daemon"])
+        .args(["--exact", "restart::daemon"])
         .env(WORLD, world.dir.path())
         .env(TIMEOUT, timeout.as_millis().to_string())
         .env(ACTION, action.as_str())

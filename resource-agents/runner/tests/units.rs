@@ -1,14 +1,13 @@
 //! Units of systemd, by a `systemctl` that says what a test wants.
 
-mod common;
-
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
 use std::time::Duration;
 
-use common::{World, request};
 use rota_runner::{Action, Config, OcfCode, Request, Runner, Status};
 use rota_test_programs::Log;
+
+use crate::common::{World, request};
 
 impl World {
     /// A runner whose systemd answers with this part of a shell's `case`.

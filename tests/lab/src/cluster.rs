@@ -1,7 +1,7 @@
 //! A cluster of Rota in a lab.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
@@ -215,10 +215,10 @@ impl<'a> Cluster<'a> {
     }
 
     /// The names that agents call, beside the programs: `init` and `join` find them there. Several
-    /// labs of one process would make the same links.
+    /// labs, also of different processes, would make the same links.
     fn install_tools(&self) -> Result<()> {
-        static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-        let _guard = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
+        let lock = std::fs::File::open(&self.bin)?;
+        lock.lock()?;
         let directory = self.bin.join("tools").display().to_string();
         self.rota(self.first()?, &words(&["compat", "install", &directory])).map(drop)
     }

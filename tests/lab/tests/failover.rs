@@ -1,11 +1,10 @@
 //! The promise: cut the power of the host that holds the address, and another host answers.
 
-mod common;
-
 use std::time::{Duration, Instant};
 
-use common::{ready, skipped};
 use rota_lab::{Cluster, Lab, NAME_PORT, Probe, VIP, wait_until};
+
+use crate::common::{ready, skipped};
 
 const SOON: Duration = Duration::from_secs(20);
 /// Generous: these tests prove that it happens, the lab's measurements say how fast.

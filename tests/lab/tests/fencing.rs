@@ -1,15 +1,14 @@
 //! Fencing when things go wrong on the way: each time the service comes back, and the lost host is
 //! switched off once. And that its passwords are nobody's business.
 
-mod common;
-
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use common::{ready, skipped};
 use rota_lab::{Cluster, Host, Lab, wait_until};
+
+use crate::common::{ready, skipped};
 
 const SOON: Duration = Duration::from_secs(60);
 

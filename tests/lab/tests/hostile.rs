@@ -1,12 +1,11 @@
 //! Hostile datagrams at every heartbeat socket while hosts fail: counters move, nothing else.
 
-mod common;
-
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-use common::{ready, skipped};
 use rota_lab::{HEARTBEAT_PORT, Host, Lab, wait_until};
+
+use crate::common::{ready, skipped};
 
 const SOON: Duration = Duration::from_secs(30);
 /// To each socket, by each attacker.

@@ -1,14 +1,12 @@
 //! The package on hosts with systemd: what an administrator does with them costs nobody an answer.
 
-#[path = "common/skip.rs"]
-mod skip;
-
 use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 use rota_lab::{BMC_PASSWORD, BMC_USER, Host, Init, Lab, NAME_PORT, VIP, wait_until};
-use skip::skipped;
+
+use crate::common::skip::skipped;
 
 /// A service that moves in order. Pacemaker's address agent alone needs 0.4 s for it.
 const MOVES_WITHIN: Duration = Duration::from_millis(600);

@@ -1,14 +1,12 @@
 //! `link_mode`: which cables carry the messages, and what it costs a writer when one is cut.
 
-mod common;
-mod writer;
-
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use common::{ready, skipped};
 use rota_lab::{Host, Lab, Link};
-use writer::{words, write_all_the_time};
+
+use crate::common::{ready, skipped};
+use crate::writer::{words, write_all_the_time};
 
 /// What a host has sent on the streams that it has opened, on each of the two networks.
 fn sent(host: &Host) -> [u64; 2] {

@@ -5,12 +5,13 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use rota_lab::{BMC_PASSWORD, BMC_USER, Lab, Link, NAME_PORT, skip_reason, wait_until};
+use rota_test_programs::skip;
 
 /// True when no lab can be made here; says why.
 fn skipped() -> bool {
     let reason = skip_reason();
     if let Some(reason) = &reason {
-        println!("skipped: {reason}");
+        skip::missing(reason);
     }
     reason.is_some()
 }
@@ -176,7 +177,7 @@ fn the_probe_sees_a_move_and_how_long_it_took() {
 #[test]
 fn a_bmc_switches_its_host_and_can_die() {
     if skipped() || !Lab::has_bmcs() || !Path::new("/usr/bin/ipmitool").exists() {
-        println!("skipped: needs root, ipmi_sim and ipmitool");
+        skip::missing("needs root, ipmi_sim and ipmitool");
         return;
     }
     let lab = Lab::up(2).unwrap();
@@ -238,7 +239,7 @@ fn nothing_is_left_when_the_test_panics_or_is_killed() {
     }
     for how in ["panic", "kill"] {
         let mut child = Command::new(std::env::current_exe().unwrap())
-            .args(["--exact", "victim", "--nocapture"])
+            .args(["--exact", "namespaces::victim", "--nocapture"])
             .env(VICTIM, how)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

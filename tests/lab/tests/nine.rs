@@ -1,15 +1,11 @@
 //! Nine hosts, of which seven vote, beside three: a failover, and what heartbeats and entries cost.
 
-#[path = "common/life.rs"]
-mod life;
-#[path = "common/skip.rs"]
-mod skip;
-
 use std::time::{Duration, Instant};
 
-use life::{Life, SOON, number};
 use rota_lab::{Founding, Host, Lab};
-use skip::skipped;
+
+use crate::common::life::{Life, SOON, number};
+use crate::common::skip::skipped;
 
 const IDLE: Duration = Duration::from_secs(10);
 const ENTRIES: u64 = 100;

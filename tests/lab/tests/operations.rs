@@ -1,13 +1,11 @@
 //! What administrators change while everything runs: keys, links. Nobody may notice.
 
-mod common;
-mod writer;
-
 use std::time::{Duration, Instant};
 
-use common::{ready, skipped};
 use rota_lab::{Cluster, Host, Lab, Link, wait_until};
-use writer::{words, write_all_the_time};
+
+use crate::common::{ready, skipped};
+use crate::writer::{words, write_all_the_time};
 
 /// Below this nothing was touched.
 const GAP_MAX: Duration = Duration::from_millis(300);

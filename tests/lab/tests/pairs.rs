@@ -1,15 +1,11 @@
 //! Two hosts, and two with a witness, in the classical traps: never two holders, and no survivor stops without need.
 
-#[path = "common/life.rs"]
-mod life;
-#[path = "common/skip.rs"]
-mod skip;
-
 use std::time::{Duration, Instant};
 
-use life::{Life, SOON};
 use rota_lab::{Founding, Host, Lab};
-use skip::skipped;
+
+use crate::common::life::{Life, SOON};
+use crate::common::skip::skipped;
 
 /// Longer than anybody is waited for after a cold start.
 const COLD_START: Duration = Duration::from_secs(25);

@@ -1,11 +1,10 @@
 //! Networks that break in part: one clear outcome, or none at all.
 
-mod common;
-
 use std::time::{Duration, Instant};
 
-use common::{ready, skipped};
 use rota_lab::{Cluster, Host, Lab, Link, Probe, wait_until};
+
+use crate::common::{ready, skipped};
 
 const SOON: Duration = Duration::from_secs(20);
 /// How long a disturbance lasts that nobody may mind.

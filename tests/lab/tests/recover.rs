@@ -1,15 +1,11 @@
 //! One disk is left, of three or of two: the cluster goes on from it, and those that were given up stay out.
 
-#[path = "common/life.rs"]
-mod life;
-#[path = "common/skip.rs"]
-mod skip;
-
 use std::time::{Duration, Instant};
 
-use life::{Life, SOON};
 use rota_lab::{Founding, Lab, wait_until};
-use skip::skipped;
+
+use crate::common::life::{Life, SOON};
+use crate::common::skip::skipped;
 
 /// Longer than a majority of old disks waits for the third one before it fences it.
 const HAUNTS_FOR: Duration = Duration::from_secs(30);

@@ -1,11 +1,10 @@
 //! A killed daemon comes back below its supervisor and finds its services running.
 
-mod common;
-
 use std::time::{Duration, Instant};
 
-use common::{ready, skipped};
 use rota_lab::{Cluster, Host, Lab};
+
+use crate::common::{ready, skipped};
 
 const ROUNDS: usize = 7;
 /// Below this nothing was touched: one lost question, no restart of a service.

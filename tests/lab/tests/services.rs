@@ -1,11 +1,10 @@
 //! Real services whose agents live by notifications, and write attributes in the very action.
 
-mod common;
-
 use std::time::Duration;
 
-use common::{ready, skip::skip, skipped};
 use rota_lab::{Cluster, Host, Lab, wait_until};
+
+use crate::common::{ready, skip::skip, skipped};
 
 /// Generous, as agents boot slowly on a busy machine: these tests prove that it happens.
 const SOON: Duration = Duration::from_secs(60);

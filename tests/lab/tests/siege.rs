@@ -1,14 +1,8 @@
 //! Whoever has no good keys, on the network or on a host, costs the cluster no service, no entry and little memory.
 
-#[path = "common/life.rs"]
-mod life;
-#[path = "common/skip.rs"]
-mod skip;
-
 use std::net::{SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
-use life::{Life, number};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use rota_ids::NodeId;
 use rota_lab::{Founding, HEARTBEAT_PORT, Host, Lab};
@@ -18,10 +12,13 @@ use rota_wire::join::{JoinReply, JoinRequest};
 use rota_wire::peer::envelope::Body;
 use rota_wire::peer::peer_client::PeerClient;
 use rota_wire::peer::{Envelope, LinksRequest};
-use skip::skipped;
 use tokio::task::JoinSet;
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};
 use tonic::{Code, Request};
+
+use crate::common::life;
+use crate::common::life::{Life, number};
+use crate::common::skip::skipped;
 
 const CONNECTIONS: usize = 2_000;
 const JOINS: usize = 10_000;

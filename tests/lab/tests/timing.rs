@@ -1,15 +1,11 @@
 //! Another detection time, given to a cluster that runs.
 
-#[path = "common/life.rs"]
-mod life;
-#[path = "common/skip.rs"]
-mod skip;
-
 use std::time::{Duration, Instant};
 
-use life::{Life, SOON};
 use rota_lab::{Founding, Lab};
-use skip::skipped;
+
+use crate::common::life::{Life, SOON};
+use crate::common::skip::skipped;
 
 #[test]
 fn hosts_that_stand_still_for_less_than_the_detection_time_are_waited_for() {

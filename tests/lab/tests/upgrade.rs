@@ -1,19 +1,16 @@
 //! Three hosts are upgraded one by one over two levels, and back as far as that goes, while somebody writes and the
 //! address fails over. `tests/lab/older` makes the older daemons.
 
-#[path = "common/life.rs"]
-mod life;
-#[path = "common/skip.rs"]
-mod skip;
-
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use life::{Life, SOON};
 use rota_lab::{Founding, Host, Lab, wait_until};
-use skip::{skip, skipped};
+
+use crate::common::life;
+use crate::common::life::{Life, SOON};
+use crate::common::skip::{skip, skipped};
 
 /// The latest level that has brought a command.
 const RENAMES: u64 = 15;

@@ -1,8 +1,6 @@
 //! Real daemons and their real calls of a watchdog. This kernel has none: the device is a pipe, a small library
 //! answers the `ioctl`s on it, and a thread here is the hardware that resets the host.
 
-mod common;
-
 use std::fs::{File, OpenOptions};
 use std::io::Read as _;
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -10,8 +8,9 @@ use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use common::{ready, skipped};
 use rota_lab::{Cluster, Host, Lab, wait_until};
+
+use crate::common::{ready, skipped};
 
 const SOON: Duration = Duration::from_secs(60);
 const WAIT: Duration = Duration::from_secs(16);

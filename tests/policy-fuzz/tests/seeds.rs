@@ -6,6 +6,7 @@ use rota_policy_fuzz::known::{KNOWN, SEEDS};
 use rota_policy_fuzz::trial::{self, trial};
 use rota_policy_fuzz::xml::Element;
 use rota_policy_fuzz::{compare, reduce};
+use rota_test_programs::skip;
 
 #[test]
 fn plans_are_accepted_the_same_twice_and_lead_to_rest() {
@@ -32,7 +33,7 @@ fn a_seed_is_the_same_document_at_all_times() {
 fn differences_from_crm_simulate_are_the_known_ones() {
     const PROGRAM: &str = "crm_simulate";
     if !compare::is_installed(PROGRAM) {
-        eprintln!("skipped: {PROGRAM} is not installed");
+        skip::missing(&format!("{PROGRAM} is not installed"));
         return;
     }
     let mut news = Vec::new();

@@ -1,5 +1,7 @@
 //! For tests that write a program and run it, or run the daemon, and read what is said.
 
+pub mod skip;
+
 use std::io::Write;
 use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
@@ -38,8 +40,7 @@ pub fn rotad_beside(rota: &str) -> Option<PathBuf> {
     if rotad.exists() {
         return Some(rotad);
     }
-    assert!(std::env::var_os("CI").is_none(), "{} is not built", rotad.display());
-    eprintln!("skipped: {} is not built ('cargo build -p rotad')", rotad.display());
+    skip::missing(&format!("{} is not built ('cargo build -p rotad')", rotad.display()));
     None
 }
 

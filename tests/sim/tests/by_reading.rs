@@ -1,7 +1,5 @@
 //! Faults of the engine that were found by reading it, each told to the second.
 
-mod common;
-
 use std::time::Duration;
 
 use rota_cib::change::{
@@ -19,7 +17,7 @@ use rota_sim::pieces::{Kind, Piece};
 use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 
-use common::{fine, peace, place, power_losses, stands, tail, until};
+use crate::common::{fine, peace, place, power_losses, stands, tail, until};
 
 /// Three hosts and a service.
 fn cluster() -> World {

@@ -2,8 +2,6 @@
 //!
 //! `ROTA_SIM_HOSTS=3,9,32,64 cargo test -p rota-sim --test crowd -- --nocapture` prints it for these sizes.
 
-mod common;
-
 use rota_sim::chaos::Profile;
 use rota_sim::clock::{MS, SECOND, Time};
 use rota_sim::net::Traffic;
@@ -11,7 +9,7 @@ use rota_sim::pieces::{Kind, Piece};
 use rota_sim::setup::Setup;
 use rota_sim::world::World;
 
-use common::{place, until};
+use crate::common::{place, until};
 
 /// Changes in the second in which their cost is looked at.
 const ENTRIES: usize = 20;

@@ -1,14 +1,12 @@
 //! Failures that are older than `failure-timeout` before anything was done about them.
 
-mod common;
-
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
 use rota_sim::clock::SECOND;
 use rota_sim::fence::Mood;
 use rota_sim::pieces::{Kind, Piece, Tie};
 
-use common::{cluster, peace, place, power_losses, until};
+use crate::common::{cluster, peace, place, power_losses, until};
 
 fn forgetful(name: &'static str, kind: Kind) -> Piece {
     Piece { failure_timeout_s: Some(3), ..Piece::plain(name, kind) }

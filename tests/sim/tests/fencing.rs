@@ -1,7 +1,5 @@
 //! Devices that let nodes in, and hosts that no device reaches, told to the second.
 
-mod common;
-
 use rota_cib::change::{Change, Configure, Edit, Item, Place};
 use rota_ids::{Term, Text, ViewId};
 use rota_node::Event;
@@ -18,7 +16,8 @@ use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 use rota_transition::{OpKey, ResourceOp};
 
-use common::{fine, peace, place, power_losses, stands, tail, until};
+use crate::common;
+use crate::common::{fine, peace, place, power_losses, stands, tail, until};
 
 /// So many hosts on which these services run.
 fn cluster(hosts: usize, pieces: Vec<Piece>) -> World {

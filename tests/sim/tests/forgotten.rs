@@ -1,7 +1,5 @@
 //! Services that a daemon or the log has forgotten: they are found and stopped all the same.
 
-mod common;
-
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Lifetime, NewValue, OperationFilter,
 };
@@ -14,7 +12,8 @@ use rota_sim::pieces::{Kind, Piece};
 use rota_sim::script::Character;
 use rota_sim::world::{What, World};
 
-use common::{cluster, cut_off, fine, peace, tail, until};
+use crate::common;
+use crate::common::{cluster, cut_off, fine, peace, tail, until};
 
 /// A service that no piece of the setup tells of: added, running, and soon deleted.
 fn with_an_extra_service() -> (World, usize) {

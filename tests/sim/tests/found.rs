@@ -1,7 +1,5 @@
 //! What seeds of rough worlds found in the engine, told to the second.
 
-mod common;
-
 use rota_node::entry::{Entry, Proposal};
 use rota_node::message::Message;
 use rota_node::order::OrderTask;
@@ -15,7 +13,7 @@ use rota_sim::pieces::{Kind, Piece, Tie};
 use rota_sim::script::Character;
 use rota_sim::world::{Loses, What, World};
 
-use common::{cluster, cut_off, fine, peace, tail, until};
+use crate::common::{cluster, cut_off, fine, peace, tail, until};
 
 /// Three hosts without a majority anywhere: one has started the service and stopped it again, and
 /// could tell nobody of either.

@@ -1,7 +1,5 @@
 //! What somebody has missed, and what is half forgotten: seeds told to the second.
 
-mod common;
-
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
 use rota_sim::clock::{MS, SECOND};
@@ -11,7 +9,8 @@ use rota_sim::script::Character;
 use rota_sim::setup::Setup;
 use rota_sim::world::World;
 
-use common::{fine, peace, place, stands, tail, until};
+use crate::common;
+use crate::common::{fine, peace, place, stands, tail, until};
 
 fn cluster(piece: Piece) -> World {
     stands(Setup::of_pieces(vec![piece], Vec::new()))

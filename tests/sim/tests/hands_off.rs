@@ -1,7 +1,5 @@
 //! What nobody manages, or nobody is to look for: it is neither doubled nor punished.
 
-mod common;
-
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Configure, Lifetime, NewValue, OperationFilter,
 };
@@ -15,7 +13,7 @@ use rota_sim::pieces::{Kind, Piece};
 use rota_sim::script::Character;
 use rota_sim::world::World;
 
-use common::{cluster, constrain, fine, place, power_losses, tail, until};
+use crate::common::{cluster, constrain, fine, place, power_losses, tail, until};
 
 fn told(world: &World, since: Time, line: &str) -> usize {
     world.story.iter().filter(|(at, told)| *at >= since && told.contains(line)).count()

@@ -1,14 +1,12 @@
 //! First looks that answer long after they have looked, and monitors that outlive their history.
 
-mod common;
-
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
 use rota_sim::clock::{MS, SECOND};
 use rota_sim::pieces::{Kind, Piece};
 use rota_sim::world::World;
 
-use common::{cluster, fine, place, tail, until};
+use crate::common::{cluster, fine, place, tail, until};
 
 fn will(world: &mut World, host: usize, operation: &str, trick: Trick) {
     world.hosts[host].run.services.tricks.insert(("vm".into(), operation.into()), trick);

@@ -1,7 +1,5 @@
 //! Migrations that break off: both ends may have the resource.
 
-mod common;
-
 use rota_cib::change::{Change, Configure, Edit, List};
 use rota_node::level::{LEVEL, OWED};
 use rota_sim::admin::Deed;
@@ -14,7 +12,7 @@ use rota_sim::run::{Plan, run};
 use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 
-use common::{cluster, constrain, cut_off, fine, place, stands_at, tail, until};
+use crate::common::{cluster, constrain, cut_off, fine, place, stands_at, tail, until};
 
 fn is_told(world: &World, since: Time, what: &str) -> bool {
     world.story.iter().any(|(at, line)| *at >= since && line.contains(what))
@@ -170,7 +168,7 @@ fn a_minority_stops_what_arrives_after_it_has_stopped_everything() {
     world.run_for(200 * MS);
     (0..3).for_each(|host| cut_off(&mut world, host, true));
     world.run_for(30 * SECOND);
-    assert_eq!(world.active("vm"), [], "{}", tail(&world));
+    assert_eq!(world.active("vm"), [0_usize; 0], "{}", tail(&world));
 }
 
 #[test]
@@ -184,7 +182,7 @@ fn what_is_deleted_on_its_way_is_stopped_wherever_it_gets() {
             world.crash(world.leaders()[0].0, 200 * MS);
         }
         world.run_for(15 * SECOND);
-        assert_eq!(world.active("vm"), [], "{trick:?} {dc_dies}\n{}", tail(&world));
+        assert_eq!(world.active("vm"), [0_usize; 0], "{trick:?} {dc_dies}\n{}", tail(&world));
     }
 }
 
@@ -240,7 +238,7 @@ fn what_is_deleted_and_forgotten_on_its_way_is_stopped_as_well() {
     arrives_unheard(&mut world, source);
     world.power_off(source);
     world.run_for(10 * SECOND);
-    assert_eq!(world.active("vm"), [], "{}", tail(&world));
+    assert_eq!(world.active("vm"), [0_usize; 0], "{}", tail(&world));
 }
 
 fn delete(world: &mut World) {
@@ -276,7 +274,7 @@ fn what_is_edited_on_its_way_is_stopped_as_what_was_sent() {
         // It is not started over what has arrived.
         world.administer(Deed::Disable(0, true));
         world.run_for(10 * SECOND);
-        assert_eq!(world.active("vm"), [], "fault {fault}\n{}", tail(&world));
+        assert_eq!(world.active("vm"), [0_usize; 0], "fault {fault}\n{}", tail(&world));
     }
 }
 

@@ -1,7 +1,5 @@
 //! Two hosts and nobody else: whoever is left goes on, and never both.
 
-mod common;
-
 use rota_ids::WallTime;
 use rota_node::report::status;
 use rota_node::sight::Sight;
@@ -12,7 +10,7 @@ use rota_sim::pieces::{Kind, Piece};
 use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 
-use common::{fine, peace, place, power_losses, stands, tail, until};
+use crate::common::{fine, peace, place, power_losses, stands, tail, until};
 
 fn pair() -> World {
     let pieces = ["vip", "db"].map(|id| Piece::plain(id, Kind::Single)).into();

@@ -1,7 +1,5 @@
 //! What nobody's seeds had found, and people who read the engine did.
 
-mod common;
-
 use rota_node::report;
 use rota_node::sight::Sight;
 use rota_sim::admin::Deed;
@@ -15,7 +13,7 @@ use rota_sim::script::Character;
 use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 
-use common::{fine, peace, place, power_losses, stands, tail, until};
+use crate::common::{fine, peace, place, power_losses, stands, tail, until};
 
 fn cluster(piece: Piece) -> World {
     stands(Setup::of_pieces(vec![piece], Vec::new()))
@@ -210,7 +208,7 @@ fn a_dc_that_was_frozen_begins_nothing_before_it_has_heard_the_others() {
     world.run_for(SECOND);
     world.administer(Deed::Disable(0, false));
     world.run_for(15 * SECOND);
-    assert_eq!(world.active("db"), [], "{}", tail(&world));
+    assert_eq!(world.active("db"), [0_usize; 0], "{}", tail(&world));
     for other in (0..3).filter(|other| *other != leader) {
         world.net.cut(leader, other, true);
         world.net.cut(other, leader, true);

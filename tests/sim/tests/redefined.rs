@@ -1,7 +1,5 @@
 //! A daemon has lost its memory while services run that are no longer what the configuration says.
 
-mod common;
-
 use rota_cib::change::{Change, Configure, Edit, List};
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
@@ -10,7 +8,7 @@ use rota_sim::habits::Habits;
 use rota_sim::pieces::{Kind, Piece};
 use rota_sim::world::World;
 
-use common::{cluster, fine, peace, place, tail, until};
+use crate::common::{cluster, fine, peace, place, tail, until};
 
 /// A service whose agent sees only what its parameters name, another one, and the host of the first.
 fn with_an_address() -> (World, usize) {

@@ -1,13 +1,12 @@
 //! Seeds of rough worlds that once found a fault in the engine, as they were.
 
-mod common;
-
 use rota_sim::chaos::Profile;
 use rota_sim::clock::SECOND;
 use rota_sim::run::{Plan, run};
 use rota_sim::setup::Setup;
 
-use common::fine;
+use crate::common;
+use crate::common::fine;
 
 /// A plan that was stale when it came, for something had happened to the one before, went on beside the
 /// next one, which knew nothing of what it began: two hosts held an address.

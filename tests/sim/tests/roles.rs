@@ -1,7 +1,5 @@
 //! Changes of role that fail.
 
-mod common;
-
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
 use rota_sim::clock::SECOND;
@@ -9,7 +7,8 @@ use rota_sim::pieces::{Kind, Piece};
 use rota_sim::script::Character;
 use rota_sim::world::World;
 
-use common::{cluster, fine, place, tail, until};
+use crate::common;
+use crate::common::{cluster, fine, place, tail, until};
 
 fn promoted(world: &World) -> usize {
     let [host] = world.promoted("db")[..] else { panic!("one is promoted\n{}", tail(world)) };

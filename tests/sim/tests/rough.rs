@@ -1,7 +1,5 @@
 //! Agents that write, hang, lie and fail: what went wrong with real services, told to the second.
 
-mod common;
-
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
 use rota_sim::chaos::Profile;
@@ -12,7 +10,7 @@ use rota_sim::script::{Character, Write};
 use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 
-use common::{fine, peace, place, tail, until};
+use crate::common::{fine, peace, place, tail, until};
 
 /// Three hosts that have just been configured with these services. They met long before, so that
 /// every action is that of a DC, and in its order.

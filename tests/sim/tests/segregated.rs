@@ -1,8 +1,6 @@
 //! Hosts that are not meant for a service, and do not have its agent: nothing runs there for all the doubt of
 //! their daemons.
 
-mod common;
-
 use rota_sim::agents::Trick;
 use rota_sim::client::Step;
 use rota_sim::clock::{MS, SECOND};
@@ -12,7 +10,7 @@ use rota_sim::script::Character;
 use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 
-use common::{constrain, cut_off, fine, power_losses, stands, tail, until};
+use crate::common::{constrain, cut_off, fine, power_losses, stands, tail, until};
 
 /// The host that lacks the agents.
 const BARE: usize = 2;

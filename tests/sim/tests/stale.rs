@@ -1,7 +1,5 @@
 //! What a DC knew when it planned is not so any more.
 
-mod common;
-
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
 use rota_sim::client::Step;
@@ -12,7 +10,7 @@ use rota_sim::pieces::{Kind, Piece, Tie};
 use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 
-use common::{fine, peace, place, power_losses, stands, tail, until};
+use crate::common::{fine, peace, place, power_losses, stands, tail, until};
 
 /// Seed 83000449: it went on as it was until the next plan, a quarter of an hour later.
 #[test]

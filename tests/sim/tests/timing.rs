@@ -1,8 +1,6 @@
 //! Another detection time for a cluster that runs: what is silent for less costs nothing, and everything else works
 //! as before.
 
-mod common;
-
 use std::time::Duration;
 
 use rota_node::Ask;
@@ -13,7 +11,7 @@ use rota_sim::pieces::{Kind, Piece};
 use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 
-use common::{peace, place, power_losses, stands, tail, until};
+use crate::common::{peace, place, power_losses, stands, tail, until};
 
 fn cluster(hosts: usize, links: usize) -> World {
     let pieces = ["vip", "db"].map(|id| Piece::plain(id, Kind::Single)).into();

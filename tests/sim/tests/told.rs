@@ -1,7 +1,5 @@
 //! Instances of a clone hear of its steps, whatever happens to the plan or to the DC meanwhile.
 
-mod common;
-
 use rota_node::message::Message;
 use rota_node::order::OrderTask;
 use rota_sim::admin::Deed;
@@ -12,7 +10,8 @@ use rota_sim::pieces::{Kind, Piece};
 use rota_sim::script::Character;
 use rota_sim::world::{What, World};
 
-use common::{cluster, fine, tail, until};
+use crate::common;
+use crate::common::{cluster, fine, tail, until};
 
 /// A replica is about to be promoted and another one is to follow it, and the DC has neither: it is given as
 /// well.

@@ -1,7 +1,5 @@
 //! Watchdogs as the last fence device: every management card is dead here.
 
-mod common;
-
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
 use rota_sim::bugs::Bug;
@@ -12,7 +10,7 @@ use rota_sim::pieces::{Kind, Piece};
 use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 
-use common::{fine, peace, place, power_losses, stands, tail, until};
+use crate::common::{fine, peace, place, power_losses, stands, tail, until};
 
 const WAIT_S: u32 = 10;
 

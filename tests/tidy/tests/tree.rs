@@ -4,14 +4,14 @@
 //! line with it; it may not grow. `ROTA_BLESS=1 cargo test -p rota-tidy` takes out what has become
 //! short and writes down what has shrunk.
 
-mod source;
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use source::{Source, sources, top};
+use rota_test_programs::skip;
+
+use crate::source::{Source, sources, top};
 
 /// Crates without a clock, I/O or randomness of their own (docs/architecture.md), and what each may
 /// depend on beside them.
@@ -111,7 +111,7 @@ fn pure_crates_compile_where_there_is_no_system() {
     let question = ["--print", "target-libdir", "--target", TARGET];
     let found = Command::new("rustc").args(question).output().unwrap();
     if !Path::new(String::from_utf8_lossy(&found.stdout).trim()).exists() {
-        println!("skipped: the toolchain has no {TARGET}");
+        skip::unsupported(&format!("the toolchain has no {TARGET}"));
         return;
     }
     // raft draws random numbers, for which that target has no source.

@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use rota_test_programs::skip;
+
 fn repository() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
@@ -26,13 +28,6 @@ pub fn own_documents() -> Vec<PathBuf> {
 /// XML files of the scheduler cases and configurations beside the repository, if they are there.
 #[allow(dead_code, reason = "not every test file uses all helpers")]
 pub fn shared_documents() -> Vec<PathBuf> {
-    let shared = std::env::var_os("ROTA_SHARED")
-        .map_or_else(|| repository().join("../shared"), PathBuf::from);
     let folders = ["sched-suite/xml", "sched-fuzz/xml", "reference/openstack"];
-    let files: Vec<PathBuf> =
-        folders.iter().flat_map(|folder| xml_files(&shared.join(folder))).collect();
-    if files.is_empty() {
-        println!("skipped: no documents in {} (set ROTA_SHARED)", shared.display());
-    }
-    files
+    folders.into_iter().filter_map(skip::shared).flat_map(|folder| xml_files(&folder)).collect()
 }

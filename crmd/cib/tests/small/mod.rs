@@ -1,5 +1,4 @@
 //! A small Cib, and changes of it.
-#![allow(dead_code, reason = "each test file uses its own part")]
 
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue, Recorded};
 use rota_cib::status::{DONE, OperationRecord, ResourceHistory};

@@ -1,7 +1,5 @@
 //! A small cluster as its log tells of it, watched from node 1.
 
-#![allow(dead_code, reason = "not every test file uses all helpers")]
-
 use std::collections::BTreeMap;
 
 use rota_cib::change::{

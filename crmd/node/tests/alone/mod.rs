@@ -1,7 +1,5 @@
 //! A cluster of one node, which leads: for tests of what a node does with what it is asked.
 
-#![allow(dead_code, reason = "not every test file uses all helpers")]
-
 use rota_ids::{BootId, Incarnation, Moment, NodeId, StartId, WallTime};
 use rota_node::entry::{Entry, Member};
 use rota_node::state::ClusterState;

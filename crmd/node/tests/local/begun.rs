@@ -6,7 +6,7 @@ use rota_node::local::Local;
 use rota_node::{Effect, ExecStatus, RunId};
 use rota_transition::{Digests, ResourceOp};
 
-use crate::host::{Host, at, ended, op, order, token};
+use super::host::{Host, at, ended, op, order, token};
 
 fn with(operation: &str, ip: &str) -> ResourceOp {
     ResourceOp { params: vec![("ip".into(), ip.into())], ..op(operation, 0) }

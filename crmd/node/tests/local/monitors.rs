@@ -7,7 +7,7 @@ use rota_node::order::{Order, OrderId};
 use rota_node::{Effect, ExecStatus, Now, RunId};
 use rota_transition::{OpKey, ResourceOp};
 
-use crate::host::{Host, at, ended, op, order, token};
+use super::host::{Host, at, ended, op, order, token};
 
 /// What a monitor finds that expects a resource in this role.
 fn watch(interval: u32, expected_rc: i32) -> ResourceOp {

@@ -7,7 +7,7 @@ use rota_node::order::OrderId;
 use rota_node::{AgentOutcome, Effect, ExecStatus};
 use rota_transition::ResourceOp;
 
-use crate::host::{Host, at, ended, op, order, token};
+use super::host::{Host, at, ended, op, order, token};
 
 #[test]
 fn an_order_of_an_older_dc_is_refused() {

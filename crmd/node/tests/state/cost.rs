@@ -7,7 +7,7 @@ use rota_ids::{NodeId, NodeName};
 use rota_node::entry::{Entry, OperationResult};
 use rota_node::state::Answer;
 
-use crate::log::{Log, NOW, life};
+use super::log::{Log, NOW, life};
 
 /// The end of a stop on a node.
 pub fn stop_ended(node: &str, rc: i32, call_id: i64) -> Entry {

@@ -8,7 +8,7 @@ use rota_node::keys::{KeySet, Step};
 use rota_node::links::{LinkOutcome, LinkWish, NO_LINK};
 use rota_node::state::Answer;
 
-use crate::log::{Log, NOW, life};
+use super::log::{Log, NOW, life};
 
 fn new_keys(n: u8) -> Box<KeySet> {
     Box::new(KeySet { link: [n; 32], authority: "a".into(), authority_key: "k".into() })

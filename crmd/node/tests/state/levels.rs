@@ -2,7 +2,7 @@
 
 use rota_node::level::{LEVEL, LOCKS};
 
-use crate::log::{Log, life};
+use super::log::{Log, life};
 
 #[test]
 fn what_all_have_understood_holds_while_somebody_comes_and_has_not_said_it_yet() {

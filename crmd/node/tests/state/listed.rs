@@ -5,8 +5,8 @@ use rota_cib::xml;
 use rota_node::entry::Entry;
 use rota_node::level;
 
-use crate::cost::stop_ended;
-use crate::log::Log;
+use super::cost::stop_ended;
+use super::log::Log;
 
 /// The same cluster with these resources.
 fn configure(log: &mut Log, resources: &str) {

@@ -8,7 +8,7 @@ use rota_node::entry::Entry;
 use rota_node::level::{LEVEL, LOCKS};
 use rota_node::state::{Answer, News};
 
-use crate::log::{Log, life};
+use super::log::{Log, life};
 
 #[test]
 fn a_newcomer_has_never_run_anything_and_need_not_be_fenced() {

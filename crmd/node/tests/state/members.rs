@@ -8,7 +8,7 @@ use rota_ids::{NodeId, WallTime};
 use rota_node::entry::Entry;
 use rota_node::state::{Answer, News};
 
-use crate::log::{Log, NOW, life};
+use super::log::{Log, NOW, life};
 
 #[test]
 fn a_secret_opens_the_door_once_and_not_for_ever() {

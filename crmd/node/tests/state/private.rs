@@ -4,7 +4,7 @@ use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValu
 use rota_node::entry::Entry;
 use rota_node::state::{Answer, ClusterState, News};
 
-use crate::log::{Log, life};
+use super::log::{Log, life};
 
 fn private(node: &str, name: &str, value: NewValue) -> Entry {
     Entry::Private { node: node.into(), name: name.into(), value }

@@ -5,7 +5,7 @@ use rota_ids::{NodeId, WallTime};
 use rota_node::entry::{Entry, Proposal, ProposalId};
 use rota_node::state::{Answer, ClusterState, News};
 
-use crate::log::{Log, NOW, life};
+use super::log::{Log, NOW, life};
 
 #[test]
 fn an_older_view_is_refused() {

@@ -10,8 +10,8 @@ use rota_node::level::{DOUBTS, LEVEL};
 use rota_node::report::Restraint;
 use rota_transition::Task;
 
-use crate::log::{Log, NOW, life};
-use crate::private::public;
+use super::log::{Log, NOW, life};
+use super::private::public;
 
 /// What befalls the instance on n1.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -9,8 +9,8 @@ use rota_ids::WallTime;
 use rota_node::entry::Entry;
 use rota_node::state::ClusterState;
 
-use crate::cost::stop_ended;
-use crate::log::{Log, life};
+use super::cost::stop_ended;
+use super::log::{Log, life};
 
 const HOUR: Duration = Duration::from_secs(3600);
 

@@ -5,7 +5,7 @@ use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_node::entry::Entry;
 use rota_node::level::UNSEEN;
 
-use crate::log::Log;
+use super::log::Log;
 
 /// A clone of so many instances that are told apart.
 fn configure(log: &mut Log, instances: u32) {

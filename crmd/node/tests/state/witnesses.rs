@@ -9,7 +9,7 @@ use rota_ids::{Incarnation, NodeId, NodeName};
 use rota_node::entry::Entry;
 use rota_node::state::Answer;
 
-use crate::log::{Log, life};
+use super::log::{Log, life};
 
 /// n1, n2, n3, and n4 as a witness; all are there.
 fn with_witness() -> Log {

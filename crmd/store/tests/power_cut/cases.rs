@@ -9,8 +9,8 @@ use rota_replica::laws::{Model, observe};
 use rota_replica::{LogStore, StoreId};
 use rota_store::{Error, Opened};
 
-use crate::disk::{Change, Disk, Op, What};
-use crate::workload::{self, Workload};
+use super::disk::{Change, Disk, Op, What};
+use super::workload::{self, Workload};
 
 /// Up to this many changes at risk, all subsets are tried.
 const ALL_SUBSETS: usize = 5;

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::path::Path;
 
-use crate::disk::{Change, Node, Op, What};
+use super::disk::{Change, Node, Op, What};
 
 /// Everything that changes files or makes changes safe. A call that is listed here and not
 /// understood below fails the test.

@@ -1,5 +1,4 @@
 //! A small cluster around a fencer, whose effects are read as lines.
-#![allow(dead_code, reason = "each test binary uses its own part")]
 
 use std::collections::BTreeSet;
 use std::time::Duration;

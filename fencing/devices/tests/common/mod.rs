@@ -1,8 +1,8 @@
 //! BMCs and agents for the tests, all on loopback and in temporary directories.
-#![allow(dead_code, reason = "each test binary uses its own part")]
-#![allow(clippy::unwrap_used, reason = "test support may say what it expects")]
 
 pub mod redfish;
+
+pub use rota_test_programs::own_port as free_port;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use rota_fencing_devices::ipmi::server::{Account, Behaviour, Bmc, Power};
 use rota_fencing_devices::{Action, DeviceCall, Params, Registry, Reply};
+use rota_test_programs::skip;
 use rota_test_programs::write_program;
 use tokio::net::UdpSocket;
 
@@ -95,18 +96,6 @@ pub fn agents_in(directory: &Path) -> Registry {
     Registry::with_directory(directory)
 }
 
-/// A UDP port of loopback that is free, and below those that the kernel hands out: one of these may go to
-/// another test before it is used, and two tests would switch the same board.
-pub fn free_port() -> u16 {
-    static TAKEN: std::sync::atomic::AtomicU32 = std::sync::atomic::AtomicU32::new(0);
-    let next = || {
-        let number = TAKEN.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-        u16::try_from(20_000 + (std::process::id() % 100 * 100 + number) % 10_000).unwrap()
-    };
-    let is_free = |port: &u16| std::net::UdpSocket::bind(("127.0.0.1", *port)).is_ok();
-    std::iter::repeat_with(next).find(is_free).unwrap()
-}
-
 /// A program that ends with the test.
 pub struct Running(pub std::process::Child);
 
@@ -121,7 +110,7 @@ impl Drop for Running {
 pub fn installed(program: &str) -> bool {
     let found = Path::new(program).is_file();
     if !found {
-        eprintln!("skipped: {program} is not installed");
+        skip::missing(&format!("{program} is not installed"));
     }
     found
 }

@@ -7,7 +7,7 @@ use rota_ids::{LinkId, NodeId};
 use rota_membership::Report;
 use rota_membership_net::seal::Sealer;
 
-use crate::support::{Node, Relay, address, config, key, life, run};
+use super::support::{Node, Relay, address, config, key, life, run};
 
 /// Hostile datagrams at each socket.
 const DATAGRAMS: usize = 10_000;

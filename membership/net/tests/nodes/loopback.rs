@@ -6,8 +6,9 @@ use std::time::{Duration, Instant};
 use rota_ids::{LinkId, NodeId};
 use rota_membership::{Birth, LinkState, LostReason, Report, Standing};
 use rota_membership_net::{Key, Keys};
+use rota_test_programs::skip;
 
-use crate::support::{PATIENCE, address, config, key, life, peers_of, run, three};
+use super::support::{PATIENCE, address, config, key, life, peers_of, run, three};
 
 #[test]
 fn a_killed_node_is_lost_for_both_others_and_nobody_else_is() {
@@ -155,7 +156,7 @@ fn peers_join_and_leave_at_run_time() {
 #[test]
 fn one_link_may_be_of_the_other_address_family() {
     let Ok(probe) = UdpSocket::bind("[::1]:0") else {
-        eprintln!("skipped: this host has no IPv6");
+        skip::unsupported("this host has no IPv6");
         return;
     };
     let first = probe.local_addr().unwrap();

@@ -6,6 +6,8 @@ use std::process::{Command, Output};
 use std::sync::Arc;
 use std::thread;
 
+use rota_test_programs::skip;
+
 use nix::sched::{CloneFlags, setns, unshare};
 
 /// A network namespace.
@@ -86,8 +88,7 @@ impl From<Output> for Ended {
 /// cannot be made here.
 pub fn hosts<const N: usize>() -> Option<[Host; N]> {
     if !nix::unistd::geteuid().is_root() {
-        assert!(std::env::var_os("CI").is_none(), "CI has to run this as root");
-        println!("skipped: only root can make network namespaces");
+        skip::missing("only root can make network namespaces");
         return None;
     }
     let switch = Arc::new(Host::new(None));

@@ -1,5 +1,4 @@
 //! What the tests share: a directory of agents written for one test, and requests to them.
-#![allow(dead_code, reason = "each test file uses its own part")]
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -1,5 +1,4 @@
 //! What the tests of a cluster's whole life share.
-#![allow(dead_code, reason = "each test file uses its own part")]
 
 use std::path::Path;
 use std::time::Duration;

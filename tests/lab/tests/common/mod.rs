@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use rota_lab::{Cluster, Lab, NAME_PORT, Probe, VIP};
 
+pub mod life;
 pub mod skip;
 
 pub use skip::skipped;

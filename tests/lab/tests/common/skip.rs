@@ -12,8 +12,7 @@ pub fn skipped() -> bool {
 /// always left out proves nothing.
 pub fn skip(reason: Option<String>) -> bool {
     if let Some(reason) = &reason {
-        assert!(std::env::var_os("CI").is_none(), "{reason}, and CI leaves nothing out");
-        println!("skipped: {reason}");
+        rota_test_programs::skip::missing(reason);
     }
     reason.is_some()
 }

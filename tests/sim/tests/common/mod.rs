@@ -1,5 +1,4 @@
 //! What stories share: a cluster that stands, and what must be so.
-#![allow(dead_code, reason = "each test file uses its own part")]
 
 use rota_cib::change::{Change, Configure, Edit};
 use rota_sim::chaos::Profile;

@@ -30,17 +30,23 @@ pub fn top() -> PathBuf {
 
 /// All sources below a directory.
 pub fn sources(directory: &Path) -> Vec<Source> {
+    let mut found: Vec<Source> = rust_files(directory).iter().map(|path| source(path)).collect();
+    found.sort_by(|a, b| a.name.cmp(&b.name));
+    found
+}
+
+/// The paths of all Rust files below a directory.
+pub fn rust_files(directory: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in fs::read_dir(directory).expect("a directory").flatten() {
         let (path, name) = (entry.path(), entry.file_name());
         let name = name.to_string_lossy();
         if path.is_dir() && name != "target" && !name.starts_with('.') {
-            found.extend(sources(&path));
+            found.extend(rust_files(&path));
         } else if path.extension().is_some_and(|extension| extension == "rs") {
-            found.push(source(&path));
+            found.push(path);
         }
     }
-    found.sort_by(|a, b| a.name.cmp(&b.name));
     found
 }
 

@@ -8,8 +8,6 @@
 //! sectors and pages. The store is opened on each result and must hold a state that is not older
 //! than the last one that was acknowledged.
 
-#![expect(clippy::unwrap_used, reason = "a test may say what it expects")]
-
 mod cases;
 mod disk;
 mod trace;
@@ -20,6 +18,7 @@ use std::process::Command;
 
 use rota_replica::{LogStore, StoreId};
 use rota_store::{Error, Opened, open, open_sled};
+use rota_test_programs::skip;
 
 use cases::Verdict;
 use disk::{Op, What};
@@ -48,6 +47,10 @@ fn child() {
 
 /// What the store did; `None` when strace cannot be used here.
 fn record(kind: &str, work: Workload) -> Option<Vec<Op>> {
+    if !Command::new("strace").arg("true").output().is_ok_and(|run| run.status.success()) {
+        skip::missing("strace is not installed or may not trace");
+        return None;
+    }
     let place = tempfile::tempdir().unwrap();
     let root = place.path().join("disk");
     std::fs::create_dir(&root).unwrap();
@@ -56,18 +59,13 @@ fn record(kind: &str, work: Workload) -> Option<Vec<Op>> {
         .args(["-f", "-y", "-xx", "-s", "4000000", "-e", trace::SYSCALLS, "-o"])
         .arg(&log)
         .arg(std::env::current_exe().unwrap())
-        .args(["--exact", "child", "--test-threads=1"])
+        .args(["--exact", "power_cut::child", "--test-threads=1"])
         .env(CHILD, &root)
         .env(WORK, format!("{kind} {} {}", work.steps, work.scale))
         .stdout(std::process::Stdio::null())
         .status();
-    match status {
-        Ok(status) if status.success() => Some(trace::read(&log, &root)),
-        other => {
-            eprintln!("skipped: strace does not work here ({other:?})");
-            None
-        }
-    }
+    assert!(status.unwrap().success(), "the traced workload failed");
+    Some(trace::read(&log, &root))
 }
 
 fn cut_everywhere<S: LogStore>(

@@ -4,19 +4,18 @@
 //! A minute in CI; by hand as long as you like: `ROTA_CHAOS_SECONDS=1800 ROTA_CHAOS_SEED=7 cargo
 //! test -p rota-lab --test chaos -- --nocapture`.
 
-#[path = "../common/mod.rs"]
-mod common;
 mod faults;
 mod writers;
 
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use common::{ready, skipped};
 use faults::{Dice, Fault};
 use rota_lab::{Cluster, Lab, VIP, Watch, wait_until};
 use serde_json::Value;
 use writers::Writers;
+
+use crate::common::{ready, skipped};
 
 /// What the promise allows, on a machine that is busy with other things.
 const WHOLE_WITHIN: Duration = Duration::from_secs(60);

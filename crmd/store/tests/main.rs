@@ -1,0 +1,9 @@
+//! The integration tests of `rota-store`, linked as one executable.
+
+// Tells clippy that helper functions are test code too.
+#![cfg(test)]
+
+mod archive;
+mod damage;
+mod laws;
+mod power_cut;

@@ -1,0 +1,16 @@
+//! The integration tests of `rota-fencing-devices`, linked as one executable.
+
+// Tells clippy that helper functions are test code too.
+#![cfg(test)]
+
+mod agents;
+mod bad_network;
+mod bounds;
+mod common;
+mod fencer;
+mod ipmi_rules;
+mod look;
+mod redfish_rules;
+mod redfish_trust;
+mod strangers;
+mod warm;

@@ -1,0 +1,13 @@
+//! The integration tests of `rota-agents`, linked as one executable.
+
+// Tells clippy that helper functions are test code too.
+#![cfg(test)]
+
+mod cinder_volume;
+mod descriptions;
+mod galera;
+mod galera_health;
+mod haproxy;
+mod hosts;
+mod rabbitmq;
+mod vip;

@@ -1,0 +1,25 @@
+//! The integration tests of `rota-lab`, linked as one executable.
+
+// Tells clippy that helper functions are test code too.
+#![cfg(test)]
+
+mod chaos;
+mod common;
+mod failover;
+mod fencing;
+mod hostile;
+mod installed;
+mod modes;
+mod namespaces;
+mod nine;
+mod operations;
+mod pairs;
+mod partition;
+mod recover;
+mod restart;
+mod services;
+mod siege;
+mod timing;
+mod upgrade;
+mod watchdog;
+mod writer;

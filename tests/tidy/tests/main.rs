@@ -1,0 +1,8 @@
+//! The integration tests of `rota-tidy`, linked as one executable.
+
+// Tells clippy that helper functions are test code too.
+#![cfg(test)]
+
+mod layout;
+mod source;
+mod tree;
