@@ -122,7 +122,7 @@ impl World {
             self.hosts[place].busy_until = self.now + seconds;
         }
         let made = Box::new(job.run());
-        self.later(takes, What::Planned(place, serial, made));
+        self.later(self.planning_time.unwrap_or(takes), What::Planned(place, serial, made));
     }
 
     pub(crate) fn planned(&mut self, place: usize, serial: u64, made: Box<PlanMade>) {

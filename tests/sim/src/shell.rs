@@ -394,6 +394,9 @@ impl World {
             Effect::Log(logged) => self.check_level(place, &logged),
             Effect::Tale(story) => {
                 self.take_note(&story);
+                if let Some(reports) = &mut self.reports {
+                    reports.push((place, story.clone()));
+                }
                 self.tell(format!("{}: {story}", self.name(place)));
                 if let Some(why) = self.checks.refused.take() {
                     self.violated(format!("{} refuses its own plan: {why}", self.name(place)));

@@ -171,6 +171,10 @@ pub struct World {
     pub profile: crate::chaos::Profile,
     /// How much happened.
     pub events: u64,
+    /// If set, collects what the nodes report, each with its host.
+    pub reports: Option<Vec<(usize, rota_node::Story)>>,
+    /// If set, computing a transition takes this long instead of a random time.
+    pub planning_time: Option<Time>,
     queue: BinaryHeap<Reverse<Item>>,
     seq: u64,
     serial: u64,
@@ -203,6 +207,8 @@ impl World {
             ambush: false,
             profile: crate::chaos::Profile::of_seed(seed),
             events: 0,
+            reports: None,
+            planning_time: None,
             queue: BinaryHeap::new(),
             seq: 0,
             serial: 0,
@@ -214,6 +220,11 @@ impl World {
     pub fn later(&mut self, delay: Time, what: What) {
         self.seq += 1;
         self.queue.push(Reverse(Item { at: self.now + delay, seq: self.seq, what }));
+    }
+
+    /// The events that have not happened yet, in no particular order.
+    pub fn scheduled(&self) -> impl Iterator<Item = &What> {
+        self.queue.iter().map(|Reverse(item)| &item.what)
     }
 
     /// A number for a new life of a daemon.

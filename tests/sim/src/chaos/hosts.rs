@@ -214,6 +214,11 @@ impl World {
             return;
         }
         let again = self.rng.between(200 * MS, 6 * SECOND);
+        self.lose_runtime_state(host, again);
+    }
+
+    /// Kills the daemon and its agents, empties `/run`, and restarts the daemon after `again`.
+    pub fn lose_runtime_state(&mut self, host: usize, again: Time) {
         self.crash(host, again);
         self.tell(format!("* /run of {} is emptied", self.name(host)));
         self.hosts[host].has_lost_memory = true;

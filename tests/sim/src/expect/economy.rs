@@ -132,7 +132,7 @@ impl World {
     }
 
     /// Looks who may be lost as things are now: it may be over before the checkers look again.
-    pub(crate) fn note_outsiders(&mut self) {
+    pub fn note_outsiders(&mut self) {
         self.note_who_is_reached();
         for place in self.outsiders() {
             self.trouble(place);
