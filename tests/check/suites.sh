@@ -1,0 +1,248 @@
+# shellcheck shell=bash disable=SC2154 # ./check sets target, tools and scratch.
+# The suites of ./check. Each is a row of this table and a function suite_NAME, which runs under 'set -e'.
+
+suites="\
+NAME              RUNS IN        CONTENT
+format            quick,ci,full  rustfmt
+scripts           ci,full        ruff, mypy, shellcheck and eslint
+dependencies      ci,full        licenses and sources of the crates in Cargo.lock
+build             quick,ci,full  all programs and test executables
+clippy            ci,full        clippy on all targets
+quick             quick          the fast Rust tests
+tests             ci,full        all Rust tests except the long lab tests below
+sandbox           ci,full        ./sandbox: a power cut moves the service
+browser           ci,full        the web UI in Chromium
+lab               -              only the lab's part of 'tests'
+sim               -              only the simulator's part of 'tests'
+upgrade           full           lab: mixed clusters with earlier releases
+recover           full           lab: recovery from one surviving disk
+pairs             full           lab: two nodes, with and without a witness
+nine              full           lab: nine nodes
+siege             full           lab: floods of connections and requests
+ignored           full           tests marked #[ignore], such as the installation of Pacemaker for comparison
+policy-fuzz       full           1,000 random configurations, compared with crm_simulate
+libfuzzer         full           libFuzzer on the planner, for ROTA_FUZZ_SECONDS (default 1800)
+agents            full           metadata and validation of the installed OCF agents; ocf-tester on Rota's
+topologies        full           each documented topology, applied to a running cluster
+services          full           real databases and queues under faults
+services-smoke    full           the collapsed topology with all its services under faults
+clients           full           pcs, crmsh and crm_mon
+client-programs   full           exporters, Ansible, alert agents and Masakari
+browser-power-cut full           how soon the web UI and 'rota monitor' show a power cut
+bench             full           the benchmarks in tests/bench, and the planner's
+sweep             full           7,000 simulator seeds
+advisories        -              RustSec advisories (downloads the database)"
+
+# suites_in MODE: the names of the suites that a mode runs, in order.
+suites_in() {
+    awk -v mode="$1" 'index("," $2 ",", "," mode ",") { print $1 }' <<<"$suites"
+}
+
+# Always the whole workspace: selecting packages changes the features of dependencies, and so recompiles them.
+build() {
+    [ ! -e "$scratch/build-failed" ] || { echo "not run: the build failed"; exit 1; }
+    install_packages build-essential:cc
+    cargo build --workspace --bins --tests || { touch "$scratch/build-failed"; exit 1; }
+    export ROTA_BIN_DIR=$target/debug
+}
+
+build_release() {
+    install_test_packages
+    cargo build --release --workspace --bins --examples
+    export ROTA_BIN_DIR=$target/release ROTA_LAB_DIR=$target/release
+}
+
+nextest() {
+    install_test_packages
+    require_nextest
+    build
+    cargo-nextest nextest run --workspace --tests "$@"
+}
+
+# lab_module MODULE: runs its tests and shows their measurements.
+lab_module() {
+    nextest --ignore-default-filter --success-output final -E "package(rota-lab) & test(/^$1::/)"
+}
+
+# run_all COMMAND...: runs every command line, and fails afterwards if one failed.
+run_all() {
+    local line status=0
+    for line; do
+        echo "-- $line"
+        bash -c "$line" || { echo "-- FAILED: $line"; status=1; }
+    done
+    return $status
+}
+
+playwright() {
+    require_packages "chromium:${ROTA_CHROMIUM:-chromium}"
+    require_python "$tools/playwright" playwright==1.64.1
+    build
+    "$tools/playwright/bin/python" "$1" "$ROTA_BIN_DIR/rota" "${@:2}"
+}
+
+# nextest does not run doctests. tests/tidy ensures that only libraries without any set 'doctest = false'.
+doctests() {
+    local metadata
+    metadata=$(cargo metadata --no-deps --format-version 1)
+    [[ $metadata != *'"doctest":true'* ]] || cargo test --workspace --doc
+}
+
+serving_node() {
+    ./sandbox status | sed -n 's|^ *http://[^ ]*: \(n[0-9]\) answers.*|\1|p' | grep .
+}
+
+suite_format() {
+    require_component rustfmt fmt
+    cargo fmt --all --check
+}
+
+suite_scripts() {
+    require_linters
+    run_all tests/check/lint tests/check/self-test
+}
+
+suite_dependencies() {
+    require_cargo_deny
+    cargo-deny check --hide-inclusion-graph bans licenses sources
+}
+
+suite_advisories() {
+    require_cargo_deny
+    cargo-deny check advisories
+}
+
+suite_build() { build; }
+
+suite_clippy() {
+    install_packages build-essential:cc
+    require_component clippy clippy
+    cargo clippy --workspace --all-targets -- -D warnings
+}
+
+suite_quick() { nextest --profile quick; }
+
+suite_tests() {
+    install_test_packages
+    # If either installation fails, the test that needs it records the skip.
+    timeout 60 rustup -q target add wasm32-unknown-unknown 2>/dev/null || true
+    if [ -z "${ROTA_SUSHY:-}" ] && install_python "$tools/sushy" sushy-tools==2.2.0; then
+        export ROTA_SUSHY=$tools/sushy/bin/sushy-emulator
+    fi
+    nextest
+    doctests
+}
+
+suite_sandbox() {
+    local before after
+    build
+    export ROTA_SANDBOX=$scratch/sandbox
+    trap './sandbox down >/dev/null 2>&1 || true' EXIT
+    ./sandbox up
+    before=$(serving_node)
+    ./sandbox kill "$before"
+    after=$(serving_node)
+    ./sandbox down
+    echo "the service ran on $before, then on $after"
+    [ "$before" != "$after" ]
+}
+
+suite_browser() { playwright tests/browser/page.py; }
+suite_lab() { nextest -E 'package(rota-lab)'; }
+suite_sim() { nextest -E 'package(rota-sim)'; }
+suite_recover() { lab_module recover; }
+suite_pairs() { lab_module pairs; }
+suite_nine() { lab_module nine; }
+suite_siege() { lab_module siege; }
+
+suite_upgrade() {
+    require_root
+    install_test_packages
+    ROTA_RELEASES=$(tests/releases/build)
+    export ROTA_RELEASES
+    lab_module upgrade
+}
+
+suite_ignored() {
+    require_root
+    require_packages pacemaker corosync
+    nextest --ignore-default-filter --run-ignored only --success-output final
+}
+
+suite_policy_fuzz() {
+    require_packages pacemaker-cli-utils:crm_simulate
+    build
+    "$ROTA_BIN_DIR/rota-policy-fuzz" --seeds 1000 --compare
+}
+
+suite_libfuzzer() {
+    require_packages build-essential:c++
+    has_version cargo-fuzz 0.13.1 || compile_cargo_tool cargo-fuzz 0.13.1
+    cd crmd/policy || exit
+    mkdir -p fuzz/corpus/plan
+    # Sanitizers need a nightly compiler, and the planner has no unsafe code.
+    cargo-fuzz run --sanitizer none plan fuzz/corpus/plan ../../tests/corpus/policy -- -dict=fuzz/cib.dict \
+        -max_len=20000 -rss_limit_mb=1500 -timeout=20 -max_total_time="${ROTA_FUZZ_SECONDS:-1800}"
+}
+
+suite_agents() {
+    require_service_packages
+    build_release
+    tests/services/agents
+}
+
+suite_topologies() {
+    require_root
+    build_release
+    tests/services/topologies
+}
+
+suite_services() {
+    require_service_packages
+    build_release
+    tests/services/run all
+}
+
+suite_services_smoke() {
+    require_service_packages
+    build_release
+    tests/services/smoke
+}
+
+suite_clients() {
+    require_root
+    require_packages pacemaker corosync
+    build_release
+    run_all "tests/clients/walk "{pcs,crm,rota,rota-as-pcs} tests/clients/crm_mon
+}
+
+suite_client_programs() {
+    require_root
+    require_packages pacemaker corosync prometheus-hacluster-exporter tcpdump snmp snmptrapd msmtp curl:curl \
+        build-essential:cc pkg-config:pkg-config python3-dev libvirt-dev
+    require_pcp
+    if [ -z "${ROTA_CLIENTS:-}" ]; then
+        export ROTA_CLIENTS=$tools/clients
+        require_python "$ROTA_CLIENTS" ansible==12.3.0 masakari-monitors==22.0.0 eventlet
+    fi
+    build_release
+    tests/clients/programs
+}
+
+suite_browser_power_cut() {
+    require_packages tmux:tmux
+    mkdir -p "$target/screenshots"
+    playwright tests/browser/power_cut.py "$target/screenshots"
+}
+
+suite_bench() {
+    build_release
+    require_packages pacemaker-cli-utils:crm_simulate ipmitool:ipmitool fence-agents:fence_ipmilan
+    run_all tests/bench/{commands,large,policy} "tests/bench/fencing 20 ${ROTA_BIN_DIR@Q}" \
+        "cargo bench --workspace --bench plan"
+}
+
+suite_sweep() {
+    build_release
+    tests/sim/sweep
+}
