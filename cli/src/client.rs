@@ -1,29 +1,28 @@
 //! The daemon on this host, reached by its socket.
 
 mod agreed;
+mod calls;
 mod document;
 mod doors;
+mod history;
 mod idle;
-mod soon;
 
-use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+pub use history::Remembered;
 use hyper_util::rt::TokioIo;
 use rota_cib::Version;
 use rota_cib::change::{Change, NewValue};
-use rota_eyes::history::{Place, Record};
 use rota_fencing::reach::Reach;
 use rota_node::report::StatusReport;
 use rota_wire::admin::admin_client::AdminClient;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{
-    AlterRequest, ChangeReply, ChangeRequest, FenceRequest, HistoryRequest, PrivateReply,
-    PrivateRequest, RemoveNodeRequest, SetDelayedRequest, SetPrivateRequest, StatusRequest,
-    StopRequest, TryDevicesRequest,
+    AlterRequest, ChangeReply, ChangeRequest, FenceRequest, PrivateReply, PrivateRequest,
+    RemoveNodeRequest, SetDelayedRequest, SetPrivateRequest, StatusRequest, StopRequest,
+    TryDevicesRequest,
 };
-use soon::soon;
 use tokio::runtime::LocalRuntime;
 use tonic::transport::{Channel, Endpoint, Uri};
 use tower::service_fn;
@@ -58,21 +57,11 @@ pub enum Histories {
     LeftOut,
 }
 
-/// Which part of the past is wanted.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Remembered {
-    /// The first record.
-    pub from: Place,
-    /// Only the newest so many; all, if none.
-    pub newest: Option<u32>,
-    /// Whether to go on with what happens.
-    pub follow: bool,
-}
-
 /// A connection to the daemon; each call waits for its answer.
 pub struct Client {
     runtime: LocalRuntime,
     admin: AdminClient<Channel>,
+    socket: PathBuf,
 }
 
 impl Client {
@@ -93,7 +82,7 @@ impl Client {
     /// # Errors
     /// As [`Client::connect`].
     pub fn connect_to(path: &Path) -> Result<Self, Error> {
-        let path = path.to_owned();
+        let (socket, path) = (path.to_owned(), path.to_owned());
         let shown = path.display().to_string();
         let runtime = crate::runtime::here()
             .map_err(|error| Error::File(format!("cannot start: {error}")))?;
@@ -111,7 +100,7 @@ impl Client {
         let admin = AdminClient::new(channel)
             .max_decoding_message_size(MESSAGE_MAX)
             .max_encoding_message_size(MESSAGE_MAX);
-        Ok(Self { runtime, admin })
+        Ok(Self { runtime, admin, socket })
     }
 
     /// What the cluster looks like from here.
@@ -128,8 +117,8 @@ impl Client {
     /// When the daemon cannot answer.
     pub fn status_with_all_links(&mut self) -> Result<StatusReport, Error> {
         let request = StatusRequest { all_links: true };
-        let reply = self.runtime.block_on(soon(self.admin.status(request)))?;
-        report(&reply.into_inner().json)
+        let reply = self.read(async |mut admin| admin.status(request).await)?;
+        report(&reply.json)
     }
 
     /// The same as the daemon writes it.
@@ -137,9 +126,8 @@ impl Client {
     /// # Errors
     /// When the daemon cannot answer.
     pub fn status_json(&mut self) -> Result<String, Error> {
-        let asked = self.admin.status(StatusRequest::default());
-        let reply = self.runtime.block_on(soon(asked))?;
-        Ok(reply.into_inner().json)
+        let reply = self.read(async |mut admin| admin.status(StatusRequest::default()).await)?;
+        Ok(reply.json)
     }
 
     /// Asks for a change and waits until it is committed.
@@ -149,8 +137,8 @@ impl Client {
     pub fn change(&mut self, change: &Change) -> Result<Version, Error> {
         let change = rmp_serde::to_vec_named(change).map_err(unwritten)?;
         let request = ChangeRequest { change };
-        let reply = self.runtime.block_on(self.admin.change(request)).map_err(answer)?;
-        version(reply.into_inner())
+        let reply = self.write(async |mut admin| admin.change(request).await)?;
+        version(reply)
     }
 
     /// Writes a private attribute and waits until that is committed.
@@ -165,8 +153,8 @@ impl Client {
     ) -> Result<Version, Error> {
         let value = rmp_serde::to_vec_named(value).map_err(unwritten)?;
         let request = SetPrivateRequest { node: node.to_owned(), name: name.to_owned(), value };
-        let reply = self.runtime.block_on(self.admin.set_private(request)).map_err(answer)?;
-        version(reply.into_inner())
+        let reply = self.write(async |mut admin| admin.set_private(request).await)?;
+        version(reply)
     }
 
     /// Writes an attribute whose changes wait for more, or changes that delay alone.
@@ -188,8 +176,8 @@ impl Client {
             node: write.map(|(node, _)| node.to_owned()).unwrap_or_default(),
             value: value.map_err(unwritten)?.unwrap_or_default(),
         };
-        let reply = self.runtime.block_on(self.admin.set_delayed(request)).map_err(answer)?;
-        version(reply.into_inner())
+        let reply = self.write(async |mut admin| admin.set_delayed(request).await)?;
+        version(reply)
     }
 
     /// The private attributes of all nodes, and values that wait for their delay.
@@ -197,8 +185,7 @@ impl Client {
     /// # Errors
     /// When the daemon cannot answer.
     pub fn private(&mut self) -> Result<PrivateReply, Error> {
-        let reply = self.runtime.block_on(self.admin.private(PrivateRequest {})).map_err(answer)?;
-        Ok(reply.into_inner())
+        self.read(async |mut admin| admin.private(PrivateRequest {}).await)
     }
 
     /// Has a node fenced, or confirms by hand that it is off. What came of it.
@@ -211,7 +198,7 @@ impl Client {
             action: action.to_owned(),
             timeout_ms: millis(patience),
         };
-        let reply = self.runtime.block_on(self.admin.fence(request)).map_err(answer)?.into_inner();
+        let reply = self.write(async |mut admin| admin.fence(request).await)?;
         if reply.done { Ok(reply.message) } else { Err(Error::Refused(reply.message)) }
     }
 
@@ -222,8 +209,9 @@ impl Client {
     /// When the node cannot be asked.
     pub fn try_devices(&mut self, node: &str, devices: &[String]) -> Result<Reach, Error> {
         let request = TryDevicesRequest { node: node.to_owned(), devices: devices.to_vec() };
-        let reply = self.runtime.block_on(self.admin.try_devices(request)).map_err(answer)?;
-        serde_json::from_str(&reply.into_inner().json)
+        let call = self.repeat(async |mut admin| admin.try_devices(request.clone()).await);
+        let reply = self.runtime.block_on(call).map_err(answer)?;
+        serde_json::from_str(&reply.json)
             .map_err(|error| Error::Refused(format!("the daemon's answer is odd: {error}")))
     }
 
@@ -233,38 +221,8 @@ impl Client {
     /// When that is refused.
     pub fn stop(&mut self) -> Result<(), Error> {
         let request = StopRequest { now: false };
-        let reply = self.runtime.block_on(self.admin.stop(request)).map_err(answer)?.into_inner();
+        let reply = self.write(async |mut admin| admin.stop(request).await)?;
         if reply.stopped { Ok(()) } else { Err(Error::Refused(reply.message)) }
-    }
-
-    /// Hands over what the node keeps of the past, the oldest first, until told to stop.
-    ///
-    /// # Errors
-    /// When the daemon cannot answer.
-    pub fn history(
-        &mut self,
-        wanted: Remembered,
-        mut take: impl FnMut(Place, Record) -> ControlFlow<()>,
-    ) -> Result<(), Error> {
-        let request = HistoryRequest {
-            from_entry: wanted.from.entry,
-            from_part: wanted.from.part,
-            newest: wanted.newest,
-            follow: wanted.follow,
-        };
-        let admin = &mut self.admin;
-        self.runtime.block_on(async move {
-            let mut records = admin.history(request).await.map_err(answer)?.into_inner();
-            while let Some(found) = records.message().await.map_err(answer)? {
-                let place = Place { entry: found.entry, part: found.part };
-                // What a newer daemon keeps may be unknown here.
-                let Some(record) = Record::decode(&found.record) else { continue };
-                if take(place, record).is_break() {
-                    break;
-                }
-            }
-            Ok(())
-        })
     }
 
     /// Takes a node out of the cluster for good.
@@ -273,8 +231,7 @@ impl Client {
     /// When it is up, unclean or unknown.
     pub fn remove_node(&mut self, node: &str) -> Result<(), Error> {
         let request = RemoveNodeRequest { node: node.to_owned() };
-        let reply =
-            self.runtime.block_on(self.admin.remove_node(request)).map_err(answer)?.into_inner();
+        let reply = self.write(async |mut admin| admin.remove_node(request).await)?;
         if !reply.done {
             return Err(Error::Refused(reply.message));
         }
@@ -290,7 +247,7 @@ impl Client {
     /// When it is refused, or the cluster has no quorum.
     pub fn alter(&mut self, what: What) -> Result<(), Error> {
         let request = AlterRequest { what: Some(what) };
-        let reply = self.runtime.block_on(self.admin.alter(request)).map_err(answer)?.into_inner();
+        let reply = self.write(async |mut admin| admin.alter(request).await)?;
         if reply.done { Ok(()) } else { Err(Error::Refused(reply.message)) }
     }
 }

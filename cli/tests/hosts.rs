@@ -1,6 +1,8 @@
 //! Several hosts, commanded from one of them: founded, stopped, started, taken out and let in again.
 //! What ssh does in earnest is done by a script that knows where each host's files are.
 
+mod reload;
+
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -3,7 +3,6 @@
 use rota_wire::admin::{AgreedReply, AgreedRequest};
 
 use super::Client;
-use super::soon::soon;
 use crate::error::Error;
 
 impl Client {
@@ -12,6 +11,6 @@ impl Client {
     /// # Errors
     /// When the daemon cannot answer.
     pub fn agreed(&mut self) -> Result<AgreedReply, Error> {
-        Ok(self.runtime.block_on(soon(self.admin.agreed(AgreedRequest {})))?.into_inner())
+        self.read(async |mut admin| admin.agreed(AgreedRequest {}).await)
     }
 }

@@ -6,7 +6,6 @@ use rota_eyes::history::PlanId;
 use rota_node::report::{Restraint, StatusReport};
 use rota_wire::admin::{CibReply, CibRequest, PlanInputRequest, StatusRequest};
 
-use super::soon::soon;
 use super::{Client, Histories, report};
 use crate::error::Error;
 
@@ -29,8 +28,8 @@ impl Client {
     /// # Errors
     /// When the daemon cannot answer.
     pub fn cib_xml(&mut self) -> Result<Vec<u8>, Error> {
-        let reply = self.runtime.block_on(soon(self.admin.cib(CibRequest::default())))?;
-        Ok(reply.into_inner().xml)
+        let reply = self.read(async |mut admin| admin.cib(CibRequest::default()).await)?;
+        Ok(reply.xml)
     }
 
     /// The CIB.
@@ -54,12 +53,12 @@ impl Client {
     /// # Errors
     /// When the daemon cannot answer.
     pub fn cib_and_status(&mut self) -> Result<(Cib, StatusReport), Error> {
-        let mut second = self.admin.clone();
-        let status = second.status(StatusRequest::default());
+        let cib = self.read_async(async |mut admin| admin.cib(request(Histories::Wanted)).await);
+        let status =
+            self.read_async(async |mut admin| admin.status(StatusRequest::default()).await);
         // The one that is ready first is read while the other one is made.
-        let cib =
-            async { read(&soon(self.admin.cib(request(Histories::Wanted))).await?.into_inner()) };
-        let status = async { report(&soon(status).await?.into_inner().json) };
+        let cib = async { read(&cib.await?) };
+        let status = async { report(&status.await?.json) };
         self.runtime.block_on(async { tokio::try_join!(cib, status) })
     }
 
@@ -79,8 +78,8 @@ impl Client {
         &mut self,
         PlanId { term, number }: PlanId,
     ) -> Result<(Cib, Restraint), Error> {
-        let asked = self.admin.plan_input(PlanInputRequest { term, number });
-        let reply = self.runtime.block_on(soon(asked))?.into_inner();
+        let request = PlanInputRequest { term, number };
+        let reply = self.read(async |mut admin| admin.plan_input(request).await)?;
         let odd = |error: &dyn std::error::Error| {
             Error::Refused(format!("the daemon's answer is odd: {error}"))
         };
@@ -89,7 +88,7 @@ impl Client {
     }
 
     fn cib_as_asked(&mut self, request: CibRequest) -> Result<(Cib, String), Error> {
-        let reply = self.runtime.block_on(soon(self.admin.cib(request)))?.into_inner();
+        let reply = self.read(async |mut admin| admin.cib(request.clone()).await)?;
         Ok((read(&reply)?, reply.via))
     }
 }

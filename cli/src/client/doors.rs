@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use rota_wire::admin::{TokenRequest, WebLinkRequest};
 
-use super::{Client, answer};
+use super::Client;
 use crate::error::Error;
 
 impl Client {
@@ -14,8 +14,8 @@ impl Client {
     /// When the cluster has no quorum.
     pub fn token(&mut self, valid: Duration) -> Result<String, Error> {
         let request = TokenRequest { valid_seconds: valid.as_secs() };
-        let reply = self.runtime.block_on(self.admin.token(request)).map_err(answer)?;
-        Ok(reply.into_inner().join_line)
+        let reply = self.write(async |mut admin| admin.token(request).await)?;
+        Ok(reply.join_line)
     }
 
     /// A link by which a browser signs in, and the digest of the certificate that it is shown.
@@ -23,9 +23,7 @@ impl Client {
     /// # Errors
     /// When there is no page.
     pub fn web_link(&mut self) -> Result<(String, String), Error> {
-        let reply =
-            self.runtime.block_on(self.admin.web_link(WebLinkRequest {})).map_err(answer)?;
-        let reply = reply.into_inner();
+        let reply = self.read(async |mut admin| admin.web_link(WebLinkRequest {}).await)?;
         Ok((reply.link, reply.fingerprint))
     }
 }

@@ -35,7 +35,7 @@ const BESIDE_SETTINGS: [&str; 16] = [
 
 /// What the daemon keeps in its state directory and in its run directory. A damaged log stays beside
 /// the new one, as `log.damaged-1`.
-const KEPT: [&str; 16] = [
+const KEPT: [&str; 18] = [
     "log",
     "level",
     "boot",
@@ -45,6 +45,8 @@ const KEPT: [&str; 16] = [
     "recovering",
     "archive",
     "rota.sock",
+    rota_settings::reload::LOCK_FILE,
+    rota_settings::reload::REFUSAL_FILE,
     "memory",
     "starts",
     "failed-starts",

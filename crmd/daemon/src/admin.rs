@@ -34,7 +34,7 @@ use crate::page::Page;
 use crate::plan_inputs::PlanInputs;
 use crate::reach::Reach;
 use crate::who::{self, ADMINISTRATORS, Who};
-use crate::{alter, document, history, matrix, reports, socket};
+use crate::{alter, document, history, matrix, reload, reports, socket};
 
 /// A CIB may be large.
 const MESSAGE_MAX: usize = 256 << 20;
@@ -102,12 +102,14 @@ impl Desk {
         need: Need,
     ) -> Result<(Who, Access), Status> {
         let who = who::admit(request, self.group)?.named().await;
+        reload::serving().await;
         let access = Access::of(&self.inputs, &who).await.ok_or_else(ending)?;
         access.has(&self.inputs, need).await?;
         Ok((who, access))
     }
 
     async fn ask(&self, ask: Ask) -> Result<Told, Status> {
+        let _no_reload = reload::begin_write()?;
         // Without a quorum each of them waits; clients are many and patient.
         let Ok(_place) = self.places.try_acquire() else {
             return Err(Status::resource_exhausted(format!(

@@ -74,6 +74,7 @@ impl Join for Door {
             // Who is older is named when the node refuses it.
             alter::older_than(&self.inputs, WITNESSES).await;
         }
+        let _no_reload = crate::reload::begin_write()?;
         let ask = Ask::Admit { digest, name, links, witness };
         let told = tokio::time::timeout(ADMIT_PATIENCE, self.inputs.ask(ask)).await;
         let told = told.map_err(|_| {

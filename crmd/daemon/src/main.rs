@@ -39,6 +39,7 @@ mod planner;
 mod reach;
 mod recover;
 mod relink;
+mod reload;
 mod reports;
 mod roll_call;
 mod room;
@@ -87,6 +88,8 @@ enum Mode {
         #[arg(long)]
         understands: Option<u32>,
     },
+    /// Replace the running daemon with the program on disk, and wait until that serves. Services keep running.
+    Reload,
     /// Go on alone, when all other hosts are gone for good.
     Recover {
         /// Do it, instead of saying what would be lost.
@@ -119,6 +122,7 @@ fn main() -> ExitCode {
     let ended = match args.mode {
         Some(Mode::Supervise) => supervise::run(&args.config),
         Some(Mode::Check { understands }) => start::check(&args.config, understands),
+        Some(Mode::Reload) => Ok(reload::command::run(&args.config)),
         Some(Mode::Recover { yes, force }) => {
             // A person reads it, not a log.
             recover::run(&args.config, recover::Word { yes, force }).or_else(|error| {

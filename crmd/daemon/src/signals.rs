@@ -15,6 +15,7 @@ use rota_node::{Ask, Told};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::node_loop::Inputs;
+use crate::reload::{HAD_QUORUM, Reload};
 use crate::service;
 
 /// How long resources may take to move away; as long as 'rota cluster stop' waits.
@@ -41,6 +42,7 @@ pub struct Signals {
     terminate: Signal,
     interrupt: Signal,
     hangup: Signal,
+    reload: Reload,
 }
 
 /// Has signals wait until [`listen`]. A host that reboots right after an upgrade tells a program that has
@@ -64,6 +66,7 @@ pub fn listen(run_dir: &Path) -> Result<Signals> {
         terminate: to(SignalKind::terminate())?,
         interrupt: to(SignalKind::interrupt())?,
         hangup: to(SignalKind::hangup())?,
+        reload: Reload::new(run_dir, is_successor()),
     };
     // A full /run must not keep the daemon from coming back.
     if let Err(error) = hand_down(&run_dir.join(ASKED_TO_END)) {
@@ -77,8 +80,7 @@ pub fn listen(run_dir: &Path) -> Result<Signals> {
 /// Only the thread that puts the successor in place can hold signals back: any other one takes them up to the last
 /// moment, and is gone then. So the handler itself writes them down.
 fn hand_down(mark: &Path) -> std::io::Result<()> {
-    let is_successor = std::env::var(IS_SUCCESSOR) == Ok(std::process::id().to_string());
-    if is_successor && mark.metadata().is_ok_and(|mark| mark.len() > 0) {
+    if is_successor() && mark.metadata().is_ok_and(|mark| mark.len() > 0) {
         raise(Number::SIGTERM)?;
     }
     let mark = File::create(mark)?;
@@ -88,18 +90,23 @@ fn hand_down(mark: &Path) -> std::io::Result<()> {
     Ok(())
 }
 
+fn is_successor() -> bool {
+    std::env::var(IS_SUCCESSOR) == Ok(std::process::id().to_string())
+}
+
 fn ours() -> SigSet {
     SigSet::from_iter([Number::SIGTERM, Number::SIGINT, Number::SIGHUP])
 }
 
 /// Leaves at the first signal, and ends at once at a second one; SIGHUP starts the program anew.
 pub fn obey(signals: Signals, inputs: Inputs) {
-    let Signals { mut terminate, mut interrupt, mut hangup } = signals;
+    let Signals { mut terminate, mut interrupt, mut hangup, mut reload } = signals;
     let leaves = Arc::new(AtomicBool::new(false));
     let (heart, will_leave) = (inputs.clone(), Arc::clone(&leaves));
     tokio::spawn(async move {
+        reload.serve(&heart).await;
         while hangup.recv().await.is_some() {
-            take_over(&heart, &will_leave).await;
+            reload.refuse(&take_over(&heart, &will_leave, &reload).await);
         }
     });
     tokio::spawn(async move {
@@ -138,31 +145,40 @@ pub fn obey(signals: Signals, inputs: Inputs) {
     });
 }
 
-/// Starts the program on disk in the place of this one, if it can start: the others would wait for it, and
-/// then fence this host.
-async fn take_over(inputs: &Inputs, leaves: &AtomicBool) {
-    // An older program would end at the first entry that it does not know, and be fenced for that.
-    let Some(level) = inputs.look(|node, _| node.state().level()).await else { return };
+/// Replaces this daemon with the program on disk. Returns only if that is refused or fails, with the reason.
+async fn take_over(inputs: &Inputs, leaves: &AtomicBool, reload: &Reload) -> String {
+    // A successor would not know that it was to leave.
+    const LEAVING: &str = "this node is shutting down";
+    let state = inputs.look(|node, _| (node.state().level(), node.is_quorate(), node.is_leaving()));
+    let Some((level, has_quorum, false)) = state.await else { return LEAVING.to_owned() };
+    // A successor that cannot start, or cannot read the Raft log, would get this node fenced.
     if let Err(why) = successor_is_fit(level).await {
-        tracing::error!("the program on disk cannot take over, and this one goes on: {why}");
-        return;
+        return format!("the program on disk cannot take over: {why}");
     }
+    let _paused = match reload.pause(has_quorum).await {
+        Ok(paused) => paused,
+        Err(error) => return error.to_string(),
+    };
     tracing::info!("the program on disk takes over; services run on");
     let told = inputs.look(|node, effects| {
-        // The heart stops beating with the process alone.
+        // The heartbeat thread stops only with the process.
         let _ = effects.heart.replaced(true);
-        node.is_leaving()
+        (node.is_leaving(), node.state().level())
     });
-    let is_leaving = told.await.unwrap_or(true);
+    let (is_leaving, level_now) = told.await.unwrap_or((true, level));
     tokio::time::sleep(TOLD_WITHIN).await;
-    // A successor would not know that it was to leave.
-    if is_leaving || leaves.load(Ordering::SeqCst) {
-        tracing::info!("this node is leaving: the program on disk has its turn at the next start");
+    let why = if is_leaving || leaves.load(Ordering::SeqCst) {
+        LEAVING.to_owned()
+    } else if level_now > level
+        && let Err(why) = successor_is_fit(level_now).await
+    {
+        format!("the program on disk cannot take over: {why}")
     } else {
-        tracing::error!(error = %begin_anew(), "it cannot be started; this one goes on");
-    }
-    // Nobody answers when the daemon ends.
+        format!("could not execute the program on disk: {}", begin_anew(has_quorum))
+    };
+    // There is no answer if the daemon is exiting.
     let _ = inputs.look(|_, effects| effects.heart.replaced(false)).await;
+    why
 }
 
 /// Has the program on disk read the files of this host, and say whether it understands what the log may
@@ -188,7 +204,7 @@ async fn successor_is_fit(level: u32) -> Result<(), String> {
 
 /// Puts the program on disk, perhaps a newer one, in the place of this one. It finds all that runs
 /// here, as after a crash. Returns only when that fails.
-fn begin_anew() -> std::io::Error {
+fn begin_anew(has_quorum: bool) -> std::io::Error {
     let mut words = std::env::args_os();
     // Not what runs: an upgrade has taken its name away.
     let program = words.next().unwrap_or_default();
@@ -196,6 +212,7 @@ fn begin_anew() -> std::io::Error {
     hold();
     service::wait_for_successor();
     let mut successor = std::process::Command::new(program);
+    successor.env(HAD_QUORUM, if has_quorum { "1" } else { "0" });
     let error = successor.args(words).env(IS_SUCCESSOR, std::process::id().to_string()).exec();
     service::wait_as_usual();
     let _ = ours().thread_unblock();

@@ -1,6 +1,6 @@
 //! The file by which the command line calls this host's daemon.
 
-use std::fs::{Permissions, remove_file, set_permissions};
+use std::fs::{Permissions, remove_file, rename, set_permissions};
 use std::io::ErrorKind;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -14,6 +14,14 @@ use tokio::net::UnixListener;
 /// # Errors
 /// When it cannot be made.
 pub fn listen(path: &Path, group: Option<&Group>) -> Result<UnixListener> {
+    // Clients that wait for a restart must not find the socket missing, or without its permissions.
+    let staged = path.with_extension("temp");
+    let listener = bind(&staged, group)?;
+    rename(&staged, path).with_context(|| format!("creating {}", path.display()))?;
+    Ok(listener)
+}
+
+fn bind(path: &Path, group: Option<&Group>) -> Result<UnixListener> {
     match remove_file(path) {
         Ok(()) => {}
         Err(error) if error.kind() == ErrorKind::NotFound => {}

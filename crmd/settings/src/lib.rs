@@ -16,6 +16,7 @@ mod identity;
 mod join_line;
 pub mod marks;
 pub mod private;
+pub mod reload;
 mod seen;
 mod settings;
 pub mod supervisor;

@@ -1,0 +1,83 @@
+//! How calls survive a reload of the daemon: reads are repeated, and writes never overlap with it.
+
+use std::time::{Duration, Instant};
+
+use rota_settings::reload::{Locks, START_TIMEOUT};
+use rota_wire::admin::AgreedRequest;
+use rota_wire::admin::admin_client::AdminClient;
+use tonic::transport::Channel;
+use tonic::{Response, Status};
+
+use super::{Client, answer, is_cut_short};
+use crate::error::Error;
+
+/// How long the daemon may take to answer from its own state.
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Bounds the repeats, in case the call itself crashes the daemon.
+pub(super) const RETRIES_MAX: usize = 4;
+
+/// Lets the channel notice that its connection is closed.
+pub(super) const RETRY_DELAY: Duration = Duration::from_millis(20);
+
+type Admin = AdminClient<Channel>;
+type Reply<T> = Result<Response<T>, Status>;
+
+impl Client {
+    /// Makes an idempotent call that the daemon answers from its own state.
+    pub(super) fn read<T>(&self, call: impl AsyncFn(Admin) -> Reply<T>) -> Result<T, Error> {
+        self.runtime.block_on(self.read_async(call))
+    }
+
+    /// As [`Client::read`]. It times out, because status is needed most when the disk of the Raft log hangs.
+    pub(super) async fn read_async<T>(
+        &self,
+        call: impl AsyncFn(Admin) -> Reply<T>,
+    ) -> Result<T, Error> {
+        let began = Instant::now();
+        let mut reply = std::pin::pin!(self.repeat(call));
+        loop {
+            if let Ok(reply) = tokio::time::timeout(READ_TIMEOUT, &mut reply).await {
+                return reply.map_err(answer);
+            }
+            if began.elapsed() >= START_TIMEOUT || !Locks::beside(&self.socket).is_reloading() {
+                return Err(Error::NoDaemon(format!(
+                    "the daemon has stood still for {} s: does the disk of its log answer? The kernel's log says \
+                     more ('journalctl -k')",
+                    READ_TIMEOUT.as_secs()
+                )));
+            }
+        }
+    }
+
+    /// Makes an idempotent call, and repeats it if the connection breaks.
+    pub(super) async fn repeat<T>(
+        &self,
+        call: impl AsyncFn(Admin) -> Reply<T>,
+    ) -> Result<T, Status> {
+        for _ in 0..RETRIES_MAX {
+            match call(self.admin.clone()).await {
+                Err(status) if is_cut_short(&status) => tokio::time::sleep(RETRY_DELAY).await,
+                reply => return reply.map(Response::into_inner),
+            }
+        }
+        call(self.admin.clone()).await.map(Response::into_inner)
+    }
+
+    /// Makes a call that must not be repeated.
+    pub(super) fn write<T>(&self, call: impl AsyncFnOnce(Admin) -> Reply<T>) -> Result<T, Error> {
+        // Early releases have no lock file.
+        let _no_reload = Locks::beside(&self.socket).begin_write().ok();
+        self.runtime.block_on(async {
+            // The connection may be to a daemon that has been replaced since. Any answer, even a refusal, shows
+            // that it is not.
+            if let Err(status) =
+                self.repeat(async |mut admin| admin.agreed(AgreedRequest {}).await).await
+                && std::error::Error::source(&status).is_some()
+            {
+                return Err(answer(status));
+            }
+            call(self.admin.clone()).await.map(Response::into_inner).map_err(answer)
+        })
+    }
+}

@@ -1,0 +1,148 @@
+//! Keeps client calls intact across a reload: the old daemon drains writes, and the new one answers only when it
+//! has caught up. See [`rota_settings::reload`] for the locks.
+
+pub mod command;
+
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, bail};
+use rota_cib::change::{Change, Configure};
+use rota_node::Ask;
+use rota_settings::reload::{Guard, Lock, Locks, REFUSAL_FILE};
+use tokio::sync::{RwLock, RwLockReadGuard, RwLockWriteGuard, Semaphore};
+use tokio::time::{sleep, timeout};
+use tonic::Status;
+
+use crate::node_loop::Inputs;
+
+/// Set in the successor's environment to `0` if there is no quorum for it to wait for.
+pub const HAD_QUORUM: &str = "ROTA_RELOAD_QUORUM";
+
+/// How long one attempt to drain holds back new writes. Agents write attributes within their own timeouts.
+const PAUSE_MAX: Duration = Duration::from_secs(2);
+
+/// How long a reload waits for slow requests, such as manual fencing, before it is refused.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(25);
+
+/// How long a successor holds back clients while it rejoins.
+const REJOIN_TIMEOUT: Duration = Duration::from_secs(5);
+
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// Shared by writes in flight, including those of clients that do not use the lock file.
+static WRITES: RwLock<()> = RwLock::const_new(());
+
+/// A latch: it never has a permit, and closing it releases all waiters.
+static SERVING: Semaphore = Semaphore::const_new(0);
+
+/// Waits until this daemon answers clients.
+pub async fn serving() {
+    let _ = SERVING.acquire().await;
+}
+
+/// Keeps the daemon from being replaced during a write.
+///
+/// # Errors
+/// If it is being replaced already.
+pub fn begin_write() -> Result<RwLockReadGuard<'static, ()>, Status> {
+    WRITES.try_read().map_err(|_| {
+        Status::unavailable("rotad is reloading and did not apply the request; send it again")
+    })
+}
+
+/// Writes stay paused until this is dropped or the daemon is replaced.
+pub struct Paused {
+    _clients: Option<Guard>,
+    _accepted: RwLockWriteGuard<'static, ()>,
+}
+
+/// This daemon's part in the reload that started it and in the next one.
+pub struct Reload {
+    run_dir: PathBuf,
+    locks: Locks,
+    rejoins: bool,
+    /// [`Lock::Starting`] until clients are served, then [`Lock::Daemon`].
+    held: Option<Guard>,
+}
+
+impl Reload {
+    /// Call this early: it tells clients that a successor is starting.
+    pub fn new(run_dir: &Path, is_successor: bool) -> Self {
+        let locks = Locks::beside(&run_dir.join("rota.sock"));
+        let held = is_successor.then(|| locks.take(&[Lock::Starting], Duration::ZERO).ok());
+        let rejoins = is_successor && std::env::var(HAD_QUORUM).as_deref() != Ok("0");
+        Self { run_dir: run_dir.to_owned(), locks, rejoins, held: held.flatten() }
+    }
+
+    /// Begins to answer clients. A successor first catches up, or it would report lost quorum and stale values.
+    pub async fn serve(&mut self, inputs: &Inputs) {
+        if self.rejoins && timeout(REJOIN_TIMEOUT, catch_up(inputs)).await.is_err() {
+            tracing::warn!("this node has not regained quorum since the reload");
+        }
+        let held = self.locks.take(&[Lock::Daemon], Duration::ZERO).inspect_err(|error| {
+            tracing::warn!(%error, "could not lock reload.lock; client writes may fail during a reload");
+        });
+        self.held = held.ok();
+        SERVING.close();
+    }
+
+    /// Pauses client writes.
+    ///
+    /// # Errors
+    /// As [`drain`].
+    pub async fn pause(&self, has_quorum: bool) -> Result<Option<Paused>> {
+        // Without our lock, `rotad reload` pauses the clients.
+        drain(self.held.as_ref().map(|_| &self.locks), has_quorum).await
+    }
+
+    /// Logs why this daemon was not replaced, and tells `rotad reload`.
+    pub fn refuse(&self, why: &str) {
+        tracing::error!("reload refused; the running daemon continues: {why}");
+        if let Err(error) = crate::life::replace(&self.run_dir.join(REFUSAL_FILE), why.as_bytes()) {
+            tracing::warn!("could not write {REFUSAL_FILE}: {error:#}");
+        }
+    }
+}
+
+async fn catch_up(inputs: &Inputs) {
+    while inputs.look(|node, _| node.is_quorate()).await == Some(false) {
+        sleep(POLL_INTERVAL).await;
+    }
+    // An empty change is answered once this node has applied all that the leader had committed.
+    inputs.ask(Ask::Change(Change::Configure(Configure::default()))).await;
+}
+
+/// Waits for a moment without a write in flight. Without quorum writes cannot finish, and must not block the reload
+/// that may repair the node.
+///
+/// # Errors
+/// If there is quorum and no such moment comes.
+async fn drain(locks: Option<&Locks>, has_quorum: bool) -> Result<Option<Paused>> {
+    let deadline = Instant::now() + DRAIN_TIMEOUT;
+    loop {
+        let paused = try_pause(locks.cloned()).await;
+        if paused.is_some() || !has_quorum {
+            return Ok(paused);
+        }
+        if Instant::now() >= deadline {
+            bail!(
+                "a client request, such as 'rota stonith fence', is still in progress after {} s; \
+                 reload again when it has finished",
+                DRAIN_TIMEOUT.as_secs()
+            );
+        }
+        sleep(PAUSE_MAX).await;
+    }
+}
+
+async fn try_pause(locks: Option<Locks>) -> Option<Paused> {
+    let pause = move || locks.map(|locks| locks.pause_writes(PAUSE_MAX)).transpose();
+    let clients = match tokio::task::spawn_blocking(pause).await.ok()? {
+        Err(error) if error.kind() == ErrorKind::TimedOut => return None,
+        // A full run directory must not prevent an upgrade.
+        result => result.unwrap_or_default(),
+    };
+    Some(Paused { _clients: clients, _accepted: timeout(PAUSE_MAX, WRITES.write()).await.ok()? })
+}
