@@ -9,7 +9,7 @@ dependencies      ci,full        licenses and sources of the crates in Cargo.loc
 build             quick,ci,full  all programs and test executables
 clippy            ci,full        clippy on all targets
 quick             quick          the fast Rust tests
-tests             ci,full        all Rust tests except the long lab tests below
+tests             ci,full        all Rust tests except the long ones below
 sandbox           ci,full        ./sandbox: a power cut moves the service
 browser           ci,full        the web UI in Chromium
 lab               -              only the lab's part of 'tests'
@@ -30,6 +30,7 @@ clients           full           pcs, crmsh and crm_mon
 client-programs   full           exporters, Ansible, alert agents and Masakari
 browser-power-cut full           how soon the web UI and 'rota monitor' show a power cut
 bench             full           the benchmarks in tests/bench, and the planner's
+seeds             full           the longer simulator runs of tests/sim/tests/seeds.rs
 sweep             full           7,000 simulator seeds
 advisories        -              RustSec advisories (downloads the database)"
 
@@ -150,6 +151,7 @@ suite_sandbox() {
 suite_browser() { playwright tests/browser/page.py; }
 suite_lab() { nextest -E 'package(rota-lab)'; }
 suite_sim() { nextest -E 'package(rota-sim)'; }
+suite_seeds() { nextest --ignore-default-filter -E 'package(rota-sim) & test(/^seeds::long_/)'; }
 suite_recover() { lab_module recover; }
 suite_pairs() { lab_module pairs; }
 suite_nine() { lab_module nine; }

@@ -36,15 +36,33 @@ fn found(seeds: RangeInclusive<u64>, setup: &Setup, profile: &Profile, bug: Bug)
 #[test]
 fn recovery_without_proof_is_caught() {
     let profile = Profile { cut: 4, pause: 4, ..Profile::CALM };
-    let what = found(1..=5, &Setup::SMALL, &profile, Bug::NoProof);
+    let what = found(1..=50, &Setup::SMALL, &profile, Bug::NoProof);
     assert!(what.contains("held for off") || what.contains("is active on"), "{what}");
+}
+
+/// An election in which n1 and n2 ask n3 for its vote in the same term, 100 ms apart.
+fn contested_election(bug: Option<Bug>) -> World {
+    let mut world = stands(None, &[], &[]);
+    world.run_for(10 * SECOND);
+    world.bug = bug;
+    for (candidate, rival, delay) in [(0, 1, 200 * MS), (1, 0, 300 * MS)] {
+        world.net.post(candidate, rival).cut = true;
+        let path = world.net.path(0, 2, candidate);
+        (path.delay_min, path.delay_max) = (delay, delay);
+    }
+    (0..3).for_each(|host| world.crash(host, 10 * MS));
+    world.run_for(100 * MS);
+    // The pre-votes of both queue up, and are granted together.
+    world.hang(2, 3 * SECOND);
+    world.run_for(5 * SECOND);
+    world
 }
 
 #[test]
 fn a_vote_forgotten_at_a_restart_is_caught() {
-    let profile = Profile { pace_ms: 300, weather: 6, crash: 6, pause: 2, ..Profile::CALM };
-    // It is rare, and a seed takes seconds: the search begins with the one that showed it last.
-    let what = found(64..=400, &Setup::SMALL, &profile, Bug::ForgetsVote);
+    assert_eq!(found_in(&contested_election(None)), None);
+    let world = contested_election(Some(Bug::ForgetsVote));
+    let what = found_in(&world).expect("a checker notices the second vote");
     let words = ["leaders in term", "differ", "Diverged"];
     assert!(words.iter().any(|word| what.contains(word)), "{what}");
 }
@@ -52,7 +70,7 @@ fn a_vote_forgotten_at_a_restart_is_caught() {
 #[test]
 fn an_order_of_an_old_dc_that_is_obeyed_is_caught() {
     let profile = Profile { weather: 6, pause: 2, crash: 2, admin: 6, agents: 2, ..Profile::CALM };
-    let what = found(1..=30, &Setup::SMALL, &profile, Bug::ObeysOldOrders);
+    let what = found(1..=100, &Setup::SMALL, &profile, Bug::ObeysOldOrders);
     assert!(what.contains("is active on") || what.contains("behind"), "{what}");
 }
 

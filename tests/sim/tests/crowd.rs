@@ -1,6 +1,6 @@
 //! Many hosts: a failover takes as long as with three, and what heartbeats and entries cost.
 //!
-//! `ROTA_SIM_HOSTS=3,9,32,64 cargo test -p rota-sim --test crowd -- --nocapture` prints it for these sizes.
+//! `ROTA_SIM_HOSTS=3,9,32,64 cargo test --test integration crowd:: -- --nocapture` prints it for these sizes.
 
 use rota_sim::chaos::Profile;
 use rota_sim::clock::{MS, SECOND, Time};

@@ -1,124 +1,118 @@
-//! Seeds that once failed, by what they found.
+//! Random runs on the cluster configurations of seeds that once found a fault.
+//!
+//! A seed fixes the configuration, but the faults of its run change with the engine. The
+//! regression tests for what these seeds found are in `regressions`. Tests whose names start with
+//! `long_` run in `./check --full seeds`.
+
+use std::process::Command;
 
 use rota_sim::run::{Plan, run};
 use rota_sim::setup::Setup;
 
 #[track_caller]
-fn holds(seed: u64) {
-    holds_for(5, seed);
+fn assert_no_violation(plan: &Plan) {
+    let outcome = run(plan);
+    assert!(outcome.violation.is_none(), "seed {}:\n{}", plan.seed, outcome.tail(120));
 }
 
-/// These worlds were found before anything in them could be promoted or migrate.
+/// Runs `rota-sim --rough` with each list of arguments.
 #[track_caller]
-fn holds_for(minutes: u64, seed: u64) {
-    let setup = Some(Setup::plain(seed));
-    let outcome = run(&Plan { setup, ..Plan::of(seed, minutes) });
-    let found = outcome.violation.as_ref().map(|violation| violation.what.as_str());
-    assert_eq!(found, None, "seed {seed}:\n{}", outcome.tail(120));
+fn assert_program_succeeds(calls: &[&str]) {
+    for arguments in calls {
+        let mut sim = Command::new(env!("CARGO_BIN_EXE_rota-sim"));
+        let done = sim.arg("--rough").args(arguments.split(' ')).output().unwrap();
+        assert!(done.status.success(), "{arguments}:\n{}", String::from_utf8_lossy(&done.stdout));
+    }
 }
 
 #[test]
-fn a_daemon_that_left_may_come_back_in_the_same_boot() {
-    holds(3);
+fn short_runs_with_options() {
+    assert_program_succeeds(&[
+        "--tangled --seed 70000777 --until 40",
+        "--hosts 5 --short-logs --regrets --seed 85001900 --until 160",
+        "--hosts 3 --tangled --seed 94000060 --until 200",
+        "--hosts 3 --tangled --short-logs --seed 95000472 --until 45",
+        "--hosts 3 --witness --seed 96002263 --until 230",
+        "--hosts 3 --tangled --short-logs --seed 97000327 --until 160",
+        "--hosts 3 --walls --seed 99003475 --until 120",
+        "--hosts 7 --seed 100001984 --until 60",
+        "--hosts 2 --seed 100003000 --until 130",
+        "--hosts 3 --tangled --seed 100004686 --until 60",
+        "--hosts 3 --witness --seed 102002336 --until 150",
+        "--hosts 5 --seed 140005421 --until 205",
+        "--hosts 3 --segregated --seed 160004666 --until 70",
+        "--hosts 3 --short-logs --segregated --seed 171000148 --until 170",
+        "--hosts 3 --witness --seed 107002255 --until 200",
+        "--hosts 3 --moving --migrates-apart --seed 107000720 --until 90",
+        "--hosts 3 --seed 109002081 --until 110",
+        "--hosts 5 --seed 109003989 --until 215",
+        "--hosts 3 --moving --hasty --seed 240000008 --until 90",
+        "--hosts 3 --witness --tangled --seed 230001873 --until 240",
+        "--hosts 3 --watchdog 10 --seed 140005239 --until 160",
+        "--hosts 3 --tangled --seed 150001061 --until 140",
+        "--hosts 3 --meddling --seed 170000056 --until 130",
+        "--hosts 5 --seed 180000323 --until 80",
+    ]);
 }
 
 #[test]
-fn a_life_does_not_obey_what_was_ordered_of_the_life_before() {
-    holds(5);
+fn long_runs_with_options() {
+    assert_program_succeeds(&[
+        "--hosts 3 --tangled --short-logs --seed 98000221 --until 260",
+        "--hosts 3 --witness --seed 102003770 --until 450",
+        "--hosts 3 --witness --seed 105000663 --until 380",
+        "--hosts 3 --witness --tangled --seed 140001733 --until 490",
+        "--hosts 3 --tangled --seed 105000611 --until 460",
+        "--hosts 3 --moving --migrates-apart --seed 107000220 --until 380",
+        "--hosts 3 --witness --seed 109001045",
+        "--hosts 3 --witness --seed 109001420 --until 320",
+        "--hosts 3 --moving --migrates-apart --seed 109002824 --until 400",
+        "--hosts 5 --seed 109004573 --until 285",
+        "--hosts 3 --witness --seed 110003666 --until 410",
+        "--hosts 3 --tangled --seed 110004863 --until 270",
+        "--hosts 3 --moving --hasty --seed 240000000 --until 280",
+        "--hosts 3 --moving --hasty --seed 140006071 --until 290",
+        "--hosts 3 --moving --seed 230004381 --until 330",
+        "--hosts 3 --witness --seed 230001657 --until 340",
+        "--hosts 3 --moving --seed 140004124 --until 420",
+        "--hosts 3 --tangled --seed 140003553 --until 320",
+        "--hosts 3 --moving --seed 180001497 --until 420",
+        "--hosts 3 --moving --migrates-apart --seed 190000107 --until 370",
+    ]);
 }
 
 #[test]
-fn a_restarted_daemon_owes_the_first_results_of_its_monitors() {
-    holds(110);
+fn long_runs_with_plain_resources() {
+    let five_minutes = [3, 5, 90, 110, 141, 202, 215].map(|seed| (seed, 5));
+    let ten_minutes = [5017, 20352, 20495, 20605, 20677, 30234].map(|seed| (seed, 10));
+    for (seed, minutes) in five_minutes.into_iter().chain(ten_minutes) {
+        assert_no_violation(&Plan { setup: Some(Setup::plain(seed)), ..Plan::of(seed, minutes) });
+    }
 }
 
 #[test]
-fn a_new_dc_knows_what_it_does_itself_for_the_old_one() {
-    holds(141);
+fn long_runs_with_promotion_and_migration() {
+    for seed in [40112, 40334, 40410, 40572, 40584, 60490, 70556, 80996, 400_094] {
+        assert_no_violation(&Plan::of(seed, 10));
+    }
 }
 
 #[test]
-fn what_a_minority_stopped_is_told_even_when_its_daemon_dies() {
-    holds(215);
-}
+fn long_runs_with_misbehaving_agents() {
+    for seed in
+        [700_017, 700_083, 1_080_045, 1_120_360, 12_000_092, 12_000_206, 13_002_652, 15_002_762]
+    {
+        assert_no_violation(&Plan::rough(seed, 10));
+    }
+    assert_no_violation(&Plan::rough(1_010_287, 5));
+    assert_no_violation(&Plan::rough(1_060_108, 8));
 
-#[test]
-fn who_has_booted_anew_is_not_shot_for_a_request_of_before() {
-    holds(90);
-}
+    let mut three_hosts = Plan::rough(1_240_007, 10);
+    three_hosts.setup.as_mut().unwrap().hosts = 3;
+    assert_no_violation(&three_hosts);
 
-#[test]
-fn a_minority_stops_what_it_could_not_tell_of() {
-    holds(202);
-}
-
-#[test]
-fn what_a_lost_node_was_ordered_may_be_under_way_until_it_is_proven_off() {
-    holds_for(10, 5017);
-}
-
-#[test]
-fn a_node_that_comes_back_under_the_next_dc_is_asked_what_the_last_one_ordered() {
-    holds_for(10, 20495);
-}
-
-#[test]
-fn a_node_found_off_before_anyone_knew_its_life_does_not_lose_the_life_it_began_since() {
-    holds_for(10, 20605);
-    holds_for(10, 20677);
-}
-
-#[test]
-fn a_failure_that_is_forgotten_before_anything_was_done_about_it_is_told_again() {
-    holds_for(10, 30234);
-}
-
-#[test]
-fn a_majority_heard_for_a_moment_is_a_majority() {
-    holds_for(10, 20352);
-}
-
-/// Worlds in which something can be promoted or migrate.
-#[track_caller]
-fn holds_with_all(seed: u64) {
-    let outcome = run(&Plan::of(seed, 10));
-    let found = outcome.violation.as_ref().map(|violation| violation.what.as_str());
-    assert_eq!(found, None, "seed {seed}:\n{}", outcome.tail(120));
-}
-
-#[test]
-fn a_service_that_may_have_migrated_is_looked_for_at_its_target() {
-    holds_with_all(40112);
-    holds_with_all(40334);
-    holds_with_all(40584);
-}
-
-#[test]
-fn what_migrates_is_not_started_while_a_node_has_yet_to_answer_about_it() {
-    holds_with_all(40572);
-}
-
-#[test]
-fn a_minority_stops_what_may_have_migrated_to_it() {
-    holds_with_all(60490);
-}
-
-#[test]
-fn nobody_leaves_before_it_has_answered() {
-    holds_with_all(70556);
-}
-
-#[test]
-fn a_fence_device_may_be_in_use_on_several_nodes() {
-    holds_with_all(80996);
-}
-
-#[test]
-fn the_stop_of_a_fence_device_waits_for_its_start() {
-    holds_with_all(40410);
-}
-
-#[test]
-fn a_minority_tries_again_what_failed_to_stop() {
-    holds_with_all(400_094);
+    let mut clock_jumps = Plan::rough(1_160_123, 4);
+    clock_jumps.setup.as_mut().unwrap().forgets_failures = true;
+    clock_jumps.profile.as_mut().unwrap().walls = 3;
+    assert_no_violation(&clock_jumps);
 }

@@ -1,0 +1,166 @@
+//! Promotable clones and their notifications.
+
+use super::*;
+
+#[test]
+fn a_primary_that_cannot_stop_is_fenced_once_a_replica_is_available() {
+    check(&with(pg()), |s| {
+        s.place_primary(N2)?;
+        s.command(Step::Standby(N1, true));
+        s.until_idle()?;
+        // The first failed stop costs a node. The second is tolerated while no replica can take over.
+        s.break_package("pg", "stop", Trick::Fail);
+        s.break_package("pg", "demote", Trick::Fail);
+        s.command(Step::Standby(N3, true));
+        s.command(Step::Standby(N2, true));
+        s.until(|s| s.dc_has(|state| state.spared().contains(&("pg".into(), s.name(N2)))))?;
+        s.until(|s| s.is_member(N3))?;
+        s.until_idle()?;
+        require(s.promoted("pg") == [N2])?;
+        s.command(Step::Standby(N1, false));
+        s.assert_soon(|s| s.promoted("pg") == [N1]);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_node_that_rejoins_at_once_gets_the_notification_that_it_missed() {
+    check(&with(pg()), |s| {
+        s.place_primary(N2)?;
+        s.break_fencing();
+        s.trick(N2, "pg", "stop", Trick::Slow);
+        s.command(Step::Standby(N2, true));
+        s.until_running(N2, "pg", "stop")?;
+        s.run_for(14 * SECOND);
+        s.isolate(N3);
+        s.until(|s| s.is_lost(N3))?;
+        s.reconnect(N3);
+        s.until(|s| s.is_member(N3))?;
+        require(s.active("pg").contains(&N3))?;
+        s.assert_soon(|s| s.promoted("pg").len() == 1);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_restart_continues_when_a_transition_is_computed_during_its_demotion() {
+    check(&with(pg()), |s| {
+        s.place_primary(N2)?;
+        s.trick(N2, "pg", "demote", Trick::Slow);
+        s.administer(Deed::Edit(0));
+        s.until_running(N2, "pg", "demote")?;
+        s.administer(Deed::Add);
+        s.until_planned()?;
+        require(s.is_running(N2, "pg", "demote"))?;
+        s.assert_soon(|s| s.runs_edited(N2, "pg"));
+        Ok(())
+    });
+}
+
+#[test]
+fn a_dc_that_was_briefly_out_of_the_membership_notifies_itself_once() {
+    check(&with(pg()), |s| {
+        s.place_primary(N3)?;
+        s.break_fencing();
+        s.trick(N2, "pg", "notify", Trick::Slow);
+        s.prefer_primary(N1);
+        s.until_running(N2, "pg", "notify")?;
+        // Only heartbeats are lost, so the log of n2 stays current and it can win the election.
+        s.net.drop_datagrams(N2, N1);
+        s.net.drop_datagrams(N2, N3);
+        s.note_outsiders();
+        s.until(|s| s.is_lost(N2))?;
+        s.net.heal();
+        s.crash(N1, 200 * MS);
+        require(s.until_new_dc()? == N2 && s.is_running(N2, "pg", "notify"))
+    });
+}
+
+#[test]
+fn a_clone_is_promoted_although_one_instance_cannot_start() {
+    let setup = ordered(
+        Piece { on_fail: vec![("start", "block")], ..resource("web", Kind::Clone) },
+        Piece { interleave: true, ..pg() },
+        None,
+    );
+    check(&setup, |s| {
+        s.administer(Deed::Disable(0, true));
+        s.until(|s| s.active("web").is_empty())?;
+        s.trick(N3, "web", "start", Trick::Unfit);
+        s.administer(Deed::Disable(0, false));
+        s.until(|s| s.active("pg") == [N1, N2])?;
+        s.assert_soon(|s| s.promoted("pg").len() == 1);
+        require(s.active("pg") == [N1, N2])
+    });
+}
+
+#[test]
+fn a_promotion_queued_behind_a_reload_uses_the_new_parameters() {
+    check(&with(Piece { notify: false, ..pg() }), |s| {
+        s.place_primary(N2)?;
+        s.trick(N3, "pg", "reload-agent", Trick::Slow);
+        s.administer(Deed::Tune(0));
+        s.until_running(N3, "pg", "reload-agent")?;
+        s.prefer_primary(N3);
+        s.until_planned()?;
+        require(s.is_running(N3, "pg", "reload-agent"))?;
+        s.assert_soon(|s| s.promoted("pg") == [N3]);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_demotion_does_not_revive_a_recovered_failure() {
+    let setup = with(Piece { on_fail: vec![("monitor", "restart")], ..pg() });
+    check(&setup, |s| {
+        s.place_primary(N2)?;
+        s.trick(N2, "pg", "monitor", Trick::Fail);
+        s.until_ended(N2, "pg", "stop")?;
+        s.until(|s| s.promoted("pg") == [N2])?;
+        s.until_idle()?;
+        // A second recovery would stop the instance, and get its node fenced.
+        s.trick(N2, "pg", "stop", Trick::Fail);
+        s.prefer_primary(N3);
+        s.until_ended(N2, "pg", "demote")?;
+        s.administer(Deed::Add);
+        s.assert_not_fenced(&[N2]);
+        Ok(())
+    });
+}
+
+#[test]
+fn no_instance_is_promoted_beside_one_that_is_blocked_after_a_failed_demotion() {
+    let setup = with(Piece { on_fail: vec![("monitor", "block")], ..pg() });
+    check(&setup, |s| {
+        s.place_primary(N2)?;
+        s.trick(N2, "pg", "demote", Trick::Hang);
+        s.administer(Deed::Edit(0));
+        s.until_running(N2, "pg", "demote")?;
+        s.hosts[N2].run.services.broken.insert(("pg".into(), "monitor".into()), Trick::Fail);
+        s.planning_time = Some(5 * SECOND);
+        s.until_ended(N2, "pg", "demote")?;
+        s.run_for(15 * SECOND);
+        s.planning_time = None;
+        require(s.active("pg").contains(&N2))?;
+        assert!(s.promoted("pg").iter().all(|host| *host == N2));
+        Ok(())
+    });
+}
+
+#[test]
+fn a_refresh_during_a_reload_does_not_create_a_second_primary() {
+    let setup = with(pg());
+    check_fixed_at(rota_node::level::CARRIED, "pg is promoted on n1 and n2", &setup, |s| {
+        s.place_primary(N1)?;
+        s.trick(N1, "pg", "reload-agent", Trick::Slow);
+        s.administer(Deed::Tune(0));
+        s.until_running(N1, "pg", "reload-agent")?;
+        s.run_for(SECOND);
+        s.administer(Deed::Refresh(0));
+        s.run_for(SECOND);
+        s.prefer_primary(N2);
+        s.until_ended(N1, "pg", "reload-agent")?;
+        s.administer(Deed::Add);
+        Ok(())
+    });
+}

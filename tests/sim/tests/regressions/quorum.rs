@@ -1,0 +1,192 @@
+//! Nodes that lose quorum or are paused, and rejoin without having been fenced.
+
+use super::*;
+
+#[test]
+fn a_stop_without_quorum_is_reported_after_a_daemon_restart() {
+    check(&with(Piece { monitor_s: None, ..db() }), |s| {
+        s.place("db", N2)?;
+        s.break_fencing();
+        s.isolate(N2);
+        s.until_ended(N2, "db", "stop")?;
+        s.run_for(SECOND);
+        s.crash(N2, 200 * MS);
+        s.reconnect(N2);
+        s.until(|s| s.is_member(N2))?;
+        s.assert_soon(|s| s.active("db") == [N2]);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_minority_stops_a_resource_whose_start_it_could_not_report() {
+    check(&with(db()), |s| {
+        s.begin_slow_start(N2)?;
+        s.break_fencing();
+        s.isolate(N2);
+        s.until(|s| !s.has_quorum(N2))?;
+        require(s.is_running(N2, "db", "start"))?;
+        s.assert_soon(|s| s.active("db").is_empty());
+        Ok(())
+    });
+}
+
+#[test]
+fn a_minority_retries_a_failed_stop() {
+    check(&with(db()), |s| {
+        s.place("db", N2)?;
+        s.break_fencing();
+        s.trick(N2, "db", "stop", Trick::Fail);
+        s.isolate(N2);
+        s.until_ended(N2, "db", "stop")?;
+        require(s.active("db") == [N2])?;
+        s.assert_soon(|s| s.active("db").is_empty());
+        Ok(())
+    });
+}
+
+#[test]
+fn quorum_may_return_for_a_moment() {
+    check(&with(db()), |s| {
+        s.place("db", N2)?;
+        s.break_fencing();
+        s.isolate(N2);
+        s.until(|s| !s.has_quorum(N2))?;
+        s.reconnect(N2);
+        s.until(|s| s.has_quorum(N2))?;
+        s.isolate(N2);
+        s.assert_soon(|s| !s.active("db").contains(&N2));
+        Ok(())
+    });
+}
+
+#[test]
+fn a_new_dc_asks_a_rejoining_node_for_its_pending_actions() {
+    check(&Setup { hosts: 5, ..with(db()) }, |s| {
+        s.begin_slow_start(N3)?;
+        s.break_fencing();
+        s.pause(N3, 6 * SECOND);
+        s.until(|s| s.is_lost(N3))?;
+        s.crash(N1, 200 * MS);
+        s.until_new_dc()?;
+        s.prefer("db", N2);
+        s.until(|s| s.is_member(N3))?;
+        require(s.is_running(N3, "db", "start"))?;
+        s.assert_soon(|s| s.active("db") == [N2]);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_demotion_begun_without_quorum_is_followed_by_a_new_transition() {
+    let setup = Setup { no_quorum: Some("demote"), ..with(pg()) };
+    check(&setup, |s| {
+        s.place_primary(N1)?;
+        s.break_fencing();
+        s.trick(N1, "pg", "demote", Trick::Slow);
+        s.isolate(N1);
+        s.isolate(N2);
+        s.until_running(N1, "pg", "demote")?;
+        s.net.heal();
+        require(s.until_new_dc()? == N1 && s.is_running(N1, "pg", "demote"))?;
+        s.until_ended(N1, "pg", "demote")?;
+        s.assert_soon(|s| s.promoted("pg").len() == 1);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_probe_that_overlaps_a_stop_without_quorum_does_not_prevent_the_restart() {
+    check(&with(Piece { monitor_s: None, ..db() }), |s| {
+        s.place("db", N2)?;
+        s.break_fencing();
+        s.trick(N2, "db", "monitor", Trick::Slow);
+        s.administer(Deed::Refresh(0));
+        s.until_running(N2, "db", "probe")?;
+        s.isolate(N2);
+        s.until(|s| s.is_queued(N2, "stop"))?;
+        s.reconnect(N2);
+        s.until(|s| s.is_member(N2))?;
+        require(s.is_running(N2, "db", "probe"))?;
+        s.until_ended(N2, "db", "stop")?;
+        s.assert_soon(|s| s.active("db") == [N2]);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_stop_without_quorum_counts_as_later_than_the_requested_start() {
+    check(&db_and_app(), |s| {
+        s.shut_down(N3)?;
+        s.begin_slow_start(N2)?;
+        s.break_fencing();
+        s.trick(N2, "db", "stop", Trick::Slow);
+        s.pause(N1, 20 * SECOND);
+        s.until_running(N2, "db", "stop")?;
+        s.until_planned()?;
+        require(s.is_running(N2, "db", "stop"))?;
+        s.assert_soon(|s| s.active("app").len() == 1);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_dc_without_a_stable_membership_starts_no_dependent_of_a_lost_resource() {
+    let setup = Setup { witness: true, ..ordered(db(), resource("app", Kind::Group(2)), None) };
+    check(&setup, |s| {
+        s.place("db", N2)?;
+        s.prefer("app", N1);
+        s.until_idle()?;
+        s.trick(N1, "appb", "stop", Trick::Slow);
+        s.administer(Deed::Edit(1));
+        s.until_running(N1, "appb", "stop")?;
+        s.run_for(10 * SECOND);
+        s.later(0, What::Undo(Undo::Flap(N1, N3, 60)));
+        s.run_for(3 * SECOND);
+        s.break_fencing();
+        s.power_off(N2);
+        s.until_ended(N1, "appb", "stop")
+    });
+}
+
+#[test]
+fn a_node_without_quorum_stops_its_resources_when_maintenance_ends() {
+    check(&with(db()), |s| {
+        s.place("db", N2)?;
+        s.break_fencing();
+        s.administer(Deed::Maintenance(true));
+        s.until_idle()?;
+        s.isolate(N2);
+        s.until(|s| !s.has_quorum(N2))?;
+        s.run_for(10 * SECOND);
+        s.administer(Deed::Maintenance(false));
+        s.run_for(SECOND);
+        require(!s.in_maintenance(N1))?;
+        // The log reaches the node before it has regained quorum.
+        s.reconnect(N2);
+        s.until(|s| !s.in_maintenance(N2))?;
+        require(!s.has_quorum(N2) && s.active("db") == [N2])?;
+        s.isolate(N2);
+        s.assert_soon(|s| s.active("db").is_empty());
+        Ok(())
+    });
+}
+
+#[test]
+fn a_node_that_was_given_up_ignores_the_requests_queued_during_its_hang() {
+    check(&db_and_app(), |s| {
+        s.place("db", N1)?;
+        s.place("app", N3)?;
+        s.break_fencing();
+        s.prefer("app", N2);
+        s.until_running(N3, "app", "stop")?;
+        s.hang(N2, 50 * SECOND);
+        s.until_requested("app_start_0")?;
+        s.until(|s| s.is_lost(N2))?;
+        s.administer(Deed::Disable(1, true));
+        s.until(|s| s.hosts[N2].is_working(s.now))?;
+        s.run_for(5 * MS);
+        assert_eq!(s.active("app"), [0_usize; 0]);
+        Ok(())
+    });
+}
