@@ -2,7 +2,7 @@
 //! runs twice, no change that was answered is lost, and after each healing all is whole again.
 //!
 //! A minute in CI; by hand as long as you like: `ROTA_CHAOS_SECONDS=1800 ROTA_CHAOS_SEED=7 cargo
-//! test -p rota-lab --test chaos -- --nocapture`.
+//! test --test integration chaos:: -- --nocapture`.
 
 mod faults;
 mod writers;
