@@ -41,7 +41,7 @@ const SHADOW: &str = "CIB_shadow is set, and this would act on the cluster itsel
 /// Where the daemon listens: `ROTA_SOCKET`, where the settings in `ROTA_CONFIG` have it, or the usual place.
 pub fn socket_path() -> PathBuf {
     let of_settings = || {
-        std::env::var_os(crate::live::VARIABLE)?;
+        crate::live::chosen_directory()?;
         Some(crate::live::directory(None).settings().ok()?.run_dir.join("rota.sock"))
     };
     let named = std::env::var_os("ROTA_SOCKET").map(PathBuf::from);

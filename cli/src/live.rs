@@ -1,6 +1,7 @@
 //! Commands that ask the living cluster, by their rows in the grammar.
 
 use std::process::ExitCode;
+use std::sync::OnceLock;
 
 use rota_node::report::NodeCondition;
 use rota_settings::Directory;
@@ -17,10 +18,23 @@ const DIRECTORY: &str = "/etc/rota";
 /// See [`DIRECTORY`].
 pub const VARIABLE: &str = "ROTA_CONFIG";
 
+static CHOSEN: OnceLock<String> = OnceLock::new();
+
+/// Makes this process use `path` as if [`VARIABLE`] named it.
+pub fn choose_directory(path: String) {
+    CHOSEN.get_or_init(|| path);
+}
+
+/// The directory that replaces the default one for this process, if any.
+pub fn chosen_directory() -> Option<String> {
+    CHOSEN.get().cloned().or_else(|| std::env::var(VARIABLE).ok()).filter(|path| !path.is_empty())
+}
+
 /// The directory that a command is about: `--config DIR`, if it was given.
 pub fn directory(config: Option<&str>) -> Directory {
-    let set = || std::env::var(VARIABLE).ok().filter(|path| !path.is_empty());
-    Directory::at(config.map(str::to_owned).or_else(set).unwrap_or_else(|| DIRECTORY.to_owned()))
+    Directory::at(
+        config.map(str::to_owned).or_else(chosen_directory).unwrap_or_else(|| DIRECTORY.to_owned()),
+    )
 }
 
 /// Runs one of them; `args` are all words behind `rota`.

@@ -42,6 +42,7 @@ mod topology;
 mod wait;
 mod watch;
 
+use std::path::Path;
 use std::process::ExitCode;
 
 use commands::{Asked, Run};
@@ -85,12 +86,19 @@ fn run(mut args: Vec<String>) -> Result<ExitCode, Error> {
     }
     let is_before = args.first().is_some_and(|word| word == "-f");
     let file = if is_before { edit::take_file(&mut args)? } else { None };
+    if args.first().is_some_and(|word| word == "--") {
+        commands::defer_separator(&mut args);
+    }
     if let Some((area, behind)) = args.split_first()
         && commands::is_own(area)
     {
         return own(area, behind, file);
     }
     let file = if is_before { file } else { edit::take_file(&mut args)? };
+    commands::defer_separator(&mut args);
+    if let Some(path) = commands::take_directory(&mut args, |path| Path::new(path).is_dir()) {
+        live::choose_directory(path);
+    }
     if let Some(time) = commands::take_general(&mut args)? {
         cluster::remote::answer_within(time);
     }

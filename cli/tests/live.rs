@@ -2,6 +2,7 @@
 
 mod access;
 mod ailing;
+mod arguments;
 mod backup;
 mod import;
 mod mistakes;

@@ -38,7 +38,7 @@ const FOOT: &str = "\
 'rota help AREA' says more. Where a command takes them: with --wait[=TIME] it returns when the cluster
 has settled, with --force it does what it doubts, with --dry-run it only says what would follow, with
 -f FILE it works on a CIB in a file. After -- all are words. 'rota help errors' explains the codes of
-refusals.";
+refusals. Every 'cluster' command takes --config DIR, the host's files (/etc/rota).";
 
 /// How wide help is.
 const WIDTH: usize = 100;
@@ -55,7 +55,7 @@ pub(super) fn asked_for(args: &[String]) -> Option<String> {
     let words: Vec<&str> =
         args.iter().map(String::as_str).take_while(|word| *word != "--").collect();
     let about = match words.as_slice() {
-        [] => return Some(overview()),
+        [] if args.is_empty() => return Some(overview()),
         ["help", rest @ ..] => without_options(rest),
         [area, "help", rest @ ..] => [&[*area][..], &without_options(rest)].concat(),
         words if words.iter().any(|word| matches!(*word, "--help" | "-h")) => {

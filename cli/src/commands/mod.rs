@@ -62,7 +62,7 @@ pub use lost::objection as objection_for_lost_nodes;
 pub use rota_cib::secret::{VEIL, is_secret};
 pub use scores::MovedRole;
 pub use whole::unfenced;
-pub use words::{Asked, Words, take_general};
+pub use words::{Asked, Words, defer_separator, take_directory, take_general};
 pub use work::{Context, Outcome, Restart, Wait};
 
 use std::time::Duration;

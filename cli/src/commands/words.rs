@@ -91,6 +91,40 @@ fn plain(args: &[String]) -> Vec<&str> {
     plain
 }
 
+/// Moves `--` to the first argument that needs it, or removes it. Scripts put it before the command's name, which is
+/// looked up in front of it.
+pub fn defer_separator(args: &mut Vec<String>) {
+    let Some(at) = args.iter().position(|word| word == "--") else { return };
+    let separator = args.remove(at);
+    if let Some(offset) = args[at..].iter().position(|word| word.starts_with('-')) {
+        args.insert(at + offset, separator);
+    }
+}
+
+/// Takes `--config DIR` out of a `cluster` command that does not read it itself.
+///
+/// `cluster cib` and `cib-push` also have pcs's `--config` without a value, which a file name may follow. There
+/// the next argument is the value only if `is_directory` says so.
+pub fn take_directory(
+    args: &mut Vec<String>,
+    is_directory: impl Fn(&str) -> bool,
+) -> Option<String> {
+    const CONFIG: &str = "--config";
+    let mut options = args.iter().take_while(|word| *word != "--");
+    let at = options.position(|word| word.split('=').next() == Some(CONFIG))?;
+    let (verb, _) = find(super::verbs(), &plain(args)).ok()?;
+    let own = verb.options().find(|spec| spec.name == CONFIG).map(|spec| spec.takes);
+    if !verb.name.starts_with("cluster ") || own == Some(Takes::Value) {
+        return None;
+    }
+    if args[at] != CONFIG {
+        return Some(args.remove(at).split_off(CONFIG.len() + 1));
+    }
+    args.get(at + 1)
+        .filter(|next| !next.starts_with("--") && (own.is_none() || is_directory(next)))?;
+    args.drain(at..at + 2).next_back()
+}
+
 /// Options that `pcs` takes with every command.
 const DEBUG: &str = "--debug";
 const TIMEOUT: &str = "--request-timeout";

@@ -6,8 +6,8 @@ use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
 
 use crate::commands::{
-    Asked, Live, Run, UserError, Words, consequences, help, is_own, is_secret, members_of, run,
-    take_general, verbs,
+    Asked, Live, Run, UserError, Words, consequences, defer_separator, help, is_own, is_secret,
+    members_of, run, take_directory, take_general, verbs,
 };
 
 fn line(words: &str) -> Vec<String> {
@@ -202,5 +202,21 @@ fn changes_are_told_from_questions() {
     }
     for line in ["node attribute", "resource status node=n1", "resource disable a --simulate"] {
         assert!(!is_change(line), "{line}");
+    }
+}
+
+#[test]
+fn the_separator_and_the_directory_leave_other_arguments_alone() {
+    for (typed, left, directory) in [
+        ("-- cluster status --config d", "cluster status -- --config d", None),
+        ("--config d -- cluster status", "cluster status", Some("d")),
+        ("cluster init --config d", "cluster init --config d", None),
+        ("cluster cib --config file", "cluster cib --config file", None),
+        ("resource status --config d", "resource status --config d", None),
+    ] {
+        let mut args = line(typed);
+        defer_separator(&mut args);
+        assert_eq!(take_directory(&mut args, |path| path == "d").as_deref(), directory);
+        assert_eq!(args, line(left));
     }
 }

@@ -1,0 +1,44 @@
+//! Ways in which scripts write their command lines.
+
+use std::process::Command;
+
+use super::{Cluster, ROTA};
+
+/// The Ansible role `ha_cluster` writes `pcs -f FILE -- COMMAND`.
+#[test]
+fn a_command_behind_the_separator_is_run() {
+    let Some(cluster) = Cluster::start() else { return };
+    cluster.good("cluster cib c.xml");
+    for (words, value) in
+        [("-- property set", 71), ("--force -- property set", 72), ("property -- set", 73)]
+    {
+        for file in ["", "-f c.xml"] {
+            cluster.good(&format!("{file} {words} batch-limit={value}"));
+            let shown = cluster.good(&format!("{file} property config"));
+            assert!(shown.contains(&value.to_string()), "{file} {words}: {shown}");
+        }
+    }
+    assert!(cluster.good("-- cluster token").contains("rota1-"));
+    cluster.bad("-- nonsense", "nonsense");
+    cluster.bad("-- node standby --all", "--all");
+    assert_ne!(cluster.run("-- --help").0, 0);
+}
+
+#[test]
+fn every_cluster_command_takes_the_configuration_directory() {
+    let Some(cluster) = Cluster::start() else { return };
+    for words in ["status", "token", "timing", "verify", "cib c.xml", "cib-push c.xml"] {
+        cluster.good(&format!("cluster {words} --config etc"));
+        cluster.good(&format!("cluster {words} --config=etc"));
+    }
+    assert!(cluster.good("cluster cib --config etc").contains("<status"));
+    cluster.bad("cluster node --config etc remove n9", "n9");
+    // As in pcs: only the configuration section, into this file.
+    cluster.good("cluster cib --config part.xml");
+    assert!(!std::fs::read_to_string(cluster.path("part.xml")).unwrap().contains("<status"));
+
+    let mut stop = Command::new(ROTA);
+    stop.args(["cluster", "stop", "--force", "--config"]).arg(cluster.path("etc"));
+    assert!(stop.env_remove("ROTA_SOCKET").status().unwrap().success());
+    assert_ne!(cluster.run("status").0, 0);
+}
