@@ -80,12 +80,17 @@ pub fn make(client: &mut Client, words: &[String]) -> Result<(Outcome, Cib), Err
     if commands::is_change(words) && commands::needs(words) == Needs::Histories {
         client.catch_up()?;
     }
+    // The stop phase of a deletion removes constraints, which the next attempt would not report.
+    let mut earlier_messages = Vec::new();
     for attempt in 1..=ATTEMPTS {
-        let (outcome, cib) = match on_excerpt(client, words)? {
+        let (mut outcome, cib) = match on_excerpt(client, words)? {
             Some(worked_out) => worked_out,
             None => on_whole(client, words)?,
         };
+        outcome.messages.retain(|message| !earlier_messages.contains(message));
+        outcome.messages.splice(..0, earlier_messages.iter().cloned());
         if passing::stop_first(client, words, &outcome, &cib)? {
+            earlier_messages = outcome.messages;
             continue;
         }
         let author = Author { client: "rota".into(), ..Author::default() };

@@ -4,6 +4,7 @@ mod access;
 mod ailing;
 mod arguments;
 mod backup;
+mod deletion;
 mod import;
 mod mistakes;
 mod overtaken;
