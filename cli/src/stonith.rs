@@ -16,6 +16,14 @@ use crate::error::Error;
 /// How long a fencing by hand is waited for.
 const PATIENCE: Duration = Duration::from_secs(120);
 
+/// The node that a name on the command line refers to.
+pub fn node_named<'a>(
+    report: &'a rota_node::report::StatusReport,
+    written: &str,
+) -> Option<&'a str> {
+    rota_ids::NodeName::resolve(written, report.nodes.iter().map(|node| node.name.as_str()))
+}
+
 fn one_node<'a>(words: &Words<'a>) -> Result<&'a str, Error> {
     match words.words() {
         [node] => Ok(node),
@@ -63,15 +71,16 @@ pub fn history(words: &Words<'_>) -> Result<(), Error> {
     let node = match words.words() {
         ["show", rest @ ..] | rest => rest.first(),
     };
+    let node = node.map(|node| node_named(&report, node).unwrap_or(node));
     let known = || report.nodes.iter().map(|node| node.name.as_str());
-    if let Some(node) = node.filter(|node| !known().any(|known| known == **node)) {
+    if let Some(node) = node.filter(|node| !known().any(|known| known == *node)) {
         let all: Vec<&str> = known().collect();
         return Err(Error::Refused(format!(
             "there is no node '{node}'; there are {}",
             all.join(", ")
         )));
     }
-    let wanted = |target: &str| node.is_none_or(|node| *node == target);
+    let wanted = |target: &str| node.is_none_or(|node| node == target);
     for past in report.fencing_history.iter().filter(|past| wanted(past.target.as_str())) {
         let at = crate::clock::ctime(past.at.0);
         out!("{at}  {}: {}", past.target, past.outcome);

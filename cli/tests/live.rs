@@ -7,6 +7,7 @@ mod backup;
 mod deletion;
 mod import;
 mod mistakes;
+mod node_names;
 mod overtaken;
 mod past;
 mod waits;

@@ -27,7 +27,10 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
     let corosync =
         words.value("--corosync").map(corosync::Conf::read).transpose()?.unwrap_or_default();
     let (config, remarks) = adopt(&theirs.config, &HostAgents::default());
-    for remark in remarks.into_iter().chain(corosync.not_honoured()) {
+    let unmatched =
+        rota_node::fences::unmatched(&config, crate::edit::now(), &rota_settings::system_zone());
+    let unmatched = unmatched.iter().map(|warning| format!("warning: {warning}"));
+    for remark in remarks.into_iter().chain(unmatched).chain(corosync.not_honoured()) {
         out!("{remark}");
     }
     let size = format!(

@@ -56,7 +56,7 @@ pub fn in_configuration(words: &Words<'_>) -> Result<(), Error> {
         return Ok(());
     }
     // A slip of the pen would give the node another machine's plug.
-    if !mentions::names(&cib.config, old) {
+    if !mentions::names(&cib.config, old, new) {
         let what = format!("nothing names {old}, and {new} would be fenced by the plug");
         doubt(words, &what, &[old.to_owned()])?;
     }
@@ -78,7 +78,7 @@ pub fn node(words: &Words<'_>) -> Result<(), Error> {
     let (report, (cib, _)) = (client.status()?, client.cib_and_name(Histories::LeftOut)?);
     let is_witness = may_leave(&report, old, new)?;
     hosts::can_remove(&report.nodes, &[old], &hosts::leaving(&cib.status.nodes))?;
-    if mentions::names(&cib.config, new) {
+    if mentions::names(&cib.config, new, old) {
         return Err(is_taken(new));
     }
     say_what_is_left(words, &cib.config)?;
@@ -164,9 +164,9 @@ fn by_hand(old: &str, join: &[String], entry: &Node) -> String {
 fn renamed(words: &Words<'_>, config: &Config) -> Result<Config, Error> {
     let (old, new) = names(words)?;
     let mut after = config.clone();
-    if mentions::names(config, new) {
+    if mentions::names(config, new, old) {
         // Unless it was done before.
-        return if mentions::names(config, old) { Err(is_taken(new)) } else { Ok(after) };
+        return if mentions::names(config, old, new) { Err(is_taken(new)) } else { Ok(after) };
     }
     mentions::rename(&mut after, old, new);
     plugs::keep(config, &mut after, old, new)?;

@@ -112,6 +112,8 @@ fn verify(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
     let (errors, odd): (Vec<_>, Vec<_>) =
         validate(&work.config).into_iter().partition(|one| one.severity == Severity::Error);
     let odd = odd.iter().map(ToString::to_string);
+    let zone = rota_settings::system_zone();
+    let odd = odd.chain(rota_node::fences::unmatched(&work.config, work.context.now, &zone));
     let odd: Vec<String> = odd.chain(super::pointless::all(&work.config)).collect();
     if let Some(warning) = unfenced(work.context.cib, work.context.now) {
         work.remark(format!("warning: {warning}"));

@@ -320,8 +320,6 @@ pub fn node_id(cib: &Cib, name: &str) -> Option<Text> {
 /// and waited for a day for an answer about it).
 pub fn known_name(cib: &Cib, name: &str) -> Text {
     let configured = cib.config.nodes.iter().map(|node| &node.uname);
-    let names = || configured.clone().chain(cib.status.nodes.iter().map(|state| &state.uname));
-    let is_it = names().any(|known| known == name);
-    let alike = || names().find(|known| known.eq_ignore_ascii_case(name));
-    alike().filter(|_| !is_it).map_or_else(|| name.into(), Clone::clone)
+    let names = configured.chain(cib.status.nodes.iter().map(|state| &state.uname));
+    rota_ids::NodeName::canonical(name, names.map(Text::as_str)).0
 }

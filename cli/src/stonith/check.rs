@@ -74,7 +74,7 @@ pub fn check(words: &Words<'_>) -> Result<ExitCode, Error> {
     Ok(if is_good { ExitCode::SUCCESS } else { ExitCode::from(UNCOVERED) })
 }
 
-fn about<'a>(words: &Words<'a>, report: &StatusReport) -> Result<About<'a>, Error> {
+fn about<'a>(words: &Words<'a>, report: &'a StatusReport) -> Result<About<'a>, Error> {
     let mut devices = report.resources.iter().filter(|one| one.agent.starts_with("stonith:"));
     let Some(what) = words.words().first().copied() else {
         return match devices.next() {
@@ -87,8 +87,8 @@ fn about<'a>(words: &Words<'a>, report: &StatusReport) -> Result<About<'a>, Erro
     if devices.any(|device| device.id == what) {
         return Ok(About::Device(what));
     }
-    if report.nodes.iter().any(|node| node.name.as_str() == what) {
-        return Ok(About::Node(what));
+    if let Some(node) = super::node_named(report, what) {
+        return Ok(About::Node(node));
     }
     Err(Error::Refused(format!(
         "'{what}' is neither a fence device nor a node; 'rota stonith' and 'rota status nodes' list them"

@@ -24,10 +24,10 @@ pub fn confirm(words: &Words<'_>) -> Result<(), Error> {
     let mut client = Client::connect()?;
     if !words.has("--force") {
         let report = client.status()?;
-        if !report.nodes.iter().any(|known| known.name.as_str() == node) {
+        let Some(node) = super::node_named(&report, node) else {
             let why = format!("{node} is not a node; 'rota status nodes' lists them");
             return Err(Error::Refused(why));
-        }
+        };
         let looks = asked(&mut client, &report, node);
         looks.iter().for_each(|look| out!("{}", line(look)));
         if let Some(now) = report.fencing_now.iter().find(|now| now.target.as_str() == node) {

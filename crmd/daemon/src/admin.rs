@@ -27,7 +27,7 @@ use tonic::transport::Server;
 use tonic::{Request, Response, Status};
 
 use crate::access::{Access, Need, aside};
-use crate::fenced::Awaited;
+use crate::fenced::{self, Awaited};
 use crate::keys::Keys;
 use crate::node_loop::{Inputs, now};
 use crate::page::Page;
@@ -248,7 +248,7 @@ impl Admin for Desk {
     async fn fence(&self, request: Request<FenceRequest>) -> Result<Response<FenceReply>, Status> {
         let by = self.admit(&request, Need::Administer).await?.0.in_words();
         let FenceRequest { node, action, timeout_ms } = request.into_inner();
-        let node = NodeName::from(node.as_str());
+        let node = fenced::target(&self.inputs, node).await?;
         let target = node.clone();
         let ask = match action.as_str() {
             "confirm" => Ask::Confirm { target, by },

@@ -16,6 +16,20 @@ use crate::node_loop::{Inputs, now};
 /// How often the log is looked at.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
+/// The node that a client means by this name.
+///
+/// # Errors
+/// When the daemon ends.
+pub async fn target(inputs: &Inputs, written: String) -> Result<NodeName, Status> {
+    let resolved = inputs.look(move |node, _| {
+        NodeName::canonical(
+            &written,
+            node.state().roster.values().map(|member| member.name.as_str()),
+        )
+    });
+    resolved.await.ok_or_else(ending)
+}
+
 /// What is waited for.
 pub struct Awaited {
     target: NodeName,

@@ -14,7 +14,7 @@ use crate::node_loop::now;
 /// Tries a device for a cluster of these nodes.
 pub async fn of(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> AgentOutcome {
     let started = now();
-    let mut device = device(op);
+    let mut device = device(op, nodes);
     device.is_for(nodes);
     let lists = matches!(device.targets, Targets::Listed(_));
     let call = DeviceCall {
@@ -57,9 +57,10 @@ pub async fn of(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> Age
 }
 
 /// The device that is tried: what the fencer keeps for itself is not for its agent.
-fn device(op: &ResourceOp) -> Device {
+fn device(op: &ResourceOp, nodes: &[NodeName]) -> Device {
     let pairs = op.params.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-    Device::from_params(op.resource.as_str().into(), op.agent.clone(), pairs).0
+    let nodes: Vec<&str> = nodes.iter().map(NodeName::as_str).collect();
+    Device::for_nodes(op.resource.as_str().into(), op.agent.clone(), pairs, &nodes).0
 }
 
 #[cfg(test)]

@@ -38,8 +38,18 @@ impl Device {
         agent: impl Into<Text>,
         params: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> (Self, Vec<Finding>) {
+        Self::for_nodes(id, agent, params, &[])
+    }
+
+    /// As [`Device::from_params`], with host names resolved to these nodes by [`NodeName::resolve`].
+    pub fn for_nodes<'a>(
+        id: DeviceId,
+        agent: impl Into<Text>,
+        params: impl IntoIterator<Item = (&'a str, &'a str)>,
+        nodes: &[&str],
+    ) -> (Self, Vec<Finding>) {
         let mut device = Self::new(id, agent);
-        let mut hosts = Hosts::default();
+        let mut hosts = Hosts { nodes, ..Hosts::default() };
         let mut findings = Vec::new();
         let params: Vec<(&str, &str)> = params.into_iter().collect();
         for (_, value) in params.iter().filter(|(name, _)| *name == TIMEOUT) {
@@ -95,12 +105,24 @@ fn is_for_the_shell(name: &str) -> bool {
 }
 
 #[derive(Default)]
-struct Hosts {
+struct Hosts<'a> {
+    nodes: &'a [&'a str],
     named: BTreeMap<NodeName, Text>,
     check: Option<Text>,
 }
 
-impl Hosts {
+impl Hosts<'_> {
+    fn node(&self, written: &str) -> NodeName {
+        NodeName::canonical(written, self.nodes.iter().copied())
+    }
+
+    /// The entries of a map. Exact spellings come last, so they override others.
+    fn map(&self, value: &str) -> Result<Vec<(NodeName, Text)>, String> {
+        let mut entries = host_map(value)?;
+        entries.sort_by_key(|(host, _)| self.nodes.contains(&host.as_str()));
+        Ok(entries.into_iter().map(|(host, text)| (self.node(host.as_str()), text)).collect())
+    }
+
     fn targets(self) -> Result<Targets, String> {
         match self.check.as_deref() {
             None if self.named.is_empty() => Ok(Targets::Listed(None)),
@@ -115,17 +137,18 @@ impl Hosts {
     }
 }
 
-fn take(device: &mut Device, hosts: &mut Hosts, name: &str, value: &str) -> Result<(), String> {
+fn take(device: &mut Device, hosts: &mut Hosts<'_>, name: &str, value: &str) -> Result<(), String> {
     match name {
         "pcmk_host_list" => {
             for host in value.split([' ', ',', ';', '\t']).filter(|h| !h.is_empty()) {
-                hosts.named.entry(host.into()).or_insert_with(|| host.into());
+                let node = hosts.node(host);
+                hosts.named.entry(node.clone()).or_insert(node.0);
             }
         }
-        "pcmk_host_map" => hosts.named.extend(host_map(value)?),
+        "pcmk_host_map" => hosts.named.extend(hosts.map(value)?),
         "pcmk_host_check" => hosts.check = Some(value.into()),
         "pcmk_delay_base" if value.contains(':') => {
-            for (node, delay) in host_map(value)? {
+            for (node, delay) in hosts.map(value)? {
                 device.delay.base_by_node.insert(node, duration(&delay).ok_or(NO_TIME)?);
             }
         }

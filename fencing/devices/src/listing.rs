@@ -49,6 +49,11 @@ impl Listing {
                 }
             }
         }
+        // Node names ignore case, so another spelling would stand in for the host that was left out.
+        let doubtful = || found.doubtful.keys().map(NodeName::as_str);
+        found.hosts.retain(|host, _| {
+            !doubtful().any(|name| NodeName::resolve(name, [host.as_str()]).is_some())
+        });
         found
     }
 

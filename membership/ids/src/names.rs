@@ -48,6 +48,22 @@ impl NodeName {
         }
     }
 
+    /// The node that a name in the configuration or on a command line refers to, spelled as in `nodes`.
+    ///
+    /// Case is ignored. Should two nodes differ only in case, the exact spelling is required, so that one is never
+    /// fenced in place of the other.
+    pub fn resolve<'a>(written: &str, nodes: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+        let alike: Vec<&str> =
+            nodes.into_iter().filter(|node| node.eq_ignore_ascii_case(written)).collect();
+        let only = || alike.first().filter(|first| alike.iter().all(|node| node == *first));
+        alike.iter().find(|node| **node == written).or_else(only).copied()
+    }
+
+    /// As [`NodeName::resolve`]; a name that matches no node stays as written.
+    pub fn canonical<'a>(written: &str, nodes: impl IntoIterator<Item = &'a str>) -> Self {
+        Self::resolve(written, nodes).unwrap_or(written).into()
+    }
+
     /// The name as a string slice.
     pub fn as_str(&self) -> &str {
         &self.0

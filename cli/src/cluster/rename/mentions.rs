@@ -9,12 +9,17 @@ use rota_cib::pattern::is_found;
 use rota_cib::resource::Primitive;
 use rota_cib::rule::{Condition, Rule};
 use rota_cib::{Config, Text};
+use rota_ids::NodeName;
 use serde_json::Value;
 
 /// Puts the new name where the old one can only mean the node.
 pub(super) fn rename(config: &mut Config, old: &str, new: &str) {
+    let nodes: Vec<Text> = config.nodes.iter().map(|node| node.uname.clone()).collect();
+    let is_old = |name: &str| {
+        NodeName::resolve(name, nodes.iter().map(Text::as_str).chain([old, new])) == Some(old)
+    };
     let put = |name: &mut Text| {
-        if name == old {
+        if is_old(name) {
             *name = new.into();
         }
     };
@@ -33,13 +38,13 @@ pub(super) fn rename(config: &mut Config, old: &str, new: &str) {
         }
     }
     let sets = primitives(config).flat_map(|primitive| &mut primitive.parameters);
-    sets.flat_map(|set| &mut set.pairs).for_each(|pair| in_device(pair, old, new));
+    sets.flat_map(|set| &mut set.pairs).for_each(|pair| in_device(pair, &is_old, new));
 }
 
-/// Whether [`rename`] would find it.
-pub(super) fn names(config: &Config, node: &str) -> bool {
+/// Whether [`rename`] would find `node`; `other` is the other name of the renaming, and may differ only in case.
+pub(super) fn names(config: &Config, node: &str, other: &str) -> bool {
     let mut without = config.clone();
-    rename(&mut without, node, "");
+    rename(&mut without, node, other);
     without != *config
 }
 
@@ -71,16 +76,16 @@ fn in_rule(rule: &mut Rule, put: &dyn Fn(&mut Text)) {
     }
 }
 
-fn in_device(pair: &mut NvPair, old: &str, new: &str) {
+fn in_device(pair: &mut NvPair, is_old: &dyn Fn(&str) -> bool, new: &str) {
     const OF_LIST: &[char] = &[';', ' ', '\t', ','];
     let (between, ends): (&[char], &[char]) = match pair.name.as_deref() {
         Some(MAP | "pcmk_delay_base") => (&[';', ' ', '\t', '\n'], &[':', '=']),
         Some("pcmk_host_list") => (OF_LIST, OF_LIST),
         Some(_) | None => return,
     };
-    let entry = |entry: &str| match entry.strip_prefix(old) {
-        Some(rest) if rest.is_empty() || rest.starts_with(ends) => format!("{new}{rest}"),
-        Some(_) | None => entry.to_owned(),
+    let entry = |entry: &str| {
+        let (name, rest) = entry.split_at(entry.find(ends).unwrap_or(entry.len()));
+        if is_old(name) { format!("{new}{rest}") } else { entry.to_owned() }
     };
     if let Some(value) = &mut pair.value {
         *value = value.split_inclusive(between).map(entry).collect::<String>().into();

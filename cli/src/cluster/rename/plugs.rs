@@ -19,14 +19,14 @@ use crate::error::Error;
 /// # Errors
 /// When that cannot be done.
 pub(super) fn keep(before: &Config, after: &mut Config, old: &str, new: &str) -> Result<(), Error> {
-    let (then, now) = (devices(before), devices(after));
+    let (then, now) = (devices(before, old), devices(after, new));
     for (id, device) in &then {
         let is_same = |now: &Device| plug(now, new) == plug(device, old);
         if let Some(plug) = plug(device, old).filter(|_| !now.get(id).is_some_and(is_same)) {
             add(after, device, &format!("{new}:{plug}"));
         }
     }
-    let now = devices(after);
+    let now = devices(after, new);
     let is_kept = |then: &Device, now: &Device| {
         let mut others = named(then).chain(named(now)).filter(|name| ![old, new].contains(name));
         std::mem::discriminant(&then.targets) == std::mem::discriminant(&now.targets)
@@ -42,9 +42,10 @@ pub(super) fn keep(before: &Config, after: &mut Config, old: &str, new: &str) ->
     }
 }
 
-/// Also those that are disabled.
-fn devices(config: &Config) -> BTreeMap<Text, Device> {
+/// All devices, disabled ones included, in a cluster that has `node`.
+fn devices(config: &Config, node: &str) -> BTreeMap<Text, Device> {
     let mut config = config.clone();
+    config.nodes.push(rota_cib::node::Node { uname: node.into(), ..Default::default() });
     primitives(&mut config).for_each(|primitive| primitive.meta.clear());
     let all = rota_node::fences::of(&config, crate::edit::now(), &rota_settings::system_zone());
     all.into_iter().map(|device| (device.id.0.clone(), device)).collect()
@@ -126,13 +127,15 @@ mod tests {
         let mut after = before.clone();
         super::super::mentions::rename(&mut after, "n1", "m1");
         keep(&before, &mut after, "n1", "m1").ok()?;
-        let device = &devices(&after)["f"];
+        let device = &devices(&after, "m1")["f"];
         Some(["m1", "n2", "n11"].map(|node| plug(device, node).unwrap_or("-".into())).join(" "))
     }
 
     #[test]
     fn everybody_keeps_its_plug() {
-        let cases: [(&[&str], &[&str], &str); 9] = [
+        let cases: [(&[&str], &[&str], &str); 11] = [
+            (&[], &["map=N1:4"], "4 - -"),
+            (&[], &["list=N1"], "n1 - -"),
             (&[], &["map=n11:n1;n1:2,3 n2:x"], "2,3 x n1"),
             (&[], &["list=n11,n1 n2"], "n1 n2 n11"),
             (&[], &["list=n1|map=n2:2"], "n1 2 -"),

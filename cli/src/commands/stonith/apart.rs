@@ -54,8 +54,9 @@ fn hosts_of_board(work: &Work<'_>, primitive: &Primitive) -> Vec<String> {
     }
     let pairs = primitive.parameters.iter().flat_map(|set| &set.pairs);
     let pairs = pairs.filter_map(|pair| Some((pair.name.as_deref()?, pair.value.as_deref()?)));
-    let (device, _) = Device::from_params(primitive.id.as_str().into(), agent.clone(), pairs);
     let mut nodes = node_names(work);
+    let names: Vec<&str> = nodes.iter().map(String::as_str).collect();
+    let (device, _) = Device::for_nodes(primitive.id.as_str().into(), agent.clone(), pairs, &names);
     nodes.retain(|node| device.targets.plug(&node.as_str().into()).is_some());
     nodes
 }

@@ -5,6 +5,7 @@ use rota_cib::fencing::{Level, LevelTarget};
 use rota_cib::resource::AgentClass;
 use rota_fencing::DeviceId;
 use rota_fencing::reach::why_unused;
+use rota_ids::NodeName;
 
 use super::super::error::UserError;
 use super::super::node::node_names;
@@ -20,6 +21,12 @@ fn target(text: &str) -> Result<LevelTarget, UserError> {
         return Ok(LevelTarget::Attribute(name.into(), value.into()));
     }
     Ok(LevelTarget::Node(words::plain_name(text, "node").into()))
+}
+
+/// The same target, with a node's name spelled as the cluster has it.
+fn canonical(target: &LevelTarget, nodes: &[String]) -> LevelTarget {
+    let LevelTarget::Node(name) = target else { return target.clone() };
+    LevelTarget::Node(NodeName::canonical(name, nodes.iter().map(String::as_str)).0)
 }
 
 /// A target as commands name it.
@@ -42,8 +49,9 @@ fn index(text: &str) -> Result<u32, UserError> {
 pub(super) fn add(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
     let [level, given, words @ ..] = words else { return Err(UserError::Form) };
     let (index, target) = (index(level)?, target(given)?);
-    if let LevelTarget::Node(name) = &target
-        && !node_names(work).iter().any(|known| known == name)
+    let nodes = node_names(work);
+    if let LevelTarget::Node(name) = &canonical(&target, &nodes)
+        && !nodes.iter().any(|known| known == name)
     {
         work.unless_forced(format!("node '{name}' does not exist"))?;
     }
@@ -56,8 +64,11 @@ pub(super) fn add(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
     for device in &devices {
         check_device(work, device)?;
     }
-    let same =
-        |other: &&Level| other.index == index && other.target == target && other.devices == devices;
+    let same = |other: &&Level| {
+        other.index == index
+            && canonical(&other.target, &nodes) == canonical(&target, &nodes)
+            && other.devices == devices
+    };
     if let Some(other) = work.config.fencing_topology.iter().find(same) {
         return Err(UserError::refused(
             format!("the level '{}' says the same already", other.id),
@@ -83,7 +94,7 @@ pub(super) fn add(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
 
 /// For patterns and attributes `rota status` says it, which knows whom they mean.
 fn remark_unused(work: &mut Work<'_>, level: &Level) {
-    let LevelTarget::Node(node) = &level.target else { return };
+    let LevelTarget::Node(node) = canonical(&level.target, &node_names(work)) else { return };
     let zone = rota_settings::system_zone();
     let enabled = rota_node::fences::of(&work.config, work.context.now, &zone);
     let ids: Vec<DeviceId> = level.devices.iter().cloned().map(DeviceId).collect();
@@ -131,9 +142,12 @@ pub(super) fn remove(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErro
     let Some((level, words)) = words.split_first() else { return Err(UserError::Form) };
     let index = index(level)?;
     let (target, devices) = selection(work, words)?;
+    let nodes = node_names(work);
     remove_where(work, |level| {
         level.index == index
-            && target.as_ref().is_none_or(|target| level.target == *target)
+            && target
+                .as_ref()
+                .is_none_or(|target| canonical(&level.target, &nodes) == canonical(target, &nodes))
             && (devices.is_empty() || level.devices == devices)
     })
 }
@@ -145,8 +159,11 @@ pub(super) fn clear(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError
         return Ok(());
     }
     let (target, devices) = selection(work, words)?;
+    let nodes = node_names(work);
     remove_where(work, |level| {
-        target.as_ref().is_none_or(|target| level.target == *target)
+        target
+            .as_ref()
+            .is_none_or(|target| canonical(&level.target, &nodes) == canonical(target, &nodes))
             && (devices.is_empty() || level.devices == devices)
     })
 }
@@ -170,7 +187,7 @@ pub(super) fn verify(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
         for device in &level.devices {
             check_device(work, device)?;
         }
-        if let LevelTarget::Node(name) = &level.target
+        if let LevelTarget::Node(name) = &canonical(&level.target, &nodes)
             && !nodes.iter().any(|known| known == name)
         {
             return Err(UserError::not_found("node", name, nodes.iter().map(String::as_str)));

@@ -33,7 +33,9 @@ fn check_hosts<'a>(
     hosts: impl Iterator<Item = &'a NodeName>,
 ) -> Result<(), UserError> {
     let nodes = node_names(work);
-    let unknown = hosts.filter(|host| !nodes.iter().any(|node| node == host.as_str()));
+    let unknown = hosts.filter(|host| {
+        NodeName::resolve(host.as_str(), nodes.iter().map(String::as_str)).is_none()
+    });
     for host in unknown.filter(|_| !nodes.is_empty()) {
         let near = nearest(host.as_str(), nodes.iter().map(String::as_str));
         match near.filter(|_| !is_one_more(host.as_str(), &nodes)) {

@@ -108,7 +108,8 @@ impl Only<'_> {
             narrow::to_resource(view, name);
         }
         if let Some(name) = self.node {
-            narrow::to_node(view, name);
+            let name = super::source::known_name(&view.cib, name);
+            narrow::to_node(view, &name);
         }
     }
 }

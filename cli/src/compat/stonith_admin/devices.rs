@@ -12,7 +12,7 @@ use tokio::runtime::LocalRuntime;
 use super::super::args::Args;
 use super::super::fail::{ERROR, Failure, NO_SUCH, Outcome, USAGE};
 use super::super::result;
-use super::super::source::Source;
+use super::super::source::{Source, known_name};
 use super::super::tree::{Element, element};
 
 /// How long a device may take to answer a question.
@@ -85,7 +85,9 @@ pub fn registered(host: Option<&str>, args: &Args, words: &[String]) -> Outcome 
     for device in configured(&cib) {
         // A device that does not answer reaches nobody now.
         let reaches = |host: &str| match targets(&device, &cib) {
-            Ok(Some(names)) => names.iter().any(|name| name.as_str() == host),
+            Ok(Some(names)) => {
+                names.iter().any(|name| known_name(&cib, name.as_str()) == known_name(&cib, host))
+            }
             Ok(None) => true,
             Err(_) => false,
         };

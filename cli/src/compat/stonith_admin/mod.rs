@@ -130,7 +130,7 @@ fn was_fenced(events: &[FencingReport], name: &str, now: WallTime, tolerance: Du
 /// The name of the node that is meant; with `--as-node-id` it was given by its number.
 fn name_of(node: &str, report: &StatusReport, args: &Args) -> Result<String, Failure> {
     if !args.has("as-node-id") {
-        return Ok(node.to_owned());
+        return Ok(crate::stonith::node_named(report, node).unwrap_or(node).to_owned());
     }
     let known = report.nodes.iter().find(|known| known.id.to_string() == node);
     let missing = || Failure::new(NO_SUCH, format!("stonith_admin: no node has the id {node}"));

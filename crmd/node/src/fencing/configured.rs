@@ -13,14 +13,17 @@ use rota_fencing::{Device, DeviceId, Executor, Pause, Topology, Wish};
 use rota_ids::{NodeName, Text, WallTime};
 use rota_transition::FenceAction;
 
+use super::names;
+pub use super::names::unmatched;
 use crate::state::ClusterState;
 
 /// The devices of the cluster, with the hosts that they have listed, and marked where they are for several.
 pub fn devices(state: &ClusterState, now: WallTime, zone: &Zone) -> Vec<Device> {
-    let mut devices = of(&state.cib.config, now, zone);
+    let nodes = names::of_cluster(state);
+    let mut devices = for_nodes(&state.cib.config, &nodes, now, zone);
     for device in &mut devices {
         if let Some(hosts) = state.listed.get(&device.id.0) {
-            device.has_listed(hosts);
+            device.has_listed(&names::with_node_spellings(hosts, &nodes));
         }
         device.is_for(state.roster.values().map(|member| &member.name));
     }
@@ -30,6 +33,10 @@ pub fn devices(state: &ClusterState, now: WallTime, zone: &Zone) -> Vec<Device> 
 /// The devices that a configuration has, switched-off ones left out. Dates in rules that name no zone are
 /// meant in this one.
 pub fn of(config: &Config, now: WallTime, zone: &Zone) -> Vec<Device> {
+    for_nodes(config, &names::of_config(config), now, zone)
+}
+
+fn for_nodes(config: &Config, nodes: &[&str], now: WallTime, zone: &Zone) -> Vec<Device> {
     let index = Index::new(config);
     let context = RuleContext { zone, ..RuleContext::new(now, &index) };
     let fences = primitives(config).filter(|primitive| {
@@ -38,7 +45,7 @@ pub fn of(config: &Config, now: WallTime, zone: &Zone) -> Vec<Device> {
     });
     let options = resolve(&config.properties, Some("cib-bootstrap-options"), &context);
     let timeout = options.get("fencing-timeout").or_else(|| options.get(rota_fencing::TIMEOUT));
-    fences.filter_map(|p| device(config, p, timeout, &context)).collect()
+    fences.filter_map(|p| device(config, p, timeout, nodes, &context)).collect()
 }
 
 fn template<'a>(config: &'a Config, primitive: &Primitive) -> Option<&'a Primitive> {
@@ -52,6 +59,7 @@ fn device<'a>(
     config: &'a Config,
     primitive: &'a Primitive,
     timeout: Option<&'a Text>,
+    nodes: &[&str],
     context: &RuleContext<'a>,
 ) -> Option<Device> {
     let template = template(config, primitive);
@@ -73,7 +81,7 @@ fn device<'a>(
     // Findings were shown when the device was configured; the device works without the part
     // that is not understood.
     let (mut device, _findings) =
-        Device::from_params(DeviceId(primitive.id.clone()), agent, params);
+        Device::for_nodes(DeviceId(primitive.id.clone()), agent, params, nodes);
     let provides = own_meta.get("provides").or_else(|| theirs_meta.as_ref()?.get("provides"));
     device.unfences |= provides.is_some_and(|what| *what == "unfencing");
     Some(device)
@@ -90,13 +98,17 @@ fn primitives(config: &Config) -> impl Iterator<Item = &Primitive> {
 /// pattern or attribute that fits.
 pub fn topology(state: &ClusterState) -> Topology {
     let mut topology = Topology::new();
-    let levels = &state.cib.config.fencing_topology;
+    let (config, nodes) = (&state.cib.config, names::of_cluster(state));
     for member in state.roster.values() {
-        let mut targets = levels.iter().map(|level| &level.target);
-        let own =
-            targets.clone().find(|target| **target == LevelTarget::Node(member.name.0.clone()));
-        let target = own.or_else(|| targets.find(|target| is_meant(state, target, &member.name)));
-        for level in levels.iter().filter(|level| Some(&level.target) == target) {
+        let levels = config.fencing_topology.iter();
+        let levels = levels
+            .filter(|level| names::is_target(config, &nodes, &level.target, member.name.as_str()));
+        let (mut chosen, others): (Vec<_>, Vec<_>) =
+            levels.partition(|level| matches!(level.target, LevelTarget::Node(_)));
+        if let Some(first) = others.first().filter(|_| chosen.is_empty()) {
+            chosen.extend(others.iter().copied().filter(|level| level.target == first.target));
+        }
+        for level in chosen {
             // Beyond the highest level there is none (schema: 1 to 9); validation says so.
             if let Ok(index) = u8::try_from(level.index) {
                 let devices = level.devices.iter().map(|id| DeviceId(id.clone()));
@@ -107,28 +119,16 @@ pub fn topology(state: &ClusterState) -> Topology {
     topology
 }
 
-fn is_meant(state: &ClusterState, target: &LevelTarget, node: &NodeName) -> bool {
-    match target {
-        LevelTarget::Node(name) => *name == node.0,
-        LevelTarget::Pattern(pattern) => rota_cib::pattern::is_found(pattern, node.as_str()),
-        LevelTarget::Attribute(name, value) => attribute(&state.cib, node, name) == Some(value),
-    }
-}
-
-fn attribute<'a>(cib: &'a Cib, node: &NodeName, name: &str) -> Option<&'a Text> {
-    let entry = cib.config.nodes.iter().find(|entry| entry.uname == node.0)?;
-    entry.attributes.iter().find_map(|set| set.get(name))
-}
-
 /// The members that may run devices: with what each has shown to reach, and what is barred there.
 pub fn executors(state: &ClusterState) -> Vec<Executor> {
+    let nodes = names::of_cluster(state);
     let members = state.view.members.keys().filter_map(|id| state.roster.get(id));
     members
         .map(|member| Executor {
             id: member.id,
             name: member.name.clone(),
             verified: verified(&state.cib, &member.name),
-            barred: barred(&state.cib, &member.name),
+            barred: barred(&state.cib, &nodes, &member.name),
         })
         .collect()
 }
@@ -150,14 +150,17 @@ fn verified(cib: &Cib, node: &NodeName) -> BTreeSet<DeviceId> {
         .collect()
 }
 
-fn barred(cib: &Cib, node: &NodeName) -> BTreeSet<DeviceId> {
+fn barred(cib: &Cib, nodes: &[&str], node: &NodeName) -> BTreeSet<DeviceId> {
     cib.config
         .constraints
         .iter()
         .filter_map(|constraint| match constraint {
             Constraint::Location(location)
                 if location.score == Some(Score::NEG_INFINITY)
-                    && location.node.as_ref() == Some(&node.0) =>
+                    && location
+                        .node
+                        .as_ref()
+                        .is_some_and(|name| names::means(name, nodes, node.as_str())) =>
             {
                 location.rsc.clone().map(DeviceId)
             }

@@ -4,6 +4,7 @@
 mod attempts;
 pub mod configured;
 mod doors;
+mod names;
 mod owed;
 mod race;
 pub mod strangers;

@@ -38,17 +38,18 @@ pub(super) fn unprotected(sight: &Sight, fencing: bool, now: WallTime) -> Option
     })
 }
 
-/// Devices that are not asked for their node any more.
+/// Levels and devices that match no node, and devices that were found to switch the wrong host.
 pub(super) fn mistaken(sight: &Sight, now: WallTime) -> impl Iterator<Item = Text> {
     let known = strangers::known(&sight.state, now, &sight.zone);
-    known.into_iter().map(|known| {
+    let unmatched = configured::unmatched(&sight.state.cib.config, now, &sight.zone);
+    unmatched.into_iter().map(Text::from).chain(known.into_iter().map(|known| {
         let (node, device) = (known.target, known.device.id);
         Text::from(format!(
             "{device} said that {node} was off while it was heard: it switches another host, and is not asked \
              for {node} any more. Correct it ('rota stonith update {device}'), or have it try again: rota \
              stonith fence {node}"
         ))
-    })
+    }))
 }
 
 /// Nodes whose life was proven over and that live: whoever proved it was wrong.
