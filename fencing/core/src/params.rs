@@ -145,7 +145,16 @@ fn take(device: &mut Device, hosts: &mut Hosts<'_>, name: &str, value: &str) -> 
                 hosts.named.entry(node.clone()).or_insert(node.0);
             }
         }
-        "pcmk_host_map" => hosts.named.extend(hosts.map(value)?),
+        "pcmk_host_map" => {
+            let map = hosts.map(value)?;
+            if device.agent == "fence_rota_redfish"
+                && map.iter().any(|(node, plug)| node.0 == *plug)
+            {
+                // Marks the plug as chosen although it is the node's name. A configured value comes later and wins.
+                device.params.insert(0, (crate::several::NODE_NAME.into(), Text::default()));
+            }
+            hosts.named.extend(map);
+        }
         "pcmk_host_check" => hosts.check = Some(value.into()),
         "pcmk_delay_base" if value.contains(':') => {
             for (node, delay) in hosts.map(value)? {

@@ -14,6 +14,9 @@ pub const SEVERAL: &str = "several";
 /// Its value for a device that names its hosts itself.
 pub const LISTS: &str = "dynamic-list";
 
+/// The parameter that carries the target's node name. A plug that equals it is a default, not a choice.
+pub const NODE_NAME: &str = "nodename";
+
 /// Agents that take a host's name as a plug although they describe it as an address only.
 const TAKE_NAMES: [&str; 2] = ["fence_powerman", "fence_vmware"];
 

@@ -95,3 +95,6 @@ pub(crate) const KNOWN_ASKED: u32 = 2;
 /// Which part of its time may be gone when an agent that failed is asked again: later it would be killed in
 /// the middle.
 pub(crate) const ASKED_AGAIN_UNTIL: f64 = 0.7;
+
+/// Pages of one Redfish collection; bounds links that form a loop.
+pub(crate) const PAGES_MAX: u32 = 64;

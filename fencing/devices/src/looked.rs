@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use rota_fencing::several::NODE_NAME;
 use rota_fencing::{Action, Reply};
 use rota_ids::Text;
 use tokio::time::Instant;
@@ -110,8 +111,13 @@ impl DeviceCall {
     /// The parameters with the target's name at the device, unless the administrator gave one.
     pub(crate) fn with_plug(&self) -> Params {
         let mut params = self.params.clone();
-        if self.target.is_some() && params.get("plug").or(params.get("port")).is_none() {
+        if let Some(target) = &self.target
+            && params.get("plug").or(params.get("port")).is_none()
+        {
             params.set("plug", &self.plug);
+            if params.get(NODE_NAME).is_none() {
+                params.set(NODE_NAME, target.as_str());
+            }
         }
         params
     }

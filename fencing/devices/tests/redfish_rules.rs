@@ -199,7 +199,11 @@ async fn a_chassis_may_be_asked_whether_it_knows_a_host_and_a_single_machine_may
     let check = [("pcmk_host_check", "status")];
     let off = async |params: &Params, plug: &str| {
         let params = with(params.clone(), &check);
-        let call = DeviceCall { plug: plug.into(), ..call(redfish::NAME, params) };
+        let call = DeviceCall {
+            plug: plug.into(),
+            target: Some(plug.into()),
+            ..call(redfish::NAME, params)
+        };
         Registry::default().run(&call, Action::Off, LONG).await
     };
     let chassis = serve(Behaviour { systems: vec!["n1", "n2"], ..Behaviour::default() }).await;
@@ -296,4 +300,51 @@ async fn a_look_switches_nothing_and_tells_of_the_certificate() {
     let polite = Behaviour { resets: vec!["On", "GracefulShutdown"], ..Behaviour::default() };
     let looked = redfish::look(&serve(polite).await.params, LONG).await;
     assert!(refused(&looked.reply).contains("offers no ForceOff"), "{}", looked.reply);
+}
+
+#[tokio::test]
+async fn a_configured_plug_must_match_even_if_only_one_system_is_listed() {
+    let list = ("pcmk_host_list", "n3");
+    let cases: [(&[(&str, &str)], bool); 7] = [
+        (&[("pcmk_host_map", "n3:2")], false),
+        (&[("pcmk_host_map", "n3:n3")], false),
+        (&[list, ("plug", "2")], false),
+        (&[list, ("port", "n3")], false),
+        (&[("pcmk_host_map", "n3:1")], true),
+        (&[list], true),
+        // After a node was renamed.
+        (&[("pcmk_host_map", "n3:old"), ("nodename", "old")], true),
+    ];
+    for (hosts, is_fenced) in cases {
+        let served = serve(Behaviour { systems: vec!["1"], ..Behaviour::default() }).await;
+        let params = with(served.params, hosts);
+        let (device, _) =
+            rota_fencing::Device::from_params("f".into(), redfish::NAME, params.iter());
+        let plug = device.targets.plug(&"n3".into()).expect("a plug");
+        let call = DeviceCall { plug, ..call(redfish::NAME, device.params.into()) };
+        let checked = Registry::default().look(&call, LONG).await.reply;
+        assert_eq!(checked == Reply::On, is_fenced, "{hosts:?}: {checked}");
+        let reply = Registry::default().run(&call, Action::Off, LONG).await;
+        assert_eq!(matches!(reply, Reply::ProvenOff { .. }), is_fenced, "{hosts:?}: {reply}");
+        assert_eq!(served.bmc.log().resets.len(), usize::from(is_fenced), "{hosts:?}");
+    }
+}
+
+#[tokio::test]
+async fn every_page_of_the_systems_is_read() {
+    const FIRST: Fate = Fate::Says(
+        r#"{"Members": [{"@odata.id": "/redfish/v1/Systems/1"}], "Members@odata.nextLink": "/redfish/v1/Systems?$skip=1"}"#,
+    );
+    const SECOND: Fate = Fate::Says(r#"{"Members": [{"@odata.id": "/redfish/v1/Systems/2"}]}"#);
+    let paged = || {
+        serve(Behaviour {
+            systems: vec!["1", "2"],
+            ..fated("GET", [Fate::Answered, FIRST, SECOND])
+        })
+    };
+    assert!(refused(&run(&paged().await.params, Action::Off).await).contains("has 2 systems"));
+    let reply = run(&with(paged().await.params, &[("plug", "2")]), Action::Off).await;
+    assert!(proven(&reply).contains("for 2,"), "{reply}");
+    let endless = serve(always("GET", FIRST)).await;
+    assert!(refused(&run(&endless.params, Action::Off).await).contains("pages"));
 }

@@ -148,7 +148,7 @@ async fn fence_redfish_against_our_server() {
     assert_eq!(registry.run(&call, Action::On, minute).await, Reply::On);
     assert_eq!(idrac.bmc.log().resets, ["ForceOff", "On"]);
     // The same configuration with our agent's name.
-    let ours = DeviceCall { agent: "fence_rota_redfish".into(), ..call };
+    let ours = DeviceCall { agent: "fence_rota_redfish".into(), plug: "n3".into(), ..call };
     proven(&registry.run(&ours, Action::Off, minute).await);
 }
 

@@ -9,6 +9,8 @@ use rota_cib::pattern::is_found;
 use rota_cib::resource::Primitive;
 use rota_cib::rule::{Condition, Rule};
 use rota_cib::{Config, Text};
+use rota_fencing::several::NODE_NAME;
+use rota_fencing_devices::redfish;
 use rota_ids::NodeName;
 use serde_json::Value;
 
@@ -55,7 +57,14 @@ pub(super) fn left(config: &Config, old: &str, new: &str) -> Vec<String> {
         matches!(&level.target, LevelTarget::Pattern(one) if is_found(one, old) != is_found(one, new))
     });
     let patterns = patterns.map(|level| format!("{} (its pattern)", level.id));
-    patterns.chain(holders(config, old)).chain(holders(config, "#id")).collect()
+    // There the old name is kept on purpose, as in a host map.
+    let mut rest = config.clone();
+    for device in primitives(&mut rest).filter(|one| one.agent.as_deref() == Some(redfish::NAME)) {
+        for set in &mut device.parameters {
+            set.pairs.retain(|pair| pair.name.as_deref() != Some(NODE_NAME));
+        }
+    }
+    patterns.chain(holders(&rest, old)).chain(holders(config, "#id")).collect()
 }
 
 /// Templates as well.

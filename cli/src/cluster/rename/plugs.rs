@@ -8,7 +8,9 @@ use std::collections::BTreeMap;
 
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::{Config, Text};
+use rota_fencing::several::NODE_NAME;
 use rota_fencing::{Device, Targets};
+use rota_fencing_devices::redfish;
 use rota_ids::NodeName;
 
 use super::mentions::{MAP, primitives};
@@ -24,6 +26,7 @@ pub(super) fn keep(before: &Config, after: &mut Config, old: &str, new: &str) ->
         let is_same = |now: &Device| plug(now, new) == plug(device, old);
         if let Some(plug) = plug(device, old).filter(|_| !now.get(id).is_some_and(is_same)) {
             add(after, device, &format!("{new}:{plug}"));
+            keep_implicit(after, device, old);
         }
     }
     let now = devices(after, new);
@@ -96,6 +99,23 @@ fn add(config: &mut Config, device: &Device, entry: &str) {
     }
 }
 
+/// A Redfish plug must name a system unless it equals `nodename`. The old name was only a default, and must not
+/// become binding through the map.
+fn keep_implicit(config: &mut Config, device: &Device, old: &str) {
+    if device.agent != redfish::NAME || device.params.iter().any(|(name, _)| name == NODE_NAME) {
+        return;
+    }
+    let own = primitives(config).find(|one| one.id == device.id.0);
+    let Some(set) = own.and_then(|own| own.parameters.first_mut()) else { return };
+    let id = Some(format!("{}-{NODE_NAME}", set.id.as_ref().unwrap_or(&device.id.0)).into());
+    set.pairs.push(NvPair {
+        id,
+        name: Some(NODE_NAME.into()),
+        value: Some(old.into()),
+        id_ref: None,
+    });
+}
+
 const CHECK: &str = "pcmk_host_check";
 
 #[cfg(test)]
@@ -129,6 +149,21 @@ mod tests {
         keep(&before, &mut after, "n1", "m1").ok()?;
         let device = &devices(&after, "m1")["f"];
         Some(["m1", "n2", "n11"].map(|node| plug(device, node).unwrap_or("-".into())).join(" "))
+    }
+
+    #[test]
+    fn a_redfish_device_does_not_need_a_system_of_the_old_name() {
+        let document = format!(
+            r#"<cib><configuration><resources><primitive id="f" class="stonith" type="fence_rota_redfish">{}
+            </primitive></resources></configuration></cib>"#,
+            sets("f", &["list=n1"])
+        );
+        let before = rota_cib::xml::read(document.as_bytes()).expect("a CIB").config;
+        let mut after = before.clone();
+        super::super::mentions::rename(&mut after, "n1", "m1");
+        keep(&before, &mut after, "n1", "m1").expect("renamed");
+        assert_eq!(devices(&after, "m1")["f"].params, [(NODE_NAME.into(), "n1".into())]);
+        assert!(super::super::mentions::left(&after, "n1", "m1").is_empty());
     }
 
     #[test]

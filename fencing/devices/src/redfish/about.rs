@@ -7,8 +7,7 @@ pub const NAME: &str = "fence_rota_redfish";
 
 /// Names of `fence_redfish` without meaning here. They are accepted, so that a configuration that
 /// has them moves over as it is.
-const IGNORED: [&str; 16] = [
-    "nodename",
+const IGNORED: [&str; 15] = [
     // fence_redfish speaks HTTPS with ssl=0 too, and so do we.
     "ssl",
     "ssl_secure",
@@ -79,8 +78,8 @@ fn parameters() -> Vec<Parameter> {
         text("systems_uri", "The system, such as /redfish/v1/Systems/System.Embedded.1")
             .obsoletes("systems-uri"),
         text("redfish_uri", "The service root").default("/redfish/v1").obsoletes("redfish-uri"),
-        text("plug", "Which system, by the end of its path, where the BMC has several")
-            .obsoletes("port"),
+        text("plug", "The system, by the end of its path; it must exist").obsoletes("port"),
+        text("nodename", "Set by the cluster. A plug that equals it accepts the BMC's only system"),
         Parameter::boolean("port_as_ip", "plug is the BMC's address").default("0"),
         Parameter::boolean("plain_http", "HTTP without TLS: the network can read the password")
             .default("0"),

@@ -97,7 +97,7 @@ impl Client {
             let answer = self.carry(&ask, Some(&key)).await?;
             match sense(&answer) {
                 Sense::Elsewhere if moves < REDIRECTS_MAX => {
-                    ask.path = self.new_place(&answer)?;
+                    ask.path = self.own_path(answer.location.as_deref().unwrap_or_default())?;
                     moves += 1;
                 }
                 // Sessions end: by their age, and with each start of the BMC.
@@ -174,10 +174,9 @@ impl Client {
         }
     }
 
-    /// The path that a redirect leads to, where it is one of this BMC. Elsewhere the same path may
+    /// The path that a redirect or link leads to, where it is one of this BMC. Elsewhere the same path may
     /// be another host's, and our password is nobody else's business.
-    fn new_place(&self, answer: &Answer) -> Result<String, Failure> {
-        let place = answer.location.as_deref().unwrap_or_default();
+    pub(super) fn own_path(&self, place: &str) -> Result<String, Failure> {
         let scheme = if self.options.trust.is_some() { "https" } else { "http" };
         let usual = if self.options.trust.is_some() { HTTPS } else { HTTP };
         let ours = |uri: &Uri| match uri.host() {

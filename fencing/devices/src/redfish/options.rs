@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use hyper::Uri;
-use rota_fencing::several::{HOST_CHECK, LISTS, SEVERAL};
+use rota_fencing::several::{HOST_CHECK, LISTS, NODE_NAME, SEVERAL};
 use rota_ids::duration::parse_limit;
 use zeroize::Zeroizing;
 
@@ -45,8 +45,8 @@ pub(crate) struct Options {
     pub system: Option<String>,
     /// The target's name at the BMC: says which, where it has several systems.
     pub plug: Option<String>,
-    /// Whether only a system of that name will do: the device is for several hosts, and the only system
-    /// that is left may be another one.
+    /// Whether only a system of that name will do: the plug was configured, or the device is for several
+    /// hosts. The only system listed may then be another one.
     pub by_name: bool,
     /// Silence for this long means unreachable.
     pub patience: Duration,
@@ -72,6 +72,7 @@ impl Options {
         }
         let plug = given.get("plug").filter(|plug| !plug.is_empty());
         let has_several = matches!(params.get(HOST_CHECK), Some(SEVERAL | LISTS));
+        let is_chosen = plug.is_some() && plug != params.get(NODE_NAME);
         let is_address = given.is_true("port_as_ip")?;
         let ip = if is_address { plug } else { given.get("ip") };
         let trust = given.trust()?;
@@ -92,7 +93,7 @@ impl Options {
             root: given.path("redfish_uri")?.unwrap_or_else(|| "/redfish/v1".into()),
             system: given.path("systems_uri")?,
             plug: plug.map(str::to_owned),
-            by_name: has_several && !is_address,
+            by_name: (has_several || is_chosen) && !is_address,
             patience: given.time("login_timeout")?.unwrap_or(PATIENCE),
             delay: given.time("delay")?.unwrap_or_default(),
         })

@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::client::Client;
 use crate::failure::Failure;
+use crate::limits::PAGES_MAX;
 use crate::words::for_a_line;
 
 /// Where the power is (Redfish `Resource.PowerState`). Only `Off` is off.
@@ -144,15 +145,33 @@ impl Client {
         };
         let mut tries = 0;
         loop {
-            let list = self.read(&all).await?;
-            let members = list["Members"].as_array().into_iter().flatten();
-            let paths = members.filter_map(|member| member["@odata.id"].as_str());
-            let paths: Vec<String> = paths.map(|path| path.trim_end_matches('/').into()).collect();
+            let paths = self.members(&all).await?;
             if !paths.is_empty() {
                 return Ok(paths);
             }
             self.pause(&mut tries, &format!("{} lists no system", self.address())).await?;
         }
+    }
+
+    /// The paths of a collection's members, from all of its pages.
+    pub(super) async fn members(&mut self, collection: &str) -> Result<Vec<String>, Failure> {
+        let (mut paths, mut page) = (Vec::new(), collection.to_owned());
+        for _ in 0..PAGES_MAX {
+            let list = self.read(&page).await?;
+            let members = list["Members"].as_array().map_or(&[][..], Vec::as_slice);
+            let found = members.iter().filter_map(|member| member["@odata.id"].as_str());
+            paths.extend(found.map(|path| path.trim_end_matches('/').to_owned()));
+            // Some services link to a next page even from the last one.
+            let is_complete = list["Members@odata.count"] == paths.len() && page != collection;
+            match list["Members@odata.nextLink"].as_str().filter(|next| !next.is_empty()) {
+                Some(next) if !is_complete => page = self.own_path(next)?,
+                _ => return Ok(paths),
+            }
+        }
+        let (address, collection) = (self.address(), for_a_line(collection));
+        Err(Failure::Refused(format!(
+            "{address} lists more than {PAGES_MAX} pages of {collection}"
+        )))
     }
 
     async fn chosen(&mut self) -> Result<String, Failure> {
@@ -165,7 +184,8 @@ impl Client {
         match systems.iter().find(|path| name(path) == plug) {
             Some(path) => Ok(path.clone()),
             None if systems.len() == 1 => Err(Failure::Refused(format!(
-                "{} has no system '{}', only {}: pcmk_host_map names each host's",
+                "{} has no system '{}', only {}: correct plug or pcmk_host_map, or use pcmk_host_list \
+                 for a BMC with one system",
                 self.address(),
                 for_a_line(plug),
                 for_a_line(&systems[0])
