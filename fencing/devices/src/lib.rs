@@ -4,6 +4,7 @@
 //! [`Registry::run`] makes one device do one action and always ends, with a [`Reply`] that says
 //! what is known afterwards. "Proven off" is said only after the power was looked at again.
 
+mod address;
 mod agent;
 mod builtin;
 mod child;

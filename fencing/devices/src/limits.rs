@@ -98,3 +98,6 @@ pub(crate) const ASKED_AGAIN_UNTIL: f64 = 0.7;
 
 /// Pages of one Redfish collection; bounds links that form a loop.
 pub(crate) const PAGES_MAX: u32 = 64;
+
+/// Failed power status queries in a row that end an action. Single ones occur while the power changes.
+pub(crate) const STATUS_ERRORS_MAX: u32 = 4;

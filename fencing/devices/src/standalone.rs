@@ -18,10 +18,8 @@ const FAILED: u8 = 1;
 /// "status" of a host that is off.
 const OFF: u8 = 2;
 
-/// As long as upstream agents wait by default: login, then the power to change.
-const TIMEOUT: Duration = Duration::from_secs(25);
-/// What of it is for the login.
-const LOGIN: Duration = Duration::from_secs(5);
+/// The default of `power_timeout`, as in the upstream agents.
+const POWER_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The whole of an agent's program: reads what it is to do, does it, and says how it ended.
 pub fn main(device: BuiltIn) -> ExitCode {
@@ -55,11 +53,17 @@ fn act(device: BuiltIn, params: &Params) -> u8 {
         Ok(runtime) => runtime,
         Err(error) => return failed(device, &error),
     };
-    let time = params
-        .get("power_timeout")
-        .and_then(rota_ids::duration::parse_limit)
-        .map_or(TIMEOUT, |time| time + LOGIN);
-    let run = |action| code(device, &runtime.block_on(device.run(params, action, time)));
+    let given = |name| params.get(name).and_then(rota_ids::duration::parse_limit);
+    // `power_timeout` covers only the change of the power state. Redfish needs several requests before that.
+    let login = match device {
+        BuiltIn::Ipmi => given("login_timeout").unwrap_or(crate::ipmi::DEFAULT_LOGIN_TIMEOUT),
+        BuiltIn::Redfish => given("login_timeout").unwrap_or(crate::redfish::PATIENCE) * 2,
+    };
+    let time = login + given("power_timeout").unwrap_or(POWER_TIMEOUT);
+    let run = |action| {
+        let delay = given("delay").filter(|_| action == Action::Off).unwrap_or_default();
+        code(device, &runtime.block_on(device.run(params, action, time + delay)))
+    };
     match action {
         "off" => run(Action::Off),
         "on" => run(Action::On),
@@ -68,6 +72,7 @@ fn act(device: BuiltIn, params: &Params) -> u8 {
         "reboot" => match run(Action::Off) {
             // Off is proven: the reboot counts, whatever becomes of "on".
             OK => {
+                std::thread::sleep(given("power_wait").unwrap_or_default());
                 run(Action::On);
                 OK
             }

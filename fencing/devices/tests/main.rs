@@ -10,6 +10,7 @@ mod common;
 mod fencer;
 mod ipmi_rules;
 mod look;
+mod redfish_quirks;
 mod redfish_rules;
 mod redfish_trust;
 mod strangers;

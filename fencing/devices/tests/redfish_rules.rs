@@ -291,7 +291,9 @@ async fn a_look_switches_nothing_and_tells_of_the_certificate() {
         assert_eq!(looked.reply, Reply::On);
         let session = looked.session.unwrap_or_default();
         assert!(session.starts_with("TLS, pinned certificate "), "{session}");
-        assert!(looked.round_trip.is_some() && looked.concerns.is_empty());
+        assert!(looked.round_trip.is_some());
+        // This BMC has no account service.
+        assert!(matches!(&looked.concerns[..], [only] if only.contains("could not verify")));
     }
     let blind = with(served.strict, &[("tls_insecure", "1")]);
     let looked = redfish::look(&blind, LONG).await;

@@ -7,8 +7,7 @@ use tokio::net::UdpSocket;
 use tokio::time::Instant;
 
 use super::crypto::Suite;
-use super::crypto::same;
-use super::net::{Pace, receive};
+use super::net::{Pace, ping, receive};
 use super::packet::{self, Packet, PayloadType};
 use super::rakp::{self, Exchange, Status};
 use crate::limits::HANDSHAKE_SENDS;
@@ -19,7 +18,10 @@ const WRONG_CODE: u8 = 0x0f;
 
 /// Why one handshake did not lead to a session.
 pub(crate) enum Setback {
-    SuiteRefused,
+    /// Open Session failed for this reason; another suite may work.
+    SuiteRefused(&'static str),
+    /// Open Session failed for lack of resources, which some BMCs also say of an unsupported suite.
+    NoResources,
     /// Only answers came whose proof does not fit our password.
     Mistrusted,
     /// The BMC knows the password and does not take our proof: it has made another random number
@@ -77,33 +79,36 @@ impl Hand<'_> {
         mut believable: impl FnMut(&Fitting) -> bool,
         until: Instant,
     ) -> Option<Fitting> {
-        let console = self.console;
+        let (console, latest) = (self.console, self.tag);
         let accept = |datagram: &[u8]| {
             let packet = Packet::parse(datagram, 0).filter(|p| p.kind == kind)?;
             let answer = rakp::preamble(packet.open_plain()?)?;
+            // OpenBMC leaves tag and session ID zero in errors. The socket belongs to this handshake alone.
+            let is_anonymous = answer.status != 0 && answer.console == Some([0; 4]);
+            let tag = if is_anonymous && answer.tag == 0 { latest } else { answer.tag };
             let ours = match answer.console {
-                Some(id) => id == console,
+                Some(id) => id == console || is_anonymous,
                 None => answer.status != 0,
             };
-            let fitting =
-                Fitting { tag: answer.tag, status: answer.status, rest: answer.rest.to_vec() };
+            let fitting = Fitting { tag, status: answer.status, rest: answer.rest.to_vec() };
             (ours && believable(&fitting)).then_some(fitting)
         };
         receive(self.socket, until, accept).await
     }
 
     /// Proposes a suite; the BMC's session id.
-    pub(crate) async fn open_session(&mut self, suite: Suite) -> Result<[u8; 4], Setback> {
+    pub(crate) async fn open_session(
+        &mut self,
+        suite: Suite,
+        privilege: u8,
+    ) -> Result<[u8; 4], Setback> {
         let mut sent = BTreeMap::new();
         if self.manner.is_longer {
-            let this_channel = [0x0e, 0x04];
-            let question = packet::GET_CHANNEL_AUTH_CAPABILITIES;
-            let message = packet::old_format(&packet::request(question, 0, &this_channel));
-            let _ = self.socket.send(&message).await;
+            let _ = self.socket.send(&ping()).await;
         }
         for _ in 0..HANDSHAKE_SENDS {
             let tag = self.next_tag();
-            let request = rakp::open_session_request(tag, self.console, suite);
+            let request = rakp::open_session_request(tag, self.console, suite, privilege);
             sent.insert(tag, self.send(PayloadType::OpenSessionRequest, &request).await);
             let until = self.pace.until(self.deadline);
             let kind = PayloadType::OpenSessionResponse;
@@ -114,9 +119,14 @@ impl Hand<'_> {
                 continue;
             };
             self.pace.measured(sent.get(&answer.tag).copied().unwrap_or(until));
-            ok(answer.status)?;
-            return rakp::open_session_answer(&answer.rest, suite)
-                .map_err(|_| Setback::Refused("the BMC chose a cipher suite we did not propose"));
+            ok(answer.status).map_err(|setback| match setback {
+                Setback::Refused(why) => Setback::SuiteRefused(why),
+                Setback::Again(_) => Setback::NoResources,
+                other => other,
+            })?;
+            return rakp::open_session_answer(&answer.rest, suite).map_err(|_| {
+                Setback::SuiteRefused("the BMC chose a cipher suite we did not propose")
+            });
         }
         Err(Setback::Silent)
     }
@@ -179,7 +189,7 @@ impl Hand<'_> {
         let code = exchange.rakp4_code(session_key);
         let mut mistrusted = false;
         let believable = |answer: &Fitting| {
-            let checked = answer.status != 0 || same(&code, &answer.rest);
+            let checked = answer.status != 0 || rakp::begins_with(&answer.rest, &code);
             mistrusted |= answer.tag == tag && !checked;
             answer.tag == tag && checked
         };
@@ -201,7 +211,7 @@ impl Hand<'_> {
 fn ok(code: u8) -> Result<(), Setback> {
     match rakp::status(code) {
         Status::Ok => Ok(()),
-        Status::SuiteRefused => Err(Setback::SuiteRefused),
+        Status::SuiteRefused => Err(Setback::SuiteRefused("the BMC does not offer it")),
         Status::Again => Err(Setback::Again("the BMC has no session to spare")),
         Status::Refused(why) => Err(Setback::Refused(why)),
     }

@@ -18,6 +18,8 @@ mod net;
 mod options;
 mod packet;
 mod power;
+#[cfg(test)]
+mod quirks;
 mod rakp;
 pub mod server;
 mod session;
@@ -26,11 +28,12 @@ mod warm;
 use std::time::Duration;
 
 use rota_fencing::{Action, Reply};
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep, timeout_at};
 
 pub use crypto::Suite;
 pub(crate) use look::lets_anybody_in;
 pub use look::look;
+pub(crate) use options::DEFAULT_LOGIN_TIMEOUT;
 pub use options::{NAME, metadata};
 pub use warm::{KEEP_WARM_EVERY, keep_warm, keeps_session};
 
@@ -43,6 +46,13 @@ use session::Login;
 /// Makes a BMC do one action. `deadline` covers everything from name lookup to the last look.
 pub async fn run(params: &Params, action: Action, deadline: Duration) -> Reply {
     let end = Instant::now() + deadline;
+    if let Ok(Options { delay, .. }) = Options::read(params)
+        && action == Action::Off
+        && !delay.is_zero()
+        && timeout_at(end, sleep(delay)).await.is_err()
+    {
+        return Reply::TimedOut { why: "delay is longer than the timeout".into() };
+    }
     match login(params, end).await {
         Ok(login) => act(&login, action, end).await.unwrap_or_else(Reply::from),
         Err(reply) => reply,
@@ -53,11 +63,24 @@ pub async fn run(params: &Params, action: Action, deadline: Duration) -> Reply {
 async fn login(params: &Params, end: Instant) -> Result<Login, Reply> {
     let options =
         Options::read(params).map_err(|why| Reply::Refused { why: why.to_string().into() })?;
-    match tokio::time::timeout_at(end, options.login()).await {
-        Ok(Ok(login)) => Ok(login),
+    match timeout_at(end, options.logins()).await {
+        Ok(Ok(logins)) => Ok(first_reachable(logins, end).await),
         Ok(Err(why)) => Err(Reply::Unreachable { why: why.into() }),
         Err(_) => Err(Reply::TimedOut { why: "looking up the BMC's name".into() }),
     }
+}
+
+/// The first of a name's addresses that answers, or else the first. A whole action uses one address, so that the
+/// power state is read where the power was switched.
+async fn first_reachable(mut logins: Vec<Login>, end: Instant) -> Login {
+    if logins.len() > 1 {
+        for login in &logins {
+            if net::answers(login.address, end).await {
+                return login.clone();
+            }
+        }
+    }
+    logins.swap_remove(0)
 }
 
 async fn act(login: &Login, action: Action, end: Instant) -> Result<Reply, Failure> {

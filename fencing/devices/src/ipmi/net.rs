@@ -6,7 +6,8 @@ use std::time::Duration;
 use tokio::net::UdpSocket;
 use tokio::time::{Instant, sleep, timeout_at};
 
-use crate::limits::{RETRY_FIRST, RETRY_MAX};
+use super::packet;
+use crate::limits::{HANDSHAKE_SENDS, RETRY_FIRST, RETRY_MAX};
 
 /// How long to wait before sending again; kept over the whole call, so that a slow BMC is learnt.
 pub(crate) struct Pace {
@@ -55,6 +56,28 @@ pub(crate) async fn connect(address: SocketAddr) -> std::io::Result<UdpSocket> {
     let socket = UdpSocket::bind(any).await?;
     socket.connect(address).await?;
     Ok(socket)
+}
+
+/// A request that every BMC answers without a session.
+pub(crate) fn ping() -> Vec<u8> {
+    let this_channel = [0x0e, 0x04];
+    packet::old_format(&packet::request(packet::GET_CHANNEL_AUTH_CAPABILITIES, 0, &this_channel))
+}
+
+/// Whether a BMC answers at this address.
+pub(crate) async fn answers(address: SocketAddr, deadline: Instant) -> bool {
+    let Ok(socket) = connect(address).await else { return false };
+    for _ in 0..HANDSHAKE_SENDS {
+        // A refused datagram is a lost one.
+        let _ = socket.send(&ping()).await;
+        if receive(&socket, (Instant::now() + RETRY_FIRST).min(deadline), |_| Some(()))
+            .await
+            .is_some()
+        {
+            return true;
+        }
+    }
+    false
 }
 
 /// The first datagram that is accepted before the time is up. A "connection refused" (the BMC is

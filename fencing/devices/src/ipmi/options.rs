@@ -10,6 +10,7 @@ use zeroize::Zeroizing;
 use super::crypto::Suite;
 use super::session::Login;
 use crate::Error;
+use crate::address::split_port;
 use crate::device::Params;
 use crate::metadata::{Metadata, Parameter};
 
@@ -21,10 +22,10 @@ const USER_MAX: usize = 16;
 const PASSWORD_MAX: usize = 20;
 
 pub(super) const DEFAULT_PORT: u16 = 623;
-const DEFAULT_LOGIN_TIMEOUT: Duration = Duration::from_secs(5);
+pub(crate) const DEFAULT_LOGIN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Our names and the older names they replace.
-const NAMES: [(&str, &[&str]); 10] = [
+const NAMES: [(&str, &[&str]); 13] = [
     ("ip", &["ipaddr"]),
     ("ipport", &["port_number"]),
     ("username", &["login"]),
@@ -35,11 +36,14 @@ const NAMES: [(&str, &[&str]); 10] = [
     ("hexadecimal_kg", &[]),
     ("login_timeout", &[]),
     ("keep_session", &[]),
+    ("delay", &[]),
+    ("inet4_only", &[]),
+    ("inet6_only", &[]),
 ];
 
 /// Understood by other agents of the family, without meaning here: accepted so that a
 /// configuration or a cluster manager that names them is not refused.
-const WITHOUT_MEANING: [&str; 22] = [
+const WITHOUT_MEANING: [&str; 19] = [
     "action",
     "port",
     "plug",
@@ -50,12 +54,9 @@ const WITHOUT_MEANING: [&str; 22] = [
     "power_timeout",
     "shell_timeout",
     "retry_on",
-    "delay",
     "timeout",
     "disable_timeout",
     "stonith_status_sleep",
-    "inet4_only",
-    "inet6_only",
     "ipmitool_path",
     "sudo",
     "use_sudo",
@@ -75,6 +76,10 @@ pub(crate) struct Options {
     privilege: u8,
     login_timeout: Duration,
     pub(super) keeps_session: bool,
+    /// A wait before "off".
+    pub(super) delay: Duration,
+    inet4_only: bool,
+    inet6_only: bool,
 }
 
 impl Options {
@@ -101,15 +106,22 @@ impl Options {
             return Err(bad("password", "IPMI 2.0 needs 1 to 20 bytes"));
         }
         let host = get(params, "ip").filter(|ip| !ip.is_empty());
+        let (host, port) = split_port(host.ok_or_else(|| bad("ip", "is required"))?);
+        let kg = get(params, "hexadecimal_kg").map(key).transpose()?;
         Ok(Self {
-            host: host.ok_or_else(|| bad("ip", "is required"))?.to_owned(),
-            port: match get(params, "ipport") {
+            host: host.to_owned(),
+            inet4_only: get(params, "inet4_only").is_some_and(truth),
+            inet6_only: get(params, "inet6_only").is_some_and(truth),
+            // An unreadable value must not prevent fencing; it is rejected when the device is configured.
+            delay: get(params, "delay").and_then(parse_limit).unwrap_or_default(),
+            port: match port.or(get(params, "ipport")) {
                 None => DEFAULT_PORT,
                 Some(text) => text.parse().map_err(|_| bad("ipport", "not a port number"))?,
             },
             user: user.to_owned(),
             password: Zeroizing::new(password.to_owned()),
-            kg: get(params, "hexadecimal_kg").map(key).transpose()?,
+            // All zeros is how a BMC says that it has no key.
+            kg: kg.filter(|kg| kg.iter().any(|byte| *byte != 0)),
             suites: suites(get(params, "cipher").unwrap_or("auto"))?,
             privilege: privilege(get(params, "privlvl").unwrap_or("operator"))?,
             keeps_session: get(params, "keep_session").is_some_and(truth),
@@ -122,23 +134,32 @@ impl Options {
         })
     }
 
-    /// Finds the address. The error is a sentence for people.
-    pub(crate) async fn login(&self) -> Result<Login, String> {
-        let found: Result<Vec<SocketAddr>, _> =
-            tokio::net::lookup_host((self.host.as_str(), self.port)).await.map(Iterator::collect);
-        let address = match found {
-            Ok(addresses) => addresses.first().copied(),
-            Err(error) => return Err(format!("{}: {error}", self.host)),
-        };
-        Ok(Login {
-            address: address.ok_or_else(|| format!("{} has no address", self.host))?,
+    /// A login for each address of the BMC, at least one. The error is a message for the operator.
+    pub(crate) async fn logins(&self) -> Result<Vec<Login>, String> {
+        let found = tokio::net::lookup_host((self.host.as_str(), self.port)).await;
+        let found = found.map_err(|error| format!("{}: {error}", self.host))?;
+        let is_excluded =
+            |at: &SocketAddr| if at.is_ipv4() { self.inet6_only } else { self.inet4_only };
+        let logins: Vec<Login> =
+            found.filter(|at| !is_excluded(at)).map(|at| self.login(at)).collect();
+        match logins.is_empty() {
+            true => {
+                Err(format!("{} has no address that inet4_only and inet6_only allow", self.host))
+            }
+            false => Ok(logins),
+        }
+    }
+
+    pub(super) fn login(&self, address: SocketAddr) -> Login {
+        Login {
+            address,
             user: self.user.clone(),
             password: Zeroizing::new(self.password.as_bytes().to_vec()),
             kg: self.kg.clone(),
             suites: self.suites.clone(),
             privilege: self.privilege,
             patience: self.login_timeout,
-        })
+        }
     }
 }
 
@@ -222,6 +243,16 @@ pub fn metadata() -> Metadata {
                 "Two nodes of a Rota cluster stay logged in, which saves a fencing the login",
             )
             .default("0"),
+            Parameter::second("delay", "Wait before off").default("0"),
+            Parameter::second(
+                "power_timeout",
+                "Time for the power to change, as a program of its own",
+            )
+            .default("20"),
+            Parameter::second("power_wait", "Wait between off and on, as a program of its own")
+                .default("0"),
+            Parameter::boolean("inet4_only", "Use only the name's IPv4 addresses").default("0"),
+            Parameter::boolean("inet6_only", "Use only the name's IPv6 addresses").default("0"),
             text("plug", "Accepted and ignored: a BMC has one host").obsoletes("port"),
             text("nodename", "Accepted and ignored"),
         ],

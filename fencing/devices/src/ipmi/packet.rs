@@ -171,17 +171,23 @@ pub(crate) struct Answer {
     pub data: Vec<u8>,
 }
 
+impl Answer {
+    /// Node busy, timeout, or BMC initialisation in progress (table 5-2).
+    pub(crate) fn is_busy(&self) -> bool {
+        matches!(self.code, 0xc0 | 0xc3 | 0xd2)
+    }
+}
+
 /// The answer in a message, if it is the one to this command and sequence number.
+///
+/// Checksums are ignored: some BMCs get them wrong, and the session's MAC has covered the message already.
 pub(crate) fn answer(message: &[u8], command: Command, sequence: u8) -> Option<Answer> {
     let whole = message.get(..8)?;
     let ours = whole[0] == CONSOLE_ADDRESS
         && whole[1] >> 2 == command.net_fn | 1
         && whole[4] >> 2 == sequence
         && whole[5] == command.number;
-    let intact = checksum(&message[..2]) == message[2]
-        && checksum(&message[3..message.len() - 1]) == message[message.len() - 1];
-    (ours && intact)
-        .then(|| Answer { code: message[6], data: message[7..message.len() - 1].to_vec() })
+    ours.then(|| Answer { code: message[6], data: message[7..message.len() - 1].to_vec() })
 }
 
 /// What a BMC reads out of a request: command, sequence number, data.

@@ -8,7 +8,10 @@ use super::net::Pace;
 use super::packet::{Answer, CHASSIS_CONTROL, Command, GET_CHASSIS_STATUS};
 use super::session::{Login, Session};
 use crate::failure::Failure;
-use crate::limits::{KEPT_WAIT, LOOK_FAST, LOOK_SLOW, LOOKS_FAST, OFF_AGAIN, OFF_SEEN};
+use crate::limits::{
+    KEPT_WAIT, LOOK_FAST, LOOK_SLOW, LOOKS_FAST, OFF_AGAIN, OFF_SEEN, ORDER_AGAIN,
+    STATUS_ERRORS_MAX,
+};
 
 /// Chassis Control (28.3): the two actions that may be repeated without harm. Cycle (2) and hard
 /// reset (3) may report success while the host stays on, and a repeat would hit the next boot.
@@ -18,8 +21,6 @@ const POWER_UP: u8 = 1;
 const POWER_IS_ON: u8 = 0x01;
 
 const CODE_OK: u8 = 0x00;
-const CODE_BUSY: u8 = 0xc0;
-const CODE_TIMEOUT: u8 = 0xc3;
 const CODE_PRIVILEGE: u8 = 0xd4;
 /// "Not supported in present state": it is off already, many BMCs say.
 const CODE_PRESENT_STATE: u8 = 0xd5;
@@ -83,12 +84,16 @@ impl<'a> Bmc<'a> {
 
     /// On, and seen on.
     pub(crate) async fn on(&mut self) -> Result<Reply, Failure> {
-        match self.order(POWER_UP).await? {
-            CODE_OK | CODE_PRESENT_STATE => {}
-            code => return Ok(refused("on", code)),
-        }
-        let mut looks = 0;
+        let (mut looks, mut again) = (0, Instant::now());
         loop {
+            // Some BMCs refuse or ignore "on" for a few seconds after "off".
+            if Instant::now() >= again {
+                again = match self.order(POWER_UP).await? {
+                    CODE_OK => Instant::now() + OFF_AGAIN,
+                    CODE_PRESENT_STATE => Instant::now() + ORDER_AGAIN,
+                    code => return Ok(refused("on", code)),
+                };
+            }
             if self.is_on().await? {
                 return Ok(Reply::On);
             }
@@ -149,12 +154,18 @@ impl<'a> Bmc<'a> {
     }
 
     async fn is_on(&mut self) -> Result<bool, Failure> {
-        let answer = self.ask(GET_CHASSIS_STATUS, &[]).await?;
-        match (answer.code, answer.data.first()) {
-            (CODE_OK, Some(state)) => Ok(state & POWER_IS_ON != 0),
-            (code, Some(_) | None) => {
-                Err(Failure::Refused(format!("status failed with code {code:#04x}")))
+        let mut errors = 0;
+        loop {
+            let Answer { code, data } = self.ask(GET_CHASSIS_STATUS, &[]).await?;
+            if let (CODE_OK, Some(state)) = (code, data.first()) {
+                return Ok(state & POWER_IS_ON != 0);
             }
+            let why = format!("status failed with code {code:#04x}");
+            errors += 1;
+            if code == CODE_PRIVILEGE || errors >= STATUS_ERRORS_MAX {
+                return Err(Failure::Refused(why));
+            }
+            self.pause(LOOKS_FAST, &why).await?;
         }
     }
 
@@ -176,7 +187,7 @@ impl<'a> Bmc<'a> {
                 _ => session.ask(command, data, pace, deadline).await,
             };
             match answer {
-                Some(Answer { code: CODE_BUSY | CODE_TIMEOUT, .. }) => {
+                Some(answer) if answer.is_busy() => {
                     self.session = Some(session);
                     tries += 1;
                     self.pause(tries, "the BMC is busy").await?;

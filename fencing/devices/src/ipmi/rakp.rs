@@ -60,12 +60,17 @@ impl Exchange {
     pub(crate) fn with(&self, rakp2: &[u8], password: &[u8]) -> Option<Self> {
         let (bmc_random, guid, code) = rakp2_parts(rakp2)?;
         let complete = Self { bmc_random, guid, ..self.clone() };
-        same(&complete.rakp2_code(password), code).then_some(complete)
+        begins_with(code, &complete.rakp2_code(password)).then_some(complete)
     }
 
     pub(crate) fn keys(&self, session_key: &[u8]) -> SessionKeys {
         SessionKeys::derive(self.suite, session_key)
     }
+}
+
+/// Whether a field begins with the whole of this MAC. Some BMCs append bytes, or do not truncate the MAC.
+pub(crate) fn begins_with(field: &[u8], mac: &[u8]) -> bool {
+    field.get(..mac.len()).is_some_and(|start| same(mac, start))
 }
 
 /// The role byte: look the user up by name alone (bit 4), at this privilege level.
@@ -75,8 +80,19 @@ pub(crate) fn role_and_user(privilege: u8, user: &str) -> Vec<u8> {
     out
 }
 
-pub(crate) fn open_session_request(tag: u8, console: [u8; 4], suite: Suite) -> Vec<u8> {
-    open_request(tag, console, suite.algorithms())
+pub(crate) fn open_session_request(
+    tag: u8,
+    console: [u8; 4],
+    suite: Suite,
+    privilege: u8,
+) -> Vec<u8> {
+    const ADMINISTRATOR: u8 = 4;
+    let mut request = open_request(tag, console, suite.algorithms());
+    // Some BMCs compute their MACs with this level instead of the one in RAKP 1, so the two must agree.
+    if privilege < ADMINISTRATOR {
+        request[1] = privilege;
+    }
+    request
 }
 
 /// The same with any algorithms, by their numbers.

@@ -19,7 +19,7 @@ use super::rakp::{self, Exchange};
 use crate::failure::Failure;
 use crate::limits::{
     AGAIN_PAUSE, COMMAND_SENDS, COMMANDS_MAX, CROSSED_MAX, LATER_WAIT, MISTRUST_MAX, ORDER_WAIT,
-    REMEMBERED_MAX,
+    REMEMBERED_MAX, RETRY_MAX,
 };
 
 /// Whom to log in to, and as whom.
@@ -55,6 +55,13 @@ fn accepted() -> MutexGuard<'static, BTreeMap<SocketAddr, Suite>> {
     ACCEPTED.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+fn suites_to_try(login: &Login) -> Vec<Suite> {
+    let mut suites = login.suites.clone();
+    let known = accepted().get(&login.address).copied();
+    suites.sort_by_key(|suite| Some(*suite) != known);
+    suites
+}
+
 fn remember(address: SocketAddr, suite: Suite) {
     let mut known = accepted();
     if known.len() >= REMEMBERED_MAX {
@@ -70,17 +77,17 @@ impl Session {
         pace: &mut Pace,
         deadline: Instant,
     ) -> Result<Self, Failure> {
-        let mut suites = login.suites.clone();
-        let known = accepted().get(&login.address).copied();
-        suites.sort_by_key(|suite| Some(*suite) != known);
+        let mut suites = suites_to_try(login);
         let mut last = "no answer";
         let (mut mistrusted, mut crossed) = (0, 0);
+        let (mut refusals, mut pause) = (Vec::new(), AGAIN_PAUSE);
         let mut manner = Manner::default();
         loop {
             let address = login.address;
             let Some(&suite) = suites.first() else {
                 return Err(Failure::Refused(format!(
-                    "{address} does not offer the configured cipher suite"
+                    "{address} refused {}",
+                    refusals.join(", and ")
                 )));
             };
             if pace.is_silent() {
@@ -98,8 +105,14 @@ impl Session {
             };
             manner.is_longer = !manner.is_longer;
             match setback {
-                Setback::SuiteRefused => {
-                    suites.remove(0);
+                Setback::SuiteRefused(why) => {
+                    refusals.push(format!("cipher suite {}: {why}", suites.remove(0).number()));
+                }
+                Setback::NoResources => {
+                    last = "the BMC has no session to spare";
+                    suites.rotate_left(1);
+                    sleep(pause.min(deadline - Instant::now())).await;
+                    pause = (pause * 2).min(RETRY_MAX).min(login.patience / 4);
                 }
                 // It may ignore what it does not know: the next suite has its turn.
                 Setback::Silent => suites.rotate_left(1),
@@ -154,7 +167,7 @@ impl Session {
         let role_and_user = rakp::role_and_user(login.privilege, &login.user);
 
         let mut hand = Hand { socket: &socket, console, tag: console[0], pace, deadline, manner };
-        let bmc = hand.open_session(suite).await?;
+        let bmc = hand.open_session(suite, login.privilege).await?;
         let mut exchange = Exchange {
             suite,
             console,
@@ -195,13 +208,22 @@ impl Session {
         deadline: Instant,
     ) -> Result<Self, Failure> {
         let level = [login.privilege];
-        match self.ask(packet::SET_SESSION_PRIVILEGE, &level, pace, deadline).await {
-            Some(Answer { code: 0, .. }) => Ok(self),
-            Some(Answer { code, .. }) => Err(Failure::Refused(format!(
-                "the user may not have this privilege level (code {code:#04x})"
-            ))),
-            None => Err(Failure::TimeUp("the session was lost while it was opened".into())),
-        }
+        let mut why = "the session was lost while it was opened";
+        let failure = loop {
+            match self.ask(packet::SET_SESSION_PRIVILEGE, &level, pace, deadline).await {
+                Some(Answer { code: 0, .. }) => return Ok(self),
+                Some(answer) if answer.is_busy() => why = "the BMC is busy",
+                Some(Answer { code, .. }) => {
+                    break Failure::Refused(format!(
+                        "the user may not have this privilege level (code {code:#04x})"
+                    ));
+                }
+                None => break Failure::TimeUp(why.into()),
+            }
+            sleep(AGAIN_PAUSE).await;
+        };
+        self.close().await;
+        Err(failure)
     }
 
     /// Asks a question until its answer comes; `None` when the session or the time is lost.

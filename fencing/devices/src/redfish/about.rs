@@ -7,12 +7,11 @@ pub const NAME: &str = "fence_rota_redfish";
 
 /// Names of `fence_redfish` without meaning here. They are accepted, so that a configuration that
 /// has them moves over as it is.
-const IGNORED: [&str; 15] = [
+const IGNORED: [&str; 14] = [
     // fence_redfish speaks HTTPS with ssl=0 too, and so do we.
     "ssl",
     "ssl_secure",
     "timeout",
-    "power_wait",
     "shell_timeout",
     "stonith_status_sleep",
     "retry_on",
@@ -92,6 +91,8 @@ fn parameters() -> Vec<Parameter> {
             .default("15"),
         Parameter::second("power_timeout", "Time for the power to change, as a program of its own")
             .default("20"),
+        Parameter::second("power_wait", "Wait between off and on, as a program of its own")
+            .default("0"),
         Parameter::second("delay", "Wait before off").default("0"),
     ]
 }

@@ -20,6 +20,8 @@ pub(crate) struct Client {
     pub deadline: Instant,
     door: Door,
     password: Key,
+    /// The BMC has served a protected resource since it last answered 401.
+    pub(super) is_authenticated: bool,
     pub(super) session: Option<Session>,
     /// Why there is no session though one was wanted.
     pub note: Option<String>,
@@ -55,6 +57,7 @@ impl Client {
             password: basic(&options)?,
             options,
             deadline,
+            is_authenticated: false,
             session: None,
             note: None,
             silent_since: None,
@@ -87,6 +90,18 @@ impl Client {
         }
     }
 
+    /// A resource that fencing can do without, if the BMC serves it promptly.
+    pub(super) async fn read_optional(&mut self, path: &str) -> Option<Value> {
+        let answer = timeout_at(self.optional_deadline(), self.ask(&Ask::get(path))).await;
+        self.silent_since = None;
+        answer.ok()?.ok().filter(|answer| sense(answer) == Sense::Good).map(|answer| answer.body)
+    }
+
+    /// When optional requests are abandoned, leaving most of the time to the others.
+    pub(super) fn optional_deadline(&self) -> Instant {
+        Instant::now() + self.options.patience.min(self.deadline - Instant::now()) / 3
+    }
+
     /// The answer to a question or an order, whatever it is, from a BMC that knows us.
     pub(crate) async fn ask(&mut self, ask: &Ask) -> Result<Answer, Failure> {
         let mut ask = ask.clone();
@@ -106,12 +121,22 @@ impl Client {
                     self.log_in().await?;
                     renewed = true;
                 }
+                // The password has just worked; some BMCs answer 401 under load.
+                Sense::Stranger if session.is_none() && self.is_authenticated => {
+                    self.is_authenticated = false;
+                    self.pause(&mut 0, &self.says(&answer)).await?;
+                }
                 Sense::Stranger => return Err(self.unknown_user(&answer)),
                 Sense::Elsewhere => {
                     let why = format!("{} redirects without end", self.address());
                     return Err(Failure::Refused(why));
                 }
-                Sense::Good | Sense::Busy | Sense::Forbidden | Sense::Wrong => return Ok(answer),
+                Sense::Good => {
+                    // The service root needs no login.
+                    self.is_authenticated |= ask.path.trim_end_matches('/') != self.options.root;
+                    return Ok(answer);
+                }
+                Sense::Busy | Sense::Forbidden | Sense::Wrong => return Ok(answer),
             }
         }
     }

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use hyper::body::{Bytes, Incoming};
 use hyper::client::conn::http1::{Builder, SendRequest};
-use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST, HeaderName, HeaderValue, LOCATION};
+use hyper::header::{
+    ACCEPT, ACCEPT_ENCODING, AUTHORIZATION, CONTENT_TYPE, HOST, HeaderName, HeaderValue, LOCATION,
+};
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
 use rustls::CertificateError;
@@ -23,6 +25,9 @@ use crate::limits::BODY_BYTES_MAX;
 
 /// DSP0266 13.3.4: the key of a session.
 const TOKEN: HeaderName = HeaderName::from_static("x-auth-token");
+
+/// The upstream agent uses OpenSSL, which still speaks legacy TLS.
+const ALTERNATIVE: &str = "or use fence_redfish or fence_rota_ipmi";
 
 /// What opens the BMC: a header whose value is never printed, and wiped when it is dropped.
 #[derive(Clone)]
@@ -154,6 +159,7 @@ impl Door {
             .uri(&ask.path)
             .header(HOST, self.address())
             .header(ACCEPT, "application/json")
+            .header(ACCEPT_ENCODING, "identity")
             .header("odata-version", "4.0");
         if !ask.body.is_empty() {
             request = request.header(CONTENT_TYPE, "application/json");
@@ -202,13 +208,23 @@ async fn speak(
 
 async fn read(response: Response<Incoming>) -> Result<Answer, Setback> {
     let (mut head, body) = response.into_parts();
-    let body = match Limited::new(body, BODY_BYTES_MAX).collect().await {
-        Ok(whole) => whole.to_bytes(),
-        Err(error) if error.is::<LengthLimitError>() => {
-            return Err(Setback::Passing("answers without end".into()));
+    let (mut frames, mut bytes) = (Limited::new(body, BODY_BYTES_MAX), Vec::new());
+    let error = loop {
+        match frames.frame().await {
+            Some(Ok(frame)) => bytes.extend_from_slice(&frame.into_data().unwrap_or_default()),
+            end => break end.and_then(Result::err),
         }
-        Err(_) => return Err(Setback::Passing("broke off in the middle of its answer".into())),
     };
+    let body = json(&bytes);
+    // An error status stands without its body: repeating a 401 can lock the account. And a JSON object that parses
+    // is complete, however the connection ended.
+    if let Some(error) = error.filter(|_| head.status.is_success() && !body.is_object()) {
+        let why = match error.is::<LengthLimitError>() {
+            true => "answers without end",
+            false => "broke off in the middle of its answer",
+        };
+        return Err(Setback::Passing(why.into()));
+    }
     let location = head.headers.get(LOCATION).and_then(|value| value.to_str().ok());
     Ok(Answer {
         status: head.status,
@@ -217,8 +233,15 @@ async fn read(response: Response<Incoming>) -> Result<Answer, Setback> {
             token.set_sensitive(true);
             token
         }),
-        body: serde_json::from_slice(&body).unwrap_or_default(),
+        body,
     })
+}
+
+/// Inventory strings hold whatever bytes the hardware has. They must not hide the power state.
+fn json(bytes: &[u8]) -> Value {
+    let text = String::from_utf8_lossy(bytes)
+        .replace(|c: char| c.is_ascii_control() || c == '\u{feff}', " ");
+    serde_json::from_str(&text).unwrap_or_default()
 }
 
 fn broken(error: &hyper::Error) -> Setback {
@@ -233,19 +256,32 @@ fn broken(error: &hyper::Error) -> Setback {
 /// A handshake that failed. A certificate stays what it is, and so does an old BMC; a broken
 /// connection may be whole next time.
 fn no_tls(error: &std::io::Error, judge: &Judge) -> Setback {
-    use rustls::AlertDescription::{HandshakeFailure, ProtocolVersion};
-    use rustls::Error::{AlertReceived, InvalidCertificate, InvalidMessage, PeerIncompatible};
+    use rustls::AlertDescription::{HandshakeFailure, InsufficientSecurity, ProtocolVersion};
+    use rustls::Error::{
+        AlertReceived, General, InvalidCertificate, InvalidMessage, PeerIncompatible,
+    };
     let cause = error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>());
     match (cause, judge.seen()) {
+        (Some(General(why)), _) => Setback::Lasting(format!("{why}, {ALTERNATIVE}")),
+        (Some(InvalidCertificate(CertificateError::BadSignature)), _) => Setback::Lasting(
+            "is not trusted: a signature in its certificate or TLS handshake is invalid".into(),
+        ),
         (Some(InvalidCertificate(why)), Some(seen)) => Setback::Lasting(format!(
             "shows a certificate that is not trusted ({}). Its SHA-256 fingerprint is {seen}: \
              compare it with the BMC's own, then set tls_fingerprint to it",
             distrust(why)
         )),
         (Some(InvalidMessage(_)), _) => Setback::Lasting("does not speak TLS on this port".into()),
-        (Some(PeerIncompatible(_) | AlertReceived(HandshakeFailure | ProtocolVersion)), _) => {
-            Setback::Lasting("is too old for TLS 1.2, or has no cipher that is still safe".into())
-        }
+        (
+            Some(
+                PeerIncompatible(_)
+                | AlertReceived(HandshakeFailure | InsufficientSecurity | ProtocolVersion),
+            ),
+            _,
+        ) => Setback::Lasting(format!(
+            "offers no TLS setup that this agent supports. It needs TLS 1.2 or later, ECDHE with AES-GCM or \
+                 ChaCha20, and an RSA, P-256, P-384 or Ed25519 key. Change the BMC's TLS settings, {ALTERNATIVE}"
+        )),
         _ => Setback::Passing(format!("broke off the TLS handshake: {error}")),
     }
 }

@@ -8,6 +8,9 @@ use super::trust::Trust;
 use crate::failure::Failure;
 use crate::looked::Looked;
 
+const UNVERIFIED: &str = "could not verify that the account may power the system off: the BMC did not show its \
+                          privileges. Test it once with 'rota stonith fence'";
+
 impl Client {
     /// The power state, from a BMC that offers what fencing needs, and what there is to say of the
     /// way to it.
@@ -35,7 +38,17 @@ impl Client {
                 (format!("TLS, signed certificate {shown}"), None)
             }
         };
-        let concerns = concern.into_iter().map(Into::into).collect();
+        let unverified = match self.may_reset().await {
+            Some(true) => None,
+            Some(false) => {
+                return Err(Failure::Refused(format!(
+                    "the account may read the power state ({}) but not change it: give it the Operator role",
+                    system.power
+                )));
+            }
+            None => Some(UNVERIFIED.to_owned()),
+        };
+        let concerns = concern.into_iter().chain(unverified).map(Into::into).collect();
         Ok(Looked { reply, round_trip, session: Some(session.into()), concerns })
     }
 }

@@ -5,20 +5,22 @@
 //! twice, no password outside the BMC's own connection, and every failure has a cause in words.
 //!
 //! - `about`, `options`: what people configure
-//! - `look`: trying a BMC without switching anything
+//! - `look`: trying a BMC without switching anything; `privilege`: what the account may do
 //! - `power`: off, on, status; `system`: which system, and what it offers
 //! - `client`: questions until there is an answer; `login`: by password or session; `reason`: what
 //!   answers mean
-//! - `http`: one request; `trust`: whose certificate
+//! - `http`: one request; `trust`: whose certificate; `key`: proof of its key
 //! - `server`: a BMC for the sandbox and for tests
 
 mod about;
 mod client;
 mod http;
+mod key;
 mod login;
 mod look;
 mod options;
 mod power;
+mod privilege;
 mod reason;
 pub mod server;
 mod system;
@@ -33,6 +35,7 @@ use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, timeout_at};
 
 pub use about::{NAME, metadata};
+pub(crate) use options::PATIENCE;
 
 use crate::Error;
 use crate::device::Params;

@@ -11,6 +11,7 @@ use zeroize::Zeroizing;
 use super::about::metadata;
 use super::trust::{Fingerprint, Trust};
 use crate::Error;
+use crate::address::split_port;
 use crate::device::Params;
 use crate::metadata::Metadata;
 
@@ -19,7 +20,7 @@ pub(super) const HTTPS: u16 = 443;
 pub(super) const HTTP: u16 = 80;
 
 /// BMCs take one to three seconds for an answer, and several times that while they are busy.
-const PATIENCE: Duration = Duration::from_secs(15);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(15);
 
 /// How to prove who we are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,9 +77,10 @@ impl Options {
         let is_address = given.is_true("port_as_ip")?;
         let ip = if is_address { plug } else { given.get("ip") };
         let trust = given.trust()?;
+        let (ip, port) = split_port(ip.unwrap_or_default());
         Ok(Self {
-            host: host(ip.unwrap_or_default())?,
-            port: match given.get("ipport") {
+            host: host(ip)?,
+            port: match port.or(given.get("ipport")) {
                 None => trust.as_ref().map_or(HTTP, |_| HTTPS),
                 Some(text) => text.parse().map_err(|_| bad("ipport", "not a port number"))?,
             },
@@ -174,9 +176,7 @@ impl<'a> Given<'a> {
     }
 }
 
-/// A name or an address; IPv6 with or without its brackets.
-fn host(ip: &str) -> Result<String, Error> {
-    let host = ip.strip_prefix('[').and_then(|ip| ip.strip_suffix(']')).unwrap_or(ip);
+fn host(host: &str) -> Result<String, Error> {
     if host.is_empty() {
         return Err(bad("ip", "is required"));
     }

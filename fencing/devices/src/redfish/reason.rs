@@ -5,8 +5,9 @@ use serde_json::Value;
 
 use super::http::Answer;
 
-/// Dell: "iDRAC is not ready", sent with 400 after a start or a change of its configuration.
-const NOT_READY: &str = "SWC0700";
+/// Dell: "iDRAC is not ready", sent with 400 after a start or a change of its configuration. HPE: sent with
+/// 400 while the power state changes.
+const NOT_READY: [&str; 2] = ["SWC0700", "InvalidOperationForSystemState"];
 
 /// What an answer means, whatever the question was.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,7 +37,9 @@ pub(crate) fn sense(answer: &Answer) -> Sense {
             Sense::Busy
         }
         status if status.is_server_error() => Sense::Busy,
-        _ if messages(answer).any(|(id, _)| id.ends_with(NOT_READY)) => Sense::Busy,
+        _ if messages(answer).any(|(id, _)| NOT_READY.iter().any(|known| id.ends_with(known))) => {
+            Sense::Busy
+        }
         _ => Sense::Wrong,
     }
 }

@@ -92,7 +92,7 @@ impl System {
         name(&self.path)
     }
 
-    /// The first of these resets that the BMC allows.
+    /// The first of these resets that the BMC allows. If it lists none, the first is tried.
     pub(crate) async fn reset<'a>(
         &self,
         bmc: &mut Client,
@@ -102,11 +102,14 @@ impl System {
         let allowed = match &self.allowed {
             Allowed::These(values) => values,
             Allowed::At(path) => {
-                read = resets(&bmc.read(path).await?);
+                read = resets(&bmc.read_optional(path).await.unwrap_or_default());
                 &read
             }
             Allowed::Unsaid => return Ok(wanted[0]),
         };
+        if allowed.is_empty() {
+            return Ok(wanted[0]);
+        }
         let found = wanted.iter().find(|wanted| allowed.iter().any(|value| value == *wanted));
         found.copied().ok_or_else(|| {
             Failure::Refused(format!(

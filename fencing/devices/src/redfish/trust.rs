@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{WebPkiServerVerifier, verify_server_name};
-use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
@@ -17,6 +17,8 @@ use rustls::{
     CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
 };
 use sha2::{Digest, Sha256};
+
+use super::key::{check_length, verify_tls12_signature, verify_tls13_signature};
 
 /// Whom to trust.
 #[derive(Clone, Debug)]
@@ -146,6 +148,7 @@ impl ServerCertVerifier for Judge {
     ) -> Result<ServerCertVerified, Error> {
         let print = Fingerprint::of(end_entity);
         *self.seen.lock().unwrap_or_else(PoisonError::into_inner) = Some(print);
+        check_length(end_entity)?;
         match &self.rule {
             Rule::Any => Ok(ServerCertVerified::assertion()),
             Rule::Is(wanted) if *wanted == print => Ok(ServerCertVerified::assertion()),

@@ -1,0 +1,61 @@
+//! Whether the account may reset the system. The allowed reset types do not tell: they describe the system.
+
+use serde_json::Value;
+use tokio::time::timeout_at;
+
+use super::client::Client;
+
+/// The privilege that the DMTF registry requires for a POST to a ComputerSystem.
+const STANDARD: &str = "ConfigureComponents";
+
+/// iLO grants power control per account, whatever role it reports.
+const ILO: &str = "VirtualPowerAndResetPriv";
+
+impl Client {
+    /// Whether the account may reset; `None` if the BMC does not show it.
+    pub(super) async fn may_reset(&mut self) -> Option<bool> {
+        timeout_at(self.optional_deadline(), self.read_privilege()).await.ok()?
+    }
+
+    async fn read_privilege(&mut self) -> Option<bool> {
+        let account = self.account().await?;
+        let of_vendor = |vendor| account["Oem"][vendor]["Privileges"][ILO].as_bool();
+        if let Some(granted) = of_vendor("Hpe").or_else(|| of_vendor("Hp")) {
+            return Some(granted);
+        }
+        match account["RoleId"].as_str() {
+            Some("Administrator" | "Operator") => Some(true),
+            Some("ReadOnly" | "NoAccess") => Some(false),
+            // A custom role without the standard privilege may have a vendor's own.
+            _ => {
+                let role = self.follow(&account["Links"]["Role"]).await?;
+                role["AssignedPrivileges"]
+                    .as_array()?
+                    .iter()
+                    .any(|one| one == STANDARD)
+                    .then_some(true)
+            }
+        }
+    }
+
+    async fn account(&mut self) -> Option<Value> {
+        let root = self.read_optional(&format!("{}/", self.options.root)).await?;
+        let service = self.follow(&root["AccountService"]).await?;
+        for path in self.members(service["Accounts"]["@odata.id"].as_str()?).await.ok()? {
+            // Other users' accounts may be forbidden.
+            let account = self.read_optional(&path).await.unwrap_or_default();
+            if account["UserName"] == self.options.user {
+                return Some(account);
+            }
+            if !self.is_authenticated && self.session.is_none() {
+                // More 401s could count towards a lockout.
+                break;
+            }
+        }
+        None
+    }
+
+    async fn follow(&mut self, link: &Value) -> Option<Value> {
+        self.read_optional(link["@odata.id"].as_str()?).await
+    }
+}
