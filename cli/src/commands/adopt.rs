@@ -37,7 +37,16 @@ pub fn adopt(theirs: &Config, agents: &dyn AgentMetadata) -> (Config, Vec<String
     }
     let used: BTreeSet<_> = kept.all_primitives().filter_map(resource::agent_of).collect();
     let missing = used.iter().filter(|agent| agents.describe(agent).is_none());
-    remarks.extend(missing.map(|agent| format!("not installed on this host: {agent}")));
+    remarks.extend(missing.map(|agent| {
+        if agent.class == "stonith" && !agent.agent.starts_with("fence_") {
+            format!(
+                "cannot fence: {agent} is a cluster-glue plugin, which cannot confirm that a node is off. Replace \
+                 it with a fence_* agent or a watchdog before you stop Pacemaker"
+            )
+        } else {
+            format!("not installed on this host: {agent}")
+        }
+    }));
     (kept, remarks)
 }
 

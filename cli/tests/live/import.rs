@@ -70,3 +70,17 @@ fn an_import_says_what_does_not_hold_and_lets_nothing_run_twice() {
     cluster.good("property set batch-limit=7");
     cluster.bad(import, "has a configuration already");
 }
+
+#[test]
+fn cluster_glue_plugins_that_cannot_fence_are_named() {
+    let Some(cluster) = Cluster::start() else { return };
+    let cib = r#"<cib><configuration><resources><primitive id="a" class="stonith" type="external/ipmi"/>
+        <primitive id="b" class="stonith" type="external/sbd"/></resources></configuration></cib>"#;
+    std::fs::write(cluster.path("glue.xml"), cib).unwrap();
+    let said = cluster.good("cluster import --cib glue.xml --dry-run");
+    assert!(
+        said.contains("cannot fence: stonith:external/sbd") && !said.contains("external/ipmi"),
+        "{said}"
+    );
+    cluster.good("stonith create c external/ipmi hostname=n1 ipaddr=127.0.0.1 --disabled");
+}

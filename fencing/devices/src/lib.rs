@@ -10,6 +10,7 @@ mod builtin;
 mod child;
 mod device;
 mod failure;
+mod glue;
 mod helped;
 pub mod ipmi;
 mod known;

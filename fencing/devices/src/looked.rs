@@ -59,6 +59,10 @@ impl Registry {
         {
             return reply.into();
         }
+        let call = &match crate::glue::translate(call, end).await {
+            Ok(call) => call,
+            Err(reply) => return reply.into(),
+        };
         let left = end - Instant::now();
         match (BuiltIn::named(&call.agent), &call.target) {
             (Some(device), Some(_)) => device.look(&call.with_plug(), left).await,

@@ -16,6 +16,7 @@ use crate::agent::{self, Agent};
 use crate::builtin::BuiltIn;
 use crate::child::{self, End};
 use crate::device::{DeviceCall, Params};
+use crate::glue;
 use crate::limits::{METADATA_TIMEOUT, MISSPELT_DISTANCE_MAX};
 use crate::listing::Listing;
 use crate::metadata::Metadata;
@@ -87,10 +88,14 @@ impl Registry {
 
     /// The same for a device that is known to be the right one.
     pub(crate) async fn act(&self, call: &DeviceCall, action: Action, deadline: Duration) -> Reply {
-        if let Some(device) = BuiltIn::named(&call.agent) {
-            return device.run(&call.with_plug(), action, deadline).await;
-        }
         let end = Instant::now() + deadline;
+        let call = &match glue::translate(call, end).await {
+            Ok(call) => call,
+            Err(reply) => return reply,
+        };
+        if let Some(device) = BuiltIn::named(&call.agent) {
+            return device.run(&call.with_plug(), action, end - Instant::now()).await;
+        }
         match self.metadata_until(&call.agent, end).await {
             Ok((path, metadata)) => self.agent(&path, &metadata, call, end).run(action).await,
             Err(error) => Reply::Unreachable { why: error.to_string().into() },
@@ -103,6 +108,9 @@ impl Registry {
         call: &DeviceCall,
         deadline: Duration,
     ) -> Result<Listing, Error> {
+        if call.agent == glue::IPMI {
+            return Ok(glue::list(&call.params));
+        }
         if let Some(device) = BuiltIn::named(&call.agent) {
             return Ok(Listing::of(device.list(&call.params, deadline).await?));
         }
@@ -139,6 +147,9 @@ impl Registry {
 
     /// What an agent says about itself.
     pub async fn metadata(&self, agent: &str) -> Result<Arc<Metadata>, Error> {
+        if agent == glue::IPMI {
+            return Ok(Arc::new(glue::metadata()));
+        }
         if let Some(device) = BuiltIn::named(agent) {
             return Ok(Arc::new(device.metadata()));
         }

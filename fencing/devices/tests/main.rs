@@ -8,6 +8,7 @@ mod bad_network;
 mod bounds;
 mod common;
 mod fencer;
+mod glue;
 mod ipmi_rules;
 mod look;
 mod redfish_quirks;

@@ -1,0 +1,95 @@
+//! Devices configured for cluster-glue's `external/ipmi`.
+//!
+//! The cluster-glue interface cannot report a host's power state, so a plugin could never confirm fencing. The
+//! plugin is not run: its parameters are translated for an IPMI agent that can.
+
+use std::borrow::Cow;
+
+use rota_fencing::Reply;
+use rota_fencing::several::{HOST_CHECK, SEVERAL};
+use rota_ids::NodeName;
+use tokio::time::{Instant, timeout_at};
+use zeroize::Zeroizing;
+
+use crate::{DeviceCall, Listing, Metadata, Parameter, Params, ipmi};
+
+pub(crate) const IPMI: &str = "external/ipmi";
+
+/// The equivalent call of a fence agent; a call of any other device as it is.
+pub(crate) async fn translate(
+    call: &DeviceCall,
+    end: Instant,
+) -> Result<Cow<'_, DeviceCall>, Reply> {
+    if call.agent != IPMI {
+        return Ok(Cow::Borrowed(call));
+    }
+    let given = |name| call.params.get(name).filter(|value| !value.is_empty());
+    let refused = |why: String| Reply::Refused { why: why.into() };
+    if let Some(host) = given("hostname").filter(|_| call.target.is_some())
+        && NodeName::resolve(host, [call.plug.as_str()]).is_none()
+    {
+        return Err(refused(format!("the device controls {host} (hostname), not {}", call.plug)));
+    }
+    if given("hostname").is_none() && given(HOST_CHECK) == Some(SEVERAL) {
+        return Err(refused("a BMC controls one node: create one device for each".into()));
+    }
+    let mut password = Zeroizing::new(given("passwd").unwrap_or_default().to_owned());
+    if given("passwd_method") == Some("file") {
+        let read = timeout_at(end, tokio::fs::read_to_string(password.as_str())).await;
+        let read = read.unwrap_or_else(|late| Err(late.into()));
+        password = read
+            .map_err(|error| refused(format!("could not read the password file: {error}")))?
+            .into();
+    }
+    let mut params = Params::from([
+        ("ip", given("ipaddr").unwrap_or_default()),
+        ("ipport", given("ipport").unwrap_or("623")),
+        ("username", given("userid").unwrap_or_default()),
+        ("password", password.lines().next().unwrap_or_default()),
+        ("privlvl", &given("priv").unwrap_or("administrator").to_ascii_lowercase()),
+    ]);
+    let agent = match given("interface").unwrap_or("lan") {
+        "lanplus" => ipmi::NAME,
+        // IPMI 1.5, which the built-in agent does not speak.
+        "lan" => "fence_ipmilan",
+        other => {
+            return Err(refused(format!("interface={other} is not supported: use lan or lanplus")));
+        }
+    };
+    if let Some(path) = given("ipmitool") {
+        params.set("ipmitool_path", path);
+    }
+    Ok(Cow::Owned(DeviceCall { agent: agent.into(), params, ..call.clone() }))
+}
+
+/// The one host of the device.
+pub(crate) fn list(params: &Params) -> Listing {
+    Listing::of(params.get("hostname").map(|host| (host.into(), host.into())))
+}
+
+pub(crate) fn metadata() -> Metadata {
+    let text = Parameter::string;
+    Metadata {
+        name: IPMI.into(),
+        short: "IPMI BMC with the parameters of the cluster-glue plugin".into(),
+        long: "Uses fence_rota_ipmi for interface=lanplus, and fence_ipmilan for interface=lan."
+            .into(),
+        parameters: vec![
+            text("hostname", "The node that this BMC controls"),
+            text("ipaddr", "Address or name of the BMC").required(),
+            Parameter::integer("ipport", "UDP port of the BMC").default("623"),
+            text("userid", "User on the BMC"),
+            text("passwd", "Password, or its file with passwd_method=file"),
+            Parameter::select(
+                "passwd_method",
+                "With file, passwd is a path",
+                &["param", "env", "file"],
+            )
+            .default("param"),
+            Parameter::select("interface", "IPMI 1.5 or 2.0", &["lan", "lanplus"]).default("lan"),
+            text("priv", "Privilege level of the session").default("administrator"),
+            text("ipmitool", "Path of ipmitool, for interface=lan"),
+        ],
+        actions: ipmi::metadata().actions,
+    }
+}
