@@ -13,6 +13,8 @@ use crate::node_loop::now;
 /// A watchdog without it is stopped by a daemon that dies.
 const HAS_MAGIC_CLOSE: u32 = 0x0100;
 
+const IPMI_PARAMETERS: &str = "/sys/module/ipmi_watchdog/parameters";
+
 /// Seconds: what a device has by itself is better than this.
 const SHORTEST_TRIED: i32 = 3;
 
@@ -112,13 +114,56 @@ fn open(path: &Path) -> Result<Open, String> {
             }
             _ => error.to_string(),
         })?;
-    let options = options(&file).map_err(|error| format!("it is no watchdog ({error})"))?;
-    if options & HAS_MAGIC_CLOSE == 0 {
-        // To close it stops it in any case.
+    let info = info(&file).map_err(|error| format!("it is no watchdog ({error})"))?;
+    if let Err(why) = check_driver(&info, Path::new(IPMI_PARAMETERS)) {
+        // Opening it has armed it.
         let _ = file.write_all(b"V");
-        return Err("it stops when the daemon dies (no magic close)".into());
+        return Err(why);
+    }
+    if let Some(seconds) = clear_pretimeout(&file) {
+        tracing::warn!(
+            "could not disable the watchdog's pretimeout: the host may panic {seconds} s before the timeout. Add \
+             twice that to stonith-watchdog-timeout"
+        );
     }
     Ok(Open { file, timeout: None })
+}
+
+/// Checks that the driver resets the host, also after the daemon has died.
+fn check_driver(info: &Info, ipmi_parameters: &Path) -> Result<(), String> {
+    // ipmi_watchdog implements magic close without reporting it, and can be configured to do nothing.
+    if info.identity.starts_with(b"IPMI\0") {
+        let action = std::fs::read_to_string(ipmi_parameters.join("action"))
+            .map_err(|error| format!("could not read the action of ipmi_watchdog: {error}"))?;
+        // `cannot_be_stopped` misses it beside a second watchdog driver.
+        if is_set(&ipmi_parameters.join("nowayout")) {
+            tracing::warn!("ipmi_watchdog has nowayout set: stopping rotad will reset the host");
+        }
+        return match action.trim() {
+            "reset" | "power_cycle" | "power_off" => Ok(()),
+            other => Err(format!("ipmi_watchdog has action={other}; load it with action=reset")),
+        };
+    }
+    if info.options & HAS_MAGIC_CLOSE == 0 {
+        return Err("it stops when the daemon dies (no magic close)".into());
+    }
+    Ok(())
+}
+
+/// Disables the pretimeout: by default hpwdt panics the host 9 s early. Returns the seconds of one that remains.
+#[expect(unsafe_code, reason = "a watchdog is asked by ioctl alone")]
+fn clear_pretimeout(file: &File) -> Option<i32> {
+    nix::ioctl_readwrite!(set, b'W', 8, i32);
+    nix::ioctl_read!(get, b'W', 9, i32);
+    let ask = |call: unsafe fn(i32, *mut i32) -> nix::Result<i32>| {
+        let mut seconds = 0;
+        // SAFETY: the file is open, and the kernel reads and writes one int, which `seconds` is.
+        unsafe { call(file.as_raw_fd(), &raw mut seconds) }.ok()?;
+        (seconds > 0).then_some(seconds)
+    };
+    ask(get)?;
+    ask(set);
+    ask(get)
 }
 
 fn cannot_be_stopped(device: &Path) -> bool {
@@ -126,22 +171,23 @@ fn cannot_be_stopped(device: &Path) -> bool {
     let name = device.file_name().unwrap_or_default();
     // The old name stands for the first one.
     let name = if name == "watchdog" { "watchdog0".as_ref() } else { name };
-    let is_set = |flag: PathBuf| {
-        std::fs::read_to_string(flag).is_ok_and(|flag| matches!(flag.trim(), "1" | "Y"))
-    };
     let known = Path::new("/sys/class/watchdog").join(name);
     // The driver for BMCs is of an older kind, and not among them.
-    let flag = if known.exists() { known } else { "/sys/module/ipmi_watchdog/parameters".into() };
-    is_set(flag.join("nowayout"))
+    let flag = if known.exists() { known } else { IPMI_PARAMETERS.into() };
+    is_set(&flag.join("nowayout"))
+}
+
+fn is_set(flag: &Path) -> bool {
+    std::fs::read_to_string(flag).is_ok_and(|flag| matches!(flag.trim(), "1" | "Y"))
 }
 
 #[expect(unsafe_code, reason = "a watchdog is asked by ioctl alone")]
-fn options(file: &File) -> nix::Result<u32> {
+fn info(file: &File) -> nix::Result<Info> {
     nix::ioctl_read!(get_support, b'W', 0, Info);
     let mut info = Info::default();
     // SAFETY: the file is open, and the kernel writes one `struct watchdog_info`, which `info` is.
     unsafe { get_support(file.as_raw_fd(), &raw mut info) }?;
-    Ok(info.options)
+    Ok(info)
 }
 
 /// The seconds that it has afterwards: devices round, and some have one time only.
@@ -168,5 +214,68 @@ pub fn reset_host(settings: &Settings) {
         tracing::error!("this host is reset (fence-reaction=panic)");
         let Err(error) = nix::sys::reboot::reboot(nix::sys::reboot::RebootMode::RB_AUTOBOOT);
         tracing::error!(%error, "this host cannot be reset");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+
+    /// Makes a plain file answer like hpwdt, and records in it that the pretimeout was disabled.
+    const HPWDT: &str = r#"
+#include <linux/watchdog.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+static int pretimeout = 9;
+int ioctl(int fd, unsigned long request, int *value) {
+    if (_IOC_TYPE(request) != 'W') return syscall(SYS_ioctl, fd, request, value);
+    if (request == WDIOC_GETSUPPORT) *value = WDIOF_MAGICCLOSE | WDIOF_SETTIMEOUT | WDIOF_PRETIMEOUT;
+    if (request == WDIOC_GETPRETIMEOUT) *value = pretimeout;
+    if (request == WDIOC_SETPRETIMEOUT && !(pretimeout = *value)) write(fd, "disabled", 8);
+    return 0;
+}
+"#;
+
+    /// Runs itself again with the driver preloaded.
+    #[test]
+    fn the_pretimeout_is_disabled() {
+        if let Some(path) = std::env::var_os("ROTA_TEST_WATCHDOG") {
+            let mut watchdog = Watchdog { path: Some(path.into()), open: None, told: None };
+            return assert_eq!(watchdog.arm(12), Ok(12));
+        }
+        let dir = tempfile::tempdir().unwrap();
+        let [source, driver, device] =
+            ["driver.c", "driver.so", "device"].map(|name| dir.path().join(name));
+        std::fs::write(&source, HPWDT).unwrap();
+        std::fs::write(&device, "").unwrap();
+        assert!(
+            Command::new("cc")
+                .args(["-shared", "-fPIC", "-o"])
+                .args([&driver, &source])
+                .status()
+                .unwrap()
+                .success()
+        );
+        let mut test = Command::new(std::env::current_exe().unwrap());
+        test.arg("the_pretimeout_is_disabled")
+            .env("LD_PRELOAD", driver)
+            .env("ROTA_TEST_WATCHDOG", &device);
+        let done = test.output().unwrap();
+        assert!(done.status.success(), "{done:?}");
+        assert!(std::fs::read_to_string(device).unwrap().contains("disabled"));
+    }
+
+    #[test]
+    fn ipmi_watchdog_is_accepted_if_its_action_stops_the_host() {
+        let (dir, mut info) = (tempfile::tempdir().unwrap(), Info::default());
+        info.identity[..4].copy_from_slice(b"IPMI");
+        assert!(check_driver(&info, dir.path()).is_err());
+        for (action, is_accepted) in [("none\n", false), ("reset\n", true), ("power_cycle", true)] {
+            std::fs::write(dir.path().join("action"), action).unwrap();
+            assert_eq!(check_driver(&info, dir.path()).is_ok(), is_accepted, "{action}");
+        }
+        assert!(check_driver(&Info::default(), dir.path()).is_err());
     }
 }
