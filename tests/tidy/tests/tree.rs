@@ -11,7 +11,7 @@ use std::process::Command;
 
 use rota_test_programs::skip;
 
-use crate::source::{Source, sources, top};
+use crate::source::{Source, rust_files, sources, top};
 
 /// Crates without a clock, I/O or randomness of their own (docs/architecture.md), and what each may
 /// depend on beside them.
@@ -155,9 +155,11 @@ fn the_tests_that_the_threat_model_and_the_list_of_faults_name_are_there() {
     let is_test = |word: &&str| word.matches('_').count() > 2;
     let mut missing: BTreeSet<&str> = text.split('`').skip(1).step_by(2).filter(is_test).collect();
     assert!(missing.len() > 10, "{missing:?}");
-    for source in sources(&top()) {
-        let text = fs::read_to_string(top().join(source.name)).expect("a source");
-        missing.retain(|name| !text.contains(&format!("fn {name}(")));
+    for file in rust_files(&top()) {
+        let text = fs::read_to_string(file).expect("a source");
+        for (name, _) in text.split("fn ").skip(1).filter_map(|rest| rest.split_once('(')) {
+            missing.remove(name);
+        }
     }
     assert!(missing.is_empty(), "nothing shows it (any more): {missing:?}");
 }
