@@ -18,13 +18,13 @@ mod orphans;
 pub mod remote;
 pub mod rename;
 mod stopped;
+pub mod store;
 pub mod timing;
 mod unmanaged;
 pub mod upgrade;
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode};
 use std::time::{Duration, Instant};
 
 use rota_ids::{NodeId, NodeName};
@@ -33,7 +33,6 @@ use rota_settings::{
 };
 
 use crate::client::Client;
-use crate::commands::Words;
 use crate::error::Error;
 use crate::options::Options;
 use daemon::start;
@@ -136,23 +135,6 @@ fn token(options: &Options) -> Result<(), Error> {
     let line = Client::connect()?.token(valid)?;
     out!("rota cluster join {line}");
     Ok(())
-}
-
-/// `rota cluster recover [--yes] [--force]`: the daemon's program knows what its log holds.
-///
-/// # Errors
-/// When there is no such program.
-pub fn recover(words: &Words<'_>) -> Result<ExitCode, Error> {
-    let place = crate::live::directory(words.value("--config"));
-    let program = sibling("rotad");
-    let done = Command::new(&program)
-        .arg("--config")
-        .arg(place.path())
-        .arg("recover")
-        .args(["--yes", "--force"].into_iter().filter(|word| words.has(word)))
-        .status()
-        .map_err(|error| Error::File(format!("starting {}: {error}", program.display())))?;
-    Ok(if done.success() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 /// Has this node leave, and waits for that.

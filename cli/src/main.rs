@@ -81,7 +81,7 @@ fn main() -> ExitCode {
 
 fn run(mut args: Vec<String>) -> Result<ExitCode, Error> {
     if matches!(args.first().map(String::as_str), Some("--version" | "-V")) {
-        out!("rota {}", env!("CARGO_PKG_VERSION"));
+        out!("rota {}", rota_version::VERSION);
         return Ok(ExitCode::SUCCESS);
     }
     let is_before = args.first().is_some_and(|word| word == "-f");

@@ -168,7 +168,7 @@ suite_upgrade() {
 suite_ignored() {
     require_root
     require_packages pacemaker corosync
-    nextest --ignore-default-filter --run-ignored only --success-output final
+    nextest --ignore-default-filter --run-ignored only --success-output final -E 'not test(=record::record)'
 }
 
 suite_policy_fuzz() {

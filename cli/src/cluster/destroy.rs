@@ -14,7 +14,8 @@ use crate::error::Error;
 use crate::live::directory;
 
 /// What Rota keeps beside its settings. Those come last: while they are there, it can be repeated.
-const BESIDE_SETTINGS: [&str; 16] = [
+const BESIDE_SETTINGS: [&str; 17] = [
+    rota_settings::formats::FILE,
     "ca.pem",
     "ca.key",
     "node.pem",
@@ -35,7 +36,8 @@ const BESIDE_SETTINGS: [&str; 16] = [
 
 /// What the daemon keeps in its state directory and in its run directory. A damaged log stays beside
 /// the new one, as `log.damaged-1`.
-const KEPT: [&str; 18] = [
+const KEPT: [&str; 19] = [
+    rota_settings::formats::FILE,
     "log",
     "level",
     "boot",
@@ -260,8 +262,11 @@ fn parts(dir: &Path, names: &[&str]) -> Result<(), Error> {
 fn is_named(path: &Path, name: &str) -> bool {
     let Some(found) = path.file_name().and_then(OsStr::to_str) else { return false };
     let rest = found.trim_start_matches('.').strip_prefix(name);
-    let is_aside =
-        |rest: &str| [".damaged-", ".before-recovery-"].iter().any(|why| rest.starts_with(why));
+    let is_aside = |rest: &str| {
+        [".damaged-", ".forked-", ".diverged-", ".before-recovery-"]
+            .iter()
+            .any(|why| rest.starts_with(why))
+    };
     rest.is_some_and(|rest| rest.is_empty() || rest == ".new" || is_aside(rest))
 }
 

@@ -1,13 +1,13 @@
-//! `rota upgrade status`: what each node's program understands, and who holds the cluster back.
+//! `rota upgrade`: the progress of a rolling upgrade, and its last step.
 
-use rota_node::level::STAYS;
-use rota_wire::admin::{AgreedReply, NodeLevel};
+use rota_wire::admin::alter_request::What;
+use rota_wire::admin::{AgreedReply, FinalizeUpgrade, NodeLevel};
 
 use crate::client::Client;
 use crate::commands::Words;
 use crate::error::Error;
 
-/// Shows it, for people or for programs.
+/// `rota upgrade status`
 ///
 /// # Errors
 /// When the daemon does not answer.
@@ -21,12 +21,31 @@ pub fn status(words: &Words<'_>) -> Result<(), Error> {
     Ok(())
 }
 
+/// `rota upgrade finalize`
+///
+/// # Errors
+/// When a node is offline, diverged or on an older release.
+pub fn finalize() -> Result<(), Error> {
+    let mut client = Client::connect()?;
+    let before = client.agreed()?;
+    if before.versions.is_empty() && !before.nodes.is_empty() {
+        let why = "cannot finalize the upgrade: rotad on this node is older than 'rota'; reload it";
+        return Err(Error::Refused(why.into()));
+    }
+    client.alter(What::Finalize(FinalizeUpgrade {}))?;
+    match client.agreed()?.level {
+        level if level == before.level => out!("The cluster already works at level {level}."),
+        level => out!("Upgrade finalized: the cluster works at level {level}."),
+    }
+    Ok(())
+}
+
 /// The highest level that any member has.
 fn newest(agreed: &AgreedReply) -> u32 {
     agreed.nodes.iter().filter_map(|node| node.level).max().unwrap_or_default()
 }
 
-/// Who keeps the cluster below that: older programs, and whoever is not there to say what it has.
+/// The nodes that prevent finalizing: offline, or on an older release.
 fn holding_back(agreed: &AgreedReply) -> Vec<&str> {
     let newest = newest(agreed);
     let is_behind = |node: &&NodeLevel| node.level != Some(newest) && agreed.level < newest;
@@ -38,34 +57,41 @@ fn text(agreed: &AgreedReply) -> String {
     let mut lines = vec![format!("The cluster works at level {level}.")];
     let width = agreed.nodes.iter().map(|node| node.name.len()).max().unwrap_or_default();
     lines.extend(agreed.nodes.iter().map(|node| {
-        let has = match node.level {
-            Some(level) => format!("level {level}"),
-            None if node.member => "has not said its level".to_owned(),
-            None => "is away".to_owned(),
+        let supports = match (node.level, agreed.versions.get(&node.name)) {
+            (Some(level), Some(version)) => format!("level {level}, rota {version}"),
+            (Some(level), None) => format!("level {level}"),
+            (None, _) if node.member => "reports no level".to_owned(),
+            (None, _) => "offline".to_owned(),
         };
-        format!("  {:<width$}  {has}", node.name)
+        format!("  {:<width$}  {supports}", node.name)
     }));
-    let behind = holding_back(agreed);
-    lines.push(match behind.is_empty() {
-        true => "Nobody holds it back.".to_owned(),
-        false => format!(
-            "Level {newest} waits for {}: install the newer Rota there, and start it if it is away.",
-            behind.join(", ")
-        ),
+    let behind = holding_back(agreed).join(", ");
+    lines.push(match (level < newest, behind.is_empty()) {
+        (false, _) => "No upgrade is pending.".to_owned(),
+        (true, true) => format!("All nodes support level {newest}: run 'rota upgrade finalize'."),
+        (true, false) => {
+            format!("Level {newest} waits for {behind}: offline, or on an older release.")
+        }
     });
-    if level >= STAYS {
-        lines.push(format!("Hosts can go back to a Rota of level {level}, and to no older one."));
-    }
+    lines.push(format!("Only releases that support level {level} can run in this cluster."));
     if !agreed.quorum {
-        lines.push("There is no quorum here: this is how it was when there was one.".to_owned());
+        lines.push("This node has no quorum, so this information may be out of date.".to_owned());
     }
     lines.join("\n")
 }
 
 fn json(agreed: &AgreedReply) -> String {
-    let node = |node: &NodeLevel| serde_json::json!({ "name": node.name, "level": node.level, "member": node.member });
+    let node = |node: &NodeLevel| {
+        serde_json::json!({
+            "name": node.name,
+            "level": node.level,
+            "member": node.member,
+            "version": agreed.versions.get(&node.name),
+        })
+    };
     let all = serde_json::json!({
         "level": agreed.level,
+        "finalized": agreed.level >= newest(agreed),
         "quorum": agreed.quorum,
         "held_back_by": holding_back(agreed),
         "nodes": agreed.nodes.iter().map(node).collect::<Vec<_>>(),

@@ -87,6 +87,12 @@ pub enum Live {
     ConfigUpdate,
     /// Who understands what, while hosts are upgraded.
     Upgrade,
+    /// Raises the feature level after an upgrade.
+    Finalize,
+    /// Sets a diverged store aside.
+    Resync,
+    /// Prints the CIB of a store that was set aside.
+    ExportStore,
     /// All that people have said, into a sealed file.
     Backup,
     /// And out of it.

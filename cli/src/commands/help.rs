@@ -18,7 +18,7 @@ pub(super) const AREAS: [(&str, &str); 27] = [
     ("config", "all that is configured; backup and restore"),
     ("tag", "names for several things at once"),
     ("quorum", "votes"),
-    ("upgrade", "who holds the cluster back while hosts are upgraded"),
+    ("upgrade", "show and finalize a rolling upgrade"),
     ("acl", "who may see and change what"),
     ("alert", "programs that are told of events"),
     ("history", "what happened, who changed what; taking a change back"),

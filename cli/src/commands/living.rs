@@ -44,6 +44,8 @@ pub(super) const VERBS: &[Verb] = &[
         "go on alone from this host's disk, when most hosts are gone for good",
         Live::Recover,
     ),
+    Verb::live("cluster resync", "[--config DIR]", "set this stopped node's diverged store aside; its next start copies the DC's state", Live::Resync),
+    Verb::live("cluster export-store", "STORE [--config DIR]", "print the CIB held by a store that was set aside on this host", Live::ExportStore),
     Verb::live(
         "cluster enable",
         "[NODE… | --all]",
@@ -156,9 +158,10 @@ pub(super) const VERBS: &[Verb] = &[
     Verb::live(
         "upgrade [status]",
         "[--output-format FORMAT]",
-        "what each node's program understands, and who holds the cluster back (FORMAT: text, json)",
+        "show the release and feature level of each node, and the next step (FORMAT: text, json)",
         Live::Upgrade,
     ),
+    Verb::live("upgrade finalize", "", "activate the new feature level once all nodes are upgraded; this rules out a rollback", Live::Finalize),
     Verb::live(
         "cluster report",
         "DEST [--from TIME] [--to TIME] [--overwrite] [--config DIR]",

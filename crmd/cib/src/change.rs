@@ -8,6 +8,7 @@ mod attribute;
 mod doubled;
 mod edit;
 mod record;
+mod rules;
 mod same;
 mod texts;
 
@@ -18,10 +19,11 @@ pub use attribute::{AttributeChange, AttributeKind, Lifetime, NewValue, xml_id};
 pub use doubled::doubled;
 pub use edit::{Edit, Item, List, Place, diff};
 pub use record::{NodeUpdate, OperationFilter, Recorded, TicketAction};
+pub use rules::Rules;
 pub use same::is_noop;
 pub use texts::{REASON_CHARS_MAX, readable_reason};
 
-use crate::validate::{Finding, closed::closed, errors};
+use crate::validate::Finding;
 use crate::{Cib, Config, Header, Text, Version};
 
 /// A change of the cluster's state.
@@ -77,6 +79,13 @@ pub enum Change {
         /// What.
         action: TicketAction,
     },
+}
+
+impl Change {
+    /// Whether it edits or replaces the configuration, and therefore needs validation.
+    pub const fn edits_configuration(&self) -> bool {
+        matches!(self, Self::Configure(_) | Self::ReplaceConfig(_))
+    }
 }
 
 /// Edits of the configuration, all or none of them.
@@ -183,16 +192,22 @@ enum Effect {
 /// # Errors
 /// [`Refused`]; the Cib is unchanged then.
 pub fn apply(cib: &mut Cib, change: &Change, at: WallTime) -> Result<Version, Refused> {
-    apply_among(cib, change, at, Doors::Open)
+    apply_with(cib, change, at, Rules::File)
 }
 
-fn apply_among(
+/// [`apply`] under the given rules.
+///
+/// # Errors
+/// [`Refused`]; the Cib is unchanged then.
+pub fn apply_with(
     cib: &mut Cib,
     change: &Change,
     at: WallTime,
-    doors: Doors,
+    rules: Rules,
 ) -> Result<Version, Refused> {
-    texts::check(cib, change)?;
+    if rules.checks_text(change) {
+        texts::check(cib, change)?;
+    }
     let status = |changed| if changed { Effect::Status } else { Effect::Nothing };
     let effect = match change {
         Change::Configure(asked) => {
@@ -200,13 +215,14 @@ fn apply_among(
             let mut config = cib.config.clone();
             edit::apply(&mut config, &asked.edits)
                 .map_err(|(list, id)| Refused::NoSuchItem { list, id })?;
-            doors.let_in(&cib.config, &config)?;
-            replace_config(cib, config, asked.force, &asked.author)?
+            rules.check_support(&cib.config, &config)?;
+            replace_config(cib, config, asked.force, &asked.author, rules)?
         }
         Change::ReplaceConfig(asked) => {
             check_base(cib, asked.base)?;
-            doors.let_in(&cib.config, &asked.config)?;
-            let done = replace_config(cib, (*asked.config).clone(), asked.force, &asked.author)?;
+            rules.check_support(&cib.config, &asked.config)?;
+            let done =
+                replace_config(cib, (*asked.config).clone(), asked.force, &asked.author, rules)?;
             match &asked.validate_with {
                 Some(schema) if *schema != cib.header.validate_with => {
                     cib.header.validate_with = schema.clone();
@@ -215,7 +231,7 @@ fn apply_among(
                 _ => done,
             }
         }
-        Change::RaiseAdminEpoch(to) => return raise_admin_epoch(cib, *to),
+        Change::RaiseAdminEpoch(to) => raise_admin_epoch(cib, *to)?,
         Change::Leader { dc_uuid, have_quorum } => {
             let before = (cib.header.dc_uuid.clone(), cib.header.have_quorum);
             cib.header.dc_uuid.clone_from(dc_uuid);
@@ -225,22 +241,30 @@ fn apply_among(
         Change::NodeState(update) => status(record::node_update(cib, update)),
         Change::NodeGone { node } => status(record::node_gone(cib, node)),
         Change::ClearTransient { node, attributes, history } => {
-            status(record::clear(cib, node, *attributes, *history))
+            status(record::clear(cib, node, *attributes, *history, rules))
         }
-        Change::RecordOperation(recorded) => status(record::record(cib, recorded)),
+        Change::RecordOperation(recorded) => status(record::record(cib, recorded, rules)),
         Change::ForgetOperations { resource, node, filter } => {
-            status(record::forget(cib, resource, node.as_deref(), filter))
+            status(record::forget(cib, resource, node.as_deref(), filter, rules))
         }
         Change::SetAttribute(asked) => {
-            match (attribute::change(cib, asked).map_err(Refused::NoSuchNode)?, asked.lifetime) {
+            match (
+                attribute::change(cib, asked, rules).map_err(Refused::NoSuchNode)?,
+                asked.lifetime,
+            ) {
                 (false, _) => Effect::Nothing,
                 (true, Lifetime::Forever) => Effect::NodeAttribute,
                 (true, Lifetime::UntilReboot) => Effect::Status,
             }
         }
-        Change::Ticket { id, action } => status(record::ticket(cib, id, action, at)),
+        Change::Ticket { id, action } => status(record::ticket(cib, id, action, at, rules)),
     };
-    Ok(raise_version(cib, effect, at))
+    let version = raise_version(cib, effect, at);
+    if rules == Rules::Unversioned {
+        // That release refused every edit of an older epoch, even after mere attribute updates.
+        cib.header.edited = None;
+    }
+    Ok(version)
 }
 
 /// The same for a living cluster, which also refuses what nobody in it would act upon
@@ -249,26 +273,7 @@ fn apply_among(
 /// # Errors
 /// [`Refused`]; the Cib is unchanged then.
 pub fn apply_live(cib: &mut Cib, change: &Change, at: WallTime) -> Result<Version, Refused> {
-    apply_among(cib, change, at, Doors::Shut)
-}
-
-/// Whether what nobody would act upon gets in.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Doors {
-    Open,
-    Shut,
-}
-
-impl Doors {
-    fn let_in(self, before: &Config, after: &Config) -> Result<(), Refused> {
-        let mut new = if self == Self::Shut { closed(after) } else { Vec::new() };
-        if !new.is_empty() {
-            // What stood there before does not keep people from changing something else.
-            let before = closed(before);
-            new.retain(|finding| !before.contains(finding));
-        }
-        if new.is_empty() { Ok(()) } else { Err(Refused::NotBuilt(new)) }
-    }
+    apply_with(cib, change, at, Rules::Live)
 }
 
 fn check_base(cib: &Cib, base: Option<Version>) -> Result<(), Refused> {
@@ -300,33 +305,26 @@ fn replace_config(
     config: Config,
     force: bool,
     author: &Author,
+    rules: Rules,
 ) -> Result<Effect, Refused> {
     if config == cib.config {
         return Ok(Effect::Nothing);
     }
     if !force {
-        let mut found = errors(&config);
-        if !found.is_empty() {
-            // What was wrong before does not stop people from repairing something else.
-            let before = errors(&cib.config);
-            found.retain(|finding| !before.contains(finding));
-        }
-        if !found.is_empty() {
-            return Err(Refused::Invalid(found));
-        }
+        rules.check_errors(&cib.config, &config)?;
     }
     cib.config = config;
     Ok(Effect::Config(author.clone()))
 }
 
-fn raise_admin_epoch(cib: &mut Cib, to: u64) -> Result<Version, Refused> {
+fn raise_admin_epoch(cib: &mut Cib, to: u64) -> Result<Effect, Refused> {
     let version = &mut cib.header.version;
     if to <= version.admin_epoch {
         return Err(Refused::NotRaised(version.admin_epoch));
     }
     *version = Version { admin_epoch: to, epoch: 0, num_updates: 0 };
     cib.header.edited = Some(0);
-    Ok(cib.header.version)
+    Ok(Effect::Nothing)
 }
 
 fn raise_version(cib: &mut Cib, effect: Effect, at: WallTime) -> Version {

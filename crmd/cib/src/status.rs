@@ -372,6 +372,10 @@ impl OperationRecord {
     /// not repeated stands in both of its slots; a failed repeated one leaves the success before
     /// it in place. Migrations (`R_migrate_to_0`) and notifications have slots of their own.
     pub fn slots(&self, resource: &str) -> Vec<Text> {
+        self.slots_if(resource, self.has_failed())
+    }
+
+    pub(crate) fn slots_if(&self, resource: &str, has_failed: bool) -> Vec<Text> {
         if self.operation == "notify" {
             return vec![self.key.clone().unwrap_or_else(|| format!("{resource}_notify_0").into())];
         }
@@ -380,7 +384,7 @@ impl OperationRecord {
             _ => Text::from(format!("{resource}_last_0")),
         };
         let failure = || Text::from(format!("{resource}_last_failure_0"));
-        match (self.has_failed(), self.interval_ms) {
+        match (has_failed, self.interval_ms) {
             (true, 0) => vec![failure(), last],
             (true, _) => vec![failure()],
             (false, 0) => vec![last],

@@ -4,6 +4,7 @@
 
 pub mod closed;
 pub mod corosync;
+pub(crate) mod frozen;
 pub mod ids;
 mod orders;
 mod patterns;
@@ -174,10 +175,5 @@ pub fn spoiling(config: &Config) -> Vec<Finding> {
 
 /// The errors only: what keeps a change of the configuration from being accepted.
 pub fn errors(config: &Config) -> Vec<Finding> {
-    let mut findings = Findings::default();
-    ids::check(config, &mut findings);
-    references::check(config, &mut findings);
-    patterns::check(config, &mut findings);
-    findings.0.retain(|finding| finding.severity == Severity::Error);
-    findings.0
+    frozen::errors_at_level_29(config)
 }

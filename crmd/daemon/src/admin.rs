@@ -334,7 +334,7 @@ impl Admin for Desk {
     async fn alter(&self, request: Request<AlterRequest>) -> Result<Response<AlterReply>, Status> {
         self.admit(&request, Need::Administer).await?;
         let ask = alter::read(request.into_inner(), &self.settings.cluster)?;
-        alter::older_members(&self.inputs).await;
+        alter::await_reports(&self.inputs, &ask).await;
         let is_tried_first = matches!(ask, Ask::Links(_));
         let (done, message) = match alter::told(self.ask(ask).await?) {
             (true, _) if is_tried_first => alter::links_tried(&self.inputs).await,

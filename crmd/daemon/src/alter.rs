@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use rota_ids::NodeName;
 use rota_node::common::{Common, LinkMode};
-use rota_node::level::KEYS;
+use rota_node::level::{KEYS, LEVEL};
 use rota_node::links::{LinkOutcome, LinkWish, NO_LINK};
+use rota_node::sight::Sight;
 use rota_node::{Ask, Node, Told};
 use rota_store::Store;
 use rota_wire::admin::alter_request::What;
@@ -23,6 +24,9 @@ const TRIAL_PATIENCE: Duration = Duration::from_secs(10);
 
 /// How long a member may take to say what it understands.
 const LEVEL_PATIENCE: Duration = Duration::from_secs(2);
+
+/// How long a restarted daemon may take to rejoin and compare its state.
+const COMPARISON_PATIENCE: Duration = Duration::from_secs(5);
 
 /// How often it is looked whether they have.
 const LOOK_AGAIN: Duration = Duration::from_millis(20);
@@ -45,6 +49,7 @@ pub fn read(request: AlterRequest, cluster: &str) -> Result<Ask, Status> {
             }))
         }
         Some(What::Timing(new)) => Ok(Ask::LostAfter(new.lost_after_ms.map(Duration::from_millis))),
+        Some(What::Finalize(_)) => Ok(Ask::Finalize),
         Some(What::Name(name)) => Ok(Ask::Agree(Common::Name(name.into()))),
         Some(What::Priority(new)) => match (u8::try_from(new.link), u8::try_from(new.priority)) {
             (Ok(link), Ok(priority)) => Ok(Ask::Agree(Common::LinkPriority { link, priority })),
@@ -62,17 +67,21 @@ pub fn read(request: AlterRequest, cluster: &str) -> Result<Ask, Status> {
 
 /// What the daemons go by now.
 pub fn agreed(node: &Node<Store>, effects: &Effects) -> AgreedReply {
-    let state = node.state();
+    let (state, sight) = (node.state(), Sight::of(node));
     let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let own = effects.settings.timing.lost_after();
     let nodes = state.roster.values().map(|one| {
         let member = state.view.members.contains_key(&one.id);
-        let level = Some(state.level_of(&one.name)).filter(|level| member && *level > 0);
+        let level = sight.supported_level(one.id);
         NodeLevel { name: one.name.to_string(), level, member }
     });
     let priorities = state.link_priorities.iter();
     let mode = Some(state.link_mode).filter(|mode| !mode.is_passive());
+    let versions = sight.replicas.iter().filter_map(|(node, status)| {
+        Some((state.name_of(*node)?.to_string(), status.version.to_string()))
+    });
     AgreedReply {
+        versions: versions.collect(),
         link_mode: mode.map(LinkMode::name).unwrap_or_default().to_owned(),
         link_priorities: priorities.map(|(link, high)| (link.0.into(), (*high).into())).collect(),
         lost_after_ms: state.lost_after.map(millis),
@@ -115,6 +124,19 @@ pub async fn older_than(inputs: &Inputs, level: u32) -> Vec<String> {
     }
 }
 
+/// Gives daemons that have just started time to report what the request depends on.
+pub async fn await_reports(inputs: &Inputs, ask: &Ask) {
+    if *ask != Ask::Finalize {
+        return drop(older_than(inputs, KEYS).await);
+    }
+    let deadline = tokio::time::Instant::now() + COMPARISON_PATIENCE;
+    while tokio::time::Instant::now() < deadline
+        && inputs.look(|node, _| node.why_not_finalize(LEVEL)).await.flatten().is_some()
+    {
+        tokio::time::sleep(LOOK_AGAIN).await;
+    }
+}
+
 /// What follows for the keys if some members are older; nothing otherwise.
 pub async fn older_members(inputs: &Inputs) -> String {
     let older = older_than(inputs, KEYS).await;
@@ -122,8 +144,8 @@ pub async fn older_members(inputs: &Inputs) -> String {
         return String::new();
     }
     format!(
-        "the keys stay as they are, for {} runs an older Rota: when it is upgraded, 'rota cluster keys \
-         rotate'",
+        "the keys were not rotated: the feature level on {} is too low. Finish the upgrade ('rota \
+         upgrade status'), then run 'rota cluster keys rotate'",
         older.join(", ")
     )
 }

@@ -272,18 +272,20 @@ impl Peer for Ears {
             }
             let event = match envelope.body {
                 Some(Body::Raft(message)) => Event::Raft { from, message },
-                Some(Body::Node(bytes)) => match Message::decode(&bytes) {
-                    Ok(message) => {
-                        if matches!(message, Message::StoreIsNew { .. }) {
-                            self.gone_on.has_no_log(from);
+                Some(Body::Node(bytes) | Body::OptionalNode(bytes)) => {
+                    match Message::decode(&bytes) {
+                        Ok(message) => {
+                            if matches!(message, Message::StoreIsNew { .. }) {
+                                self.gone_on.has_no_log(from);
+                            }
+                            Event::Peer { from, message }
                         }
-                        Event::Peer { from, message }
+                        Err(error) => {
+                            tracing::warn!(%from, %error, "message not understood");
+                            continue;
+                        }
                     }
-                    Err(error) => {
-                        tracing::warn!(%from, %error, "message not understood");
-                        continue;
-                    }
-                },
+                }
                 // A newer peer says something that we do not know yet.
                 None => continue,
             };

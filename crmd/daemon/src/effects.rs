@@ -18,6 +18,7 @@ use rota_store::Store;
 use tokio::sync::oneshot;
 
 use crate::agents::Agents;
+use crate::consistency::{self, Digester};
 use crate::devices::Devices;
 use crate::ears::Port;
 use crate::gone_on::GoneOn;
@@ -52,6 +53,8 @@ pub struct Effects {
     pub roll_call: RollCall,
     /// Where plans are made.
     pub planner: Planner,
+    /// Where state digests are computed.
+    pub digester: Digester,
     /// Who could fence whom.
     pub reach: Reach,
     /// Hosts that the cluster has gone on without.
@@ -120,6 +123,8 @@ impl Effects {
             Effect::CancelAgent(run) => self.agents.cancel(run),
             Effect::ForgetRun(run) => self.agents.forget(run),
             Effect::Plan(job) => self.planner.ask(job),
+            Effect::Digest(job) => self.digester.submit(job),
+            Effect::Diverged(diverged) => consistency::record(&self.settings.state_dir, diverged),
             Effect::RunDevice(order) => self.devices.run(*order),
             Effect::CancelDevice(attempt) => self.devices.cancel(attempt),
             Effect::RollCall { race, rival, devices } => self.roll_call.call(race, rival, &devices),

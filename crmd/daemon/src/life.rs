@@ -263,7 +263,7 @@ fn private_file(path: &Path) -> io::Result<File> {
 }
 
 /// The same, and a power-cut leaves the old or the new one.
-fn replace_on_disk(path: &Path, content: &[u8]) -> Result<()> {
+pub fn replace_on_disk(path: &Path, content: &[u8]) -> Result<()> {
     let new = path.with_extension("new");
     let write = || -> io::Result<()> {
         let mut file = private_file(&new)?;

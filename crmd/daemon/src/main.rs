@@ -11,6 +11,7 @@ mod alter;
 mod call;
 mod clock;
 mod common;
+mod consistency;
 mod devices;
 mod document;
 mod ears;
@@ -48,6 +49,7 @@ mod settings;
 mod signals;
 mod socket;
 mod start;
+mod stores;
 mod supervise;
 mod timing;
 mod tools;
@@ -68,7 +70,7 @@ const KEEPER: &str = "keep-agent";
 
 /// The daemon of a Rota cluster node.
 #[derive(Parser)]
-#[command(name = "rotad", version)]
+#[command(name = "rotad", version = rota_version::VERSION)]
 struct Args {
     /// Directory of this host's files, written by 'rota cluster init' or 'rota cluster join'.
     #[arg(long, default_value = "/etc/rota", global = true)]
@@ -87,6 +89,13 @@ enum Mode {
         /// The level of what the log holds.
         #[arg(long)]
         understands: Option<u32>,
+    },
+    /// Set this node's diverged store aside, so that its next start copies the DC's state.
+    Resync,
+    /// Print the CIB held by a store that was set aside.
+    ExportStore {
+        /// The store's directory.
+        store: PathBuf,
     },
     /// Replace the running daemon with the program on disk, and wait until that serves. Services keep running.
     Reload,
@@ -124,12 +133,10 @@ fn main() -> ExitCode {
         Some(Mode::Check { understands }) => start::check(&args.config, understands),
         Some(Mode::Reload) => Ok(reload::command::run(&args.config)),
         Some(Mode::Recover { yes, force }) => {
-            // A person reads it, not a log.
-            recover::run(&args.config, recover::Word { yes, force }).or_else(|error| {
-                eprintln!("rota: [refused] {error:#}");
-                Ok(ExitCode::FAILURE)
-            })
+            for_terminal(recover::run(&args.config, recover::Word { yes, force }))
         }
+        Some(Mode::Resync) => for_terminal(stores::resync(&args.config)),
+        Some(Mode::ExportStore { store }) => for_terminal(stores::export(&args.config, &store)),
         None => start::run(&args.config),
     };
     match ended {
@@ -139,6 +146,14 @@ fn main() -> ExitCode {
             ExitCode::FAILURE
         }
     }
+}
+
+/// Prints an error as `rota` does, for the commands that it runs on an operator's behalf.
+fn for_terminal(result: anyhow::Result<ExitCode>) -> anyhow::Result<ExitCode> {
+    result.or_else(|error| {
+        eprintln!("rota: [refused] {error:#}");
+        Ok(ExitCode::FAILURE)
+    })
 }
 
 /// What goes into the log. The settings come first: a daemon that is reloaded has the environment of its

@@ -10,6 +10,8 @@ use rota_node::entry::Proposal;
 use rota_node::state::ClusterState;
 use rota_replica::LogStore;
 use rota_replica::record::EntryType;
+use rota_settings::formats::{CONFIG, Formats, RUN, STATE};
+use rota_settings::{Directory, Settings};
 use rota_store::{Opened, Store};
 
 use crate::life;
@@ -17,15 +19,28 @@ use crate::life;
 /// The exit code of a daemon that would fail the same way again: EX_CONFIG of sysexits.h.
 pub const NEEDS_PEOPLE: u8 = 78;
 
-/// What this program understands. For tests of upgrades it can be built to say less, and then goes by the rules of
-/// that level (`tests/lab/older`).
-pub const LEVEL: u32 = match option_env!("ROTA_BUILD_LEVEL") {
-    None => rota_node::level::LEVEL,
-    Some(level) => match u32::from_str_radix(level, 10) {
-        Ok(level) if level <= rota_node::level::LEVEL => level,
-        _ => panic!("ROTA_BUILD_LEVEL is no level that there has been"),
-    },
-};
+fn directories<'a>(directory: &'a Directory, settings: &'a Settings) -> [(Formats, &'a Path); 3] {
+    [(CONFIG, directory.path()), (STATE, &settings.state_dir), (RUN, &settings.run_dir)]
+}
+
+/// Checks the format versions of this host's files.
+///
+/// # Errors
+/// When a later release has changed one of them.
+pub fn check_formats(directory: &Directory, settings: &Settings) -> Result<()> {
+    Ok(directories(directory, settings)
+        .iter()
+        .try_for_each(|(formats, path)| formats.check(path))?)
+}
+
+/// Records the format versions of this host's files.
+pub fn record_formats(directory: &Directory, settings: &Settings) {
+    for (formats, path) in directories(directory, settings) {
+        if let Err(error) = formats.record(path) {
+            tracing::warn!(%error, "could not record the format versions in {}", path.display());
+        }
+    }
+}
 
 /// Has the next daemon read the log before anybody hears of it.
 ///

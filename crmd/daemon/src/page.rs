@@ -289,7 +289,11 @@ impl Eyes {
         }
         let seen = reports::look(&self.inputs).await.ok_or_else(ending)?;
         aside(move || match document {
-            Document::Metrics => Ok(metrics::page(&reports::make(&seen, &name), &counters)),
+            Document::Metrics => Ok(metrics::page_with_replicas(
+                &reports::make(&seen, &name),
+                &seen.sight,
+                &counters,
+            )),
             _ => reports::visible(seen, &name, &access, Vec::new()),
         })
         .await

@@ -196,6 +196,7 @@ impl Peers {
     /// Sends another message.
     pub fn send(&self, to: NodeId, message: &Message) {
         match message.encode() {
+            Ok(bytes) if message.is_optional() => self.put(to, Body::OptionalNode(bytes)),
             Ok(bytes) => self.put(to, Body::Node(bytes)),
             Err(error) => tracing::error!(%error, "message cannot be written"),
         }

@@ -9,13 +9,15 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
 use rota_cib::change::{Change, Configure};
-use rota_node::Ask;
+use rota_node::{Ask, Event, Node};
+use rota_replica::LogStore as _;
 use rota_settings::reload::{Guard, Lock, Locks, REFUSAL_FILE};
+use rota_store::Store;
 use tokio::sync::{RwLock, RwLockReadGuard, RwLockWriteGuard, Semaphore};
 use tokio::time::{sleep, timeout};
 use tonic::Status;
 
-use crate::node_loop::Inputs;
+use crate::node_loop::{Input, Inputs};
 
 /// Set in the successor's environment to `0` if there is no quorum for it to wait for.
 pub const HAD_QUORUM: &str = "ROTA_RELOAD_QUORUM";
@@ -103,6 +105,23 @@ impl Reload {
         if let Err(error) = crate::life::replace(&self.run_dir.join(REFUSAL_FILE), why.as_bytes()) {
             tracing::warn!("could not write {REFUSAL_FILE}: {error:#}");
         }
+    }
+}
+
+/// Writes a snapshot, so that the successor need not replay this daemon's entries. The history cannot be rebuilt
+/// from a snapshot, so it is flushed too.
+pub async fn save_state(inputs: &Inputs) {
+    let Some(applied) = inputs.look(|node, _| node.replica().applied().0).await else { return };
+    inputs.send(Input::Event(Event::SnapshotWanted));
+    let is_pending = move |node: &Node<Store>, _: &_| {
+        !node.is_diverged() && node.replica().store().snapshot_meta().index < applied
+    };
+    while inputs.look(is_pending).await == Some(true) {
+        sleep(POLL_INTERVAL).await;
+    }
+    if let Some(flushed) = inputs.look(|_, effects| effects.lookout.flush()).await {
+        // A stalled history must not prevent an upgrade.
+        let _ = timeout(PAUSE_MAX, flushed).await;
     }
 }
 

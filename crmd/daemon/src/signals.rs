@@ -159,6 +159,7 @@ async fn take_over(inputs: &Inputs, leaves: &AtomicBool, reload: &Reload) -> Str
         Ok(paused) => paused,
         Err(error) => return error.to_string(),
     };
+    crate::reload::save_state(inputs).await;
     tracing::info!("the program on disk takes over; services run on");
     let told = inputs.look(|node, effects| {
         // The heartbeat thread stops only with the process.

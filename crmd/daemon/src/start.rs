@@ -14,6 +14,7 @@ use rota_ids::{Incarnation, NodeName};
 use rota_lookout::metrics::Counters;
 use rota_membership_net::{self as net, PeerAddresses};
 use rota_node::entry::{Entry, Member};
+use rota_node::level::LEVEL;
 use rota_node::links::on;
 use rota_node::{Config, Node};
 use rota_replica::{Replica, StoreId};
@@ -21,13 +22,13 @@ use rota_settings::{Directory, Settings, private};
 use rota_store::{Opened, Store};
 
 use crate::agents::Agents;
+use crate::consistency::{self, Digester};
 use crate::devices::Devices;
 use crate::ears::Port;
 use crate::effects::Effects;
 use crate::gone_on::GoneOn;
 use crate::keys::Keys;
 use crate::node_loop::{Input, Inputs, NodeLoop};
-use crate::older::LEVEL;
 use crate::page::Page;
 use crate::peers::Peers;
 use crate::plan_inputs::PlanInputs;
@@ -38,7 +39,8 @@ use crate::room::{self, Room};
 use crate::signals::Signals;
 use crate::watchdog::Watchdog;
 use crate::{
-    admin, life, lookout, node_loop, older, patience, relink, service, settings, signals, timing,
+    admin, life, lookout, node_loop, older, patience, relink, service, settings, signals, stores,
+    timing,
 };
 
 /// Runs the daemon until it ends.
@@ -61,6 +63,9 @@ pub fn run(config_dir: &Path) -> Result<ExitCode> {
     };
     if let Err(error @ rota_settings::Error::Damaged { .. }) = directory.store_key() {
         return Ok(wait_for_people(&error.into()));
+    }
+    if let Err(error) = older::check_formats(&directory, &settings) {
+        return Ok(wait_for_people(&error));
     }
     let (state_dir, run_dir) = (settings.state_dir.clone(), settings.run_dir.clone());
     let (began, was_idle) = (Instant::now(), life::is_idle(&run_dir));
@@ -89,15 +94,7 @@ fn live_and_tell(directory: Directory, settings: Settings, state_dir: &Path) -> 
             older::suspect(state_dir)?;
             Ok(wait_for_people(&error))
         }
-        Err(error) if went_back(&error) => {
-            let kept = rota_store::set_aside(&state_dir.join("log"))?;
-            tracing::error!(
-                "the log here is older than what the others know of it: was an old disk put back? It \
-                 is kept in {}; this node learns anew before it votes",
-                kept.display()
-            );
-            Err(error)
-        }
+        Err(error) => stores::set_aside_after(&error, state_dir).and(Err(error)),
         ended => ended,
     }
 }
@@ -112,31 +109,22 @@ pub fn check(config_dir: &Path, level: Option<u32>) -> Result<ExitCode> {
         bail!(
             "the cluster's log holds what Rota knows since level {level}, and this is version {} with level \
              {LEVEL}: install the version that ran here before this host starts anew",
-            env!("CARGO_PKG_VERSION")
+            rota_version::VERSION
         );
     }
     let directory = Directory::at(config_dir);
-    settings::read(&directory)?;
+    let settings = settings::read(&directory)?;
+    older::check_formats(&directory, &settings)?;
     directory.roster()?;
     directory.cluster_id()?;
     directory.store_key()?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// Whether our own log has lost entries that it had, or has others than the leader's. Started again with
-/// it, the daemon would only end the same way.
-fn went_back(error: &anyhow::Error) -> bool {
-    use rota_node::Error::Replica;
-    use rota_replica::Error::{Diverged, Inconsistent};
-    let at_work = error.downcast_ref();
-    let at_opening = error.downcast_ref();
-    at_work.is_some_and(|e| matches!(e, Replica(Inconsistent(_) | Diverged(_))))
-        || at_opening.is_some_and(|e| matches!(e, Inconsistent(_) | Diverged(_)))
-}
-
 fn live(directory: Directory, settings: Settings) -> Result<ExitCode> {
     private::state_dir(&settings.state_dir)?;
     private::run_dir(&settings.run_dir)?;
+    older::record_formats(&directory, &settings);
     have_enough_files();
     let signals = signals::listen(&settings.run_dir)?;
     let runtime = tokio::runtime::Builder::new_multi_thread()
@@ -207,6 +195,7 @@ fn live_in_runtime(directory: Directory, settings: Settings, signals: Signals) -
         lookout,
         devices: Devices::new(inputs.clone(), registry),
         roll_call: RollCall::start(inputs.clone(), Arc::clone(&peers), settings.node_id),
+        digester: Digester::start(inputs.clone(), settings.state_dir.clone())?,
         planner: Planner::start(inputs.clone(), plans)?,
         inputs,
         reach,
@@ -240,7 +229,11 @@ fn node(
         cluster: directory.cluster_id()?.into(),
     };
     let mut node = Node::new(config, replica, node_loop::now());
-    node.set_level(LEVEL);
+    node.set_version(rota_version::VERSION.into());
+    node.set_diverged(consistency::is_diverged(&settings.state_dir));
+    if settings.run_dir.join(rota_settings::marks::LEFT).exists() {
+        node.started_after_shutdown();
+    }
     node.set_zone(rota_settings::system_zone());
     Ok(node)
 }
@@ -315,7 +308,7 @@ pub fn open_store(directory: &Directory, settings: &Settings) -> Result<Opened<S
     let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     // Larger than any earlier store of this node, as long as its clock does not go back.
     let fresh = StoreId(u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX));
-    let dir = settings.state_dir.join("log");
+    let dir = stores::active(&settings.state_dir);
     if !dir.exists() {
         // The old key may have been lost with the old log.
         directory.make_store_key()?;
@@ -375,5 +368,6 @@ fn first_state(settings: &Settings, life: Incarnation) -> Result<Vec<u8>> {
     };
     let cluster = settings.cluster.as_str().into();
     let entry = Entry::Found { cluster, member, life };
-    Ok(rota_node::state::ClusterState::founded(&entry, node_loop::now().wall).encode()?)
+    Ok(rota_node::state::ClusterState::founded_at_level(&entry, node_loop::now().wall, LEVEL)
+        .encode()?)
 }

@@ -15,12 +15,13 @@ use rota_eyes::{Happening, Me, Seen, Watcher};
 use rota_ids::WallTime;
 use rota_node::Logged;
 use tokio::runtime::Handle;
+use tokio::sync::oneshot;
 
 use crate::alerts::Caller;
 use crate::health::Health;
 use crate::limits::BEHIND_MAX;
 use crate::metrics::Counters;
-use crate::past::{Past, now_ms};
+use crate::past::{Past, Queued, now_ms};
 
 /// The present state of the node, as [`Logged::Restored`]; none when the daemon ends.
 pub type State = Box<dyn Fn() -> Option<Logged> + Send>;
@@ -51,7 +52,7 @@ pub struct Config {
 
 /// Where the loop says what the log has next.
 pub struct Lookout {
-    queue: SyncSender<(u64, Logged)>,
+    queue: SyncSender<Queued<(u64, Logged)>>,
     next: AtomicU64,
     past: Arc<OnceLock<Past>>,
 }
@@ -79,7 +80,14 @@ impl Lookout {
     /// thread notices by the number.
     pub fn see(&self, logged: Logged) {
         let number = self.next.fetch_add(1, Ordering::Relaxed);
-        let _ = self.queue.try_send((number, logged));
+        let _ = self.queue.try_send(Queued::Item((number, logged)));
+    }
+
+    /// Flushes the history of everything seen so far. The receiver resolves when that has ended.
+    pub fn flush(&self) -> oneshot::Receiver<()> {
+        let (done, flushed) = oneshot::channel();
+        let _ = self.queue.try_send(Queued::Flush(done));
+        flushed
     }
 
     /// The history of this node, as soon as it is open.
@@ -118,9 +126,16 @@ impl Watch {
         }
     }
 
-    fn run(mut self, log: &Receiver<(u64, Logged)>) {
+    fn run(mut self, log: &Receiver<Queued<(u64, Logged)>>) {
         let mut next = 0;
-        while let Ok((number, logged)) = log.recv() {
+        for queued in log {
+            let (number, logged) = match queued {
+                Queued::Item(item) => item,
+                Queued::Flush(done) => {
+                    self.past.flush(done);
+                    continue;
+                }
+            };
             if number != next {
                 tracing::warn!(missed = number - next, "entries of the log were not looked at");
                 let Some(state) = (self.state)() else { return };

@@ -10,7 +10,7 @@ use std::{fs, io, thread};
 
 use rota_eyes::history::{Place, Record};
 use rota_store::{Archive, Error, Key};
-use tokio::sync::broadcast;
+use tokio::sync::{broadcast, oneshot};
 
 use crate::limits::{
     AWAKE_EVERY, FLUSH_EVERY, HISTORY_AGE, HISTORY_BYTES_MAX, RECORDS_WAITING_MAX, REOPEN_AFTER,
@@ -19,12 +19,19 @@ use crate::limits::{
 /// Where the history is read, and where records are handed in.
 #[derive(Clone)]
 pub struct Past {
-    queue: SyncSender<(Place, Record)>,
+    queue: SyncSender<Queued<(Place, Record)>>,
     archive: Shared,
     news: broadcast::Sender<(Place, Arc<[u8]>)>,
     /// The newest record that was there at the start: what the log tells anew up to it is known.
     known: Option<Place>,
     awake_ms: Option<i64>,
+}
+
+/// An element of a queue that leads to the history.
+pub(crate) enum Queued<T> {
+    Item(T),
+    /// Flush everything before this to disk, then drop the sender.
+    Flush(oneshot::Sender<()>),
 }
 
 /// None while it cannot be used.
@@ -84,7 +91,11 @@ impl Past {
 
     /// Keeps a record, if there is room. Never waits.
     pub fn keep(&self, place: Place, record: Record) {
-        let _ = self.queue.try_send((place, record));
+        let _ = self.queue.try_send(Queued::Item((place, record)));
+    }
+
+    pub(crate) fn flush(&self, done: oneshot::Sender<()>) {
+        let _ = self.queue.try_send(Queued::Flush(done));
     }
 
     /// Reads; for a thread that may wait for the disk.
@@ -156,12 +167,13 @@ struct Writer {
 }
 
 impl Writer {
-    fn run(mut self, records: &Receiver<(Place, Record)>) {
+    fn run(mut self, records: &Receiver<Queued<(Place, Record)>>) {
         let mut marked: Option<Instant> = None;
         let mut forgotten: Option<Instant> = None;
         loop {
             match records.recv_timeout(FLUSH_EVERY) {
-                Ok((place, record)) => self.write(place, &record),
+                Ok(Queued::Item((place, record))) => self.write(place, &record),
+                Ok(Queued::Flush(_done)) => self.flush(),
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => return self.flush(),
             }

@@ -193,6 +193,17 @@ pub enum Entry {
     LostAfter(Option<Duration>),
     /// All nodes go by this.
     Agreed(crate::common::Common),
+    /// The operator raised the cluster's feature level (`rota upgrade finalize`).
+    Finalize {
+        /// The new level.
+        level: u32,
+    },
+    /// Logged in place of a proposal that failed validation. It uses up the proposal's id, so
+    /// that a later leader cannot accept a resent copy.
+    Rejected {
+        /// The reason, for the client.
+        why: Text,
+    },
 }
 
 /// A write with a delay (`attrd_updater --delay`).
@@ -287,27 +298,7 @@ impl Entry {
         match self {
             Self::Result(result) => result.order,
             Self::Cancelled { order, .. } => Some(*order),
-            Self::Found { .. }
-            | Self::Change(_)
-            | Self::Private { .. }
-            | Self::Dampened(_)
-            | Self::Released { .. }
-            | Self::Migrating { .. }
-            | Self::View(_)
-            | Self::Verdict(_)
-            | Self::FencingNote(_)
-            | Self::FenceAsked { .. }
-            | Self::FenceTakenBack { .. }
-            | Self::Watchdog { .. }
-            | Self::TokenMade { .. }
-            | Self::Admitted { .. }
-            | Self::Removed { .. }
-            | Self::KeysMade(_)
-            | Self::KeysFollowed { .. }
-            | Self::LinksWanted(_)
-            | Self::LinksTried { .. }
-            | Self::LostAfter(_)
-            | Self::Agreed(_) => None,
+            _ => None,
         }
     }
 
@@ -362,27 +353,7 @@ impl Proposal {
                 record.last_run.iter_mut().chain(&mut record.last_rc_change).for_each(shift);
             }
             Entry::TokenMade { expires, .. } => shift(&mut expires.0),
-            Entry::Found { .. }
-            | Entry::Change(_)
-            | Entry::Private { .. }
-            | Entry::Dampened(_)
-            | Entry::Released { .. }
-            | Entry::Cancelled { .. }
-            | Entry::Migrating { .. }
-            | Entry::View(_)
-            | Entry::Verdict(_)
-            | Entry::FencingNote(_)
-            | Entry::FenceAsked { .. }
-            | Entry::FenceTakenBack { .. }
-            | Entry::Watchdog { .. }
-            | Entry::Admitted { .. }
-            | Entry::Removed { .. }
-            | Entry::KeysMade(_)
-            | Entry::KeysFollowed { .. }
-            | Entry::LinksWanted(_)
-            | Entry::LinksTried { .. }
-            | Entry::LostAfter(_)
-            | Entry::Agreed(_) => {}
+            _ => {}
         }
         true
     }

@@ -1,20 +1,23 @@
 //! Every reason to wake up, and everything a node can do to the world.
 
-use rota_cib::Version;
-use rota_cib::change::{Change, NewValue};
-use rota_fencing::{AttemptId, Reply, Wish};
+mod client;
+
+use rota_fencing::{AttemptId, Reply};
 use rota_ids::{Moment, NodeId, NodeName, Text, WallTime};
 use rota_membership::Report;
 use rota_transition::ResourceOp;
 use serde::{Deserialize, Serialize};
 
-use crate::entry::{Dampening, Member};
-use crate::keys::{KeyChange, KeySet, Step};
-use crate::links::{LinkTrial, LinkWish};
+use crate::consistency::{DigestJob, StateDigest};
+use crate::entry::Member;
+use crate::keys::{KeyChange, Step};
+use crate::links::LinkTrial;
 use crate::logged::Logged;
 use crate::message::{DeviceOrder, Message};
 use crate::planner::{PlanJob, PlanMade};
 use crate::story::Story;
+
+pub use client::{Ask, NOT_WRITTEN_ALONE, Told};
 
 /// The time, as the shell hands it in.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -88,6 +91,12 @@ pub enum Event {
     },
     /// A plan was made.
     Planned(Box<PlanMade>),
+    /// The result of [`Effect::Digest`].
+    Digested(StateDigest),
+    /// The stores on this host that hold committed changes which the cluster has lost.
+    ForkedStores(Vec<Text>),
+    /// Write a snapshot in the next flush: the daemon is about to be replaced.
+    SnapshotWanted,
     /// This host has done its part of what all nodes do together.
     Followed(Followed),
     /// A client on this host asks for something.
@@ -130,106 +139,6 @@ pub enum Followed {
     /// Its watchdog was fed and has so many seconds; or why it cannot be used.
     Watchdog(Result<u32, Text>),
 }
-
-/// What a client can ask for.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Ask {
-    /// A change of the Cib.
-    Change(Change),
-    /// A write of a private attribute.
-    Private {
-        /// Whose.
-        node: NodeName,
-        /// Its name.
-        name: Text,
-        /// What it becomes.
-        value: NewValue,
-    },
-    /// A write with a delay.
-    Dampened(Dampening),
-    /// Fencing of a node.
-    Fence {
-        /// Which.
-        target: NodeName,
-        /// off, reboot or on.
-        wish: Wish,
-        /// Who asks.
-        by: Text,
-    },
-    /// That is wanted no longer.
-    TakeBack {
-        /// Which node.
-        target: NodeName,
-        /// Who says so.
-        by: Text,
-    },
-    /// The administrator vouches that a node is off.
-    Confirm {
-        /// Which.
-        target: NodeName,
-        /// Who vouches.
-        by: Text,
-    },
-    /// A join line was made: let one newcomer with it in.
-    Token {
-        /// Digest of its secret.
-        digest: [u8; 32],
-        /// How long it is good.
-        expires: WallTime,
-    },
-    /// A newcomer knocks.
-    Admit {
-        /// Digest of the secret it brought.
-        digest: [u8; 32],
-        /// Its name.
-        name: NodeName,
-        /// Its addresses.
-        links: Vec<std::net::SocketAddr>,
-        /// Whether it is to run no service ever.
-        witness: bool,
-    },
-    /// A node is taken out for good.
-    Remove {
-        /// Which.
-        node: NodeName,
-        /// New keys for those that stay; none where nobody has any (the simulator).
-        keys: Option<Box<KeySet>>,
-    },
-    /// All nodes are to go over to these keys.
-    Rekey(Box<KeySet>),
-    /// Other networks between the nodes.
-    Links(LinkWish),
-    /// Another detection time for all nodes; none: that of each host's settings.
-    LostAfter(Option<std::time::Duration>),
-    /// Something that all nodes are to go by.
-    Agree(crate::common::Common),
-    /// Say when there is nothing left to do.
-    WaitIdle,
-    /// Move everything away from here, then leave.
-    Leave,
-}
-
-/// What a client is told.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Told {
-    /// Done and committed; the Cib has this version.
-    Done(Version),
-    /// The newcomer has this number; these are the members, itself included.
-    Admitted {
-        /// The newcomer.
-        newcomer: Member,
-        /// Everybody.
-        members: Vec<Member>,
-    },
-    /// Not done; nothing was changed. The text says why and what to do.
-    Refused(Text),
-    /// There is nothing left to do.
-    Idle,
-}
-
-/// Why a node alone refuses attributes that nobody needs when this boot is over. By these words the tools
-/// that agents call know it.
-pub const NOT_WRITTEN_ALONE: &str = "there is no quorum: attributes of this boot are not written";
 
 /// How a run of an agent ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -334,6 +243,10 @@ pub enum Effect {
     ForgetRun(RunId),
     /// Make a plan, beside the loop; [`Event::Planned`] follows.
     Plan(Box<PlanJob>),
+    /// Run this job off the main loop, and answer with [`Event::Digested`].
+    Digest(Box<DigestJob>),
+    /// Record durably whether this replica is diverged; see [`crate::Node::set_diverged`].
+    Diverged(bool),
     /// Run a fence device; [`Event::DeviceEnded`] follows.
     RunDevice(Box<DeviceOrder>),
     /// The answer of a device run is no longer wanted.

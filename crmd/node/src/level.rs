@@ -1,5 +1,7 @@
-//! What a program understands of the log. While hosts are upgraded one after the other, the cluster does
-//! only what the oldest member understands.
+//! Feature levels: which entries a cluster may write, and by which rules they are applied.
+//!
+//! A released level never changes. Up to [`AUTOMATIC_MAX`] the cluster's level follows what its
+//! members announce; beyond that only `rota upgrade finalize` raises it.
 
 use rota_ids::{NodeName, Text};
 
@@ -9,7 +11,7 @@ use crate::state::ClusterState;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = OWED;
+pub const LEVEL: u32 = VALIDATED;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -107,8 +109,15 @@ pub const CARRIED: u32 = 28;
 /// Since then the target of a migration is looked at as soon as its source owes no stop, for whatever reason.
 pub const OWED: u32 = 29;
 
-/// The private attribute by which a member says its level. Programs from before there were levels keep it
-/// for the others, and have none.
+/// The leader alone validates configuration changes, and every probe that a refresh overtook is
+/// repeated.
+pub const VALIDATED: u32 = 30;
+
+/// The highest level that a cluster reaches without `rota upgrade finalize`.
+pub const AUTOMATIC_MAX: u32 = OWED;
+
+/// The private attribute in which a member announces its level, up to [`AUTOMATIC_MAX`]. Release
+/// deba5c04 adopts any level that all members announce, which would rule out a rollback.
 pub const ATTRIBUTE: &str = "#rota-level";
 
 impl Entry {
@@ -122,6 +131,7 @@ impl Entry {
             | Self::Removed { keys: Some(_), .. } => KEYS,
             Self::Admitted { witness: true, .. } => WITNESSES,
             Self::Watchdog { .. } | Self::FenceTakenBack { .. } => WATCHDOGS,
+            Self::Finalize { .. } | Self::Rejected { .. } => VALIDATED,
             Self::LostAfter(_) => TIMING,
             Self::Migrating { arrival: Some(_), .. } => SENT_AS,
             Self::Agreed(Common::LinkMode(_)) => MODES,

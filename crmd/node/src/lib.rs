@@ -8,8 +8,10 @@
 //! ([`controller`]) → orders ([`order`]) → the node that is asked ([`local`]) → a result, which is
 //! a proposal again.
 
+mod admission;
 mod book;
 pub mod common;
+pub mod consistency;
 pub mod controller;
 pub mod doings;
 pub mod drive;

@@ -4,6 +4,7 @@ use rota_fencing::{Action, AttemptId, Reply};
 use rota_ids::{NodeName, Term, Text};
 use serde::{Deserialize, Serialize};
 
+use crate::consistency::ReplicaStatus;
 use crate::doings::Doings;
 use crate::entry::{CodecError, ProposalId};
 use crate::logged::PlanTold;
@@ -90,6 +91,18 @@ pub enum Message {
     AskLease(Lease),
     /// From the leader: you were, at some moment after you asked.
     Leased(Lease),
+    /// To every peer: the sender's release and the health of its replica.
+    ReplicaStatus {
+        /// The status.
+        status: Box<ReplicaStatus>,
+        /// Whether the sender lacks the receiver's status.
+        wants_reply: bool,
+    },
+    /// From the leader: compute the digest of your state at this Raft log index.
+    CompareState {
+        /// The index.
+        index: u64,
+    },
 }
 
 /// A run of a fence device.
@@ -119,6 +132,11 @@ pub struct DeviceOrder {
 }
 
 impl Message {
+    /// Whether it is also sent to peers whose release may not know it.
+    pub const fn is_optional(&self) -> bool {
+        matches!(self, Self::ReplicaStatus { .. } | Self::CompareState { .. })
+    }
+
     /// The message as bytes: MessagePack with field names.
     ///
     /// # Errors

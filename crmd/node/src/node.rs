@@ -2,17 +2,22 @@
 
 mod alone;
 mod clients;
+mod consistency;
 mod dampening;
 mod doings;
+mod error;
 mod fencing;
 mod news;
 mod peers;
+mod proposing;
 mod reads;
+mod reprobe;
 mod restored;
 mod seats;
 mod strays;
 mod together;
 mod unchanged;
+mod upgrade;
 mod watchdog;
 
 use std::collections::BTreeSet;
@@ -22,6 +27,8 @@ use rota_fencing::{AttemptId, Fencer};
 use rota_ids::{Incarnation, NodeId, NodeName, Text};
 use rota_replica::{self as replica, LogStore, Replica};
 
+use crate::admission::Admission;
+use crate::consistency::Consistency;
 use crate::controller::{Controller, Desk, Want};
 use crate::doings::{Heard, Teller};
 use crate::entry::{Entry, Proposal};
@@ -38,6 +45,8 @@ use crate::retries::Retries;
 use crate::state::ClusterState;
 use crate::views::Neighbours;
 
+pub use error::Error;
+
 /// What a node must know of itself at its start.
 #[derive(Clone, Debug)]
 pub struct Config {
@@ -51,27 +60,6 @@ pub struct Config {
     pub memory: Option<Vec<u8>>,
     /// Tells this cluster from others that the host was in: a memory of another is not believed.
     pub cluster: Text,
-}
-
-/// Why a node cannot go on. Its peers recover; it must start anew.
-#[derive(Debug, thiserror::Error)]
-pub enum Error {
-    /// The log failed.
-    #[error("the replicated log failed")]
-    Replica(#[from] replica::Error),
-    /// The log holds something that this version cannot read.
-    #[error("the log holds an entry that this version cannot read; is it older than its peers?")]
-    Entry(#[from] crate::entry::CodecError),
-    /// The cluster does what this version does not know: its state would be another one.
-    #[error(
-        "the cluster does what Rota knows since level {reached}, and this version has level {own}"
-    )]
-    Level {
-        /// What all nodes have understood together.
-        reached: u32,
-        /// What this one understands.
-        own: u32,
-    },
 }
 
 /// A node that may leave: first somebody else has to lead.
@@ -119,6 +107,7 @@ pub struct Node<S: LogStore> {
     snapshot_wanted: bool,
     /// Whether what was begun in this boot is known; else it has to be looked for.
     knows_itself: bool,
+    reprobe: reprobe::Reprobe,
     retries: Retries,
     fencer_is_behind: bool,
     /// What the fencer wanted done while this node did not hear its majority.
@@ -130,7 +119,8 @@ pub struct Node<S: LogStore> {
     zone: Zone,
     waits: dampening::Waits,
     host_asked: together::Asked,
-    level: u32,
+    admission: Admission,
+    consistency: Consistency,
     /// Who was told to be missing, while this node is alone.
     missing: Option<BTreeSet<NodeId>>,
     /// What this node as the DC told the others of its doings.
@@ -151,6 +141,7 @@ impl<S: LogStore> Node<S> {
         let memory = recalled.memory;
         let knows_itself = memory.as_ref().map_or(config.life.start.0 <= 1, |m| m.is_whole());
         let owed = memory.as_ref().map(|memory| memory.owed.clone()).unwrap_or_default();
+        let reprobe = reprobe::Reprobe::after(memory.as_ref());
         let local = Local::new(config.name.clone(), config.life, now, memory);
         let first_attempt = AttemptId(u64::from(config.life.start.0) << 32);
         Self {
@@ -174,6 +165,7 @@ impl<S: LogStore> Node<S> {
             put_off: None,
             snapshot_wanted: false,
             knows_itself,
+            reprobe,
             retries: Retries::default(),
             fencer_is_behind: false,
             held_shots: Vec::new(),
@@ -181,7 +173,8 @@ impl<S: LogStore> Node<S> {
             zone: Zone::default(),
             waits: dampening::Waits::default(),
             host_asked: together::Asked::default(),
-            level: crate::level::LEVEL,
+            admission: Admission::default(),
+            consistency: Consistency::new(config.me, config.life),
             missing: None,
             teller: Teller::default(),
             heard: Heard::default(),
@@ -238,6 +231,9 @@ impl<S: LogStore> Node<S> {
             Event::CutOff { race, who } => self.races.roll_called(now.moment, race, who),
             Event::Asked { request, ask } => self.asked(now, request, ask),
             Event::Followed(followed) => self.followed(now, followed),
+            Event::SnapshotWanted => self.snapshot_wanted |= self.replica.applied().0 > 0,
+            Event::Digested(digest) => self.consistency.update(|own| own.digest = Some(digest)),
+            Event::ForkedStores(paths) => self.consistency.update(|own| own.forked_stores = paths),
             Event::Planned(made) => {
                 let quorate = self.is_quorate();
                 self.with_controller(now, |controller, desk| {
@@ -302,7 +298,9 @@ impl<S: LogStore> Node<S> {
         self.remember(now);
         self.write_snapshot()?;
         self.note_questions();
-        Ok(std::mem::take(&mut self.todo))
+        let mut effects = std::mem::take(&mut self.todo);
+        self.fit_messages_to_level(&mut effects);
+        Ok(effects)
     }
 
     /// Has it written down what a restarted daemon must know, before the agents and devices that it speaks of are run.
@@ -311,7 +309,8 @@ impl<S: LogStore> Node<S> {
             self.local.remember_anew();
         }
         let Some(memory) = self.local.memory_if_changed() else { return };
-        let memory = memory.about(&self.config.cluster, self.owed.kept());
+        let mut memory = memory.about(&self.config.cluster, self.owed.kept());
+        memory.was_shut_down = self.reprobe != reprobe::Reprobe::Done;
         if let Ok(bytes) = rmp_serde::to_vec_named(&memory) {
             self.todo.insert(0, Effect::Remember(bytes));
         }
@@ -325,7 +324,9 @@ impl<S: LogStore> Node<S> {
             replica::Effect::Restore { at, snapshot } => self.restore(now, at.index, &snapshot)?,
             replica::Effect::Committed { at, data } => {
                 let proposal = Box::new(Proposal::decode(&data)?);
-                self.owed.has_read(replica::LogIndex(at.index.0.saturating_sub(1)), now.moment);
+                let before = at.index.0.saturating_sub(1);
+                self.todo.extend(self.consistency.capture(before, &self.state));
+                self.owed.has_read(replica::LogIndex(before), now.moment);
                 self.committed(now, &proposal);
                 self.follow_level()?;
                 self.todo.push(Effect::Log(Logged::Applied { at: at.index, proposal }));
@@ -369,6 +370,7 @@ impl<S: LogStore> Node<S> {
     fn advance(&mut self, now: Now) {
         self.wake(now);
         let quorate = self.is_quorate();
+        self.check_consistency(now);
         self.watch_followers(now);
         self.go_on_with_race(now);
         self.propose_view(now);
@@ -379,6 +381,7 @@ impl<S: LogStore> Node<S> {
         self.tell_doings(now);
         self.answer_who_waits();
         self.act_alone(now, quorate);
+        self.reprobe_after_shutdown(now);
         self.look_for_strays(now, quorate);
         self.ask_for_idle_again(now);
         self.ask_for_a_seat(now);

@@ -6,6 +6,7 @@ use rota_ids::{Incarnation, Moment, NodeId};
 use rota_replica::{LogStore, Replica};
 use rota_transition::ActionId;
 
+use crate::admission::Admission;
 use crate::entry::{Entry, Proposal, ProposalId};
 use crate::event::{Effect, Now, RequestId};
 use crate::limits::RESEND_PROPOSAL;
@@ -139,6 +140,32 @@ impl Proposals {
         whose
     }
 
+    /// Replaces the selected entries, and withdraws those without a replacement. Returns the client
+    /// requests among the withdrawn.
+    pub fn replace(
+        &mut self,
+        select: impl Fn(&Entry) -> bool,
+        replacement: impl Fn(&Entry) -> Option<Entry>,
+    ) -> Vec<RequestId> {
+        let mut withdrawn = Vec::new();
+        self.waiting.retain(|_, Waiting { proposal, purpose, .. }| {
+            if !select(&proposal.entry) {
+                return true;
+            }
+            let new = replacement(&proposal.entry);
+            if let (None, Purpose::Client(request)) = (&new, purpose) {
+                withdrawn.push(*request);
+            }
+            new.map(|new| proposal.entry = new).is_some()
+        });
+        withdrawn
+    }
+
+    /// Whether an operation result waits.
+    pub fn has_results(&self) -> bool {
+        self.waiting.values().any(|waiting| waiting.proposal.result_of().is_some())
+    }
+
     /// Sends what was not sent yet or not shown for long: into our own log when we lead, else to
     /// the leader. Without a leader it waits. Whether anything went into our own log.
     ///
@@ -148,6 +175,7 @@ impl Proposals {
         &mut self,
         now: Now,
         replica: &mut Replica<S>,
+        admission: &mut Admission,
         is_introduced: bool,
         todo: &mut Vec<Effect>,
     ) -> bool {
@@ -171,6 +199,12 @@ impl Proposals {
             }
             waiting.proposal.settled_below = settled_below;
             waiting.proposal.at = now.wall;
+            if leader == self.me && Admission::covers(&waiting.proposal.entry) {
+                admission.enqueue(waiting.proposal.clone());
+                waiting.sent = Some(now.moment);
+                waiting.times += 1;
+                continue;
+            }
             // An entry that cannot be encoded cannot exist; if it did, it would wait for ever
             // and be seen in the status.
             let Ok(bytes) = waiting.proposal.encode() else { continue };

@@ -11,6 +11,7 @@ use rota_membership::Hearing;
 use rota_replica::LogStore;
 
 use crate::book;
+use crate::consistency::ReplicaStatus;
 use crate::doings::Doings;
 use crate::entry::OperationResult;
 use crate::node::Node;
@@ -39,6 +40,8 @@ pub struct Sight {
     pub stuck: BTreeMap<Text, Text>,
     /// What dates without a zone mean.
     pub zone: Zone,
+    /// The release and replica health of each reachable node that reports them.
+    pub replicas: BTreeMap<NodeId, ReplicaStatus>,
     /// Without quorum: what this node did by itself and could tell nobody.
     untold: Vec<OperationResult>,
 }
@@ -50,10 +53,12 @@ impl Sight {
         let untold = node.local().untold().filter(|_| !quorum).cloned().collect();
         let members = &node.state().view.members;
         let departed = node.goodbyes().filter(|(peer, life)| members.get(peer) == Some(life));
+        let replicas = node.replica_statuses();
+        let is_sound = |id: &NodeId| replicas.get(id).is_none_or(|status| !status.diverged);
         Self {
             departed: departed.map(|(peer, _)| peer).collect(),
             state: node.state().clone(),
-            leader: node.leader(),
+            leader: node.leader().filter(is_sound),
             quorum,
             term: node.replica().term(),
             voters: node.members().voters,
@@ -61,8 +66,17 @@ impl Sight {
             doings: node.doings(),
             stuck: node.stuck(),
             zone: node.zone().clone(),
+            replicas,
             untold,
         }
+    }
+
+    /// The highest feature level that a member supports; none if it has not reported one.
+    pub fn supported_level(&self, node: NodeId) -> Option<u32> {
+        self.state.view.members.get(&node)?;
+        let announced = self.state.level_of(self.state.name_of(node)?);
+        let is_current = announced > 0 && self.state.reached <= announced;
+        self.replicas.get(&node).map(|status| status.level).or(is_current.then_some(announced))
     }
 
     /// The Cib as this node knows it: the log's, with what is under way, and without quorum also

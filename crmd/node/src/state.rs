@@ -20,6 +20,7 @@ mod dampened;
 mod fencing;
 mod keys;
 mod left_behind;
+mod legacy;
 mod links;
 mod listed;
 mod lives;
@@ -54,6 +55,9 @@ use crate::notices::Notices;
 use crate::order::OrderId;
 
 /// Everything the cluster agrees on.
+///
+/// Replicas of different releases compare digests of its encoding, so a new field must be left out
+/// of the encoding while it is empty.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ClusterState {
     /// The cluster's name.
@@ -156,6 +160,9 @@ pub struct ClusterState {
     /// What all nodes have understood together (see [`crate::level`]); 0 before that was said.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub reached: u32,
+    /// Set while the rules of release bbe5289 apply.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    unversioned: Option<legacy::Unversioned>,
     /// Proposals seen, so that none is applied twice.
     seen: BTreeMap<NodeId, Seen>,
     /// The same of the lives before, newest last: what they sent may still arrive.
@@ -250,6 +257,12 @@ impl ClusterState {
         state
     }
 
+    /// [`Self::founded`] at the founder's feature level, so that a new cluster needs no finalizing.
+    pub fn founded_at_level(entry: &Entry, at: WallTime, level: u32) -> Self {
+        let reached = if level >= crate::level::VALIDATED { level } else { 0 };
+        Self { reached, ..Self::founded(entry, at) }
+    }
+
     /// Applies one committed entry.
     pub fn apply(&mut self, proposal: &Proposal) -> Applied {
         let id = proposal.id;
@@ -257,7 +270,7 @@ impl ClusterState {
             return Applied { id, answer: None, news: Vec::new() };
         }
         let mut news = Vec::new();
-        let answer = match self.carry_out(&proposal.entry, proposal.at, &mut news) {
+        let answer = match self.carry_out_as_written(&proposal.entry, proposal.at, &mut news) {
             Ok(Some(member)) => Answer::Admitted(member),
             Ok(None) => Answer::Done(self.cib.header.version),
             Err(why) => Answer::Refused(why),
@@ -279,7 +292,7 @@ impl ClusterState {
     /// # Errors
     /// When the bytes are damaged or of a version that this one cannot read.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        Ok(rmp_serde::from_slice::<Self>(bytes)?.recall_what_it_cost())
+        rmp_serde::from_slice::<Self>(bytes)?.recall_what_it_cost().detect_unversioned(bytes)
     }
 
     fn carry_out(
@@ -339,10 +352,6 @@ impl ClusterState {
                 self.watchdog_word(*node, *boot, word);
                 Ok(None)
             }
-            Entry::TokenMade { digest, expires } => {
-                self.keep_token(*digest, *expires);
-                Ok(None)
-            }
             Entry::Admitted { digest, name, links, witness } => {
                 let member = self.admit(digest, (name, *witness), links, at)?;
                 news.push(News::Roster);
@@ -350,7 +359,10 @@ impl ClusterState {
             }
             Entry::Removed { node, keys } => self.remove(*node, keys.as_deref(), at, news),
             Entry::Agreed(common) => self.agree(common, at, news).map(|()| None),
-            Entry::KeysMade(_)
+            Entry::Rejected { why } => Err(why.clone()),
+            Entry::Finalize { .. }
+            | Entry::TokenMade { .. }
+            | Entry::KeysMade(_)
             | Entry::KeysFollowed { .. }
             | Entry::LinksWanted(_)
             | Entry::LinksTried { .. }

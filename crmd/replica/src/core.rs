@@ -31,6 +31,7 @@ mod campaign;
 mod commit;
 mod lead;
 mod open;
+mod quarantine;
 mod receive;
 
 /// One copy of the log. See the crate's page for the loop.
@@ -40,6 +41,7 @@ pub struct Replica<S: LogStore> {
     store_id: StoreId,
     raw: RawNode<Disk<S>>,
     elector: Elector,
+    quarantine: Option<quarantine::Quarantine>,
     /// The membership in force, and as it was at each index that a snapshot may still name.
     rolls: BTreeMap<u64, Roll>,
     /// The newest of them as others see it, who ask in every round.
@@ -269,6 +271,9 @@ impl<S: LogStore> Replica<S> {
             let Some(to) = node_id(message.to) else { continue };
             if message.msg_type == i32::from(MessageType::Snapshot) {
                 self.snapshots_sent.insert(message.to, self.ticks);
+            }
+            if self.quarantine_drops(&message, MessageType::Snapshot) {
+                continue;
             }
             let known = self.roll().store_of(message.to);
             let seen = self.seen_stores.get(&message.to).copied();

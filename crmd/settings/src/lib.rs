@@ -12,6 +12,7 @@
 //! | `roster.toml` | the other nodes as last known, should the store be lost | root |
 
 mod files;
+pub mod formats;
 mod identity;
 mod join_line;
 pub mod marks;

@@ -21,7 +21,7 @@ pub use error::Error;
 pub use log::KvLog;
 #[cfg(feature = "sled-log")]
 pub use open::open_sled;
-pub use open::{Opened, open, place_aside, set_aside};
+pub use open::{Opened, open, open_existing, place_aside, set_aside, set_aside_as};
 pub use redb_kv::RedbKv;
 pub use sealed::Key;
 #[cfg(feature = "sled-log")]

@@ -52,6 +52,15 @@ pub fn open(dir: &Path, fresh: StoreId, key: Option<&Key>) -> Result<Opened<KvLo
     open_kv(dir, fresh, key)
 }
 
+/// Opens an existing store. Unlike [`open`], it never creates one or sets one aside.
+///
+/// # Errors
+/// As [`open`], and when the store is missing or damaged.
+pub fn open_existing(dir: &Path, key: Option<&Key>) -> Result<KvLog<RedbKv>, Error> {
+    fs::read_dir(dir)?;
+    verified(dir, key)
+}
+
 /// [`open`] for the store on sled, which loses acknowledged entries: for tests only.
 ///
 /// # Errors
@@ -115,7 +124,15 @@ fn create<K: Kv>(dir: &Path, id: StoreId, key: Option<&Key>) -> Result<KvLog<K>,
 /// # Errors
 /// When there are too many already, or the disk does not let it.
 pub fn set_aside(dir: &Path) -> Result<PathBuf, Error> {
-    let place = place_aside(dir, "damaged")?;
+    set_aside_as(dir, "damaged")
+}
+
+/// Renames a store to `<dir>.<why>-<n>`, and returns that name.
+///
+/// # Errors
+/// As [`set_aside`].
+pub fn set_aside_as(dir: &Path, why: &str) -> Result<PathBuf, Error> {
+    let place = place_aside(dir, why)?;
     fs::rename(dir, &place)?;
     File::open(parent_of(dir))?.sync_all()?;
     Ok(place)

@@ -117,6 +117,11 @@ impl History {
             *last = Recorded { at, entry };
             return;
         }
+        self.append(at, entry);
+    }
+
+    /// Adds an entry even if it repeats the previous one.
+    pub fn append(&mut self, at: WallTime, entry: HistoryEntry) {
         self.entries.push_back(Recorded { at, entry });
         while self.entries.len() > HISTORY_ENTRIES_MAX {
             self.entries.pop_front();

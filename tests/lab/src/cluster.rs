@@ -66,7 +66,27 @@ impl<'a> Cluster<'a> {
     /// # Errors
     /// As [`Cluster::form`].
     pub fn form_as(lab: &'a Lab, founding: Founding<'_>) -> Result<Self> {
-        let cluster = Self { lab, bin: bin_dir()? };
+        Self::create(Self::attach(lab)?, founding)
+    }
+
+    /// [`Cluster::form`] with the programs of another release.
+    ///
+    /// # Errors
+    /// As [`Cluster::form`].
+    pub fn form_with(lab: &'a Lab, programs: &Path) -> Result<Self> {
+        Self::create(Self { lab, bin: programs.to_owned() }, Founding::default())
+    }
+
+    /// Uses the programs under test on a cluster that exists already.
+    ///
+    /// # Errors
+    /// The build directory is unknown.
+    pub fn attach(lab: &'a Lab) -> Result<Self> {
+        Ok(Self { lab, bin: bin_dir()? })
+    }
+
+    fn create(cluster: Self, founding: Founding<'_>) -> Result<Self> {
+        let lab = cluster.lab;
         cluster.install_tools()?;
         for host in lab.hosts() {
             cluster.install(host, founding.daemon)?;

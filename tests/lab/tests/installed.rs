@@ -18,7 +18,7 @@ const UNTOUCHED: Duration = Duration::from_millis(300);
 const RECOVERS_WITHIN: Duration = Duration::from_secs(5);
 
 /// The package of the programs under test.
-fn package(dir: &Path) -> String {
+pub fn package(dir: &Path) -> String {
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../packaging/deb");
     let programs = std::env::var_os("ROTA_BIN_DIR").map_or_else(
         || {
@@ -39,7 +39,7 @@ fn package(dir: &Path) -> String {
 }
 
 /// Founds a cluster as the book says.
-fn found(lab: &Lab, package: &str) {
+pub fn found(lab: &Lab, package: &str) {
     let (first, others) = lab.hosts().split_first().expect("hosts");
     for host in lab.hosts() {
         host.sh("systemctl is-system-running --wait || true").expect("systemd");
@@ -65,7 +65,7 @@ fn found(lab: &Lab, package: &str) {
     first.sh(&address).expect("the address");
 }
 
-fn is_whole(host: &Host) -> bool {
+pub fn is_whole(host: &Host) -> bool {
     let status = host.sh("rota status").unwrap_or_default();
     status.contains("3 of 3 nodes online") && status.contains("4 of 4 resources active")
 }

@@ -1,141 +1,264 @@
-//! Three hosts are upgraded one by one over two levels, and back as far as that goes, while somebody writes and the
-//! address fails over. `tests/lab/older` makes the older daemons.
+//! Rolling upgrades from the real earlier releases, under a writer and with failures while the cluster is mixed.
+//! `tests/releases/build` makes their programs.
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::sync::mpsc::{TryRecvError, channel};
+use std::time::Duration;
 
-use rota_lab::{Founding, Host, Lab, wait_until};
+use rota_lab::{Cluster, Host, Init, Lab, wait_until};
+use serde_json::Value;
 
-use crate::common::life;
 use crate::common::life::{Life, SOON};
 use crate::common::skip::{skip, skipped};
+use crate::installed;
 
-/// The latest level that has brought a command.
-const RENAMES: u64 = 15;
+/// The directory of a release, unless the test has to be skipped.
+fn release(commit: &str) -> Option<PathBuf> {
+    let releases = std::env::var_os("ROTA_RELEASES");
+    let missing = releases.is_none().then(|| "needs ROTA_RELEASES (tests/releases/build)".into());
+    let runs = !skipped() && !skip(missing);
+    releases.filter(|_| runs).map(|all| Path::new(&all).join(commit))
+}
+
+/// Runs `steps` while a writer adds node attributes through the host in `via`, with `rota` running its commands.
+/// Afterwards every host must have every one of them.
+fn under_writer(
+    lab: &Lab,
+    via: &Mutex<&Host>,
+    rota: impl Fn(&Host, &str) -> String + Sync,
+    steps: impl FnOnce(),
+) {
+    let (running, stopped) = channel::<()>();
+    let rota = &rota;
+    let written = std::thread::scope(move |scope| {
+        let writer = scope.spawn(move || {
+            let mut written = 0;
+            while stopped.try_recv() == Err(TryRecvError::Empty) {
+                rota(&via.lock().unwrap(), &format!("node attribute node1 write-{written}=1"));
+                written += 1;
+                std::thread::sleep(Duration::from_millis(100));
+            }
+            written
+        });
+        steps();
+        drop(running);
+        writer.join().expect("no write failed")
+    });
+    println!("{written} writes");
+    assert!(written > 10);
+    for host in lab.hosts() {
+        let found = || rota(host, "cluster cib").matches("name=\"write-").count();
+        wait_until("every write is there", SOON, || Ok(found() == written)).unwrap();
+    }
+}
+
+/// How a daemon makes way for another release.
+#[derive(Clone, Copy, PartialEq)]
+enum Method {
+    Reload,
+    /// The documented way from bbe5289, which cannot reload.
+    StopAndStart,
+    /// What a SIGHUP does to bbe5289: the supervisor starts the next daemon.
+    Kill,
+}
 
 struct Upgrade<'a> {
+    /// Uses the command line of the old release throughout.
     life: Life<'a>,
-    /// Where the writer asks: on a host to which nothing is being done.
+    new: Cluster<'a>,
+    old_daemon: PathBuf,
+    method: Method,
+    /// The writer's host. The old command line does not survive the restart of its own daemon.
     via: Mutex<&'a Host>,
-    is_over: AtomicBool,
 }
 
-/// Ends the writer, also when the test fails.
-struct Ends<'a>(&'a AtomicBool);
-
-impl Drop for Ends<'_> {
-    fn drop(&mut self) {
-        self.0.store(true, Ordering::Relaxed);
+impl<'a> Upgrade<'a> {
+    fn status(&self, host: &Host) -> Value {
+        self.life.cluster.status(host).unwrap_or_default()
     }
-}
 
-impl Upgrade<'_> {
-    /// The last number that was written, and the longest time that one took.
-    fn write(&self) -> (u64, Duration) {
-        let (mut number, mut longest) = (0, Duration::ZERO);
-        while !self.is_over.load(Ordering::Relaxed) {
-            let (via, from) = (self.via.lock().expect("the writer's host"), Instant::now());
-            number += 1;
-            self.life.write(*via, number);
-            longest = longest.max(from.elapsed());
-            drop(via);
-            std::thread::sleep(Duration::from_millis(50));
+    fn dc(&self) -> &'a Host {
+        let status = self.status(self.life.host(1));
+        self.life.lab.host(status["dc"].as_str().unwrap()).unwrap()
+    }
+
+    fn after(&self, host: &Host) -> &'a Host {
+        self.life.host(usize::from(host.number()) % 3 + 1)
+    }
+
+    /// Where the service runs, and its process id.
+    fn service(&self) -> (&'a str, String) {
+        let host = self.life.holder();
+        let pattern = format!("rota-lab-too[l] names {}", rota_lab::SERVICE_PORT);
+        (host.name(), host.sh(&format!("pgrep -f '{pattern}' || true")).unwrap())
+    }
+
+    /// Replaces a host's daemon, by default with the new one. No node may be fenced, and no service
+    /// restarted unless its node is stopped.
+    fn install(&self, host: &Host, daemon: Option<&Path>) {
+        *self.via.lock().unwrap() = self.after(host);
+        let (boots, service) = (self.life.lab.boots(), self.service());
+        let index = usize::from(host.number()) - 1;
+        let incarnation = || self.status(self.after(host))["nodes"][index]["life"].clone();
+        let old = incarnation();
+        self.new.install(host, daemon).unwrap();
+        match self.method {
+            Method::Reload => self.new.replace_daemon(host).unwrap(),
+            Method::Kill => self.new.kill_daemon(host).unwrap(),
+            Method::StopAndStart => {
+                self.life.run(host, "cluster stop");
+                let has_exited =
+                    || Ok(host.sh("kill -0 $(cat /run/rotad-supervised.pid)").is_err());
+                wait_until("the daemon exits", SOON, has_exited).unwrap();
+                self.new.boot(host).unwrap();
+            }
         }
-        (number, longest)
-    }
-
-    fn spare(&self, host: &Host) {
-        let next = self.life.host(usize::from(host.number()) % 3 + 1);
-        *self.via.lock().expect("no write has failed") = next;
-    }
-
-    /// How often the daemon of a host has logged this.
-    fn logged(host: &Host, words: &str) -> u64 {
-        life::number(host, &format!("grep -c '{words}' /var/log/rota/rotad.log || true"))
-    }
-
-    /// Puts a daemon on a host, and waits until the one that runs there has said this of it.
-    fn offer(&self, number: usize, daemon: Option<&Path>, says: &str) {
-        let host = self.life.host(number);
-        self.spare(host);
-        let before = Self::logged(host, says);
-        self.life.cluster.install(host, daemon).expect("a daemon");
-        self.life.cluster.replace_daemon(host).expect("a signal");
-        wait_until(says, SOON, || Ok(Self::logged(host, says) > before)).expect(says);
-        self.life.whole();
-        // Who is restarted more often is held for one that keeps dying.
+        wait_until("the daemon rejoins", SOON, || Ok(incarnation() != old)).unwrap();
+        // A daemon that restarts sooner counts as crash-looping.
         std::thread::sleep(Duration::from_secs(2));
-    }
-
-    fn install(&self, hosts: &[usize], daemon: Option<&Path>) {
-        hosts.iter().for_each(|number| self.offer(*number, daemon, "heartbeats began"));
-    }
-
-    /// The cluster's level, and who holds it back, as a host with the newest daemon says it.
-    fn level(&self) -> (u64, String) {
-        let said = self.life.run(self.life.host(1), "upgrade status --output-format json");
-        let said: serde_json::Value = serde_json::from_str(&said).expect("JSON");
-        (said["level"].as_u64().expect("a level"), said["held_back_by"].to_string())
-    }
-
-    fn go_through(&self, oldest: &Path, older: &Path) {
-        let life = &self.life;
-        let (boots, from) = (life.lab.boots(), Instant::now());
-        // Three levels at once, and all the way back.
-        self.install(&[1], None);
-        self.install(&[2], Some(older));
-        let (first, behind) = self.level();
-        assert_eq!(behind, r#"["node2","node3"]"#);
-        if first < RENAMES {
-            let refused =
-                life.cluster.run(life.host(1), "cluster rename new").expect_err("too soon");
-            assert!(refused.to_string().contains("node3 runs an older Rota"), "{refused}");
+        self.life.whole();
+        assert_eq!(self.life.lab.boots(), boots);
+        if self.method != Method::StopAndStart || service.0 != host.name() {
+            assert_eq!(self.service(), service);
         }
-        self.install(&[2, 1], Some(oldest));
-        self.install(&[3, 2], Some(older));
-        self.install(&[1], None);
-        assert_eq!(self.level().0, first + 1);
-        self.install(&[2], None);
-        assert_eq!(life.lab.boots(), boots, "somebody was fenced");
-        life.probe.only(life.holder().name(), from).expect("nothing has moved");
-        println!("seven daemons replaced: the longest gap is {:?}", life.probe.outage_since(from));
-
-        let (holder, mut boots, from) = (life.holder(), boots, Instant::now());
-        self.spare(holder);
-        holder.power_off().expect("it is off");
-        let (_, outage) = life.probe.moved(holder.name(), from, SOON).expect("another one answers");
-        println!("a power-cut between two levels: {outage:?}");
-        life.whole();
-        boots[usize::from(holder.number()) - 1] += 1;
-
-        self.install(&[2], Some(older));
-        self.install(&[2, 3], None);
-        assert_eq!(self.level(), (first + 2, "[]".to_owned()));
-        life.run(life.host(1), "cluster rename new");
-        self.offer(3, Some(older), "cannot take over");
-        assert_eq!(life.lab.boots(), boots, "somebody was fenced");
     }
+
+    fn kill_service_on(&self, host: &Host) {
+        self.life.run(host, &format!("resource move front {}", host.name()));
+        self.life.whole();
+        self.life.run(host, "resource clear front");
+        let (place, pid) = self.service();
+        assert_eq!(place, host.name());
+        host.sh(&format!("kill -9 {pid}")).unwrap();
+        let is_recovered = || Ok(![pid.as_str(), ""].contains(&self.service().1.as_str()));
+        wait_until("the service is recovered", SOON, is_recovered).unwrap();
+        self.life.whole();
+    }
+
+    fn cut_power_of_holder(&self) {
+        let (holder, mut boots) = (self.life.holder(), self.life.lab.boots());
+        *self.via.lock().unwrap() = self.after(holder);
+        let from = std::time::Instant::now();
+        holder.power_off().unwrap();
+        self.life.probe.moved(holder.name(), from, SOON).expect("the address fails over");
+        self.life.whole();
+        boots[usize::from(holder.number()) - 1] += 1;
+        assert_eq!(self.life.lab.boots(), boots);
+    }
+
+    fn run(&self, dc_first: bool) {
+        let first = if dc_first { self.dc() } else { self.after(self.dc()) };
+        let (second, last) = (self.after(first), self.after(self.after(first)));
+        self.install(first, None);
+        self.kill_service_on(first);
+        self.install(second, None);
+        if dc_first {
+            // Make sure that a new daemon also leads an old one.
+            for _ in (0..10).take_while(|_| self.dc().name() == last.name()) {
+                self.install(last, Some(&self.old_daemon));
+            }
+            self.kill_service_on(last);
+        }
+        assert_eq!(self.dc().name() == last.name(), !dc_first);
+        self.cut_power_of_holder();
+        let refusal = self.new.run(first, "upgrade finalize").unwrap_err().to_string();
+        assert!(refusal.contains(&format!("{} runs an older release", last.name())), "{refusal}");
+        self.install(last, None);
+        assert!(self.status(first)["warnings"].to_string().contains("not finalized"));
+
+        for daemon in [Some(self.old_daemon.as_path()), None] {
+            [first, second, last].iter().for_each(|host| self.install(host, daemon));
+        }
+        let service = self.service();
+        self.new.run(second, "upgrade finalize").unwrap();
+        self.new.run(second, "cluster rename upgraded").unwrap();
+        let log = |host: &Host| host.sh("cat /var/log/rota/rotad.log").unwrap();
+        self.new.install(last, Some(&self.old_daemon)).unwrap();
+        self.new.replace_daemon(last).unwrap();
+        wait_until("rollback is refused", SOON, || Ok(log(last).contains("cannot take over")))
+            .unwrap();
+        self.life.whole();
+        assert_eq!(self.service(), service);
+        for log in [first, second, last].map(log) {
+            assert!(!log.contains("diverged") && !log.contains("not understood"), "{log}");
+        }
+    }
+}
+
+fn rolling_upgrade(commit: &str, method: Method, dc_first: bool) {
+    let Some(programs) = release(commit).map(|release| release.join("bin")) else { return };
+    let lab = Lab::up(3).unwrap();
+    let life = Life::of(&lab, Cluster::form_with(&lab, &programs).unwrap());
+    let upgrade = Upgrade {
+        via: Mutex::new(life.host(1)),
+        new: Cluster::attach(&lab).unwrap(),
+        old_daemon: programs.join("rotad"),
+        method,
+        life,
+    };
+    under_writer(
+        &lab,
+        &upgrade.via,
+        |host, line| upgrade.life.run(host, line),
+        || upgrade.run(dc_first),
+    );
 }
 
 #[test]
-fn hosts_are_upgraded_over_two_levels_and_back_and_no_write_fails() {
-    let older: Vec<PathBuf> =
-        std::env::var_os("ROTA_OLDER").iter().flat_map(std::env::split_paths).collect();
-    if skipped() || skip((older.len() != 2).then(|| "needs ROTA_OLDER (tests/lab/older)".into())) {
-        return;
-    }
-    let lab = Lab::up(3).unwrap();
-    let life = Life::begin(&lab, Founding { daemon: Some(&older[0]), witness: false });
-    let upgrade = Upgrade { via: Mutex::new(life.host(1)), life, is_over: AtomicBool::new(false) };
-    let (written, longest) = std::thread::scope(|scope| {
-        let (writer, ends) = (scope.spawn(|| upgrade.write()), Ends(&upgrade.is_over));
-        upgrade.go_through(&older[0], &older[1]);
-        drop(ends);
-        writer.join().expect("no write has failed")
+fn from_deba5c04_with_the_dc_first() {
+    rolling_upgrade("deba5c04", Method::Reload, true);
+}
+
+#[test]
+fn from_deba5c04_with_the_dc_last() {
+    rolling_upgrade("deba5c04", Method::Reload, false);
+}
+
+#[test]
+fn from_bbe5289_with_the_dc_first() {
+    rolling_upgrade("bbe5289", Method::Kill, true);
+}
+
+#[test]
+fn from_bbe5289_with_the_dc_last() {
+    rolling_upgrade("bbe5289", Method::StopAndStart, false);
+}
+
+#[test]
+fn from_deba5c04_by_package_under_systemd() {
+    let Some(release) = release("deba5c04") else { return };
+    let lab = Lab::up_with(3, Init::Systemd).unwrap();
+    let (new, old) = (installed::package(lab.dir()), lab.dir().join("old"));
+    let mut packager = Command::new(release.join("src/packaging/deb"));
+    packager.arg(&old).env("ROTA_BIN_DIR", release.join("bin")).env("ROTA_DEB_COMPRESSION", "none");
+    assert!(packager.status().unwrap().success());
+    let old = format!("{}/*.deb", old.display());
+    installed::found(&lab, &old);
+
+    let hosts = lab.hosts();
+    let rota = |host: &Host, line: &str| host.sh(&format!("rota {line}")).expect(line);
+    let starts = || {
+        let cib = rota(&hosts[0], "cluster cib");
+        cib.lines().filter(|line| line.contains("vip_start_0")).collect::<String>()
+    };
+    let (before, via) = ((lab.boots(), starts()), Mutex::new(&*hosts[1]));
+    assert!(!before.1.is_empty());
+    under_writer(&lab, &via, rota, || {
+        for (index, package) in [(0, &new), (1, &new), (2, &new), (0, &old), (0, &new)] {
+            *via.lock().unwrap() = &hosts[(index + 1) % 3];
+            let host = &hosts[index];
+            let output = host.sh(&format!("dpkg -i {package} 2>&1")).unwrap();
+            assert!(!output.contains("rota: "), "{output}");
+            let is_replaced =
+                "test /proc/$(systemctl show -P MainPID rotad)/exe -ef /usr/sbin/rotad";
+            // Only the new package waits for its reload.
+            assert!(package == &old || host.sh(is_replaced).is_ok());
+            let is_back = || Ok(host.sh(is_replaced).is_ok() && installed::is_whole(host));
+            wait_until("the node is back", SOON, is_back).unwrap();
+        }
+        assert!(rota(&hosts[0], "upgrade finalize").contains("finalized"));
     });
-    println!("{written} writes, none failed; the longest took {longest:?}");
-    upgrade.life.whole();
-    assert!(lab.hosts().iter().all(|host| upgrade.life.has(host, written)));
+    assert_eq!((lab.boots(), starts()), before);
 }

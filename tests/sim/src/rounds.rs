@@ -117,6 +117,7 @@ impl World {
             1..=5 => self.rng.between(20 * MS, 600 * MS),
             _ => self.rng.between(MS / 2, 10 * MS),
         };
+        let takes = takes.min(self.planning_max);
         if self.has(Bug::PlansInTheLoop) {
             let seconds = 6 * SECOND;
             self.hosts[place].busy_until = self.now + seconds;

@@ -22,6 +22,7 @@ use crate::host::Daemon;
 use crate::world::{Letter, What, World};
 
 mod cards;
+mod consistency;
 mod keys;
 mod runs;
 pub mod watchdog;
@@ -135,7 +136,8 @@ impl World {
         disk.founded = true;
         let member = self.member(place);
         let entry = Entry::Found { cluster: "sim".into(), member, life };
-        let state = ClusterState::founded(&entry, clock::wall(self.now, 0));
+        let state =
+            ClusterState::founded_at_level(&entry, clock::wall(self.now, 0), self.lowest_level());
         let bytes = state.encode().unwrap_or_default();
         Replica::bootstrap(config, log, bytes)
     }
@@ -356,6 +358,8 @@ impl World {
                 }
             }
             Effect::Plan(job) => self.make_plan(place, serial, *job),
+            Effect::Digest(job) => self.compute_digest(place, serial, &job),
+            Effect::Diverged(diverged) => self.record_divergence(place, diverged),
             Effect::RunDevice(order) => self.run_device(place, serial, *order),
             Effect::RollCall { race, rival, .. } => self.call_the_roll(place, serial, race, rival),
             Effect::CancelDevice(attempt) => {

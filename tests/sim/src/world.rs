@@ -44,6 +44,8 @@ pub enum What {
     Round(usize, u64),
     /// A plan that was asked for is there.
     Planned(usize, u64, Box<PlanMade>),
+    /// A state digest is computed.
+    Digested(usize, u64, rota_node::consistency::StateDigest),
     /// A heartbeat arrives: to whom, from whom, on which network.
     Heartbeat(usize, usize, LinkId, Box<Heartbeat>),
     /// A letter arrives: to whom, from whom.
@@ -155,6 +157,8 @@ pub struct World {
     pub bug: Option<Bug>,
     /// How long after the last host was admitted the cluster is configured.
     pub settles: Time,
+    /// Caps the random duration of a scheduler run, for scenarios that bound the recovery time.
+    pub planning_max: Time,
     /// What happened, for people.
     pub story: VecDeque<(Time, String)>,
     /// Whether the story is printed while it happens.
@@ -198,6 +202,7 @@ impl World {
             setup,
             now: 0,
             bug: None,
+            planning_max: Time::MAX,
             settles: 2 * SECOND,
             story: VecDeque::new(),
             verbose: false,
@@ -318,6 +323,7 @@ impl World {
             What::Tick(place, serial) => self.tick(place, serial),
             What::NodeWake(place, serial) => self.node_wake(place, serial),
             What::Round(place, serial) => self.round(place, serial),
+            What::Digested(place, serial, digest) => self.digested(place, serial, digest),
             What::Planned(place, serial, made) => self.planned(place, serial, made),
             What::MemberWake(place, serial, wish) => self.member_wake(place, serial, wish),
             What::Heartbeat(to, from, link, heartbeat) => {
@@ -363,7 +369,9 @@ impl World {
             What::AgentWrites(place, ..) => (*place, false),
             What::Heartbeat(to, ..) => (*to, false),
             What::Tick(place, _) | What::NodeWake(place, _) => (*place, true),
-            What::Round(place, _) | What::Planned(place, _, _) => (*place, true),
+            What::Round(place, _) | What::Planned(place, ..) | What::Digested(place, ..) => {
+                (*place, true)
+            }
             What::Letter(to, ..) => (*to, true),
             What::Report(place, _, _) | What::Unreachable(place, _, _) => (*place, true),
             What::AgentSaid(place, ..)

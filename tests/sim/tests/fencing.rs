@@ -124,6 +124,7 @@ fn a_failure_that_expires_does_not_cost_the_next_host_its_life() {
 #[test]
 fn the_shot_of_another_host_proves_nothing_of_one_that_is_heard() {
     let mut world = cluster(5, vec![Piece::plain("da", Kind::Single)]);
+    world.planning_max = SECOND / 100;
     let sick = place(&world, "da");
     world.hosts[sick].card = Mood::Elsewhere;
     world.break_package("da", "stop", Trick::Fail);
@@ -190,7 +191,14 @@ fn a_witness_begins_no_service_on_any_order() {
         let resource: Text = "stray".into();
         let key = OpKey { resource: resource.clone(), operation: "start".into(), interval: 0 };
         let (class, operation) = ("ocf".into(), "start".into());
-        let op = ResourceOp { resource, class, operation, key, ..ResourceOp::default() };
+        let op = ResourceOp {
+            resource,
+            class,
+            operation,
+            key,
+            timeout_ms: 20_000,
+            ..ResourceOp::default()
+        };
         let term = Term(term);
         let token = Token { term, view: ViewId(u64::MAX), transition: 1 };
         let id = OrderId { term, number: 1 << 40 };

@@ -26,6 +26,7 @@ fn cut(world: &mut World, cut: bool) {
 fn whoever_is_left_takes_over_within_a_second() {
     for host in [0, 1] {
         let mut world = pair();
+        world.planning_max = SECOND / 100;
         world.power_off(host);
         until(&mut world, SECOND, "nothing is recovered", |w| {
             w.active("vip") == [1 - host] && w.active("db") == [1 - host]

@@ -69,6 +69,7 @@ fn who_is_paused_or_cut_off_for_less_is_waited_for_and_stops_nothing() {
 fn who_loses_its_power_is_replaced_after_that_time_and_not_before() {
     for (hosts, time) in [(3, 200 * MS), (3, 10 * SECOND), (2, 200 * MS), (2, 20 * SECOND)] {
         let mut world = lost_after(cluster(hosts, 1), time);
+        world.planning_max = 10 * MS;
         for _ in 0..2 {
             let (host, since) = (place(&world, "vip"), world.now);
             world.power_off(host);

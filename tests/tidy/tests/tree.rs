@@ -30,7 +30,7 @@ const PURE: [(&str, &[&str]); 13] = [
         &["crc32fast", "prost", "protobuf", "raft", "slog", "thiserror", "tracing"],
     ),
     ("fencing/core", &["serde", "thiserror"]),
-    ("crmd/node", &["rmp-serde", "serde", "serde_bytes", "thiserror"]),
+    ("crmd/node", &["md-5", "rmp-serde", "serde", "serde_bytes", "thiserror"]),
     ("crmd/eyes", &["rmp-serde", "serde"]),
     ("cli/topology", &["serde", "thiserror", "toml"]),
 ];

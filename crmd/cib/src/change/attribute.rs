@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::Rules;
 use super::record::{node_state, replace};
 use crate::nvset::{NvPair, NvSet};
 use crate::value::parse_score;
@@ -101,7 +102,7 @@ pub(super) fn added(old: Option<&str>, number: i32) -> Text {
 
 /// Changes a node attribute; whether it was another one before. The error is a node that the
 /// configuration does not have.
-pub(super) fn change(cib: &mut Cib, change: &AttributeChange) -> Result<bool, Text> {
+pub(super) fn change(cib: &mut Cib, change: &AttributeChange, rules: Rules) -> Result<bool, Text> {
     let (prefix, sets) = match change.lifetime {
         Lifetime::Forever => {
             let node = cib.config.nodes.iter_mut().find(|node| node.id == change.node);
@@ -112,7 +113,9 @@ pub(super) fn change(cib: &mut Cib, change: &AttributeChange) -> Result<bool, Te
             }
         }
         // A node of which nothing is known is not made known by that.
-        Lifetime::UntilReboot if change.is_unset_already(cib) => return Ok(false),
+        Lifetime::UntilReboot if rules != Rules::Unversioned && change.is_unset_already(cib) => {
+            return Ok(false);
+        }
         Lifetime::UntilReboot => {
             let state = node_state(cib, &change.node);
             state.attributes_id.get_or_insert_with(|| change.node.clone());
@@ -123,10 +126,10 @@ pub(super) fn change(cib: &mut Cib, change: &AttributeChange) -> Result<bool, Te
         }
     };
     let set_id = change.set.clone().unwrap_or_else(|| xml_id(&[prefix, &change.node]));
-    Ok(set_pair(sets, set_id, change))
+    Ok(set_pair(sets, set_id, change, rules))
 }
 
-fn set_pair(sets: &mut Vec<NvSet>, set_id: Text, change: &AttributeChange) -> bool {
+fn set_pair(sets: &mut Vec<NvSet>, set_id: Text, change: &AttributeChange, rules: Rules) -> bool {
     let is_named = |pair: &NvPair| pair.name.as_ref() == Some(&change.name);
     // An attribute that is there already stays in its set.
     let found = change.found_in(sets);
@@ -149,7 +152,8 @@ fn set_pair(sets: &mut Vec<NvSet>, set_id: Text, change: &AttributeChange) -> bo
         sets.push(NvSet { id: Some(set_id.clone()), ..NvSet::default() });
         sets.len() - 1
     });
-    let id = free_id(&sets[at], xml_id(&[&set_id, &change.name]));
+    let id = xml_id(&[&set_id, &change.name]);
+    let id = if rules == Rules::Unversioned { id } else { free_id(&sets[at], id) };
     sets[at].pairs.push(NvPair {
         id: Some(id),
         name: Some(change.name.clone()),

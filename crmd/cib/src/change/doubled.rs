@@ -38,7 +38,7 @@ fn config_after<'c>(cib: &Cib, change: &'c Change) -> Option<Cow<'c, Config>> {
             // A value for what is there brings no id; agents write such all the time.
             asked.sets(cib).filter(|sets| asked.found_in(sets).is_none())?;
             let mut after = Cib { config: cib.config.clone(), ..Cib::default() };
-            attribute::change(&mut after, asked).ok()?;
+            attribute::change(&mut after, asked, super::Rules::Live).ok()?;
             Some(Cow::Owned(after.config))
         }
         _ => None,

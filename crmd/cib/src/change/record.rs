@@ -3,6 +3,7 @@
 use rota_ids::{WallTime, leaf};
 use serde::{Deserialize, Serialize};
 
+use super::Rules;
 use super::texts::readable_reason;
 use crate::failures;
 use crate::nvset::NvPair;
@@ -159,7 +160,13 @@ pub(super) fn node_gone(cib: &mut Cib, node: &str) -> bool {
 
 /// What lasted until the node left goes: attributes, history, or both. Histories locked by a
 /// clean shutdown stay.
-pub(super) fn clear(cib: &mut Cib, node: &str, attributes: bool, history: bool) -> bool {
+pub(super) fn clear(
+    cib: &mut Cib,
+    node: &str,
+    attributes: bool,
+    history: bool,
+    rules: Rules,
+) -> bool {
     let Some(state) = existing(cib, node) else { return false };
     let mut changed = false;
     if attributes && state.attributes_id.is_some() {
@@ -171,7 +178,7 @@ pub(super) fn clear(cib: &mut Cib, node: &str, attributes: bool, history: bool) 
     if history && state.history_id.is_some() {
         let before = state.history.len();
         state.history.retain(|one| one.shutdown_lock.is_some());
-        changed |= state.history.len() != before;
+        changed |= state.history.len() != before || rules == Rules::Unversioned;
         if state.history.is_empty() {
             state.history_id = None;
             state.history_other.clear();
@@ -183,7 +190,7 @@ pub(super) fn clear(cib: &mut Cib, node: &str, attributes: bool, history: bool) 
 }
 
 /// An operation began or ended.
-pub(super) fn record(cib: &mut Cib, recorded: &Recorded) -> bool {
+pub(super) fn record(cib: &mut Cib, recorded: &Recorded, rules: Rules) -> bool {
     let state = node_state(cib, &recorded.node);
     let resource = &recorded.resource;
     if state.history_id.is_none() {
@@ -199,29 +206,33 @@ pub(super) fn record(cib: &mut Cib, recorded: &Recorded) -> bool {
     history.provider.clone_from(&resource.provider);
     history.container.clone_from(&resource.container);
     history.shutdown_lock = resource.shutdown_lock;
-    let reason = recorded.record.exit_reason.as_deref().map(readable_reason);
-    add_record(history, &OperationRecord { exit_reason: reason, ..recorded.record.clone() });
+    let mut record = recorded.record.clone();
+    if rules != Rules::Unversioned {
+        record.exit_reason = record.exit_reason.as_deref().map(readable_reason);
+    }
+    add_record(history, &record, rules);
     true
 }
 
-fn add_record(history: &mut ResourceHistory, record: &OperationRecord) {
+fn add_record(history: &mut ResourceHistory, record: &OperationRecord, rules: Rules) {
     let operations = &mut history.operations;
     if record.op_status == CANCELLED && record.interval_ms > 0 {
         let slot = crate::status::operation_key(&history.id, &record.operation, record.interval_ms);
         operations.retain(|old| old.id != slot);
         return;
     }
-    let stopped = record.operation == "stop" && record.op_status == DONE && !record.has_failed();
+    let stopped =
+        record.operation == "stop" && record.op_status == DONE && !rules.has_failed(record);
     if stopped {
         // What was repeated has ended with the service; the last failure is still of interest, but for that
         // of a stop: a node would be fenced for a service that it has got rid of since.
         let is_over = |old: &OperationRecord| match old.operation.as_str() {
-            "stop" => old.has_failed(),
-            _ => old.interval_ms > 0 && !old.has_failed(),
+            "stop" if rules != Rules::Unversioned => rules.has_failed(old),
+            _ => old.interval_ms > 0 && !rules.has_failed(old),
         };
         operations.retain(|old| !is_over(old));
     }
-    for slot in record.slots(&history.id) {
+    for slot in record.slots_if(&history.id, rules.has_failed(record)) {
         let new = OperationRecord { id: slot, ..record.clone() };
         match operations.iter_mut().find(|old| old.id == new.id) {
             Some(old) => *old = new,
@@ -236,18 +247,24 @@ pub(super) fn forget(
     resource: &str,
     node: Option<&str>,
     filter: &OperationFilter,
+    rules: Rules,
 ) -> bool {
     let mut changed = false;
     for state in &mut cib.status.nodes {
         if node.is_none_or(|node| state.id == node) {
-            changed |= forgets(state, resource, filter);
+            changed |= forgets(state, resource, filter, rules);
         }
     }
     changed
 }
 
 /// Forgets on one node; whether there was anything to forget.
-pub(super) fn forgets(state: &mut NodeState, resource: &str, filter: &OperationFilter) -> bool {
+pub(super) fn forgets(
+    state: &mut NodeState,
+    resource: &str,
+    filter: &OperationFilter,
+    rules: Rules,
+) -> bool {
     let is_meant = |id: &str| id == resource || leaf(id) == resource;
     let mut changed = false;
     match filter {
@@ -258,7 +275,7 @@ pub(super) fn forgets(state: &mut NodeState, resource: &str, filter: &OperationF
         }
         OperationFilter::Failed => {
             let has_failed = |history: &ResourceHistory| {
-                history.operations.iter().any(|record| is_forgotten(record, filter))
+                history.operations.iter().any(|record| is_forgotten(record, filter, rules))
             };
             let before = state.history.len();
             state.history.retain(|history| !(is_meant(&history.id) && has_failed(history)));
@@ -268,7 +285,7 @@ pub(super) fn forgets(state: &mut NodeState, resource: &str, filter: &OperationF
         | OperationFilter::FailuresOf { .. }
         | OperationFilter::Repeated { .. } => {
             for history in state.history.iter_mut().filter(|history| is_meant(&history.id)) {
-                changed |= forget_in(&mut history.operations, filter);
+                changed |= forget_in(&mut history.operations, filter, rules);
             }
             // A history without records would claim that the resource was looked for.
             let before = state.history.len();
@@ -288,12 +305,12 @@ pub(super) fn forgets(state: &mut NodeState, resource: &str, filter: &OperationF
 /// before it holds no more, and the resource must be looked for ("entire history is always cleared,
 /// to allow current state to be rechecked", crm_resource(8) on --cleanup). After a failed look
 /// (monitor) the one before stands; if it fails again, that will be told.
-fn forget_in(records: &mut Vec<OperationRecord>, filter: &OperationFilter) -> bool {
+fn forget_in(records: &mut Vec<OperationRecord>, filter: &OperationFilter, rules: Rules) -> bool {
     let before = records.len();
     let mut unsure = None;
     records.retain(|record| {
-        let is_gone = is_forgotten(record, filter);
-        if is_gone && record.operation != "monitor" && record.has_failed() {
+        let is_gone = is_forgotten(record, filter, rules);
+        if is_gone && record.operation != "monitor" && rules.has_failed(record) {
             unsure = unsure.max(Some(record.call_id));
         }
         !is_gone
@@ -305,22 +322,23 @@ fn forget_in(records: &mut Vec<OperationRecord>, filter: &OperationFilter) -> bo
     records.len() != before
 }
 
-fn is_forgotten(record: &OperationRecord, filter: &OperationFilter) -> bool {
+fn is_forgotten(record: &OperationRecord, filter: &OperationFilter, rules: Rules) -> bool {
     match filter {
         OperationFilter::All => true,
         // Older versions kept there what is no failure.
         OperationFilter::Failures | OperationFilter::Failed => {
-            record.has_failed() || record.id.ends_with("_last_failure_0")
+            rules.has_failed(record)
+                || rules != Rules::Unversioned && record.id.ends_with("_last_failure_0")
         }
         OperationFilter::FailuresOf { operation, interval_ms } => {
-            record.has_failed()
+            rules.has_failed(record)
                 && record.operation == *operation
                 && interval_ms.is_none_or(|interval| record.interval_ms == interval)
         }
         OperationFilter::Repeated { operation, interval_ms } => {
             record.operation == *operation
                 && record.interval_ms == *interval_ms
-                && !record.has_failed()
+                && !rules.has_failed(record)
         }
     }
 }
@@ -342,7 +360,13 @@ fn is_forgotten_count(pair: &NvPair, resource: &str, filter: &OperationFilter) -
 }
 
 /// Something happens to a ticket at a time.
-pub(super) fn ticket(cib: &mut Cib, id: &Text, action: &TicketAction, at: WallTime) -> bool {
+pub(super) fn ticket(
+    cib: &mut Cib,
+    id: &Text,
+    action: &TicketAction,
+    at: WallTime,
+    rules: Rules,
+) -> bool {
     let tickets = &mut cib.status.tickets;
     if *action == TicketAction::Forget {
         let before = tickets.len();
@@ -355,7 +379,7 @@ pub(super) fn ticket(cib: &mut Cib, id: &Text, action: &TicketAction, at: WallTi
         tickets.len() - 1
     });
     let ticket = &mut tickets[position];
-    let before = (!is_new).then(|| ticket.clone());
+    let before = (!is_new || rules == Rules::Unversioned).then(|| ticket.clone());
     match action {
         TicketAction::Grant => {
             ticket.granted = Some(true);

@@ -75,7 +75,7 @@ fn forgets_some(state: &NodeState, resource: &str, filter: &OperationFilter) -> 
         history: histories.cloned().collect(),
         ..NodeState::default()
     };
-    forgets(&mut part, resource, filter)
+    forgets(&mut part, resource, filter, super::Rules::Live)
 }
 
 fn has_value(cib: &Cib, asked: &AttributeChange) -> bool {

@@ -2,7 +2,7 @@
 //! for every tool, for good.
 
 use super::record::{node_update, record, ticket};
-use super::{Change, Refused, attribute, edit};
+use super::{Change, Refused, Rules, attribute, edit};
 use crate::node::Node;
 use crate::xml::{Unwritable, unwritable, unwritable_config};
 use crate::{Cib, Config, Text};
@@ -48,17 +48,17 @@ pub(super) fn check(cib: &Cib, change: &Change) -> Result<(), Refused> {
             unwritable(&only)
         }
         Change::RecordOperation(recorded) => {
-            record(&mut only, recorded);
+            record(&mut only, recorded, Rules::File);
             unwritable(&only)
         }
         Change::SetAttribute(asked) => {
             only.config.nodes.push(Node { id: asked.node.clone(), ..Node::default() });
             // It is the node that it asks for.
-            let _ = attribute::change(&mut only, asked);
+            let _ = attribute::change(&mut only, asked, Rules::File);
             unwritable(&only)
         }
         Change::Ticket { id, action } => {
-            ticket(&mut only, id, action, WallTime(0));
+            ticket(&mut only, id, action, WallTime(0), Rules::File);
             unwritable(&only)
         }
         Change::RaiseAdminEpoch(_)

@@ -1,4 +1,6 @@
 //! Ids: unique, and made of legal characters.
+//!
+//! Old Raft logs replay through `check`: see `frozen` before changing what it reports as an error.
 
 use rustc_hash::FxHashSet;
 

@@ -1,4 +1,6 @@
 //! Patterns of names: one that cannot be read would be found nowhere, and a ban with it be none.
+//!
+//! Old Raft logs replay through `check`: see `frozen` before changing what it reports as an error.
 
 use super::{Findings, Problem};
 use crate::constraint::Constraint;

@@ -1,4 +1,6 @@
 //! References: what constraints, tags, levels and id-refs name must exist.
+//!
+//! Old Raft logs replay through `check`: see `frozen` before changing what it reports as an error.
 
 use rustc_hash::{FxHashMap, FxHashSet};
 

@@ -123,8 +123,7 @@ async fn query(socket: &Path) -> Option<Result<AgreedReply>> {
     match AdminClient::new(channel.ok()?).agreed(AgreedRequest {}).await {
         Ok(reply) => Some(Ok(reply.into_inner())),
         // The first release does not have this call, and SIGHUP would kill it.
-        Err(status) => (status.code() == tonic::Code::Unimplemented).then(|| {
-            Err(anyhow!("this release cannot be reloaded; see 'Upgrade' in operations.md"))
-        }),
+        Err(status) => (status.code() == tonic::Code::Unimplemented)
+            .then(|| Err(anyhow!("this release cannot be reloaded; see upgrade.md in the manual"))),
     }
 }

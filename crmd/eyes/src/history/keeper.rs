@@ -333,6 +333,9 @@ fn word_of(step: &Step, state: &ClusterState) -> Option<What> {
             }
         }
         Entry::Agreed(common) => What::Agreed { common: common.clone() },
+        Entry::Finalize { level } => {
+            What::Altered { words: format!("upgrade finalized: feature level {level}").into() }
+        }
         Entry::KeysMade(_) => What::Altered { words: "the cluster is given new keys".into() },
         Entry::LinksWanted(wish) => What::Altered { words: link_wish(wish).into() },
         Entry::LinksTried { refused: Some(why), .. } => {

@@ -8,12 +8,14 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 use rota_ids::leaf;
+use rota_node::consistency::ReplicaStatus;
 use rota_node::report::{LinkReport, NodeCondition, ResourceReport, StatusReport};
+use rota_node::sight::Sight;
 
 use super::Labels;
 
 /// All gauges of a report.
-pub fn of(report: &StatusReport) -> Registry {
+pub fn of(report: &StatusReport, sight: Option<&Sight>) -> Registry {
     // One job of the monitoring may look at several clusters, with nodes and services of the same names.
     let name = (Cow::from("cluster"), Cow::from(report.cluster.to_string()));
     let mut page = Page(Registry::with_prefix_and_labels("rota", std::iter::once(name)));
@@ -22,6 +24,9 @@ pub fn of(report: &StatusReport) -> Registry {
     resources(&mut page, report);
     fencing(&mut page, report);
     links(&mut page, &report.links);
+    if let Some(sight) = sight {
+        replicas(&mut page, sight);
+    }
     page.0
 }
 
@@ -83,6 +88,21 @@ fn nodes(page: &mut Page, report: &StatusReport) {
         (vec![("node", node.name.to_string()), ("state", word(node.state).to_owned())], 1)
     });
     page.all("node_state", "1 for what each node is", states);
+}
+
+fn replicas(page: &mut Page, sight: &Sight) {
+    page.one("feature_level", "The feature level of the cluster", sight.state.level().into());
+    let by_node = |value: fn(&ReplicaStatus) -> i64| {
+        sight.replicas.iter().filter_map(move |(node, status)| {
+            Some((vec![("node", sight.state.name_of(*node)?.to_string())], value(status)))
+        })
+    };
+    let help = "The highest feature level that a node supports";
+    page.all("node_feature_level", help, by_node(|status| status.level.into()));
+    let help = "Whether the state on a node differs from the cluster's";
+    page.all("replica_diverged", help, by_node(|status| status.diverged.into()));
+    let help = "Stores on a node with committed changes that the cluster has lost";
+    page.all("forked_stores", help, by_node(|status| number(status.forked_stores.len())));
 }
 
 fn resources(page: &mut Page, report: &StatusReport) {

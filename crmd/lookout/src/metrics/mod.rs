@@ -7,15 +7,26 @@ mod gauges;
 pub use counters::Counters;
 
 use prometheus_client::encoding::text::{encode_eof, encode_registry};
+use prometheus_client::registry::Registry;
 use rota_node::report::StatusReport;
+use rota_node::sight::Sight;
 
 /// Names and values of a metric's labels.
 type Labels = Vec<(&'static str, String)>;
 
 /// The whole page, in the text format of OpenMetrics.
 pub fn page(report: &StatusReport, counters: &Counters) -> String {
+    encode(&gauges::of(report, None), counters)
+}
+
+/// [`page`] with the feature level and the health of the replicas.
+pub fn page_with_replicas(report: &StatusReport, sight: &Sight, counters: &Counters) -> String {
+    encode(&gauges::of(report, Some(sight)), counters)
+}
+
+fn encode(gauges: &Registry, counters: &Counters) -> String {
     let mut text = String::new();
-    let written = encode_registry(&mut text, &gauges::of(report))
+    let written = encode_registry(&mut text, gauges)
         .and_then(|()| encode_registry(&mut text, counters.registry()))
         .and_then(|()| encode_eof(&mut text));
     // Only a writer that has no room could fail, and a text has.

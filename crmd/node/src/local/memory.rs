@@ -37,6 +37,9 @@ pub struct Memory {
     /// That has not been made good yet: what runs here has to be looked for.
     #[serde(default)]
     pub(super) is_in_doubt: bool,
+    /// The daemon was shut down, and the resources have not been probed since.
+    #[serde(default)]
+    pub(crate) was_shut_down: bool,
     /// The hosts that this one has to switch on again.
     #[serde(default)]
     pub(crate) owed: Kept,
@@ -97,6 +100,7 @@ impl Local {
             steps: self.steps.clone(),
             was_lost_before: self.has_lost_memory,
             is_in_doubt: self.is_in_doubt,
+            was_shut_down: false,
             owed: Kept::default(),
         })
     }

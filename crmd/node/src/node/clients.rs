@@ -1,5 +1,7 @@
 //! Clients on this host: what they ask, and what they are told.
 
+use rota_cib::Cib;
+use rota_cib::change::{Refused, apply_live};
 use rota_fencing::{Targets, Wish};
 use rota_ids::{NodeId, NodeName, Text};
 use rota_replica::LogStore;
@@ -86,6 +88,7 @@ impl<S: LogStore> Node<S> {
                 }
                 Err(why) => return self.refuse(request, why),
             },
+            Ask::Finalize => return self.finalize(now, request),
             Ask::WaitIdle => return self.wait_for_idle(request),
             Ask::Leave => {
                 self.leaving = true;
@@ -154,10 +157,34 @@ impl<S: LogStore> Node<S> {
         })
     }
 
+    /// Why this replica must not propose an entry, whatever the leader would say.
+    fn why_not_here(&self, now: Now, entry: &Entry) -> Option<Text> {
+        match entry {
+            // The edit was computed from this replica's configuration.
+            Entry::Change(change) if change.edits_configuration() && self.is_diverged() => {
+                let name = &self.config.name;
+                Some(
+                    format!("the state on {name} has diverged; make the change on another node")
+                        .into(),
+                )
+            }
+            _ if !self.state.is_unversioned() => None,
+            // The rules of release bbe5289 would let these through.
+            Entry::Change(change) => apply_live(&mut Cib::clone(&self.state.cib), change, now.wall)
+                .err()
+                .filter(|why| matches!(why, Refused::NotBuilt(_) | Refused::Unwritable(_)))
+                .map(|why| why.to_string().into()),
+            _ => (entry.level() > 0).then(|| super::upgrade::NOT_FINALIZED.into()),
+        }
+    }
+
     fn submit_of_client(&mut self, now: Now, request: RequestId, entry: Entry) {
         // An agent that waits for it in its stop would run out of time, and its host be shot for that.
         if self.minority.is_alone() && entry.is_of_this_boot() {
             return self.refuse(request, NOT_WRITTEN_ALONE.into());
+        }
+        if let Some(why) = self.why_not_here(now, &entry) {
+            return self.refuse(request, why);
         }
         let older = self.state.older_than(entry.level());
         if !older.is_empty() {

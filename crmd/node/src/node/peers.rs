@@ -2,7 +2,6 @@
 
 use crate::book;
 use crate::doings::Heard;
-use crate::entry::Proposal;
 use crate::event::{Effect, Now, RequestId};
 use crate::local::Taken;
 use crate::logged::Logged;
@@ -10,7 +9,6 @@ use crate::message::Message;
 use crate::order::{Order, OrderTask};
 use crate::story::Story;
 use rota_ids::NodeId;
-use rota_replica as replica;
 use rota_replica::LogStore;
 
 use super::Node;
@@ -73,6 +71,10 @@ impl<S: LogStore> Node<S> {
                 let dc = self.state.name_of(from).cloned();
                 self.todo.extend(dc.map(|dc| Effect::Log(Logged::Planned { dc, plan })));
             }
+            Message::ReplicaStatus { status, wants_reply } => {
+                self.consistency.receive(from, *status, wants_reply)
+            }
+            Message::CompareState { index } => self.compare_at(now, from, index),
             Message::AskLease(lease) => self.asked_for_lease(from, lease),
             Message::Leased(lease) => self.leased(now, lease),
             Message::StoreIsNew { store } => self.seat_again(from, store),
@@ -99,21 +101,6 @@ impl<S: LogStore> Node<S> {
             _ => None,
         };
         is_known && token.is_none_or(|token| token.term <= self.replica.term())
-    }
-
-    /// Refused or lost, it will come again: its proposer repeats it. What we cannot read must not
-    /// come into the log: whoever applies it cannot go on.
-    pub(super) fn propose_for(&mut self, now: Now, mut bytes: Vec<u8>) {
-        if !matches!(self.replica.role(), replica::Role::Leader | replica::Role::Elected) {
-            return;
-        }
-        let Ok(mut proposal) = Proposal::decode(&bytes) else { return };
-        if proposal.put_on_clock(now.wall)
-            && let Ok(on_clock) = proposal.encode()
-        {
-            bytes = on_clock;
-        }
-        let _ = self.replica.propose(bytes);
     }
 
     pub(super) fn order(&mut self, now: Now, from: NodeId, order: Order) {

@@ -16,6 +16,7 @@ impl<S: LogStore> Node<S> {
             [] => ClusterState::default(),
             bytes => ClusterState::decode(bytes)?,
         };
+        self.consistency.restored(at.0);
         self.learn_what_is_redefined(now, before);
         let state = Box::new(self.state.clone());
         self.todo.push(Effect::Log(Logged::Restored { at, state }));
@@ -36,7 +37,8 @@ impl<S: LogStore> Node<S> {
     pub(super) fn write_snapshot(&mut self) -> Result<(), Error> {
         // One snapshot answers both.
         let is_asked = std::mem::take(&mut self.snapshot_wanted);
-        if is_asked || self.replica.wants_compaction() {
+        // A diverged replica keeps its log, from which the right state may still be rebuilt.
+        if (is_asked || self.replica.wants_compaction()) && !self.is_diverged() {
             let bytes = self.state.encode()?;
             let upto = self.replica.applied();
             self.replica.compact(upto, bytes)?;

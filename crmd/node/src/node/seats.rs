@@ -62,6 +62,10 @@ impl<S: LogStore> Node<S> {
     ) {
         self.todo.push(Effect::Tale(Story::Leader { leader, term }));
         self.proposals.leader_changed();
+        // A diverged replica may lead Raft to pass its log on, but it never becomes the DC.
+        let role = if self.is_diverged() { Role::Follower } else { role };
+        let leads = matches!(role, Role::Leader | Role::Elected);
+        self.admission.role_changed(leads, self.replica.last_index());
         self.races.led_last = leader.or(self.races.led_last);
         if self.controller.as_ref().is_none_or(|led| role != Role::Leader || led.term() != term) {
             self.proposals.forget_decisions();
@@ -203,6 +207,9 @@ impl<S: LogStore> Node<S> {
     /// The DC moves on; not while who is held for lost may be back in a moment, for then nobody is
     /// fenced yet.
     pub(super) fn advance_controller(&mut self, now: Now, quorate: bool) {
+        if !self.consistency.is_trusted() {
+            return;
+        }
         let members = self.replica.members();
         let regroup = self.controller.as_ref().is_some_and(|controller| {
             self.neighbours.are_regrouping(now.moment, controller.began(), &self.state, &members)
@@ -264,13 +271,12 @@ impl<S: LogStore> Node<S> {
         {
             return;
         }
+        let heir = self.departing.as_ref().and_then(|_| self.successor());
         let Some(departing) = &mut self.departing else { return };
         if departing.gone {
             return;
         }
         let leads = matches!(self.replica.role(), Role::Leader | Role::Elected);
-        let voters = &self.replica.members().voters;
-        let heir = self.neighbours.heard().find(|peer| voters.contains(peer));
         match heir {
             Some(heir) if leads && now.moment.since(departing.since) < HAND_OVER_PATIENCE => {
                 if self.retries.take_turn(Retry::HandOver, now.moment) {
@@ -280,6 +286,7 @@ impl<S: LogStore> Node<S> {
             }
             Some(_) | None => {
                 departing.gone = true;
+                self.note_shutdown();
                 self.todo.push(Effect::Depart);
             }
         }

@@ -113,7 +113,7 @@ impl<S: LogStore> Node<S> {
     /// Nobody plans with that. (A DC lost its memory while it started a service on itself: the next one took
     /// the stop before for the last word, and started it as well.)
     pub(super) fn is_in_doubt(&self) -> bool {
-        !self.knows_itself || self.proposals.waits_for(Purpose::Itself)
+        !self.knows_itself || self.reprobe.is_due() || self.proposals.waits_for(Purpose::Itself)
     }
 
     /// A goodbye says that nothing runs here. The plan that allows it did not know of a stray: if that is found,

@@ -3,20 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use rota_cib::change::NewValue;
 use rota_ids::{LinkId, Moment, NodeId, Text};
 use rota_replica::LogStore;
 
 use crate::entry::Entry;
 use crate::event::{Effect, Followed, Now};
 use crate::keys::{KeyChange, KeySet, Step};
-use crate::level::{ATTRIBUTE, KEYS};
+use crate::level::KEYS;
 use crate::limits::{REMOVED_WITHIN, RESEND_KEYS, RESEND_TRIAL};
 use crate::links::LinkTrial;
 use crate::proposals::Purpose;
-use crate::retries::Retry;
 
-use super::{Error, Node};
+use super::Node;
 
 /// What the host was asked for last, and when.
 #[derive(Default)]
@@ -26,7 +24,7 @@ pub(super) struct Asked {
     has_followed: Option<(u64, Step)>,
     links: Option<(u64, Moment)>,
     /// The level of the cluster that the host keeps.
-    kept_level: u32,
+    pub(super) kept_level: u32,
     /// The detection time that its heartbeats were given.
     lost_after: Option<Duration>,
     /// The links that they were told to prefer.
@@ -68,7 +66,7 @@ impl<S: LogStore> Node<S> {
 
     /// Has the host do its part, again if it has not said that it is done.
     pub(super) fn go_together(&mut self, now: Now) {
-        self.tell_level(now);
+        self.announce_level(now);
         self.change_keys_without(now);
         if self.host_asked.lost_after != self.state.lost_after {
             self.host_asked.lost_after = self.state.lost_after;
@@ -97,46 +95,6 @@ impl<S: LogStore> Node<S> {
             self.host_asked.links = Some((trial.number, now.moment));
             self.todo.push(Effect::TryLinks(Box::new(trial.clone())));
         }
-    }
-
-    /// Sends what this node proposes. Whether anything went into its own log.
-    pub(super) fn send_proposals(&mut self, now: Now) -> bool {
-        self.refuse_old_wishes_to_fence(now);
-        // Before it is a member nobody counts what its program understands.
-        let is_introduced = self.state.level_of(&self.config.name) == self.level
-            || !self.state.is_member(self.config.me, self.config.life);
-        self.proposals.send(now, &mut self.replica, is_introduced, &mut self.todo)
-    }
-
-    /// Says what this program understands, when the log does not hold it (any more).
-    fn tell_level(&mut self, now: Now) {
-        if self.state.level_of(&self.config.name) == self.level
-            || !self.state.is_member(self.config.me, self.config.life)
-            || !self.retries.take_turn(Retry::TellLevel, now.moment)
-        {
-            return;
-        }
-        let (node, name) = (self.config.name.clone(), ATTRIBUTE.into());
-        let value = NewValue::Set(self.level.to_string().into());
-        self.proposals.submit(now, Entry::Private { node, name, value }, Purpose::Plain);
-    }
-
-    /// Has the host keep what level the cluster has reached, for a start that cannot ask anybody.
-    ///
-    /// # Errors
-    /// When that is beyond this program.
-    pub(super) fn follow_level(&mut self) -> Result<(), Error> {
-        let (reached, own) = (self.state.reached, self.level);
-        if reached > self.host_asked.kept_level {
-            self.host_asked.kept_level = reached;
-            self.todo.push(Effect::KeepLevel(reached));
-        }
-        if reached > own { Err(Error::Level { reached, own }) } else { Ok(()) }
-    }
-
-    /// What this node is to understand, instead of all that its program does. For tests of upgrades.
-    pub fn set_level(&mut self, level: u32) {
-        self.level = level;
     }
 
     fn is_due(&self, now: Now, change: &KeyChange) -> bool {

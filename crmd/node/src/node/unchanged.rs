@@ -75,6 +75,7 @@ impl<S: LogStore> Node<S> {
     /// Whether this node leads, has applied all that its log holds, and nothing would change.
     fn seems_unchanged(&self, entry: &Entry) -> bool {
         self.replica.role() == Role::Leader
+            && self.consistency.is_trusted()
             && self.replica.applied() == self.replica.last_index()
             && self.unchanged.asked.len() < UNCHANGED_MAX
             && self.state.changes_nothing(entry)

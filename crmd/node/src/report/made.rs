@@ -10,7 +10,7 @@ use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 use super::warnings::{NO_LOG, warnings};
 use super::{
     DatagramReport, FailureReport, FencingNow, FencingReport, KeysReport, NodeCondition,
-    NodeReport, ResourceReport, Restraint, StatusReport, ailing, fences, keys, level, watchdogs,
+    NodeReport, ResourceReport, Restraint, StatusReport, ailing, fences, keys, replicas, watchdogs,
 };
 use crate::book;
 use crate::sight::Sight;
@@ -67,7 +67,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     report.warnings.extend(fences::still_wanted(state));
     report.warnings.extend(keys::stands_still(sight));
     report.warnings.extend(keys::stay_with(state, now));
-    report.warnings.extend(level::holds_back(state));
+    report.warnings.extend(replicas::warnings(sight));
     report.warnings.extend(fences::unprotected(sight, report.fencing, now));
     report.warnings.extend(watchdogs::warnings(sight, now));
     report.warnings.extend(fences::mistaken(sight, now));

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use rota_cib::change::{self, Change, OperationFilter};
+use rota_cib::change::{self, Change, OperationFilter, Rules};
 use rota_ids::{Text, WallTime};
 
 use super::{ClusterState, News, strangers};
 use crate::book;
 use crate::entry::{Entry, Member};
+use crate::level::VALIDATED;
 
 impl ClusterState {
     /// A change that somebody asked for.
@@ -40,6 +41,9 @@ impl ClusterState {
 
     /// Whether an entry would leave everything as it is.
     pub fn changes_nothing(&self, entry: &Entry) -> bool {
+        if self.is_unversioned() {
+            return false;
+        }
         if let Some((node, asked)) = self.as_private(entry) {
             return self.private_is_so(node, &asked);
         }
@@ -71,7 +75,8 @@ impl ClusterState {
         let is_of_one = matches!(change, Change::ForgetOperations { .. });
         let known = if is_of_one { self.known_before(change) } else { Vec::new() };
         let before = self.cib.header.version;
-        let after = change::apply_live(Arc::make_mut(&mut self.cib), change, at)
+        let rules = if self.reached >= VALIDATED { Rules::Validated } else { Rules::Level29 };
+        let after = change::apply_with(Arc::make_mut(&mut self.cib), change, at, rules)
             .map_err(|refused| Text::from(refused.to_string()))?;
         self.forget_what_is_only_watched(&known, at)?;
         self.keep_the_unseen(known, at)?;

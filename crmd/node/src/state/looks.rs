@@ -1,21 +1,23 @@
-//! First looks that may have begun before what they are to find.
+//! Probes that a refresh has overtaken.
 //!
-//! To have a resource looked for on a node, its history there is forgotten. Where there is none, a look may be under
-//! way already, and the next plan waits for that one. It may have looked long before it answers: that it has found
-//! nothing is not believed, and the plan after it looks again. (A service arrived, or was moved by hand, between a slow
-//! look and its answer, and was started elsewhere as well.)
+//! A refresh requests a probe by deleting the operation history. If there is none, a probe may be
+//! running already, and may have sampled the resource before the refresh. Its result is not
+//! accepted as the answer, so the next transition probes again.
 
 use std::collections::BTreeSet;
 
 use rota_cib::change::{Change, OperationFilter};
-use rota_ids::{NodeName, Text, leaf};
+use rota_ids::{NodeId, NodeName, Text, WallTime, leaf};
 
 use crate::book;
 use crate::entry::OperationResult;
-use crate::level::WATCHED;
+use crate::level::{VALIDATED, WATCHED};
 use crate::local::NOT_RUNNING;
 
 use super::ClusterState;
+
+/// The OCF exit codes of a promoted instance: running, failed and degraded.
+const PROMOTED: [i32; 3] = [8, 9, 191];
 
 impl ClusterState {
     /// Where this change wants a resource looked for, and finds no history to forget.
@@ -62,18 +64,36 @@ impl ClusterState {
         self.early_looks = looks;
     }
 
-    /// Refuses the answer of such a look, also when it is told again. Any other answer to an order ends the doubt.
-    pub(super) fn refuse_an_early_look(&mut self, result: &OperationResult) -> Result<(), Text> {
+    /// Refuses the result of an overtaken probe, also when it is resent. The result of any later
+    /// action is current.
+    pub(super) fn refuse_overtaken_probe(
+        &mut self,
+        node: NodeId,
+        result: &OperationResult,
+        at: WallTime,
+    ) -> Result<(), Text> {
         let Some(order) = result.order.filter(|order| !order.is_own() && result.recorded) else {
             return Ok(());
         };
         let place = (result.resource.clone(), result.node.clone());
         let Some(refused) = self.early_looks.remove(&place) else { return Ok(()) };
-        let finds_nothing = result.is_probe && result.record.rc == NOT_RUNNING;
-        if finds_nothing && refused.is_none_or(|refused| refused == order) {
-            self.early_looks.insert(place, Some(order));
-            return Err("the look may have begun before it was asked for".into());
+        if !result.is_probe || refused.is_some_and(|refused| refused != order) {
+            return Ok(());
         }
-        Ok(())
+        if result.record.rc != NOT_RUNNING {
+            // A deleted resource is not probed again; it is stopped because of this result.
+            let is_deleted = self.cib.config.resource_holding(leaf(&result.resource)).is_none();
+            if self.level() < VALIDATED || is_deleted {
+                return Ok(());
+            }
+            // Until the next probe, the result can only add to what may be active here.
+            if self.unseen_of(result).is_none() || PROMOTED.contains(&result.record.rc) {
+                let mut changes = book::changes_of_result(&self.cib, node, result);
+                changes.push(book::forget_history(node, &result.resource));
+                self.change_all(changes, at)?;
+            }
+        }
+        self.early_looks.insert(place, Some(order));
+        Err("the probe may have run before the refresh".into())
     }
 }

@@ -158,8 +158,13 @@ pub(super) fn value_after(
     at: WallTime,
 ) -> Result<Option<Text>, Text> {
     let mut only = only(asked, value);
-    change::apply(&mut only, &Change::SetAttribute(asked.clone()), at)
-        .map_err(|refused| Text::from(refused.to_string()))?;
+    change::apply_with(
+        &mut only,
+        &Change::SetAttribute(asked.clone()),
+        at,
+        change::Rules::Validated,
+    )
+    .map_err(|refused| Text::from(refused.to_string()))?;
     let pairs = only.status.nodes.iter().flat_map(|state| &state.attributes);
     Ok(pairs.flat_map(|set| &set.pairs).find_map(|pair| pair.value.clone()))
 }

@@ -40,7 +40,7 @@ impl ClusterState {
         if self.ended.get(&node).is_some_and(|life| life.boot == result.life.boot) {
             return Err("the result is of a life that was proven over".into());
         }
-        self.refuse_an_early_look(result)?;
+        self.refuse_overtaken_probe(node, result, at)?;
         let result = &*self.as_it_was_sent(result);
         let ended = if result.is_unexpected() { Ended::Unexpectedly } else { Ended::Well };
         self.note_a_stop(result, at);
@@ -95,9 +95,7 @@ impl ClusterState {
     /// A failure does not make a replica of what may be promoted.
     fn keep_the_role(&self, node: NodeId, result: &OperationResult, changes: &mut Vec<Change>) {
         if self.level() >= CARRIED {
-            let mut unseen = self.unseen.get(&result.node).into_iter().flatten();
-            let forgotten = unseen.find(|one| one.id == result.resource);
-            return book::carry_the_role(&self.cib, node, result, forgotten, changes);
+            return book::carry_the_role(&self.cib, node, result, self.unseen_of(result), changes);
         }
         if self.level() >= DOUBTS {
             book::keep_the_doubt(&self.cib, node, changes);

@@ -12,6 +12,7 @@ impl ClusterState {
     /// Takes in what somebody wants of all nodes, or what one of them has done of it.
     pub(super) fn together(&mut self, entry: &Entry, news: &mut Vec<News>) -> Result<(), Text> {
         match entry {
+            Entry::TokenMade { digest, expires } => self.keep_token(*digest, *expires),
             Entry::KeysMade(keys) => self.keys_wanted(keys)?,
             Entry::KeysFollowed { node, number, step } => self.keys_followed(*node, *number, *step),
             Entry::LinksWanted(wish) => self.links_wanted(wish)?,
@@ -19,6 +20,11 @@ impl ClusterState {
                 self.links_tried(*node, *number, refused.as_ref(), news);
             }
             Entry::LostAfter(time) => self.retime(*time)?,
+            Entry::Finalize { level } => {
+                self.unversioned = None;
+                self.reached = self.reached.max(*level);
+                news.push(News::Status);
+            }
             _ => {}
         }
         Ok(())

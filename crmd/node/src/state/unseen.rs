@@ -114,6 +114,11 @@ impl ClusterState {
         self.write_history(id, &book::found_in_its_role(&self.cib.config, one), at)
     }
 
+    /// The deleted history of a result's resource on its node, if it showed the resource active.
+    pub(super) fn unseen_of(&self, result: &OperationResult) -> Option<&ResourceHistory> {
+        self.unseen.get(&result.node)?.iter().find(|history| history.id == result.resource)
+    }
+
     /// A result says anew what a resource is on its node.
     pub(super) fn note_what_is_seen(&mut self, result: &OperationResult) {
         let says_it = result.recorded && result.record.interval_ms == 0;

@@ -14,6 +14,7 @@ impl<S: LogStore> Replica<S> {
             self.follows_since = (self.raw.raft.term, self.ticks);
         }
         self.raw.tick();
+        self.limit_commit_lag();
         self.retry_snapshots();
         self.campaign_if_due(true)
     }
@@ -35,6 +36,7 @@ impl<S: LogStore> Replica<S> {
     }
 
     fn campaign_if_due(&mut self, ticked: bool) -> Result<(), Error> {
+        let is_forbidden = self.quarantine_forbids_campaign(ticked);
         let raft = &self.raw.raft;
         // Alone it would lead at once, and raft-rs ends the process of a new leader with entries that are not written.
         if self.is_alone() && raft.raft_log.persisted < raft.raft_log.last_index() {
@@ -44,7 +46,7 @@ impl<S: LogStore> Replica<S> {
             alone: self.is_alone(),
             leading: raft.state == StateRole::Leader,
             leader_known: raft.leader_id != raft::INVALID_ID,
-            may_campaign: raft.promotable(),
+            may_campaign: raft.promotable() && !is_forbidden,
             waits_for_votes: raft.state == StateRole::Candidate && raft.prs().tally_votes().1 == 0,
             quiet: u32::try_from(raft.election_elapsed).unwrap_or(u32::MAX),
             voted_for_other: raft.vote != raft::INVALID_ID && raft.vote != self.me,

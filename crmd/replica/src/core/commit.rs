@@ -3,12 +3,21 @@
 use super::Replica;
 use crate::{Error, LogStore, raft_types as types};
 
+/// How long the stored commit index may lag: half a second.
+const COMMIT_LAG_TICKS: u64 = 10;
+
 impl<S: LogStore> Replica<S> {
     /// Has the next flush write down how far the log is committed. Else that waits for the next entry, and a
     /// node that starts again knows no more until it hears the others. (The addresses by which it was to
     /// hear them had changed.)
     pub const fn keep_commit(&mut self) {
         self.keeps_commit = true;
+    }
+
+    /// Otherwise the last entry of an idle log would pass for uncommitted after a restart, and a leader
+    /// that was restored from an old disk could overwrite it unnoticed.
+    pub(super) const fn limit_commit_lag(&mut self) {
+        self.keeps_commit |= self.ticks.is_multiple_of(COMMIT_LAG_TICKS);
     }
 
     pub(super) fn save_commit_if_wanted(&mut self) -> Result<(), Error> {

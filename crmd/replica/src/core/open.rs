@@ -77,6 +77,7 @@ impl<S: LogStore> Replica<S> {
         .map_err(|error| Error::Raft(error.to_string()))?;
         let mut replica = Replica {
             elector: Elector::new(config.seed, config.election_ticks),
+            quarantine: None,
             me,
             store_id,
             raw,

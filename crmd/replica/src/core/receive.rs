@@ -29,6 +29,9 @@ impl<S: LogStore> Replica<S> {
             self.refused += 1;
             return Ok(());
         }
+        if self.quarantine_drops(&message, MessageType::TimeoutNow) {
+            return Ok(());
+        }
         self.check_against_log(&message)?;
         self.check_what_is_before(&message, envelope.before)?;
         if message.term >= self.raw.raft.term && counts_as_contact(&message) {

@@ -23,7 +23,10 @@ fn has_address(process: &Path) -> bool {
 
 impl<'a> Life<'a> {
     pub fn begin(lab: &'a Lab, founding: Founding<'_>) -> Self {
-        let cluster = Cluster::form_as(lab, founding).expect("cluster");
+        Self::of(lab, Cluster::form_as(lab, founding).expect("cluster"))
+    }
+
+    pub fn of(lab: &'a Lab, cluster: Cluster<'a>) -> Self {
         cluster.configure().expect("configuration");
         let probe = lab.probe(format!("{VIP}:{NAME_PORT}").parse().expect("address"));
         let watch = Watch::over(lab.hosts(), &[("the address", has_address)]);

@@ -105,6 +105,7 @@ impl<S: LogStore> Node<S> {
         if !self.replica.may_vote_alone(other)
             || !was_together
             || goes
+            || self.is_diverged()
             || self.state.is_witness(me)
             || self.hears_rival(other)
         {

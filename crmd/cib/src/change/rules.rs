@@ -1,0 +1,80 @@
+//! Which checks a change has to pass, and which release's semantics apply to it.
+
+use super::{Change, Refused};
+use crate::Config;
+use crate::status::{CANCELLED, DONE, OperationRecord, PENDING};
+use crate::validate::{Finding, closed::closed, errors, frozen};
+
+/// The rules by which a change is applied.
+///
+/// [`Rules::File`] and [`Rules::Live`] judge new changes and may differ between releases. The
+/// others replay committed Raft log entries, so their results must never change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Rules {
+    /// A new change to a file.
+    File,
+    /// A new change to a running cluster: features that it would ignore are refused too.
+    Live,
+    /// A committed change that the leader validated. Only its preconditions are checked.
+    Validated,
+    /// A committed change of feature levels up to 29, which every replica validated.
+    Level29,
+    /// A committed change of release bbe5289, which had no feature levels.
+    Unversioned,
+}
+
+impl Rules {
+    /// Whether text that XML cannot represent is refused.
+    pub(super) fn checks_text(self, change: &Change) -> bool {
+        match self {
+            Self::File | Self::Live | Self::Level29 => true,
+            Self::Validated => !change.edits_configuration(),
+            Self::Unversioned => false,
+        }
+    }
+
+    /// Refuses unsupported features that `after` introduces.
+    pub(super) fn check_support(self, before: &Config, after: &Config) -> Result<(), Refused> {
+        let check = match self {
+            Self::Live => closed,
+            Self::Level29 => frozen::unsupported_at_level_29,
+            Self::File | Self::Validated | Self::Unversioned => return Ok(()),
+        };
+        introduced(check, before, after).map_err(Refused::NotBuilt)
+    }
+
+    /// Refuses errors that `after` introduces.
+    pub(super) fn check_errors(self, before: &Config, after: &Config) -> Result<(), Refused> {
+        let check = match self {
+            Self::File | Self::Live => errors,
+            Self::Level29 => frozen::errors_at_level_29,
+            Self::Unversioned => frozen::errors_unversioned,
+            Self::Validated => return Ok(()),
+        };
+        introduced(check, before, after).map_err(Refused::Invalid)
+    }
+
+    /// Whether an operation record counts as a failure.
+    pub(super) fn has_failed(self, record: &OperationRecord) -> bool {
+        match (self, record.op_status) {
+            (Self::Unversioned, PENDING | CANCELLED) => false,
+            (Self::Unversioned, status) => status != DONE || record.rc != record.expected_rc(),
+            _ => record.has_failed(),
+        }
+    }
+}
+
+/// Existing problems must not block an unrelated change, so only new findings count.
+fn introduced(
+    check: fn(&Config) -> Vec<Finding>,
+    before: &Config,
+    after: &Config,
+) -> Result<(), Vec<Finding>> {
+    let mut found = check(after);
+    if !found.is_empty() {
+        let existing = check(before);
+        found.retain(|finding| !existing.contains(finding));
+    }
+    if found.is_empty() { Ok(()) } else { Err(found) }
+}

@@ -1,0 +1,247 @@
+//! A cluster of daemons in a temporary directory.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::net::SocketAddr;
+use std::os::unix::net::UnixStream;
+use std::path::PathBuf;
+use std::process::{Child, Command};
+use std::time::{Duration, Instant};
+
+use rota_cib::Cib;
+use rota_cib::change::{Change, Configure, diff};
+use rota_node::state::ClusterState;
+use rota_settings::Directory;
+use rota_store::{Key, Store};
+use rota_test_programs::own_port;
+use rota_wire::admin::ChangeRequest;
+use rota_wire::admin::admin_client::AdminClient;
+use serde_json::Value;
+
+pub const HERE: &str = env!("CARGO_MANIFEST_DIR");
+pub const THREE: [&str; 3] = ["n1", "n2", "n3"];
+
+pub struct Cluster {
+    /// The programs that commands and newly started daemons use.
+    pub programs: PathBuf,
+    /// Gives node `nN` the address `PREFIX.N`; without it, each gets a free port.
+    pub prefix: Option<String>,
+    daemons: BTreeMap<String, Child>,
+    root: tempfile::TempDir,
+}
+
+/// Waits for a condition; the limit only keeps a broken test from hanging.
+#[track_caller]
+pub fn until(what: &str, mut holds: impl FnMut() -> bool) {
+    let deadline = Instant::now() + Duration::from_secs(60);
+    while !holds() {
+        assert!(Instant::now() < deadline, "timed out waiting until {what}");
+        std::thread::sleep(Duration::from_millis(100));
+    }
+}
+
+/// An edit that adds the items of a `<configuration>` element's content.
+pub fn adding(xml: &str, force: bool) -> Configure {
+    let document = format!("<cib><configuration>{xml}</configuration></cib>");
+    let added = rota_cib::xml::read(document.as_bytes()).unwrap().config;
+    Configure { edits: diff(&Default::default(), &added), force, ..Configure::default() }
+}
+
+impl Cluster {
+    /// No nodes yet.
+    pub fn empty() -> Self {
+        let built = || std::env::current_exe().unwrap().ancestors().nth(2).unwrap().to_owned();
+        let programs = std::env::var_os("ROTA_BIN_DIR").map_or_else(built, PathBuf::from);
+        let root = tempfile::tempdir().unwrap();
+        let cluster = Self { programs, prefix: None, daemons: BTreeMap::new(), root };
+        cluster.sh(&format!(
+            "mkdir -p services ocf/resource.d/t && cp '{HERE}/agent' ocf/resource.d/t/service"
+        ));
+        cluster
+    }
+
+    /// Adds the nodes, and turns fencing off.
+    pub fn with(mut self, nodes: &[&str]) -> Self {
+        nodes.iter().for_each(|node| self.add(node));
+        self.rota("n1", "property set stonith-enabled=false");
+        self
+    }
+
+    pub fn add(&mut self, node: &str) {
+        let link = match &self.prefix {
+            Some(prefix) => format!("{prefix}.{}", &node[1..]),
+            None => format!("127.0.0.1:{}", own_port()),
+        };
+        let how = match node {
+            "n1" => "cluster init test".to_owned(),
+            _ => self.rota("n1", "cluster token").replace("rota cluster", "cluster"),
+        };
+        let config = self.path(node).display().to_string();
+        self.rota(node, &format!("{how} --node {node} --link {link} --no-start --config {config}"));
+        let root = self.root.path().display();
+        self.edit_settings(node, |old| {
+            let old: Vec<&str> =
+                old.lines().filter(|line| !line.starts_with("tools_dir")).collect();
+            format!(
+                "ocf_root = '{root}/ocf'\n{}\n[timing]\nlost_after_ms = 1000\n\
+                 [agent_env]\nSERVICES = '{root}/services'\nNODE = '{node}'\n",
+                old.join("\n").replace("[timing]", "").replace("[agent_env]", "")
+            )
+        });
+        self.start(&[node]);
+    }
+
+    pub fn edit_settings(&self, node: &str, edit: impl FnOnce(&str) -> String) {
+        let file = self.path(node).join("rotad.toml");
+        fs::write(&file, edit(&fs::read_to_string(&file).unwrap())).unwrap();
+    }
+
+    /// Makes the node's next daemon serve metrics.
+    pub fn serve_metrics(&self, node: &str) -> SocketAddr {
+        let address = SocketAddr::from(([127, 0, 0, 1], own_port()));
+        self.edit_settings(node, |old| format!("metrics = '{address}'\n{old}"));
+        address
+    }
+
+    pub fn path(&self, name: &str) -> PathBuf {
+        self.root.path().join(name)
+    }
+
+    #[track_caller]
+    pub fn sh(&self, line: &str) {
+        let status = Command::new("sh").args(["-ec", line]).current_dir(&self.root).status();
+        assert!(status.unwrap().success(), "{line}");
+    }
+
+    pub fn spawn(&mut self, node: &str) {
+        let log = self.path(&format!("{node}.log"));
+        let log = File::options().create(true).append(true).open(log).unwrap();
+        let mut rotad = Command::new(self.programs.join("rotad"));
+        rotad.arg("--config").arg(self.path(node)).stderr(log.try_clone().unwrap()).stdout(log);
+        assert!(self.daemons.insert(node.to_owned(), rotad.spawn().unwrap()).is_none());
+    }
+
+    /// Starts daemons, and waits until all running ones are voting members.
+    #[track_caller]
+    pub fn start(&mut self, nodes: &[&str]) {
+        nodes.iter().for_each(|node| self.spawn(node));
+        for via in self.daemons.keys() {
+            until(&format!("{via} sees all running nodes"), || {
+                let status = self.status(via);
+                let is_in = |node: &&Value| node["state"] == "online" && node["votes"] == true;
+                let nodes = status["nodes"].as_array().into_iter().flatten().filter(is_in);
+                status["quorum"] == true && nodes.count() >= self.daemons.len()
+            });
+        }
+    }
+
+    pub fn signal(&self, node: &str, signal: nix::sys::signal::Signal) {
+        let pid = nix::unistd::Pid::from_raw(self.daemons[node].id().try_into().unwrap());
+        nix::sys::signal::kill(pid, signal).unwrap();
+    }
+
+    /// Shuts a node down gracefully.
+    pub fn stop(&mut self, node: &str) {
+        self.signal(node, nix::sys::signal::SIGTERM);
+        self.await_exit(node);
+    }
+
+    pub fn kill(&mut self, nodes: &[&str]) {
+        nodes.iter().for_each(|node| self.signal(node, nix::sys::signal::SIGKILL));
+        nodes.iter().for_each(|node| self.await_exit(node));
+    }
+
+    #[track_caller]
+    pub fn await_exit(&mut self, node: &str) {
+        let daemon = self.daemons.get_mut(node).unwrap();
+        until(&format!("rotad on {node} exits"), || daemon.try_wait().unwrap().is_some());
+        self.daemons.remove(node);
+    }
+
+    fn socket(&self, node: &str) -> PathBuf {
+        self.path(node).join("run/rota.sock")
+    }
+
+    /// Runs `rota` on a node: its output, or its error message.
+    pub fn try_rota(&self, node: &str, line: &str) -> Result<String, String> {
+        let mut rota = Command::new(self.programs.join("rota"));
+        rota.args(line.split_whitespace()).current_dir(&self.root);
+        rota.env("ROTA_SOCKET", self.socket(node)).env("OCF_ROOT", self.path("ocf"));
+        let output = rota.output().expect("rota is built");
+        let text = |bytes| String::from_utf8(bytes).unwrap();
+        if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }
+    }
+
+    #[track_caller]
+    pub fn rota(&self, node: &str, line: &str) -> String {
+        self.try_rota(node, line).expect(line)
+    }
+
+    /// Runs a command on n1, and waits until the cluster is idle.
+    #[track_caller]
+    pub fn settled(&self, line: &str) {
+        self.rota("n1", line);
+        self.rota("n1", "wait");
+    }
+
+    /// Proposes a change without the checks of the command line.
+    pub fn propose(&self, node: &str, change: &Change) -> Result<(), String> {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        let request = ChangeRequest { change: rmp_serde::to_vec_named(change).unwrap() };
+        let reply = runtime.block_on(async {
+            let socket = format!("unix://{}", self.socket(node).display());
+            let channel = tonic::transport::Endpoint::try_from(socket).unwrap().connect().await;
+            AdminClient::new(channel.unwrap()).change(request).await
+        });
+        let refused = reply.map_err(|status| status.message().to_owned())?.into_inner().refused;
+        if refused.is_empty() { Ok(()) } else { Err(refused) }
+    }
+
+    /// The status report, or null while the daemon does not answer.
+    pub fn status(&self, node: &str) -> Value {
+        let listens = UnixStream::connect(self.socket(node)).ok();
+        let json = listens.and_then(|_| self.try_rota(node, "status --output-format json").ok());
+        json.map(|json| serde_json::from_str(&json).unwrap()).unwrap_or_default()
+    }
+
+    pub fn warns(&self, node: &str, words: &str) -> bool {
+        self.status(node)["warnings"].to_string().contains(words)
+    }
+
+    pub fn cib(&self, node: &str) -> Cib {
+        rota_cib::xml::read(self.rota(node, "cluster cib").as_bytes()).unwrap()
+    }
+
+    pub fn log(&self, node: &str) -> String {
+        fs::read_to_string(self.path(&format!("{node}.log"))).unwrap_or_default()
+    }
+
+    pub fn key(&self, node: &str) -> Option<Key> {
+        Directory::at(self.path(node)).store_key().unwrap().map(Into::into)
+    }
+
+    /// The store of a stopped node.
+    pub fn store(&self, node: &str) -> Store {
+        let path = self.path(node).join("state/log");
+        rota_store::open_existing(&path, self.key(node).as_ref()).unwrap()
+    }
+
+    /// The state that this build replays from the store of a stopped node.
+    pub fn replay(&self, node: &str) -> ClusterState {
+        let log = rota_replica::salvage(&self.store(node)).unwrap();
+        ClusterState::of_log(&log.snapshot, &log.entries).unwrap()
+    }
+}
+
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        for daemon in self.daemons.values_mut() {
+            let _ = daemon.kill().and_then(|()| daemon.wait());
+        }
+        for node in ["n1", "n2", "n3", "n4"].into_iter().filter(|_| std::thread::panicking()) {
+            let log = self.log(node);
+            let lines: Vec<&str> = log.lines().collect();
+            eprintln!("--- {node}\n{}", lines[lines.len().saturating_sub(25)..].join("\n"));
+        }
+    }
+}

@@ -1,0 +1,129 @@
+//! Stores, history and backups that earlier releases wrote.
+
+use std::fs;
+
+use rota_cib::Cib;
+use rota_node::consistency::DigestJob;
+use rota_node::level::LEVEL;
+use serde_json::{Value, json};
+
+use crate::cluster::{Cluster, HERE, until};
+
+pub const NODES: [&str; 3] = ["n1", "n2", "n4"];
+
+fn unpack(name: &str) -> (Cluster, Cib) {
+    let cluster = Cluster::empty();
+    cluster.sh(&format!("cp '{HERE}/fixtures/{name}'/* . && tar -xf nodes.tar.xz --no-same-owner"));
+    let root = cluster.path("").display().to_string();
+    NODES.iter().for_each(|node| cluster.edit_settings(node, |old| old.replace("@ROOT@/", &root)));
+    let expected = rota_cib::xml::read(&fs::read(cluster.path("cib.xml")).unwrap()).unwrap();
+    (cluster, expected)
+}
+
+/// `digest` must never change: replicas of different releases compare it.
+fn replays_exactly(name: &str, level: u32, digest: &str) {
+    let (cluster, expected) = unpack(name);
+    let replayed = NODES.map(|node| rota_replica::salvage(&cluster.store(node)).unwrap().entries);
+    assert!(replayed.iter().any(|entries| entries.len() > 80), "no node replays the scenario");
+    let reference = cluster.replay("n4");
+    for node in NODES {
+        let state = cluster.replay(node);
+        let shown = rota_cib::xml::read(rota_cib::xml::write(&state.cib).as_bytes()).unwrap();
+        assert_eq!(shown.header.version, expected.header.version, "{node}");
+        assert_eq!(shown.config, expected.config, "{node}");
+        assert_eq!(shown.status, expected.status, "{node}");
+        assert_eq!(state.level(), level);
+        assert!(state.encode().unwrap() == reference.encode().unwrap(), "{node} differs from n4");
+    }
+    let value = DigestJob { index: 0, state: reference }.run().unwrap().value;
+    assert_eq!(format!("{:032x}", u128::from_be_bytes(value)), digest);
+}
+
+fn starts_and_finalizes(name: &str, level: u32) {
+    let (mut cluster, expected) = unpack(name);
+    cluster.start(&NODES);
+    let is_at = |cluster: &Cluster, level| {
+        for node in NODES {
+            let words = format!("works at level {level}.");
+            until(&words, || cluster.rota(node, "upgrade status").contains(&words));
+            assert_eq!(cluster.cib(node).config, expected.config, "{node}");
+            assert!(!cluster.log(node).contains("diverged"), "{node}");
+        }
+    };
+    until("status asks to finalize", || cluster.warns("n2", "the upgrade is not finalized"));
+    is_at(&cluster, level);
+    cluster.stop("n4");
+    let refusal = cluster.try_rota("n2", "upgrade finalize").unwrap_err();
+    assert!(refusal.contains("n4 is offline"), "{refusal}");
+    cluster.start(&["n4"]);
+    cluster.rota("n2", "upgrade finalize");
+    assert!(!cluster.warns("n2", "upgrade"));
+    cluster.kill(&NODES);
+    cluster.start(&NODES);
+    is_at(&cluster, LEVEL);
+    cluster.settled("resource create new ocf:t:service");
+    assert!(NODES.iter().any(|node| cluster.path(&format!("services/{node}.new")).exists()));
+}
+
+#[test]
+fn stores_of_bbe5289_replay_exactly() {
+    replays_exactly("bbe5289", 0, "9dce01d4714ff364e0408b7d1eb9adfa");
+}
+
+#[test]
+fn stores_of_deba5c04_replay_exactly() {
+    replays_exactly("deba5c04", 29, "dcf2ad5b680280cc9a1c178f7057c310");
+}
+
+/// deba5c04 refused some entries of bbe5289, and its own entries build on that.
+#[test]
+fn a_log_that_both_releases_wrote_replays_as_the_later_one_left_it() {
+    replays_exactly("bbe5289-then-deba5c04", 29, "b15995fbf9a7516ca9eef0831fdb403c");
+}
+
+#[test]
+fn slow_a_cluster_of_bbe5289_starts_and_is_finalized() {
+    starts_and_finalizes("bbe5289", 0);
+}
+
+#[test]
+fn slow_a_cluster_of_deba5c04_starts_and_is_finalized() {
+    starts_and_finalizes("deba5c04", 29);
+}
+
+/// Read without a daemon, which would expire the records once they are old enough.
+#[test]
+fn the_history_of_deba5c04_is_complete() {
+    let (cluster, _) = unpack("deba5c04");
+    let archive = rota_store::Archive::open(&cluster.path("n2/state/history")).unwrap();
+    let archive = archive.sealed_with(cluster.key("n2"));
+    let decode = |(_, bytes): (_, Vec<u8>)| {
+        let record = rota_eyes::history::Record::decode(&bytes).unwrap();
+        json!([record.at_ms, record.via, record.what]).to_string()
+    };
+    let records: Vec<String> = archive.range(..).map(|event| decode(event.unwrap())).collect();
+    let expected = fs::read_to_string(cluster.path("history.json")).unwrap();
+    assert!(expected.lines().count() > 50);
+    for line in expected.lines() {
+        let shown: Value = serde_json::from_str(line).unwrap();
+        let shown = json!([shown["at_ms"], shown["via"], shown["what"]]).to_string();
+        assert!(records.contains(&shown), "{line}");
+    }
+}
+
+#[test]
+fn a_backup_of_deba5c04_is_restored() {
+    let (old, expected) = unpack("deba5c04");
+    let new = Cluster::empty().with(&NODES);
+    new.sh("echo throwaway >passphrase");
+    let backup = old.path("backup").display().to_string();
+    new.rota(
+        "n1",
+        &format!("config restore {backup} --passphrase-file passphrase --config n1 --force"),
+    );
+    let restored = new.cib("n1").config;
+    assert_eq!(restored.resources, expected.config.resources);
+    assert_eq!(restored.constraints, expected.config.constraints);
+    assert_eq!(restored.properties, expected.config.properties);
+    assert_eq!(restored.nodes[0], expected.config.nodes[0]);
+}

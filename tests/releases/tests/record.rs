@@ -1,0 +1,147 @@
+//! Records a fixture with the programs of real releases; see ../README.md.
+
+use std::fs;
+use std::path::PathBuf;
+
+use rota_cib::change::{AttributeChange, AttributeKind, Change, Configure, Lifetime, NewValue};
+use rota_cib::change::{OperationFilter, TicketAction};
+
+use crate::cluster::{Cluster, HERE, THREE, adding, until};
+use crate::fixtures::NODES;
+
+#[test]
+#[ignore = "not a test: writes the fixture named by ROTA_RECORD"]
+fn record() {
+    let name = std::env::var("ROTA_RECORD").expect("ROTA_RECORD");
+    let releases = PathBuf::from(std::env::var_os("ROTA_RELEASES").expect("ROTA_RELEASES"));
+    let mut programs = name.split("-then-").map(|commit| releases.join(commit).join("bin"));
+    let mut cluster = Cluster::empty();
+    cluster.programs = programs.next().unwrap();
+    // Addresses are part of the state, so each fixture needs its own.
+    let unique = name.bytes().fold(0u8, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte));
+    cluster.prefix = Some(format!("127.76.{unique}"));
+    let mut cluster = cluster.with(&THREE);
+    operations(&cluster);
+    disputed_changes(&cluster);
+    for later in programs {
+        cluster.kill(&THREE);
+        cluster.programs = later;
+        cluster.start(&THREE);
+    }
+    cluster.settled("resource create last ocf:t:service --force");
+    replace_n3(&mut cluster);
+    save(&mut cluster, &name);
+}
+
+fn operations(cluster: &Cluster) {
+    // A probe that finds a service active was recorded as a failure by bbe5289.
+    cluster.sh("echo 0 >services/n2.found; touch services/n1.flaky.fail-start");
+    for line in [
+        "resource create found ocf:t:service op monitor interval=1s --force",
+        "resource create flaky ocf:t:service op stop on-fail=block --disabled --force",
+        "constraint location flaky prefers n1",
+        "resource enable flaky",
+        "node attribute n2 master-db=10",
+        "resource create db ocf:t:service datadir=/srv/db promotable --force",
+        "resource create vm ocf:t:service meta allow-migrate=true --force",
+        "constraint location vm prefers n1=50",
+        "constraint location vm prefers n3=100",
+        "resource refresh db",
+    ] {
+        cluster.settled(line);
+    }
+    cluster.sh("rm services/n2.found");
+    until("found is recovered", || cluster.rota("n1", "cluster cib").contains("fail-count-found"));
+    cluster.settled("resource disable found");
+    let (resource, filter) = ("vm".into(), OperationFilter::Failures);
+    cluster.propose("n2", &Change::ForgetOperations { resource, node: None, filter }).unwrap();
+}
+
+/// Changes that the releases judge differently, or refuse only after committing them.
+fn disputed_changes(cluster: &Cluster) {
+    let propose = |change: Change| println!("{:?}", cluster.propose("n2", &change));
+    let attribute = |name: &str, value, lifetime| {
+        let (node, name, kind) = ("1".into(), name.into(), AttributeKind::Plain);
+        propose(Change::SetAttribute(AttributeChange {
+            node,
+            name,
+            value,
+            lifetime,
+            kind,
+            set: None,
+        }));
+    };
+    let resource = |id: &str, name: &str, value: &str| {
+        format!(
+            "<resources><primitive id='{id}' class='ocf' provider='t' type='service'>\
+             <meta_attributes id='{id}-m'><nvpair id='{id}-p' name='{name}' value='{value}'/>\
+             <nvpair id='{id}-r' name='target-role' value='Stopped'/>\
+             </meta_attributes></primitive></resources>"
+        )
+    };
+    let location = |id: &str, what: &str| {
+        format!("<constraints><rsc_location id='{id}' {what} node='n1' score='1'/></constraints>")
+    };
+    let base = Some(cluster.cib("n1").header.version);
+    attribute("rack", NewValue::Set("7".into()), Lifetime::Forever);
+    propose(Change::Configure(Configure { base, ..adding(&resource("stale", "a", "b"), false) }));
+    for (xml, force) in [
+        (resource("guest", "remote-node", "g1"), true),
+        (resource("guest", "note", "plain again"), false),
+        (resource("long", "note", &"x".repeat(131_000)), true),
+        (resource("long", "note", "short again"), false),
+        (resource("1-bad-id", "a", "b"), false),
+        (location("dangling", "rsc='missing'"), false),
+        (location("bad-pattern", "rsc-pattern='('"), false),
+        (location("db", "rsc='vm'"), false),
+        ("<nodes><node id='9' uname='stranger'/></nodes>".to_owned(), false),
+    ] {
+        propose(Change::Configure(adding(&xml, force)));
+    }
+    let edits = vec![rota_cib::change::Edit::Remove {
+        list: rota_cib::change::List::Nodes,
+        id: "9".into(),
+    }];
+    propose(Change::Configure(Configure { edits, ..Configure::default() }));
+    attribute("odd", NewValue::Set("\u{1}".into()), Lifetime::Forever);
+    attribute("odd", NewValue::Unset, Lifetime::Forever);
+    attribute("count", NewValue::Add(3), Lifetime::UntilReboot);
+    propose(Change::Ticket { id: "site-a".into(), action: TicketAction::Grant });
+    propose(Change::Ticket { id: "site-b".into(), action: TicketAction::Revoke });
+    cluster.settled("resource create later ocf:t:service --force");
+}
+
+/// n4 joins last, so its store is a snapshot by the release itself: the reference for the replay
+/// of the other nodes' logs.
+fn replace_n3(cluster: &mut Cluster) {
+    cluster.kill(&["n3"]);
+    cluster.sh("rm -f services/n3.*");
+    until("n3 is confirmed off", || cluster.try_rota("n1", "stonith confirm n3 --force").is_ok());
+    let _ = cluster
+        .try_rota("n1", "cluster node remove n3")
+        .or_else(|_| cluster.try_rota("n1", "cluster node remove n3 --force"))
+        .unwrap();
+    cluster.add("n4");
+    cluster.rota("n1", "wait");
+}
+
+fn save(cluster: &mut Cluster, name: &str) {
+    let fixture = format!("{HERE}/fixtures/{name}");
+    fs::create_dir_all(&fixture).unwrap();
+    let write = |file: &str, text: String| fs::write(format!("{fixture}/{file}"), text).unwrap();
+    if !name.starts_with("bbe5289") {
+        cluster.sh("echo throwaway >passphrase");
+        cluster.rota("n1", "config backup backup --passphrase-file passphrase --config n1");
+        cluster.sh(&format!("cp backup '{fixture}'"));
+        // The history is flushed in the background.
+        std::thread::sleep(std::time::Duration::from_secs(12));
+        write("history.json", cluster.rota("n2", "history --limit 10000 --output-format json"));
+    }
+    write("cib.xml", cluster.rota("n4", "cluster cib"));
+    cluster.kill(&NODES);
+    let root = cluster.path("").display().to_string();
+    NODES.iter().for_each(|node| cluster.edit_settings(node, |old| old.replace(&root, "@ROOT@/")));
+    cluster.sh(&format!(
+        "rm -rf n?/run n?/last-* n?/state/boot n?/state/plans; tar -cJf '{fixture}/nodes.tar.xz' n1 n2 n4"
+    ));
+}
