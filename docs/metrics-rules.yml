@@ -52,6 +52,18 @@ groups:
         annotations:
           summary: "Nothing can be done about {{ $labels.resource }} without you."
           description: "rota resource why {{ $labels.resource }}"
+      - alert: RotaReplicaDiverged
+        expr: max by (cluster, node) (rota_replica_diverged{job="rota"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster state on {{ $labels.node }} has diverged."
+          description: "rota status"
+      - alert: RotaChangesLost
+        expr: max by (cluster, node) (rota_forked_stores{job="rota"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Committed changes were lost; {{ $labels.node }} has the surviving copy."
+          description: "rota status"
       - alert: RotaOperationsFail
         expr: sum by (operation) (increase(rota_operations_total{job="rota", outcome="failed"}[15m])) > 3
         labels: {severity: warning}
