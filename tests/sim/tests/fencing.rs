@@ -124,7 +124,6 @@ fn a_failure_that_expires_does_not_cost_the_next_host_its_life() {
 #[test]
 fn the_shot_of_another_host_proves_nothing_of_one_that_is_heard() {
     let mut world = cluster(5, vec![Piece::plain("da", Kind::Single)]);
-    world.planning_max = SECOND / 100;
     let sick = place(&world, "da");
     world.hosts[sick].card = Mood::Elsewhere;
     world.break_package("da", "stop", Trick::Fail);
@@ -133,7 +132,12 @@ fn the_shot_of_another_host_proves_nothing_of_one_that_is_heard() {
     world.run_for(120 * SECOND);
     fine(&world);
     assert!(world.hosts.iter().all(|host| host.boot.is_some()), "{}", tail(&world));
-    assert_eq!(power_losses(&world, since), 1, "{}", tail(&world));
+    // The first executor powers itself off, so a second one tries the device. Whether that cuts the power again
+    // depends on the BMCs' latency. After that the device is not used.
+    let power_off = format!("card of {} is told 'off'", world.name(sick));
+    let attempts = world.story.iter().filter(|(_, line)| line.contains(&power_off)).count();
+    assert_eq!(attempts, 2, "{}", tail(&world));
+    assert!((1..=attempts).contains(&power_losses(&world, since)), "{}", tail(&world));
 }
 
 /// The same of three hosts: the sick one is needed for the quorum while the next one is dark, and its
