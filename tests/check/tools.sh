@@ -131,7 +131,7 @@ install_test_packages() {
         openipmi:ipmi_sim ipmitool:ipmitool 'fence-agents-ipmilan|fence-agents:fence_ipmilan' \
         systemd:/lib/systemd/systemd dbus:/lib/systemd/system/dbus.service \
         iproute2:ip nftables:nft iputils-arping:arping iputils-ping:ping \
-        strace:strace psmisc:fuser procps:ps util-linux:unshare \
+        strace:strace psmisc:fuser procps:ps util-linux:unshare xz-utils:xz openssl:openssl \
         redis-server:redis-server redis-tools:redis-cli haproxy:haproxy
 }
 
