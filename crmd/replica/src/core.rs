@@ -154,11 +154,11 @@ impl<S: LogStore> Replica<S> {
         let reads = ready.take_read_states();
         let mut committed = ready.take_committed_entries();
         let mut light = self.raw.advance_append(ready);
-        self.send(types::messages_from_raft(light.take_messages()), out);
         committed.extend(light.take_committed_entries());
-        for entry in committed {
-            self.apply(types::entry_from_raft(entry), out)?;
-        }
+        let committed: Vec<Entry> = committed.into_iter().map(types::entry_from_raft).collect();
+        self.save_commit_of_membership(&committed)?;
+        self.send(types::messages_from_raft(light.take_messages()), out);
+        committed.into_iter().try_for_each(|entry| self.apply(entry, out))?;
         self.raw.advance_apply();
         self.step_down_if_removed();
         self.answer_reads(reads, out);
@@ -224,7 +224,6 @@ impl<S: LogStore> Replica<S> {
     }
 
     fn apply_change(&mut self, entry: &Entry) -> Result<(), Error> {
-        self.save_commit_up_to(entry.index)?;
         let (change, context) = check::conf_change(&entry.data)
             .map_err(|why| Error::Inconsistent(format!("entry {}: {why}", entry.index)))?;
         match self.raw.apply_conf_change(&types::change_to_raft(&change)) {

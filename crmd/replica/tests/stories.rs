@@ -651,19 +651,19 @@ fn a_log_that_was_decided_twice_in_one_term_is_noticed() {
 /// Which addresses the others have was agreed on last, and nothing after it.
 #[test]
 fn what_was_agreed_on_last_is_known_at_the_next_start() {
-    for (keeps, known) in [(false, 1), (true, 2)] {
+    for (keeps, ticks, known) in [(false, 0, 1), (true, 0, 2), (false, 10, 2)] {
         let mut world = World::cluster(31, 3);
         world.commit("first");
         world.commit("last");
-        world.run(10);
+        world.run(ticks);
         if keeps {
             world.replica(BOB).keep_commit();
-            world.run(1);
+            world.flush(BOB);
         }
         for me in [ALICE, BOB, CAROL] {
             world.power_off(me, 0);
         }
         world.power_on(BOB);
-        assert_eq!(world.nodes[&BOB].state.len(), known, "keeps: {keeps}");
+        assert_eq!(world.nodes[&BOB].state.len(), known, "keeps: {keeps}, ticks: {ticks}");
     }
 }

@@ -1,6 +1,7 @@
 //! How far the log is committed, on the disk.
 
 use super::Replica;
+use crate::record::{Entry, EntryType};
 use crate::{Error, LogStore, raft_types as types};
 
 /// How long the stored commit index may lag: half a second.
@@ -25,6 +26,13 @@ impl<S: LogStore> Replica<S> {
             self.save_commit_up_to(self.applied)?;
         }
         Ok(())
+    }
+
+    /// Stores the commit of a membership change before it is applied or announced. A sole voter that
+    /// announced a second voter and then crashed would otherwise restart as the sole voter.
+    pub(super) fn save_commit_of_membership(&mut self, committed: &[Entry]) -> Result<(), Error> {
+        let is_change = |entry: &&Entry| entry.entry_type == i32::from(EntryType::ConfChangeV2);
+        committed.iter().rfind(is_change).map_or(Ok(()), |last| self.save_commit_up_to(last.index))
     }
 
     /// What is decided by an entry must not be forgotten by who has acted on it.
