@@ -128,7 +128,7 @@ install_test_packages() {
         pacemaker-cli-utils:crm_simulate pcs:pcs crmsh:crm libxml2-utils:xmllint \
         resource-agents:$ocf/heartbeat/IPaddr2 resource-agents-paf:$ocf/heartbeat/pgsqlms \
         pacemaker-resource-agents:$ocf/pacemaker/Stateful \
-        openipmi:ipmi_sim ipmitool:ipmitool 'fence-agents-ipmilan|fence-agents:fence_ipmilan' \
+        openipmi:ipmi_sim ipmitool:ipmitool python3-pyghmi 'fence-agents-ipmilan|fence-agents:fence_ipmilan' \
         systemd:/lib/systemd/systemd dbus:/lib/systemd/system/dbus.service \
         iproute2:ip nftables:nft iputils-arping:arping iputils-ping:ping \
         strace:strace psmisc:fuser procps:ps util-linux:unshare xz-utils:xz openssl:openssl \

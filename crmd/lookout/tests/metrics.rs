@@ -8,13 +8,14 @@ use std::time::{Duration, Instant};
 use rota_cib::zone::Zone;
 use rota_eyes::{Happening, Me, Operation, Step};
 use rota_ids::{BootId, Incarnation, NodeId, StartId, WallTime};
-use rota_lookout::metrics::{Counters, page};
+use rota_lookout::metrics::{Counters, page, page_with_replicas};
 use rota_lookout::{Config, Lookout};
-use rota_node::Logged;
 use rota_node::entry::{Entry, Member, Proposal, ProposalId};
 use rota_node::report::StatusReport;
+use rota_node::sight::Sight;
 use rota_node::state::ClusterState;
-use rota_replica::LogIndex;
+use rota_node::{Logged, Node, Now};
+use rota_replica::{LogIndex, MemStore, Replica, StoreId};
 use tokio::runtime::Runtime;
 
 /// One node, one service that has failed, one link.
@@ -76,13 +77,23 @@ fn named(text: &str) -> BTreeSet<&str> {
     words.filter(|word| word.starts_with("rota_")).collect()
 }
 
+fn sight_of_one_node() -> Sight {
+    let (me, life) = (NodeId(1), Incarnation { boot: BootId(1), start: StartId(1) });
+    let replica = Replica::open(rota_replica::Config::new(me), MemStore::new(StoreId(1))).unwrap();
+    let config =
+        rota_node::Config { me, name: "n1".into(), life, memory: None, cluster: "shop".into() };
+    let mut sight = Sight::of(&Node::new(config, replica, Now::default()));
+    sight.state.roster.insert(me, Member { id: me, name: "n1".into(), links: Vec::new() });
+    sight
+}
+
 #[test]
 fn rules_and_the_dashboard_name_only_metrics_that_there_are() {
     let report: StatusReport = serde_json::from_str(REPORT).unwrap();
     let counters = Counters::default();
     counters.count(&eventful());
     counters.alert("mail", "ok");
-    let page = page(&report, &counters);
+    let page = page_with_replicas(&report, &sight_of_one_node(), &counters);
     let there = named(&page);
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
     for file in ["metrics-rules.yml", "metrics-dashboard.json"] {

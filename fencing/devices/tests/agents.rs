@@ -484,7 +484,7 @@ async fn fence_rota_ipmi_as_a_standard_agent() {
 /// Runs a built-in device as a program, as other managers do. Its exit code and words.
 async fn program(path: &'static str, params: Params, action: &str) -> (Option<i32>, String) {
     use std::io::Write;
-    let mut input = "# a comment\nport=n3\n".to_owned();
+    let mut input = "# a comment\nnodename=n3\nport=n3\n".to_owned();
     for (name, value) in with(params, &[("action", action)]).iter() {
         input.push_str(&format!("{name}={value}\n"));
     }
