@@ -70,7 +70,7 @@ pub enum Ask {
     Remove {
         /// Which.
         node: NodeName,
-        /// New keys for those that stay; none where nobody has any (the simulator).
+        /// New keys for the remaining nodes; none in the simulator.
         keys: Option<Box<KeySet>>,
     },
     /// All nodes are to go over to these keys.
@@ -107,6 +107,5 @@ pub enum Told {
     Idle,
 }
 
-/// Why a node alone refuses attributes that nobody needs when this boot is over. By these words the tools
-/// that agents call know it.
+/// The refusal of a transient attribute on a node without quorum. The tools match this text.
 pub const NOT_WRITTEN_ALONE: &str = "there is no quorum: attributes of this boot are not written";

@@ -2,7 +2,7 @@
 
 use rota_replica as replica;
 
-/// Why a node cannot go on. Its peers recover; it must start anew.
+/// A fatal error: the daemon has to restart.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The log failed.
