@@ -1,5 +1,5 @@
-# Rules for Prometheus. 'job="rota"' is the job that scrapes every node (docs/metrics.md). Of nodes and resources
-# only those with quorum are believed: one that is cut off takes all others for lost, and its own services for running.
+# Prometheus alerting rules. The job "rota" must scrape every node (docs/metrics.md).
+# Node and resource rules use only nodes with quorum, because an isolated node reports stale state.
 groups:
   - name: rota
     rules:
@@ -8,25 +8,25 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "Cluster {{ $labels.cluster }}: no node has quorum, so that nothing is recovered."
+          summary: "Cluster {{ $labels.cluster }}: no node has quorum, so resources cannot be recovered."
       - alert: RotaNodeGone
         expr: max by (cluster, node) (rota_node_state{job="rota", state=~"offline|unclean"} and on (instance) rota_quorum{job="rota"} == 1) == 1
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }} has been away for two minutes."
+          summary: "{{ $labels.node }} has been offline or unclean for two minutes."
       - alert: RotaFencingStuck
         expr: max by (cluster, node) (rota_fencing_stuck{job="rota"}) == 1
         labels: {severity: critical}
         annotations:
-          summary: "No device can prove {{ $labels.node }} off; what ran there is not recovered."
-          description: "If it is off for certain: rota stonith confirm {{ $labels.node }}"
+          summary: "Fencing of {{ $labels.node }} failed; its resources cannot be recovered."
+          description: "After verifying that the node is powered off: rota stonith confirm {{ $labels.node }}"
       - alert: RotaFencingOff
         expr: max by (cluster) (rota_fencing_enabled{job="rota"}) == 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Cluster {{ $labels.cluster }}: fencing is off, so that two nodes may run the same thing."
+          summary: "Cluster {{ $labels.cluster }}: fencing is disabled, so split brain is possible."
       - alert: RotaResourceDown
         expr: |
           max by (cluster, resource) (rota_resource_instances{job="rota"} and on (instance) rota_quorum{job="rota"} == 1) > 0
@@ -35,7 +35,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.resource }} runs nowhere."
+          summary: "{{ $labels.resource }} is not running on any node."
           description: "rota resource why {{ $labels.resource }}"
       - alert: RotaNobodyPromoted
         expr: |
@@ -44,13 +44,13 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.resource }} runs, and no instance is promoted: a database takes no writes."
+          summary: "{{ $labels.resource }} has no promoted instance."
           description: "rota resource why {{ $labels.resource }}"
       - alert: RotaResourceBlocked
         expr: max by (cluster, resource) (rota_resource_blocked{job="rota"} and on (instance) rota_quorum{job="rota"} == 1) > 0
         labels: {severity: critical}
         annotations:
-          summary: "Nothing can be done about {{ $labels.resource }} without you."
+          summary: "{{ $labels.resource }} is blocked and needs manual recovery."
           description: "rota resource why {{ $labels.resource }}"
       - alert: RotaReplicaDiverged
         expr: max by (cluster, node) (rota_replica_diverged{job="rota"}) > 0
@@ -68,15 +68,15 @@ groups:
         expr: sum by (operation) (increase(rota_operations_total{job="rota", outcome="failed"}[15m])) > 3
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.operation }} keeps failing."
+          summary: "{{ $labels.operation }} operations are failing repeatedly."
       - alert: RotaLinkDown
         expr: min by (cluster, peer, link) (rota_link_up{job="rota"}) == 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Link {{ $labels.link }} to {{ $labels.peer }} is down: one failure less is survived."
+          summary: "Link {{ $labels.link }} to {{ $labels.peer }} is down."
       - alert: RotaAlertAgentFails
         expr: sum by (alert) (increase(rota_alerts_total{job="rota", outcome!="ok"}[15m])) > 0
         labels: {severity: warning}
         annotations:
-          summary: "The agent of alert {{ $labels.alert }} fails: somebody is not told."
+          summary: "The agent of alert {{ $labels.alert }} is failing, so notifications are being lost."
