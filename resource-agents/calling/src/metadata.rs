@@ -122,16 +122,26 @@ impl Metadata {
         self.actions.iter().any(|spec| spec.name == action.as_ref())
     }
 
-    /// Whether a change of this parameter can be taken over without a restart.
+    /// Whether changed parameters are applied with `reload`, as in OCF 1.0. Since OCF 1.1 that action only reloads
+    /// the service's own configuration.
+    pub fn uses_legacy_reload(&self) -> bool {
+        let mut version = self.standard.trim().split('.').map(|part| part.parse().unwrap_or(0_u32));
+        let version = (version.next().unwrap_or(0), version.next().unwrap_or(0));
+        version < (1, 1) && self.can("reload") && !self.can("reload-agent")
+    }
+
+    /// Whether a change of this parameter can be applied without a restart.
     pub fn reloads(&self, name: &str) -> bool {
-        self.can("reload-agent")
-            && self.parameter(name).is_some_and(|parameter| parameter.reloadable)
+        self.parameter(name).is_some()
+            && self.fixed().is_some_and(|mut fixed| fixed.all(|it| it != name))
     }
 
     /// Parameters whose change needs a restart; `None` when the agent cannot reload at all.
     pub fn fixed(&self) -> Option<impl Iterator<Item = &str>> {
-        let fixed = || self.parameters.iter().filter(|p| !p.reloadable).map(|p| p.name.as_str());
-        self.can("reload-agent").then(fixed)
+        let is_legacy = self.uses_legacy_reload();
+        let is_fixed = move |p: &&Parameter| if is_legacy { p.unique } else { !p.reloadable };
+        let fixed = self.parameters.iter().filter(is_fixed).map(|p| p.name.as_str());
+        (is_legacy || self.can("reload-agent")).then_some(fixed)
     }
 
     /// Parameters that are secrets: those marked as `private` (OCF 1.1), and what older agents call

@@ -77,6 +77,13 @@ impl Cache {
         Ok(metadata)
     }
 
+    /// The action that implements the request: OCF 1.0 agents know `reload-agent` as `reload`.
+    pub(crate) async fn action_for(&self, config: &Config, request: &Request) -> Action {
+        let is_legacy = request.action == Action::ReloadAgent
+            && self.get(config, &request.agent).await.is_ok_and(|it| it.uses_legacy_reload());
+        if is_legacy { Action::Reload } else { request.action }
+    }
+
     fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<Agent, (Stamp, Arc<Metadata>)>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -139,12 +139,13 @@ impl Runner {
     /// Runs one action: waits for the resource's turn, then for the agent. Always ends.
     ///
     /// Dropping the future gives the turn back but leaves a running agent alone.
-    pub async fn run(&self, request: Request) -> Outcome {
+    pub async fn run(&self, mut request: Request) -> Outcome {
         let asked = Instant::now();
         let Some(turn) = self.0.queues.turn(&request).await else {
             let reason = "cancelled before it began".to_owned();
             return Outcome::unstarted(OcfCode::UnknownError, Status::Cancelled, reason);
         };
+        request.action = self.0.metadata.action_for(&self.0.config, &request).await;
         let queue_time = asked.elapsed();
         let mut outcome = self.execute(&request, &turn).await;
         outcome.queue_time = queue_time;

@@ -7,5 +7,6 @@ mod common;
 mod contract;
 mod environment;
 mod real_agents;
+mod reload;
 mod restart;
 mod units;
