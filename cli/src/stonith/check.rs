@@ -150,7 +150,7 @@ fn text(found: &Found) -> String {
     for Unasked { node, why } in unasked {
         out += &format!("  ! {node} could not be asked: {why}\n");
     }
-    let others = reach.covers.len().saturating_sub(1);
+    let others = reach.others();
     // Where enough others can do it, it is no trouble yet, and still somebody's to mend.
     let quiet = reach.covers.iter().filter(|cover| cover.trouble(others).is_none());
     for cover in quiet.filter(|cover| !cover.failures.is_empty()) {

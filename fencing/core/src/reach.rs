@@ -5,7 +5,7 @@ mod agenda;
 mod flaws;
 mod words;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rota_ids::{BootId, NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
@@ -132,17 +132,27 @@ pub struct Reach {
 
 impl Reach {
     /// Draws the conclusions. What was found by nodes or at devices that are gone is left out.
-    pub fn new(world: World<'_>, mut looks: Vec<Look>) -> Self {
+    pub fn new(world: World<'_>, looks: Vec<Look>) -> Self {
+        Self::with_witnesses(world, looks, &[])
+    }
+
+    /// Like [`Reach::new`]. A witness can fence other nodes, but is a target only if fencing is configured for it.
+    pub fn with_witnesses(world: World<'_>, mut looks: Vec<Look>, witnesses: &[NodeName]) -> Self {
         looks.retain(|look| {
             world.nodes.iter().any(|node| node.name == look.node)
                 && world.devices.iter().any(|device| device.id == look.device)
         });
         let found = Found::new(&looks);
-        let covers: Vec<Cover> =
+        let mut covers: Vec<Cover> =
             world.nodes.iter().map(|node| cover(world, &found, &node.name)).collect();
+        covers.retain(|cover| cover.is_configured() || !witnesses.contains(&cover.target));
+        let subject = match covers.len() == world.nodes.len() {
+            true => "every node",
+            false => "every node that runs resources",
+        };
         let others = world.nodes.len().saturating_sub(1);
         Self {
-            verdict: words::verdict("every node", &covers, others),
+            verdict: words::verdict(subject, &covers, others),
             troubles: covers.iter().filter_map(|cover| cover.trouble(others)).collect(),
             covers,
             looks,
@@ -152,7 +162,7 @@ impl Reach {
     /// The part of it that concerns one node or one device.
     #[must_use]
     pub fn about(mut self, node: Option<&str>, device: Option<&str>) -> Self {
-        let others = self.covers.len().saturating_sub(1);
+        let others = self.others();
         let is_node = |name: &NodeName| node.is_none_or(|node| name.as_str() == node);
         let is_device = |id: &DeviceId| device.is_none_or(|device| id.0 == *device);
         self.covers.retain(|cover| {
@@ -167,6 +177,13 @@ impl Reach {
         self
     }
 
+    /// How many nodes there are beside a target, witnesses included.
+    pub fn others(&self) -> usize {
+        let named = self.covers.iter().flat_map(|it| it.unasked.iter().chain([&it.target]));
+        let nodes: BTreeSet<_> = named.chain(self.looks.iter().map(|look| &look.node)).collect();
+        nodes.len().saturating_sub(1)
+    }
+
     /// Whether each node that is there can be fenced by another one.
     pub fn is_whole(&self) -> bool {
         self.covers.iter().all(Cover::is_good)
@@ -178,6 +195,11 @@ impl Cover {
     /// `others`: how many nodes there are beside it.
     pub fn trouble(&self, others: usize) -> Option<Text> {
         words::trouble(self, others)
+    }
+
+    /// Whether any device or level is configured for the target, usable or not.
+    pub fn is_configured(&self) -> bool {
+        !self.devices.is_empty() || !self.flaws.is_empty()
     }
 
     /// Why others cannot fence it; empty where all can.

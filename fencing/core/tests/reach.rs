@@ -228,3 +228,18 @@ fn sessions_are_kept_by_the_two_that_would_drive_a_device_first() {
     nodes[4] = common::node(5, &["bmc"]);
     assert_eq!(keepers(&nodes, 4), [4, 5], "who has reached it comes first");
 }
+
+#[test]
+fn a_witness_needs_no_device_and_can_fence_others() {
+    let (devices, nodes, looks) = all_well();
+    let check = |devices, nodes| {
+        let world = World { devices, topology: &Topology::new(), nodes };
+        Reach::with_witnesses(world, looks.clone(), &["n3".into()])
+    };
+    let found = check(&devices[..2], &nodes[..]);
+    assert!(found.is_whole() && found.troubles.is_empty(), "{found:?}");
+    assert_eq!(found.verdict, "every node that runs resources can be fenced by 2 others");
+    let without_n1 = check(&devices[..2], &nodes[1..]).about(Some("n2"), None);
+    assert_eq!(without_n1.verdict, "n2 can be fenced by another one");
+    assert_eq!(check(&devices[..], &nodes[..]).covers.len(), 3, "a configured device is checked");
+}

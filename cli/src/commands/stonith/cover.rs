@@ -31,7 +31,10 @@ pub(in super::super) fn remark_cover(work: &mut Work<'_>, id: &str) {
         (_, covered) => work.remark(format!("'{id}' is for {}", covered.join(", "))),
     }
     let knows_all = !devices.iter().any(|device| matches!(device.targets, Targets::Listed(None)));
-    let is_bare = |node: &&String| !devices.iter().any(|device| is_for(device, node));
+    let is_witness =
+        |name: &str| work.config.nodes.iter().any(|it| it.uname == name && it.is_witness());
+    let is_bare =
+        |node: &&String| !is_witness(node) && !devices.iter().any(|device| is_for(device, node));
     let bare: Vec<&str> = nodes.iter().filter(is_bare).map(String::as_str).collect();
     if knows_all && !bare.is_empty() {
         work.remark(format!("no fence device is for {} yet", bare.join(", ")));

@@ -9,7 +9,8 @@ use super::{Cover, Failure};
 /// All of it in one sentence about these nodes. `others`: how many nodes each has beside it.
 pub(super) fn verdict(nodes: &str, covers: &[Cover], others: usize) -> Text {
     if covers.is_empty() {
-        return "no node that this is for is here now".into();
+        return "nothing to check: the target is offline, or is a witness and needs no device"
+            .into();
     }
     if others == 0 {
         return "no other node is here that could fence anybody".into();
