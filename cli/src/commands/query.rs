@@ -191,8 +191,15 @@ fn is_state(work: &Work<'_>, id: &str, state: &str, options: &[&str]) -> Result<
     }
     let test = test(state)?;
     let all = instances(work, id);
+    // The CIB has no record of what a departed node left running.
+    let is_unconfirmed = |one: &Instance| {
+        state.eq_ignore_ascii_case("stopped")
+            && work.context.restraint.is_some_and(|it| it.left_running(&one.id).is_some())
+    };
     let is_so = |one: &Instance| {
-        test(one) && node.is_none_or(|node| one.nodes.iter().any(|place| place == node))
+        test(one)
+            && !is_unconfirmed(one)
+            && node.is_none_or(|node| one.nodes.iter().any(|place| place == node))
     };
     let members: BTreeSet<&Text> = all.iter().map(|one| &one.id).collect();
     let each: Vec<bool> = members

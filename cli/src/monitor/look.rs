@@ -2,9 +2,7 @@
 
 use ratatui::style::{Color, Modifier, Style};
 use ratatui::text::Line;
-use rota_node::report::{NodeCondition, NodeReport, ResourceReport};
-
-use crate::status;
+use rota_node::report::{NodeCondition, NodeReport, ResourceReport, Severity};
 
 /// Whether there are colours.
 #[derive(Clone, Copy)]
@@ -77,13 +75,11 @@ impl Look {
     }
 
     /// How a resource is shown.
-    pub fn of_resource(self, resource: &ResourceReport) -> Style {
-        if status::is_in_trouble(resource) {
-            self.in_colour(Color::Red)
-        } else if resource.doing.is_some() || resource.nodes.is_empty() || !resource.managed {
-            self.in_colour(Color::Yellow)
-        } else {
-            Style::new()
+    pub fn of_resource(self, resource: &ResourceReport, nodes: &[NodeReport]) -> Style {
+        match resource.health(nodes).severity() {
+            Severity::Critical => self.in_colour(Color::Red),
+            Severity::Notice => self.in_colour(Color::Yellow),
+            Severity::Ok => Style::new(),
         }
     }
 }

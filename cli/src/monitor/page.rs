@@ -138,7 +138,12 @@ fn resources(screen: &Screen, size: Size, look: Look) -> Vec<Line<'static>> {
         let why = one.why.as_ref().filter(|_| one.nodes.is_empty());
         let why = why.map(|why| format!(": {why}")).unwrap_or_default();
         let text = format!("  {name:<column$}  {}{why}", status::of_resource(one, known));
-        lines.push(look.row(text, look.of_resource(one), has_keys && place == at, size.width));
+        lines.push(look.row(
+            text,
+            look.of_resource(one, known),
+            has_keys && place == at,
+            size.width,
+        ));
     }
     if all.is_empty() {
         lines.push(Line::from("  none"));

@@ -157,7 +157,7 @@ impl Screen {
         let filter = self.filter.to_lowercase();
         let fits = |one: &&ResourceReport| {
             let line = || format!("{} {}", name_of(one), status::of_resource(one, &report.nodes));
-            (!self.is_only_trouble || status::is_in_trouble(one))
+            (!self.is_only_trouble || one.health(&report.nodes).needs_attention())
                 && (filter.is_empty() || line().to_lowercase().contains(&filter))
         };
         report.resources.iter().filter(fits).collect()

@@ -160,3 +160,10 @@ fn a_state_that_grows_old_is_said_to_be_old() {
     screen.step(Event::Silent("rotad is not there".to_owned()), &mut Vec::new());
     assert!(text(&screen, WIDE).starts_with("Nothing is known: rotad is not there\n"));
 }
+
+#[test]
+fn a_resource_on_an_unclean_node_needs_attention() {
+    let mut screen = seen(shop(0));
+    press(&mut screen, "f");
+    assert!(screen.resources().iter().map(|one| one.id.as_str()).eq(["db"]));
+}

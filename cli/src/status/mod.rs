@@ -8,7 +8,6 @@ use std::fmt::Write;
 use rota_node::report::trouble::{self, Trouble};
 use rota_node::report::{ResourceReport, StatusReport};
 
-pub use rota_node::report::trouble::is_in_trouble;
 pub use words::{colour, counts, headline, of_node, of_resource};
 
 use crate::client::Client;

@@ -22,12 +22,7 @@ pub fn headline(report: &StatusReport) -> String {
 pub fn counts(report: &StatusReport) -> String {
     let online = report.nodes.iter().filter(|node| node.is_well()).count();
     let all = report.resources.len();
-    // What the log says of these may be long over.
-    let away = [NodeCondition::Unclean, NodeCondition::Pending];
-    let lost = report.nodes.iter().filter(|node| away.contains(&node.state));
-    let lost: Vec<&NodeName> = lost.map(|node| &node.name).collect();
-    let is_up = |one: &&ResourceReport| one.nodes.iter().any(|node| !lost.contains(&node));
-    let run = report.resources.iter().filter(is_up).count();
+    let run = report.resources.iter().filter(|one| one.is_active(&report.nodes)).count();
     let disabled = report.resources.iter().filter(|one| trouble::is_disabled(one)).count();
     let disabled = if disabled == 0 { String::new() } else { format!(", {disabled} disabled") };
     let nodes = report.nodes.len();
@@ -67,7 +62,7 @@ pub fn of_resource(resource: &ResourceReport, nodes: &[NodeReport]) -> String {
     let mark = |name: &NodeName| match nodes.iter().find(|n| n.name == *name).map(|n| n.state) {
         Some(NodeCondition::Unclean) => " (UNCLEAN)",
         // The log tells of an earlier life.
-        Some(NodeCondition::Pending) => " (before it was away)",
+        Some(state) if !state.is_member() => " (before it was away)",
         _ => "",
     };
     let mut state = resource.doing.as_ref().unwrap_or(&resource.role).to_string();

@@ -80,7 +80,7 @@ impl Lookout {
     /// thread notices by the number.
     pub fn see(&self, logged: Logged) {
         let number = self.next.fetch_add(1, Ordering::Relaxed);
-        let _ = self.queue.try_send(Queued::Item((number, logged)));
+        let _ = self.queue.try_send(Queued::Item(Box::new((number, logged))));
     }
 
     /// Flushes the history of everything seen so far. The receiver resolves when that has ended.
@@ -130,7 +130,7 @@ impl Watch {
         let mut next = 0;
         for queued in log {
             let (number, logged) = match queued {
-                Queued::Item(item) => item,
+                Queued::Item(item) => *item,
                 Queued::Flush(done) => {
                     self.past.flush(done);
                     continue;

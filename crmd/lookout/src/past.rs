@@ -29,7 +29,8 @@ pub struct Past {
 
 /// An element of a queue that leads to the history.
 pub(crate) enum Queued<T> {
-    Item(T),
+    /// Boxed, because a bounded channel allocates all its slots up front.
+    Item(Box<T>),
     /// Flush everything before this to disk, then drop the sender.
     Flush(oneshot::Sender<()>),
 }
@@ -91,7 +92,7 @@ impl Past {
 
     /// Keeps a record, if there is room. Never waits.
     pub fn keep(&self, place: Place, record: Record) {
-        let _ = self.queue.try_send(Queued::Item((place, record)));
+        let _ = self.queue.try_send(Queued::Item(Box::new((place, record))));
     }
 
     pub(crate) fn flush(&self, done: oneshot::Sender<()>) {
@@ -171,8 +172,12 @@ impl Writer {
         let mut marked: Option<Instant> = None;
         let mut forgotten: Option<Instant> = None;
         loop {
-            match records.recv_timeout(FLUSH_EVERY) {
-                Ok(Queued::Item((place, record))) => self.write(place, &record),
+            let timeout = match marked {
+                Some(at) if !self.is_dirty => AWAKE_EVERY.saturating_sub(at.elapsed()),
+                _ => FLUSH_EVERY,
+            };
+            match records.recv_timeout(timeout) {
+                Ok(Queued::Item(item)) => self.write(item.0, &item.1),
                 Ok(Queued::Flush(_done)) => self.flush(),
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => return self.flush(),

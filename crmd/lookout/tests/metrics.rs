@@ -211,3 +211,19 @@ fn rules_believe_of_nodes_and_resources_only_who_has_quorum() {
         assert!(after.starts_with(condition), "rota_{text}");
     }
 }
+
+#[test]
+fn metrics_and_web_ui_count_nothing_on_an_unclean_node_as_active() {
+    let healthy = REPORT.replace(r#""failed": true"#, r#""failed": false"#);
+    for (state, health) in [
+        ("online", r#"{"health":"active","severity":"ok","active_nodes":["n1"]}"#),
+        ("unclean", r#"{"health":"unclean","severity":"critical","active_nodes":[]}"#),
+    ] {
+        let report = serde_json::from_str(&healthy.replace("online", state)).unwrap();
+        let metrics = page(&report, &Counters::default());
+        assert_eq!(metrics.contains("rota_resource_active{"), state == "online", "{metrics}");
+        let json = rota_lookout::web::status_json(&report).unwrap();
+        assert!(json.contains(health), "{json}");
+        assert_eq!(serde_json::from_str::<StatusReport>(&json).unwrap(), report);
+    }
+}

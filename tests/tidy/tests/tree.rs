@@ -15,7 +15,7 @@ use crate::source::{Source, rust_files, sources, top};
 
 /// Crates without a clock, I/O or randomness of their own (docs/architecture.md), and what each may
 /// depend on beside them.
-const PURE: [(&str, &[&str]); 13] = [
+const PURE: [(&str, &[&str]); 14] = [
     ("membership/ids", &["serde", "smol_str"]),
     ("membership/core", &["serde", "thiserror"]),
     ("crmd/cib", &["quick-xml", "regex", "rustc-hash", "serde", "smol_str", "thiserror", "time"]),
@@ -23,6 +23,7 @@ const PURE: [(&str, &[&str]); 13] = [
     ("crmd/access", &[]),
     ("crmd/transition", &["serde"]),
     ("crmd/check", &[]),
+    ("crmd/status", &["serde"]),
     ("crmd/policy", &["md-5", "regex", "rustc-hash", "serde", "smol_str", "thiserror"]),
     (
         "crmd/replica",
@@ -193,6 +194,7 @@ fn what_hosts_send_and_keep_is_as_it_is_written_down() {
         "crmd/cib",
         "crmd/transition",
         "crmd/node",
+        "crmd/status",
         "crmd/eyes",
         "crmd/daemon",
     ];

@@ -116,7 +116,7 @@ fn resources(page: &mut Page, report: &StatusReport) {
                 ("role", resource.role.to_lowercase()),
             ]
         };
-        resource.nodes.iter().map(move |node| (labels(node), 1))
+        resource.active_nodes(&report.nodes).map(move |node| (labels(node), 1))
     });
     page.all("resource_active", "Instances of a resource that are active on a node", active);
     for (metric, help, of) in [

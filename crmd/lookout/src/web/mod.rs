@@ -9,6 +9,7 @@ pub mod commands;
 mod guests;
 mod routes;
 mod serve;
+mod status;
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -19,6 +20,7 @@ use serde_json::{Value, json};
 pub use guests::{Guest, Guests};
 pub use routes::{Door, FullNames};
 pub use serve::{seal, serve};
+pub use status::status_json;
 
 use crate::limits::EVENTS_READ;
 use crate::past::{Past, Wanted};

@@ -1,31 +1,19 @@
 //! How far a change of the cluster's keys is.
 
 use rota_ids::{NodeName, Text, WallTime};
-use serde::{Deserialize, Serialize};
+use rota_status::KeysReport;
 
 use crate::keys::KeyChange;
 use crate::limits::REMOVED_WITHIN;
 use crate::sight::Sight;
 use crate::state::ClusterState;
 
-/// The keys by which nodes know each other.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct KeysReport {
-    /// How often they were changed since the founding.
-    pub number: u64,
-    /// Whether the old ones are still good.
-    pub is_changing: bool,
-    /// Without whom that does not go on.
-    pub waits_for: Vec<NodeName>,
-}
-
-impl KeysReport {
-    pub(super) fn of(state: &ClusterState) -> Self {
-        Self {
-            number: state.keys.as_ref().map_or(0, |change| change.number),
-            is_changing: state.keys.as_ref().is_some_and(KeyChange::is_open),
-            waits_for: state.keys_wait_for(),
-        }
+/// The state of key rotation.
+pub(super) fn report(state: &ClusterState) -> KeysReport {
+    KeysReport {
+        number: state.keys.as_ref().map_or(0, |change| change.number),
+        is_changing: state.keys.as_ref().is_some_and(KeyChange::is_open),
+        waits_for: state.keys_wait_for(),
     }
 }
 

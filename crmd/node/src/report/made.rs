@@ -9,8 +9,8 @@ use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 
 use super::warnings::{NO_LOG, warnings};
 use super::{
-    DatagramReport, FailureReport, FencingNow, FencingReport, KeysReport, NodeCondition,
-    NodeReport, ResourceReport, Restraint, StatusReport, ailing, fences, keys, replicas, watchdogs,
+    DatagramReport, FailureReport, FencingNow, FencingReport, NodeCondition, NodeReport,
+    ResourceReport, Restraint, StatusReport, ailing, fences, keys, replicas, watchdogs,
 };
 use crate::book;
 use crate::sight::Sight;
@@ -42,7 +42,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
         troubles: Vec::new(),
         links: Vec::new(),
         datagrams: DatagramReport::default(),
-        keys: KeysReport::of(state),
+        keys: keys::report(state),
         restraint,
     };
     // All else would be said of a cluster that this host does not know.

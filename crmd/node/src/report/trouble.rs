@@ -71,10 +71,10 @@ pub fn is_disabled(resource: &ResourceReport) -> bool {
     resource.disabled
 }
 
-/// Whether somebody should look at it.
+/// Whether it needs attention regardless of its nodes, whose problems are listed separately. To display a
+/// resource, use [`ResourceReport::health`].
 pub fn is_in_trouble(resource: &ResourceReport) -> bool {
-    let waits = resource.nodes.is_empty() && resource.doing.is_none() && resource.why.is_some();
-    resource.failed || resource.blocked || (waits && !is_disabled(resource))
+    resource.health(&[]).needs_attention()
 }
 
 fn about(resource: &ResourceReport) -> Trouble {

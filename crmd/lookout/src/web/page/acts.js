@@ -57,7 +57,7 @@ export function showNode(report, node) {
   const here = report.resources.filter((one) => one.nodes.includes(node.name)).map((one) => one.id);
   const links = report.links.filter((link) => link.peer === node.name)
     .map((link) => `network ${link.link}: ${link.state}${link.round_trip_us ? `, ${(link.round_trip_us / 1_000).toFixed(1)} ms` : ""}`);
-  const body = facts([["State", node.state], ["Runs", here.join(", ") || "nothing"], ["Heard from here", links.join("; ")]]);
+  const body = facts([["State", node.state], [node.state === "unclean" ? "May still run" : "Runs", here.join(", ") || "nothing"], ["Heard from here", links.join("; ")]]);
   const isUnclean = node.state === "unclean";
   open(node.name, [body], verbs([
     node.state === "standby" ? ["Use it again …", "node unstandby"] : ["Standby …", "node standby"],

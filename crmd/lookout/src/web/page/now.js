@@ -36,7 +36,7 @@ export function showVerdict(report, silence) {
 const NODE_KINDS = { online: "good", standby: "busy", maintenance: "busy", pending: "busy" };
 
 function nodeCard(report, node) {
-  const running = report.resources.filter((one) => one.nodes.includes(node.name)).length;
+  const running = report.resources.filter((one) => one.active_nodes.includes(node.name)).length;
   const fencing = report.fencing_now.find((job) => job.target === node.name);
   const notes = [node.name === report.dc ? "decides (DC)" : "", node.votes ? "" : "has no vote"];
   const name = button(node.name, () => showNode(report, node), "link", `node ${node.name}`);
@@ -52,13 +52,16 @@ function showDoing(report) {
   fill(byId("doing"), report.pending.map((text) => make("li", "", text)));
 }
 
-const needsAttention = (one) => one.failed || one.blocked || !one.managed || Boolean(one.why);
+const needsAttention = (one) => one.severity === "critical";
+
+const SEVERITY_KINDS = { ok: "good", notice: "busy", critical: "bad" };
+
+const HEALTH_NOTES = { unclean: "UNCLEAN", unknown: "unconfirmed" };
 
 /** What a service does, in words, and how that is. */
 export function state(one) {
   const words = [one.doing ?? one.role, one.failed && "failed", one.blocked && "blocked", !one.managed && "unmanaged"];
-  const kind = one.failed || one.blocked ? "bad" : one.doing || !one.managed ? "busy" : one.nodes.length ? "good" : "";
-  return [words.filter(Boolean).join(", "), kind];
+  return [[...words, HEALTH_NOTES[one.health]].filter(Boolean).join(", "), SEVERITY_KINDS[one.severity]];
 }
 
 /** The groups and clones that begin with a service, outermost first. */
@@ -69,7 +72,7 @@ function openings(one, above) {
 
 function groupRow(report, id, depth) {
   const members = report.resources.filter((one) => one.parents.includes(id));
-  const active = members.filter((one) => one.nodes.length > 0).length;
+  const active = members.filter((one) => one.active_nodes.length > 0).length;
   const name = button(id, () => showService(report, id), "link", `service ${id}`);
   const row = make("tr", "whole", make("td", "", name), make("td", "faint", `${active} of ${members.length} active`),
     make("td"), make("td", "wide"));
@@ -114,7 +117,8 @@ function showFailures(report) {
   }));
 }
 
-export function showNow(report) {
+export function showNow(status) {
+  const report = { ...status, resources: status.resources.map((one, at) => ({ ...one, ...status.resource_health[at] })) };
   fill(byId("nodes"), report.nodes.map((node) => nodeCard(report, node)));
   showDoing(report);
   showServices(report);

@@ -40,7 +40,8 @@ export function showTimeline(events) {
     const lasted = story.at(-1).at_ms - began;
     const lines = story.map((event) => {
       const after = make("span", "after", `+${((event.at_ms - began) / 1_000).toFixed(2)} s`);
-      return make("li", `event ${event.kind.is}`, after, make("span", "", event.text));
+      const kind = event.kind.up !== false ? event.kind.is : event.kind.wanted ? "change" : "failure";
+      return make("li", `event ${kind}`, after, make("span", "", event.text));
     });
     const away = story.map((event) => ends.get(event)).filter(Boolean);
     return make("article", "",

@@ -1,0 +1,33 @@
+//! The status document of the web UI.
+
+use rota_ids::NodeName;
+use rota_node::report::{Health, Severity, StatusReport};
+use serde::Serialize;
+
+#[derive(Serialize)]
+struct Document<'a> {
+    #[serde(flatten)]
+    report: &'a StatusReport,
+    /// One element for each of the report's resources, in the same order.
+    resource_health: Vec<ResourceHealth<'a>>,
+}
+
+#[derive(Serialize)]
+struct ResourceHealth<'a> {
+    health: Health,
+    severity: Severity,
+    active_nodes: Vec<&'a NodeName>,
+}
+
+/// The report as JSON, with the health of each resource, so that the browser need not derive it.
+///
+/// # Errors
+/// If serialization fails.
+pub fn status_json(report: &StatusReport) -> serde_json::Result<String> {
+    let resources = report.resources.iter().map(|resource| {
+        let health = resource.health(&report.nodes);
+        let active_nodes = resource.active_nodes(&report.nodes).collect();
+        ResourceHealth { health, severity: health.severity(), active_nodes }
+    });
+    serde_json::to_string(&Document { report, resource_health: resources.collect() })
+}

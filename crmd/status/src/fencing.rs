@@ -1,0 +1,31 @@
+//! Past and pending fencing.
+
+use rota_ids::{NodeName, Text, WallTime};
+use serde::{Deserialize, Serialize};
+
+/// An entry of the fencing history.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct FencingReport {
+    /// The target node.
+    pub target: NodeName,
+    /// `off`, `reboot` or `on`. Empty from an older daemon.
+    #[serde(default)]
+    pub action: Text,
+    /// When it ended.
+    pub at: WallTime,
+    /// The result, as text.
+    pub outcome: Text,
+    /// Whether it confirmed that the target is fenced.
+    pub proven: bool,
+}
+
+/// Fencing in progress.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct FencingNow {
+    /// The target node.
+    pub target: NodeName,
+    /// The progress, as text.
+    pub phase: Text,
+    /// Whether devices have failed, so that an operator may have to act.
+    pub stuck: bool,
+}

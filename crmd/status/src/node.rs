@@ -1,0 +1,57 @@
+//! Nodes.
+
+use rota_ids::{NodeName, Text};
+use serde::{Deserialize, Serialize};
+
+/// One node.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct NodeReport {
+    /// The node id.
+    pub id: u32,
+    /// The node name.
+    pub name: NodeName,
+    /// Its state.
+    pub state: NodeCondition,
+    /// Whether it is a Raft voter.
+    pub votes: bool,
+    /// The incarnation that is a member.
+    pub life: Option<Text>,
+    /// Whether it only votes and never runs resources.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub witness: bool,
+    /// The timeout of its watchdog, if that is armed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub watchdog_s: Option<u32>,
+}
+
+impl NodeReport {
+    /// Whether it is online, or is a witness in its permanent standby.
+    pub fn is_well(&self) -> bool {
+        self.state == NodeCondition::Online || self.witness && self.state == NodeCondition::Standby
+    }
+}
+
+/// The state of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum NodeCondition {
+    /// A member.
+    Online,
+    /// A member that must not run resources.
+    Standby,
+    /// A member whose resources are unmanaged.
+    Maintenance,
+    /// Reachable, but not yet a member.
+    Pending,
+    /// Lost, and not yet fenced.
+    Unclean,
+    /// Shut down or fenced.
+    Offline,
+}
+
+impl NodeCondition {
+    /// Whether the node is a reachable member, so that its recorded resource states are current.
+    pub const fn is_member(self) -> bool {
+        matches!(self, Self::Online | Self::Standby | Self::Maintenance)
+    }
+}
