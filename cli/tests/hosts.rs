@@ -2,6 +2,7 @@
 //! What ssh does in earnest is done by a script that knows where each host's files are.
 
 mod reload;
+mod views;
 
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
@@ -326,11 +327,11 @@ fn slow_a_cluster_that_went_on_alone_is_the_only_one() {
     for host in ["n2", "n3"] {
         hosts.good(host, "cluster start");
     }
-    let told = "n1 says that this host is no node of the cluster any more";
+    let told = "n1 reports that this host was removed from the cluster";
     for host in ["n2", "n3"] {
         hosts.until(host, "status", |said| said.contains(told));
     }
-    let both = "any more: n2, n3";
+    let both = "still running: n2, n3";
     hosts.until("n1", "status", |said| said.contains(both));
     stays_out(&hosts, "n2");
     // Also when nobody is there who could tell them.
@@ -369,7 +370,7 @@ fn slow_nor_do_other_keys_let_the_old_cluster_begin_again() {
         hosts.good(host, "cluster start");
     }
     for host in ["n2", "n3"] {
-        let told = "n1 says that this host is no node of the cluster any more";
+        let told = "n1 reports that this host was removed from the cluster";
         hosts.until(host, "status", |said| said.contains(told));
     }
     stays_out(&hosts, "n3");

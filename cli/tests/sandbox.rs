@@ -287,7 +287,7 @@ fn slow_instances_are_told_about_each_other_and_orders_say_why() {
     on_n1(&["resource", "ban", "web", "--wait"]);
     let orders = sandbox.say(&["log"]);
     for reason in [
-        "told_stop_0: told:1 stops on",
+        ": told:1 stops on",
         "it is disabled (target-role=Stopped of told-clone)",
         "location cli-ban-web-on-n",
     ] {
@@ -522,13 +522,13 @@ fn one_disk_of_three_is_enough_to_go_on() {
             let done = command.output().unwrap();
             let said = String::from_utf8_lossy(&[done.stdout, done.stderr].concat()).into_owned();
             // On a busy machine the relay of a host that is off hangs up late, which passes for a daemon.
-            if !said.contains("the cluster lives") || Instant::now() > deadline {
+            if !said.contains("the cluster is still running") || Instant::now() > deadline {
                 return (done.status.success(), said);
             }
         }
     };
     let (done, said) = recover(&[]);
-    assert!(!done && said.contains("No nodes any more: n1, n2."), "{said}");
+    assert!(!done && said.contains("Nodes to be removed: n1, n2."), "{said}");
     let (done, said) = recover(&["--yes"]);
     assert!(done, "{said}");
 

@@ -153,7 +153,7 @@ fn a_program_that_is_to_take_over_is_asked_what_it_understands() {
     };
     assert!(check("0").status.success());
     let refused = check("4000000000");
-    assert!(!refused.status.success() && said(&refused).contains("since level 4000000000"));
+    assert!(!refused.status.success() && said(&refused).contains("feature level 4000000000"));
 
     let (program, asked) = (host.path("rotad"), host.path("asked"));
     std::fs::copy(&host.rotad, &program).unwrap();
@@ -216,7 +216,7 @@ fn a_signal_to_end_is_not_lost_with_the_program_that_is_replaced() {
     let pid = Pid::from_raw(daemon.0.id().try_into().unwrap());
     kill(pid, Signal::SIGHUP).unwrap();
     let mut log = BufReader::new(daemon.0.stdout.take().unwrap()).lines().map(Result::unwrap);
-    assert!(log.any(|line| line.contains("the program on disk takes over")));
+    assert!(log.any(|line| line.contains("re-executing rotad")));
     std::thread::sleep(Duration::from_millis(400));
     kill(pid, Signal::SIGTERM).unwrap();
     std::thread::sleep(Duration::from_millis(100));
@@ -252,4 +252,41 @@ fn systemd_gives_a_successor_the_time_to_open_its_log() {
     assert_eq!(watchdog(), 9);
     kill(Pid::from_raw(daemon.0.id().try_into().unwrap()), Signal::SIGHUP).unwrap();
     assert_eq!([watchdog(), watchdog()], [40, 9]);
+}
+
+#[test]
+fn lines_for_the_journal_carry_their_priority() {
+    use std::os::unix::fs::MetadataExt as _;
+
+    let Some(host) = Host::new() else { return };
+    // The parser's message has several lines.
+    std::fs::write(host.path("etc/rotad.toml"), "cluster = \n").unwrap();
+    for is_journal in [true, false] {
+        let log = std::fs::File::create(host.path("log")).unwrap();
+        let file = log.metadata().unwrap();
+        let stream = format!("{}:{}", file.dev(), if is_journal { file.ino() } else { 0 });
+        host.daemon(&host.rotad).env("JOURNAL_STREAM", stream).stdout(log).status().unwrap();
+        let log = std::fs::read_to_string(host.path("log")).unwrap();
+        assert!(log.contains("ERROR"), "{log}");
+        assert!(log.lines().all(|line| line.starts_with("<3>") == is_journal), "{log}");
+    }
+}
+
+/// The daemon locks every page that it touches, so buffers that are initialised and never used stay in RAM.
+#[test]
+fn an_idle_daemon_uses_little_memory() {
+    let Some(host) = Host::new() else { return };
+    let mut daemon = host.daemon(&host.rotad);
+    // Inherited by the daemon. Huge pages would round every mapping up.
+    nix::sys::prctl::set_thp_disable(true).unwrap();
+    let daemon = Running(daemon.stdout(Stdio::null()).spawn().unwrap());
+    host.comes_up(Instant::now() + Duration::from_secs(60));
+    // Returns once the history database is open.
+    let socket = host.path("etc/run/rota.sock");
+    let history = Command::new(ROTA).arg("history").env("ROTA_SOCKET", socket).output().unwrap();
+    assert!(history.status.success(), "{history:?}");
+    let status = std::fs::read_to_string(format!("/proc/{}/status", daemon.0.id())).unwrap();
+    let mut fields = status.split_whitespace().skip_while(|field| *field != "RssAnon:");
+    let kilobytes: u32 = fields.nth(1).unwrap().parse().unwrap();
+    assert!(kilobytes < 16_000, "{kilobytes} kB");
 }

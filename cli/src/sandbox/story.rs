@@ -270,7 +270,7 @@ impl Logs {
     }
 }
 
-/// Takes a line apart: `2026-11-22T08:00:00.123456Z  INFO rotad::effects: text`.
+/// Takes a line apart: `2026-11-22T08:00:00.123456Z  INFO rotad::logging::events: text`.
 fn parse(host: Host, line: &str, began: Duration) -> Option<Line> {
     const DAY: f64 = 86_400.0;
     let mut words = line.splitn(2, ' ');
@@ -292,8 +292,14 @@ fn parse(host: Host, line: &str, began: Duration) -> Option<Line> {
 
 /// What links and orders do in detail is for the log; the story is shorter.
 fn is_part_of_the_story(origin: &str, text: &str) -> bool {
-    let told_by = ["rotad::effects", "rotad::devices", "rotad::supervise", "rotad::start"];
-    let details = ["link ", "heard ", " is to do ", "_monitor_", "was not scheduled"];
+    let told_by = [
+        "rotad::logging::events",
+        "rotad::effects",
+        "rotad::fencing::devices",
+        "rotad::lifecycle::supervisor",
+        "rotad::lifecycle::start",
+    ];
+    let details = ["link ", " is reachable", "requesting ", "_monitor_", "was not scheduled"];
     told_by.contains(&origin) && !details.iter().any(|part| text.contains(part))
 }
 
@@ -318,12 +324,12 @@ mod tests {
     #[test]
     fn log_lines_count_from_the_beginning_of_the_story() {
         let began = Duration::from_secs(20_000 * 86_400 + 8 * 3600);
-        let line = "2026-11-22T08:00:00.250000Z  WARN rotad::effects: n1 is off: proven";
+        let line = "2026-11-22T08:00:00.250000Z  WARN rotad::logging::events: n1 is off: proven";
         let line = parse(Host(2), line, began).unwrap();
         assert!((line.after - 0.25).abs() < 1e-6);
         assert_eq!(line.text, "n1 is off: proven");
         let over_midnight = Duration::from_secs(20_000 * 86_400 - 1);
-        let line = "2026-11-22T00:00:00.500000Z  INFO rotad::effects: quorum is back";
+        let line = "2026-11-22T00:00:00.500000Z  INFO rotad::logging::events: quorum is back";
         assert!((parse(Host(2), line, over_midnight).unwrap().after - 1.5).abs() < 1e-6);
         assert!(parse(Host(2), "not a line of ours", began).is_none());
     }

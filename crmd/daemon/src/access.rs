@@ -1,4 +1,6 @@
-//! Access rules, enforced: the one place through which everybody goes who asks at this host.
+//! ACL enforcement for every local client and web UI user.
+
+pub mod user;
 
 use std::sync::Arc;
 
@@ -8,178 +10,165 @@ use rota_cib::{Cib, xml};
 use rota_tree::Element;
 use tonic::Status;
 
-use crate::node_loop::{Inputs, now};
-use crate::who::Who;
+use crate::access::user::User;
+use crate::clock::now;
+use crate::inputs::Inputs;
+use crate::rpc::{run_blocking, shutting_down};
 
-/// What a request needs.
+/// The permission that a request needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Need {
-    /// Its answer holds no more than they may see, and what it changes is checked by itself.
+    /// None in advance: the reply is filtered, and changes are checked individually.
     Part,
-    /// They must be allowed to see all.
+    /// Read access to the whole CIB.
     SeeAll,
-    /// They must be allowed to change all, as whoever fences, stops and lets in.
+    /// Write access to the whole CIB, as for fencing, shutdown and adding nodes.
     Administer,
 }
 
-/// What somebody may do; all, if there are no rights that bind them.
+/// The permissions of one user. Without `rights`, no ACL applies.
 pub struct Access {
     rights: Option<Rights>,
     is_root: bool,
 }
 
 impl Access {
-    /// What the settings open to everybody: all but passwords, and only to be read.
-    pub const OF_ALL: Self = Self { rights: None, is_root: false };
+    /// For the unauthenticated, read-only metrics port: everything except passwords.
+    pub const ANONYMOUS: Self = Self { rights: None, is_root: false };
 
-    /// What the present rules say of somebody; none when the daemon ends.
-    pub async fn of(inputs: &Inputs, who: &Who) -> Option<Self> {
-        if who.is_root() {
+    /// The user's permissions under the current ACLs; `None` during shutdown.
+    pub async fn of(inputs: &Inputs, user: &User) -> Option<Self> {
+        if user.is_root() {
             return Some(Self { rights: None, is_root: true });
         }
-        let (user, groups) = (who.name().to_owned(), who.groups().to_vec());
-        let look = move |config: &rota_cib::Config| Rights::of(config, &user, &groups);
-        let rights = inputs.look(move |node, _| look(&node.state().cib.config)).await?;
+        let (user, groups) = (user.name().to_owned(), user.groups().to_vec());
+        let rights_in = move |config: &rota_cib::Config| Rights::of(config, &user, &groups);
+        let rights = inputs.query(move |node| rights_in(&node.state().cib.config)).await?;
         Some(Self { rights, is_root: false })
     }
 
-    /// Whether passwords of fence devices are shown to them.
+    /// Whether fence device passwords are shown.
     pub const fn sees_passwords(&self) -> bool {
         self.is_root
     }
 
-    /// What they may see of a CIB.
-    ///
-    /// # Errors
-    /// When that is nothing.
+    /// The part of a CIB that the user may read. Fails if that is nothing.
     pub fn visible(&self, mut cib: Arc<Cib>) -> Result<Arc<Cib>, Status> {
         if !self.is_root {
             veil::hide(&mut Arc::make_mut(&mut cib).config);
         }
         let Some(rights) = &self.rights else { return Ok(cib) };
-        seen(rights, &tree(&cib)?).map(Arc::new)
+        visible_part(rights, &tree(&cib)?).map(Arc::new)
     }
 
-    /// Checks that they may do what a request needs.
-    ///
-    /// # Errors
-    /// When they may not.
-    pub async fn has(&self, inputs: &Inputs, need: Need) -> Result<(), Status> {
-        let (may, what): (fn(&Rights, &Element) -> bool, _) = match need {
+    /// Fails unless the user has the permission.
+    pub async fn require(&self, inputs: &Inputs, need: Need) -> Result<(), Status> {
+        let (is_allowed, what): (fn(&Rights, &Element) -> bool, _) = match need {
             Need::Part => return Ok(()),
             Need::SeeAll => (Rights::see_all, "see everything"),
             Need::Administer => (Rights::change_all, "change everything"),
         };
         let Some(rights) = self.rights.clone() else { return Ok(()) };
-        let cib = inputs.look(|node, _| Arc::clone(&node.state().cib)).await;
-        let cib = cib.ok_or_else(|| Status::unavailable("the daemon is about to end"))?;
-        if aside(move || Ok(may(&rights, &tree(&cib)?))).await? {
+        let cib = inputs.query(|node| Arc::clone(&node.state().cib)).await;
+        let cib = cib.ok_or_else(shutting_down)?;
+        if run_blocking(move || Ok(is_allowed(&rights, &tree(&cib)?))).await? {
             return Ok(());
         }
         Err(Status::permission_denied(format!(
-            "this is for those who may {what}; 'rota acl' shows the roles"
+            "this requires permission to {what}; 'rota acl' shows the roles"
         )))
     }
 
-    /// Checks a change, and ties it to the configuration that it was checked on. Passwords and members of
-    /// groups that were hidden from whoever made it stay as they are. No id may come to stand twice, whoever asks.
-    ///
-    /// # Errors
-    /// When they may not make it, or nobody could.
+    /// Authorizes a change, and ties it to the CIB version that it was checked against. Passwords
+    /// and group members that are hidden from the user are preserved. Duplicate ids are rejected
+    /// for every user.
     pub async fn change(&self, inputs: &Inputs, change: &mut Change) -> Result<(), Status> {
-        if !is_of_configuration(change) && self.rights.is_none() {
+        if !edits_configuration(change) && self.rights.is_none() {
             return Ok(());
         }
-        if self.rights.is_some() && is_beside_document(inputs, change).await {
-            self.has(inputs, Need::Administer).await?;
+        if self.rights.is_some() && has_effects_outside_cib(inputs, change).await {
+            self.require(inputs, Need::Administer).await?;
         }
-        let cib = inputs.look(|node, _| Arc::clone(&node.state().cib)).await;
-        let cib = cib.ok_or_else(|| Status::unavailable("the daemon is about to end"))?;
+        let cib = inputs.query(|node| Arc::clone(&node.state().cib)).await;
+        let cib = cib.ok_or_else(shutting_down)?;
         veil::lift(change, &cib.config)
             .map_err(|unknown| Status::failed_precondition(unknown.to_string()))?;
         let version = cib.header.version;
-        let (rights, mut asked) = (self.rights.clone(), change.clone());
-        let is_bound = rights.is_some();
+        let (rights, mut proposed) = (self.rights.clone(), change.clone());
+        let is_restricted = rights.is_some();
         let check = move || {
-            let bound =
+            let restricted =
                 rights.map(|rights| tree(&cib).map(|before| (rights, before))).transpose()?;
-            // Whoever sees nothing has made the change of nothing that is there.
-            if let Some(Ok(seen)) = bound.as_ref().map(|(rights, before)| seen(rights, before)) {
-                keep_hidden_members(&mut asked, &cib.config, &seen.config);
+            // A user without read access cannot have based the change on existing groups.
+            if let Some(Ok(visible_part)) =
+                restricted.as_ref().map(|(rights, before)| visible_part(rights, before))
+            {
+                keep_hidden_members(&mut proposed, &cib.config, &visible_part.config);
             }
-            let doubled = doubled(&cib, &asked);
+            let doubled = doubled(&cib, &proposed);
             if !doubled.is_empty() {
                 return Err(Status::failed_precondition(Refused::Invalid(doubled).to_string()));
             }
-            if let Some(exposed) = veil::exposed_by(&mut asked, &cib) {
+            if let Some(exposed) = veil::exposed_by(&mut proposed, &cib) {
                 return Err(Status::failed_precondition(exposed.to_string()));
             }
-            let Some((rights, before)) = bound else { return Ok(asked) };
+            let Some((rights, before)) = restricted else { return Ok(proposed) };
             let mut after = Cib::clone(&cib);
-            apply_live(&mut after, &asked, now().wall)
+            apply_live(&mut after, &proposed, now().wall)
                 .map_err(|refused| Status::failed_precondition(refused.to_string()))?;
             let checked = rights.check(&before, &tree(&after)?);
             checked.map_err(|forbidden| Status::permission_denied(forbidden.to_string()))?;
-            Ok(asked)
+            Ok(proposed)
         };
-        *change = aside(check).await?;
+        *change = run_blocking(check).await?;
         match change {
-            Change::Configure(asked) if is_bound => asked.base = asked.base.or(Some(version)),
-            Change::ReplaceConfig(asked) if is_bound => asked.base = asked.base.or(Some(version)),
+            Change::Configure(proposed) if is_restricted => {
+                proposed.base = proposed.base.or(Some(version))
+            }
+            Change::ReplaceConfig(proposed) if is_restricted => {
+                proposed.base = proposed.base.or(Some(version))
+            }
             _ => {}
         }
         Ok(())
     }
 }
 
-fn seen(rights: &Rights, document: &Element) -> Result<Cib, Status> {
-    let seen = rights.visible(document).ok_or_else(|| {
+fn visible_part(rights: &Rights, document: &Element) -> Result<Cib, Status> {
+    let visible_part = rights.visible(document).ok_or_else(|| {
         Status::permission_denied("your roles do not let you see anything of the cluster")
     })?;
-    xml::read_known(seen.text().as_bytes()).map_err(|error| {
+    xml::read_known(visible_part.text().as_bytes()).map_err(|error| {
         Status::permission_denied(format!(
-            "what your roles let you see makes no whole ({error}); let them read the elements \
-             around it, too"
+            "the part of the CIB that your roles can read is incomplete ({error}); grant read \
+             access to the enclosing elements"
         ))
     })
 }
 
-/// Whether a change may bring something into what people configure.
-fn is_of_configuration(change: &Change) -> bool {
+fn edits_configuration(change: &Change) -> bool {
     match change {
         Change::Configure(_) | Change::ReplaceConfig(_) => true,
-        Change::SetAttribute(asked) => asked.lifetime == Lifetime::Forever,
+        Change::SetAttribute(proposed) => proposed.lifetime == Lifetime::Forever,
         _ => false,
     }
 }
 
-/// Whether a change has effects that no comparison of documents shows: on the version, which decides whose
-/// edits are stale, on private attributes, by which agents elect a primary, and on delayed ones.
-async fn is_beside_document(inputs: &Inputs, change: &Change) -> bool {
+/// Whether a change has effects that a CIB diff does not show: on the version, or on private or
+/// dampened attributes.
+async fn has_effects_outside_cib(inputs: &Inputs, change: &Change) -> bool {
     let name = match change {
         Change::RaiseAdminEpoch(_) | Change::Leader { .. } => return true,
-        Change::SetAttribute(asked) => asked.name.clone(),
+        Change::SetAttribute(proposed) => proposed.name.clone(),
         _ => return false,
     };
-    let is_kept_aside = inputs.look(move |node, _| {
+    let is_outside_cib = inputs.query(move |node| {
         let state = node.state();
         state.dampened.contains_key(&name)
             || state.private.values().any(|known| known.contains_key(&name))
     });
-    // Nothing is changed any more when the daemon ends.
-    is_kept_aside.await.unwrap_or(true)
-}
-
-/// Does what takes a while with thousands of resources: the thread of those who ask carries the letters
-/// of peers, too.
-///
-/// # Errors
-/// Those of the work.
-pub async fn aside<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, Status> + Send + 'static,
-) -> Result<T, Status> {
-    let done = tokio::task::spawn_blocking(work).await;
-    done.map_err(|error| Status::internal(error.to_string()))?
+    // During shutdown the change fails anyway.
+    is_outside_cib.await.unwrap_or(true)
 }
 
 fn tree(cib: &Cib) -> Result<Element, Status> {

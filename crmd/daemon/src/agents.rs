@@ -1,4 +1,8 @@
-//! Agents on this host: the node's orders in the runner's words, and back.
+//! Runs resource agents for the node, and reports their results as events.
+
+mod metadata;
+mod output;
+mod tools;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -10,18 +14,19 @@ use rota_fencing_devices::Registry;
 use rota_ids::{NodeName, Text};
 use rota_node::{AgentOutcome, AgentParams, Event, ExecStatus, RunId};
 use rota_runner::{
-    Action, Agent, Config, InFlight, Keeper, OcfCode, OpId, Outcome, Recovered, Request, Runner,
-    Status,
+    Agent, Config, InFlight, Keeper, OcfCode, OpId, Outcome, Recovered, Request, Runner, Status,
 };
 use rota_settings::Settings;
 use rota_transition::ResourceOp;
 
-use crate::KEEPER;
-use crate::node_loop::{Input, Inputs};
-use crate::parameters::{answer, ask, run_and_ask};
-use crate::{tools, trial};
+use self::output::Expected;
+use crate::fencing::monitor;
+use crate::inputs::{Input, Inputs};
 
-/// Where agents are run.
+/// The argument that makes rotad act as the keeper of one agent (see [`rota_runner::keeper`]).
+pub const KEEPER: &str = "keep-agent";
+
+/// The agents that run on this node.
 pub struct Agents {
     runner: Runner,
     registry: Registry,
@@ -32,15 +37,12 @@ pub struct Agents {
 }
 
 impl Agents {
-    /// Opens the journal of this boot.
-    ///
-    /// # Errors
-    /// When the journal cannot be opened, or this program cannot find itself.
+    /// Opens this boot's operation journal.
     pub fn open(settings: &Settings, inputs: Inputs, registry: Registry) -> Result<Self> {
         let defaults = Config::default();
-        let own = std::env::current_exe().context("finding this program")?;
-        // The small program beside us costs less per agent. Failing that we are our own keeper,
-        // by a path that outlives an upgrade of the file.
+        let own = std::env::current_exe().context("could not locate rotad")?;
+        // `rota-keeper` is cheaper to start. The fallback path stays valid when the binary is
+        // upgraded.
         let keeper = own.parent().and_then(Keeper::in_directory).unwrap_or_else(|| Keeper {
             program: "/proc/self/exe".into(),
             args: vec![KEEPER.to_owned()],
@@ -50,7 +52,7 @@ impl Agents {
         agent_env.insert("ROTA_SOCKET".to_owned(), socket.to_string_lossy().into_owned());
         let config = Config {
             ocf_root: settings.ocf_root.clone().unwrap_or(defaults.ocf_root.clone()),
-            tools: configured_tools(settings).or_else(|| tools::of(&own, &settings.run_dir)),
+            tools: configured_tools(settings).or_else(|| tools::install(&own, &settings.run_dir)),
             extra_env: agent_env,
             keeper: Some(keeper),
             journal: Some(settings.run_dir.join("journal")),
@@ -67,7 +69,7 @@ impl Agents {
         })
     }
 
-    /// Runs of an earlier life of the daemon whose end is known or will be.
+    /// The previous daemon's runs that have a result or are still in flight.
     pub fn known_runs(&self) -> BTreeSet<RunId> {
         let recovered = self.recovered.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(recovered) = &*recovered else { return BTreeSet::new() };
@@ -75,9 +77,8 @@ impl Agents {
         finished.chain(recovered.in_flight.iter().map(|run| RunId(run.op.0))).collect()
     }
 
-    /// Hands in the results that an earlier life of the daemon left, and waits for agents that
-    /// it began.
-    pub fn adopt_what_still_runs(&self) {
+    /// Reports the results that the previous daemon left, and adopts its running agents.
+    pub fn adopt_recovered(&self) {
         let recovered = self
             .recovered
             .lock()
@@ -87,11 +88,12 @@ impl Agents {
         let (runner, inputs) = (self.runner.clone(), self.inputs.clone());
         tokio::spawn(async move {
             let results = recovered.finished.into_iter();
-            let asked = results.map(|result| (ask(&runner, result.agent.as_ref()), result));
-            // All at once, and told in their order.
-            for (asked, result) in asked.collect::<Vec<_>>() {
-                let known = answer(asked).await;
-                inputs.send(ended(RunId(result.op.0), result.outcome, known));
+            let lookup =
+                results.map(|result| (metadata::fetch(&runner, result.agent.as_ref()), result));
+            // Metadata is fetched concurrently; results keep their order.
+            for (lookup, result) in lookup.collect::<Vec<_>>() {
+                let params = metadata::params(lookup).await;
+                inputs.send(result_event(RunId(result.op.0), result.outcome, params));
             }
         });
         for in_flight in recovered.in_flight {
@@ -99,7 +101,7 @@ impl Agents {
         }
     }
 
-    /// Tells the node of units that end, from now on.
+    /// Starts reporting systemd units that exit.
     pub fn watch_units(&self) {
         let (runner, inputs) = (self.runner.clone(), self.inputs.clone());
         tokio::spawn(async move {
@@ -111,33 +113,35 @@ impl Agents {
         });
     }
 
-    /// Runs an agent; its end comes in as an event.
+    /// Runs an agent. The result arrives as an event.
     pub fn run(&self, run: RunId, op: ResourceOp) {
         if op.class == "stonith" {
-            return self.try_device(run, op);
+            return self.monitor_device(run, op);
         }
         let request = match request((&self.name, &self.uuid), run, &op) {
             Ok(request) => request,
             Err(why) => {
                 let outcome = Outcome::unstarted(OcfCode::NotInstalled, Status::NotInstalled, why);
-                return self.inputs.send(ended(run, outcome, None));
+                return self.inputs.send(result_event(run, outcome, None));
             }
         };
         let (runner, inputs) = (self.runner.clone(), self.inputs.clone());
         tokio::spawn(async move {
             let (resource, action) = (request.resource.clone(), request.action);
-            let (outcome, known) = run_and_ask(&runner, request).await;
-            log(&resource, action, &outcome);
-            inputs.send(ended(run, outcome, known));
+            let (outcome, params) = metadata::run_with_params(&runner, request).await;
+            let expected =
+                if op.is_probe { Expected::AnyState } else { Expected::Code(op.expected_rc) };
+            output::log(&resource, action, expected, &outcome);
+            inputs.send(result_event(run, outcome, params));
         });
     }
 
-    /// Takes a run back, or kills it.
+    /// Dequeues a run, or kills it.
     pub fn cancel(&self, run: RunId) {
         self.runner.cancel(OpId(run.0));
     }
 
-    /// The result of a run need not be kept any longer.
+    /// Removes a committed result from the journal.
     pub fn forget(&self, run: RunId) {
         self.runner.reported(OpId(run.0));
     }
@@ -146,41 +150,38 @@ impl Agents {
         let (runner, inputs) = (self.runner.clone(), self.inputs.clone());
         tokio::spawn(async move {
             let run = RunId(in_flight.op.0);
-            let asked = ask(&runner, in_flight.agent());
+            let lookup = metadata::fetch(&runner, in_flight.agent());
             let (resource, action) = (in_flight.resource.clone(), in_flight.action);
             let outcome = runner.adopt(in_flight).await;
-            log(&resource, action, &outcome);
-            inputs.send(ended(run, outcome, answer(asked).await));
+            output::log(&resource, action, Expected::Code(0), &outcome);
+            inputs.send(result_event(run, outcome, metadata::params(lookup).await));
         });
     }
 
-    /// To "start" or "monitor" a fence device is to try whether it can be reached from here. One that was
-    /// told of no nodes is asked for them.
-    fn try_device(&self, run: RunId, op: ResourceOp) {
+    fn monitor_device(&self, run: RunId, op: ResourceOp) {
         let (registry, inputs) = (self.registry.clone(), self.inputs.clone());
         tokio::spawn(async move {
-            let names = inputs.look(|node, _| {
+            let names = inputs.query(|node| {
                 node.state().roster.values().map(|member| member.name.clone()).collect::<Vec<_>>()
             });
             let Some(names) = names.await else { return };
-            let outcome = trial::of(&registry, &op, &names).await;
+            let outcome = monitor::run(&registry, &op, &names).await;
             inputs.send(Input::Event(Event::AgentEnded { run, outcome }));
         });
     }
 }
 
-/// The tools of the settings, if they are there: a cluster may have been founded from a directory of a
-/// build that is gone, and no agent could write a score.
+/// `tools_dir`, if it exists. It may point into a deleted build directory.
 fn configured_tools(settings: &Settings) -> Option<PathBuf> {
     let dir = settings.tools_dir.clone()?;
     if !dir.is_dir() {
-        tracing::warn!(dir = %dir.display(), "tools_dir is no directory: agents get our own tools");
+        tracing::warn!(dir = %dir.display(), "tools_dir is not a directory; using the default tools");
         return None;
     }
     Some(dir)
 }
 
-/// An order in the runner's words; for the host of this name and number.
+/// Translates an operation for the runner.
 fn request(
     (name, uuid): (&NodeName, &Text),
     run: RunId,
@@ -189,10 +190,10 @@ fn request(
     let class = op.class.parse().map_err(|e: rota_runner::AgentError| e.to_string())?;
     let agent = Agent::new(class, op.provider.as_deref().unwrap_or_default(), &op.agent)
         .map_err(|error| error.to_string())?;
-    // Where a service has no action of its own for it, it is what a monitor does.
-    let is_old_word = op.operation == "status" && op.class != "ocf";
-    let word = if is_old_word { "monitor" } else { op.operation.as_str() };
-    let action = word.parse().map_err(|word| format!("agents have no action '{word}'"))?;
+    // Outside OCF, `status` is another name for `monitor`.
+    let is_monitor_alias = op.operation == "status" && op.class != "ocf";
+    let verb = if is_monitor_alias { "monitor" } else { op.operation.as_str() };
+    let action = verb.parse().map_err(|verb| format!("agents have no action '{verb}'"))?;
     let interval = Duration::from_millis(u64::from(op.interval));
     Ok(Request {
         op: OpId(run.0),
@@ -210,42 +211,21 @@ fn request(
     })
 }
 
-/// Meta attributes by the names that the runner prefixes; timeout, interval and name it adds
-/// itself, the last two for recurring monitors alone.
+/// Meta attributes without the `CRM_meta_` prefix, and without those that the runner sets itself.
 fn agent_meta(op: &ResourceOp) -> BTreeMap<Text, Text> {
     let own = |(name, value): &(Text, Text)| {
         let name = name.strip_prefix("CRM_meta_").unwrap_or(name);
         (!matches!(name, "timeout" | "interval" | "name")).then(|| (name.into(), value.clone()))
     };
-    // Whence and where to: for both ends of a migration, and not for the stop that follows.
-    let ends = [("migrate_source", &op.migrate_source), ("migrate_target", &op.migrate_target)];
-    let ends = ends.into_iter().filter_map(|(name, node)| Some((name.into(), node.clone()?.0)));
-    op.meta.iter().filter_map(own).chain(ends).collect()
+    // Set for both migration actions, but not for the stop that follows.
+    let endpoints =
+        [("migrate_source", &op.migrate_source), ("migrate_target", &op.migrate_target)];
+    let endpoints =
+        endpoints.into_iter().filter_map(|(name, node)| Some((name.into(), node.clone()?.0)));
+    op.meta.iter().filter_map(own).chain(endpoints).collect()
 }
 
-/// Writes what an agent said into our log, where people look for it by resource and action.
-fn log(resource: &Text, action: Action, outcome: &Outcome) {
-    for line in said(outcome) {
-        tracing::info!("{resource} {action}: {line}");
-    }
-}
-
-/// Lines of an agent that go into our log: those that it logged on its error output, which is where
-/// agents log without a facility of their own. A flood is cut at its beginning.
-fn said(outcome: &Outcome) -> Vec<String> {
-    let lines: Vec<&str> = outcome.stderr.lines().filter(|line| !line.trim().is_empty()).collect();
-    let readable = |line: &&str| {
-        let kept = line.chars().take(LINE_CHARS_MAX);
-        kept.map(|c| if c.is_control() { ' ' } else { c }).collect()
-    };
-    lines[lines.len().saturating_sub(LINES_MAX)..].iter().map(readable).collect()
-}
-
-/// Lines of one run, and characters of a line, that are logged.
-const LINES_MAX: usize = 50;
-const LINE_CHARS_MAX: usize = 500;
-
-fn ended(run: RunId, outcome: Outcome, known: Option<AgentParams>) -> Input {
+fn result_event(run: RunId, outcome: Outcome, params: Option<AgentParams>) -> Input {
     let status = match &outcome.status {
         Status::Done => ExecStatus::Done,
         Status::TimedOut => ExecStatus::TimedOut,
@@ -263,14 +243,14 @@ fn ended(run: RunId, outcome: Outcome, known: Option<AgentParams>) -> Input {
         started: outcome.started,
         exec_ms: millis(outcome.exec_time),
         queue_ms: millis(outcome.queue_time),
-        agent: known,
+        agent: params,
         listed: None,
     };
     Input::Event(Event::AgentEnded { run, outcome })
 }
 
 #[cfg(test)]
-mod adopted;
+mod adoption_tests;
 
 #[cfg(test)]
 mod tests {
@@ -282,19 +262,6 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-
-    #[test]
-    fn what_an_agent_logs_is_kept_line_by_line_and_bounded() {
-        let of = |stderr: String| {
-            let mut outcome = Outcome::unstarted(OcfCode::Ok, Status::Done, String::new());
-            outcome.stderr = stderr;
-            said(&outcome)
-        };
-        assert_eq!(of("INFO: waiting\n\n\u{1b}[31mbad".into()), ["INFO: waiting", " [31mbad"]);
-        let flood = of("x".repeat(9_000) + "\n" + &"last\n".repeat(49));
-        assert_eq!((flood.len(), flood[0].len()), (50, LINE_CHARS_MAX));
-        assert_eq!(of("y\n".repeat(90)).len(), LINES_MAX);
-    }
 
     #[test]
     fn agents_find_meta_attributes_under_the_names_they_know() {
@@ -323,9 +290,8 @@ mod tests {
             <nvpair id='m1' name='allow-migrate' value='true'/></meta_attributes></primitive></resources>
           <constraints/></configuration><status>STATES</status></cib>";
 
-    /// What the agents of a migration find, by their operations; of the plan that a DC makes.
     #[test]
-    fn both_ends_of_a_migration_are_told_whence_and_where_to() {
+    fn both_migration_actions_get_source_and_target() {
         let state = |id: u32, rc: i32| {
             format!(
                 "<node_state id='{id}' uname='n{id}' in_ccm='true' crmd='online' join='member' \
@@ -362,6 +328,6 @@ mod tests {
         }
         let both = (Some("n1".to_owned()), Some("n2".to_owned()));
         let wanted = [("migrate_to", both.clone()), ("migrate_from", both), ("stop", (None, None))];
-        assert_eq!(found, wanted.map(|(name, ends)| (name.to_owned(), ends)).into());
+        assert_eq!(found, wanted.map(|(name, endpoints)| (name.to_owned(), endpoints)).into());
     }
 }

@@ -1,121 +1,92 @@
-//! Carries out what the node wants done, in order.
+//! Passes each of the node's effects to the component that performs it.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use rota_ids::NodeId;
 use rota_lookout::Lookout;
 use rota_membership::Report;
-use rota_membership_net::{Handle, PeerAddresses};
+use rota_membership_net::Handle;
 use rota_node::entry::Member;
-use rota_node::links::on;
-use rota_node::{Effect, Event, Followed, Logged, Node, RequestId, Story, Told};
-use rota_settings::{Directory, Roster, Settings};
-use rota_store::Store;
+use rota_node::state::ClusterState;
+use rota_node::{Effect, Event, Followed, Logged, RequestId, Told};
+use rota_settings::{Directory, Settings};
 use tokio::sync::oneshot;
 
 use crate::agents::Agents;
-use crate::consistency::{self, Digester};
-use crate::devices::Devices;
-use crate::ears::Port;
-use crate::gone_on::GoneOn;
-use crate::keys::Keys;
-use crate::node_loop::{Input, Inputs};
-use crate::peers::Peers;
+use crate::config;
+use crate::exit::FATAL;
+use crate::fencing::arp_check::ArpCheck;
+use crate::fencing::devices::Devices;
+use crate::fencing::watchdog;
+use crate::inputs::{Input, Inputs};
+use crate::logging::events;
+use crate::peer::connections::Peers;
+use crate::peer::heartbeat;
+use crate::peer::keys::Keys;
+use crate::peer::links::Links;
+use crate::peer::server::Listener;
 use crate::planner::Planner;
-use crate::reach::Reach;
-use crate::roll_call::RollCall;
-use crate::room::Room;
-use crate::watchdog::{self, Watchdog};
-use crate::{life, older};
+use crate::storage::consistency::{self, Digester};
+use crate::storage::disk_space::DiskSpace;
+use crate::storage::{runtime, versions};
 
-/// The exit code of a node that must not go on: its supervisor may start it anew.
-const MUST_NOT_GO_ON: u8 = 100;
-
-/// Whether the loop goes on.
-pub enum Flow {
-    /// It does.
-    GoOn,
-    /// It ends.
-    End(ExitCode),
-}
-
-/// The edges of the world.
+/// The components that act for the node.
 pub struct Effects {
-    /// Agents on this host.
+    /// Resource agents.
     pub agents: Agents,
     /// Fence devices.
     pub devices: Devices,
-    /// Who is in their network.
-    pub roll_call: RollCall,
-    /// Where plans are made.
+    /// The tie-breaker of a two-node fence race.
+    pub arp_check: ArpCheck,
+    /// The hardware watchdog.
+    pub watchdog: watchdog::Watchdog,
+    /// The scheduler thread.
     pub planner: Planner,
-    /// Where state digests are computed.
+    /// The thread that computes state digests.
     pub digester: Digester,
-    /// Who could fence whom.
-    pub reach: Reach,
-    /// Hosts that the cluster has gone on without.
-    pub gone_on: GoneOn,
-    /// Room for the log.
-    pub room: Room,
-    /// The other nodes.
+    /// The free-space monitor.
+    pub disk: DiskSpace,
+    /// Outgoing peer streams.
     pub peers: Arc<Peers>,
-    /// Heartbeats.
-    pub heart: Handle,
-    /// Where what this host has done is told.
-    pub inputs: Inputs,
-    /// The addresses on which this host is reached now.
-    pub listening: RefCell<Vec<SocketAddr>>,
-    /// Who listens there to peers and newcomers.
-    pub ears: Port,
-    /// This host's keys.
+    /// Incoming peer connections.
+    pub listener: Listener,
+    /// This node's link addresses.
+    pub links: Links,
+    /// This node's keys.
     pub keys: Arc<Keys>,
-    /// Who tells others of what happens.
-    pub lookout: Lookout,
-    /// This host's watchdog.
-    pub watchdog: RefCell<Watchdog>,
-    /// This host's files.
+    /// The heartbeat thread. All other references are weak, so that it stops with the event loop.
+    pub heartbeat: Arc<Handle>,
+    /// History, alerts and metrics.
+    pub observer: Arc<Lookout>,
+    /// For acknowledging effects.
+    pub inputs: Inputs,
+    /// The configuration directory.
     pub directory: Directory,
-    /// This host's settings.
+    /// The settings that the daemon started with.
     pub settings: Settings,
 }
 
 impl Effects {
-    /// What the edges themselves must know of an event.
-    pub fn notice(&self, event: &Event) {
-        if let Event::Membership(report) = event {
-            match report {
-                Report::BestLinkChanged { peer, link } => self.peers.use_link(*peer, *link),
-                Report::PeerHeard { peer, incarnation, birth } => {
-                    tracing::info!(%peer, %incarnation, ?birth, "heard");
-                }
-                Report::PeerLost { peer, silent_for, reason, .. } => {
-                    tracing::warn!(%peer, ?silent_for, ?reason, "lost");
-                }
-                Report::PeerLeft { peer, .. } => tracing::info!(%peer, "said goodbye"),
-                Report::PeerAbsent { peer } => tracing::warn!(%peer, "was not heard at all"),
-                Report::LinkChanged { peer, link, state } => {
-                    tracing::info!(%peer, %link, ?state, "link");
-                    self.peers.note_link(*peer, *link, *state);
-                }
-                Report::Overslept { by } => tracing::warn!(?by, "was not scheduled in time"),
-                Report::StillTalking(_)
-                | Report::Quiet(_)
-                | Report::HearingChanged(_)
-                | Report::Departed => {}
+    /// Logs a report of the heartbeat thread, and reroutes peer streams accordingly.
+    pub fn on_membership(&self, report: &Report, state: &ClusterState) {
+        events::membership(report, state);
+        match *report {
+            Report::BestLinkChanged { peer, link } => self.peers.set_best_link(peer, link),
+            Report::LinkChanged { peer, link, state } => {
+                self.peers.set_link_state(peer, link, state)
             }
+            _ => {}
         }
     }
 
-    /// Carries an effect out.
-    pub fn carry_out(
-        &self,
+    /// Performs an effect. Returns an exit code if the daemon must exit.
+    pub fn apply(
+        &mut self,
         effect: Effect,
-        asked: &mut BTreeMap<RequestId, oneshot::Sender<Told>>,
-    ) -> Flow {
+        state: &ClusterState,
+        clients: &mut BTreeMap<RequestId, oneshot::Sender<Told>>,
+    ) -> Option<ExitCode> {
         match effect {
             Effect::Raft { to, message } => self.peers.send_raft(to, message),
             Effect::Peer { to, message } => self.peers.send(to, &message),
@@ -127,141 +98,85 @@ impl Effects {
             Effect::Diverged(diverged) => consistency::record(&self.settings.state_dir, diverged),
             Effect::RunDevice(order) => self.devices.run(*order),
             Effect::CancelDevice(attempt) => self.devices.cancel(attempt),
-            Effect::RollCall { race, rival, devices } => self.roll_call.call(race, rival, &devices),
+            Effect::RollCall { race, rival, devices } => self.arp_check.run(race, rival, &devices),
             Effect::Tell { request, told } => {
-                if let Some(answer) = asked.remove(&request) {
-                    // The client may have gone away meanwhile.
+                if let Some(answer) = clients.remove(&request) {
+                    // The client may have disconnected.
                     let _ = answer.send(told);
                 }
             }
-            Effect::Roster(members) => self.meet(&members),
+            Effect::Roster(members) => self.set_members(&members, state),
             Effect::Keys(change) => {
-                if let Err(error) = self.keys.follow(&change, &self.heart) {
-                    tracing::error!("the new keys cannot be taken: {error:#}");
+                if let Err(error) = self.keys.rotate(&change, &self.heartbeat) {
+                    tracing::error!("key rotation failed: {error:#}");
                 }
             }
             Effect::TryLinks(trial) => {
-                let (number, refused) = (trial.number, self.refuses(&trial));
-                let followed = Followed::Links { number, refused };
-                self.inputs.send(Input::Event(Event::Followed(followed)));
+                let refused = self.links.check_trial(&trial, &self.heartbeat);
+                self.acknowledge(Followed::Links { number: trial.number, refused });
             }
-            Effect::KeepLevel(level) => older::keep_level(&self.settings.state_dir, level),
-            Effect::LostAfter(time) => self.retime(time),
-            Effect::Prefer(priorities) => self.prefer(priorities),
-            Effect::LinkMode(mode) => self.peers.use_mode(mode),
-            Effect::Named(name) => self.keep_name(&name),
-            Effect::Remember(memory) => self.remember(&memory),
+            Effect::KeepLevel(level) => versions::record_level(&self.settings.state_dir, level),
+            Effect::LostAfter(time) => heartbeat::retime(&self.heartbeat, time, &self.settings),
+            Effect::Prefer(priorities) => heartbeat::prefer(&self.heartbeat, priorities),
+            Effect::LinkMode(mode) => self.peers.set_mode(mode),
+            Effect::Named(name) => config::update(&self.directory, |it| it.cluster = name.into()),
+            Effect::Remember(memory) => runtime::save_executor(&self.settings.run_dir, &memory),
             Effect::FeedWatchdog { timeout_s, until } => {
-                if let Some(shown) = self.watchdog.borrow_mut().feed(timeout_s, until) {
-                    self.inputs.send(Input::Event(Event::Followed(Followed::Watchdog(shown))));
+                if let Some(armed) = self.watchdog.feed(timeout_s, until) {
+                    self.acknowledge(Followed::Watchdog(armed));
                 }
             }
-            Effect::StopWatchdog => self.watchdog.borrow_mut().stop(),
+            Effect::StopWatchdog => self.watchdog.stop(),
             Effect::ResetHost => watchdog::reset_host(&self.settings),
             Effect::Depart => {
-                tracing::info!("leaving");
-                if let Err(error) = self.heart.leave() {
-                    tracing::error!(%error, "goodbye could not be said");
-                    return Flow::End(ExitCode::FAILURE);
+                tracing::info!("leaving the cluster");
+                if let Err(error) = self.heartbeat.leave() {
+                    tracing::error!(%error, "could not announce the shutdown");
+                    return Some(ExitCode::FAILURE);
                 }
             }
             Effect::Die(why) => {
                 tracing::error!("{why}");
-                return Flow::End(ExitCode::from(MUST_NOT_GO_ON));
+                return Some(ExitCode::from(FATAL));
             }
-            Effect::Tale(story) => tell(&story),
+            Effect::Tale(story) => events::story(&story, state),
             Effect::Log(logged) => {
                 if let Logged::Planned { plan, .. } = &logged {
                     self.planner.told(plan);
                 }
-                self.lookout.see(logged);
+                self.observer.see(logged);
             }
         }
-        Flow::GoOn
+        None
     }
 
-    fn meet(&self, members: &[Member]) {
+    /// Records a completed graceful shutdown, and returns the exit code.
+    pub fn finish_shutdown(&self) -> ExitCode {
+        runtime::record_shutdown(&self.settings.run_dir);
+        self.disk.exit_code()
+    }
+
+    fn acknowledge(&self, done: Followed) {
+        self.inputs.send(Input::Event(Event::Followed(done)));
+    }
+
+    fn set_members(&mut self, members: &[Member], state: &ClusterState) {
         if members.is_empty() {
-            // A newcomer knows its peers from the join until the log tells it more.
+            // A new node keeps the list from its join until it has received the Raft log.
             return;
         }
-        if let Some(own) = members.iter().find(|member| member.id == self.settings.node_id) {
-            self.listen_on(&own.links);
+        let me = self.settings.node_id;
+        if let Some(own) = members.iter().find(|member| member.id == me) {
+            self.links.listen_on(&own.links, &self.heartbeat, &self.listener);
         }
-        let others = members.iter().filter(|member| member.id != self.settings.node_id);
-        let others = others.take(rota_membership::NODES_MAX - 1);
-        let addresses: Vec<PeerAddresses> = others
-            .map(|member| PeerAddresses {
-                peer: member.id,
-                addresses: (0..member.links.len()).map(|link| on(&member.links, link)).collect(),
-            })
-            .collect();
-        if let Err(error) = self.heart.configure(addresses) {
-            tracing::error!(%error, "peers cannot be listened to");
+        let roster = config::roster(members);
+        if let Err(error) = self.heartbeat.configure(heartbeat::peers(&roster, me)) {
+            tracing::error!(%error, "could not update the heartbeat peers");
         }
-        self.peers.meet(members);
-        let of_port = |node: &Node<Store>, effects: &Self| effects.ears.meet(node.state());
-        self.inputs.send(Input::Look(Box::new(of_port)));
-        let members = members
-            .iter()
-            .map(|member| rota_settings::Member {
-                node_id: member.id,
-                name: member.name.to_string(),
-                links: member.links.clone(),
-            })
-            .collect();
-        if let Err(error) = self.directory.write_roster(&Roster { members }) {
-            tracing::error!(%error, "the list of nodes cannot be kept");
+        self.peers.set_members(members);
+        self.listener.set_members(state);
+        if let Err(error) = self.directory.write_roster(&roster) {
+            tracing::error!(%error, "could not save the node list");
         }
-    }
-
-    fn remember(&self, memory: &[u8]) {
-        let path = self.settings.run_dir.join("memory");
-        if let Err(error) = life::replace(&path, memory) {
-            // What is missing is looked for; what is old would be believed.
-            let _ = std::fs::remove_file(&path);
-            tracing::error!("what a restarted daemon must know cannot be kept: {error:#}");
-        }
-    }
-
-    /// All goodbyes are said; what the daemon ends with.
-    pub fn departed(&self) -> ExitCode {
-        life::has_left(&self.settings.run_dir);
-        self.room.exit_code()
-    }
-
-    /// This node's number.
-    pub fn me(&self) -> NodeId {
-        self.settings.node_id
-    }
-}
-
-fn tell(story: &Story) {
-    match story {
-        Story::Stuck { .. } | Story::PlanRefused { .. } | Story::QuorumLost => {
-            tracing::error!("{story}");
-        }
-        Story::Fencing { .. }
-        | Story::NotFollowing { .. }
-        | Story::NobodyFollows
-        | Story::VotesAlone { .. }
-        | Story::LeftOut { .. }
-        | Story::OtherMemory { .. }
-        | Story::MemoryLost { .. }
-        | Story::Refused { .. }
-        | Story::Proven { .. }
-        | Story::PlanIsSlow { .. }
-        | Story::Ended { unexpected: true, .. } => {
-            tracing::warn!("{story}");
-        }
-        Story::Leader { .. }
-        | Story::InCharge { .. }
-        | Story::View { .. }
-        | Story::Planned { .. }
-        | Story::Finished { .. }
-        | Story::Ordered { .. }
-        | Story::Ended { unexpected: false, .. }
-        | Story::StaysFor { .. }
-        | Story::QuorumBack => tracing::info!("{story}"),
     }
 }

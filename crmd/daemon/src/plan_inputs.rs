@@ -16,7 +16,8 @@ use rota_wire::admin::{PlanInputReply, PlanInputRequest};
 use serde::{Deserialize, Serialize};
 use tonic::Status;
 
-use crate::access::{Access, aside};
+use crate::access::Access;
+use crate::rpc::run_blocking as aside;
 
 /// On the disk: some hundred plans of a cluster of usual size, and the last few of a very large one.
 const BYTES_MAX: u64 = 32 << 20;

@@ -10,7 +10,7 @@ use anyhow::{Context, Result};
 use rota_ids::Term;
 use rota_node::{Event, PlanJob, PlanTold};
 
-use crate::node_loop::{Input, Inputs};
+use crate::inputs::{Input, Inputs};
 use crate::plan_inputs::{Plan, PlanInput, PlanInputs};
 
 /// What inputs of plans may cost in the long run, a second: the next plan waits while one is written out, and the

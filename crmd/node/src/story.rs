@@ -152,75 +152,75 @@ impl fmt::Display for Story {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Leader { leader: Some(leader), term } => {
-                write!(f, "node {leader} leads in term {term}")
+                write!(f, "node {leader} is the Raft leader (term {term})")
             }
-            Self::Leader { leader: None, term } => write!(f, "nobody leads (term {term})"),
+            Self::Leader { leader: None, term } => write!(f, "no Raft leader (term {term})"),
             Self::InCharge { term } => write!(f, "this node is the DC (term {term})"),
             Self::View { id, members, lost } => {
-                write!(f, "view {id}: {}", Names(members))?;
+                write!(f, "membership {id}: {}", Names(members))?;
                 if lost.is_empty() { Ok(()) } else { write!(f, "; lost: {}", Names(lost)) }
             }
             Self::Planned { transition, why, actions } => {
-                write!(f, "plan {transition} because {why}: ")?;
+                write!(f, "transition {transition} because {why}: ")?;
                 if actions.is_empty() { f.write_str("nothing to do") } else { list(f, actions) }
             }
             Self::Finished { transition, complete: true } => {
-                write!(f, "plan {transition} is carried out")
+                write!(f, "transition {transition} complete")
             }
             Self::Finished { transition, complete: false } => {
-                write!(f, "plan {transition} ended before its end")
+                write!(f, "transition {transition} aborted")
             }
             Self::Ordered { node, key, why: Some(why) } => {
-                write!(f, "{node} is to do {key}: {why}")
+                write!(f, "requesting {key} on {node}: {why}")
             }
-            Self::Ordered { node, key, why: None } => write!(f, "{node} is to do {key}"),
-            Self::Ended { node, key, unexpected: false } => write!(f, "{node} did {key}"),
+            Self::Ordered { node, key, why: None } => write!(f, "requesting {key} on {node}"),
+            Self::Ended { node, key, unexpected: false } => write!(f, "{key} on {node}: ok"),
             Self::Ended { node, key, unexpected: true } => {
-                write!(f, "{key} on {node} ended unexpectedly")
+                write!(f, "{key} on {node} failed or had an unexpected result")
             }
             Self::NotFollowing { node, why } => {
-                write!(f, "{node} is heard and does not follow: {why}. It counts as lost")
+                write!(f, "{node} sends heartbeats but is unresponsive, and counts as lost: {why}")
             }
             Self::OtherMemory { node, running } if running.is_empty() => {
-                write!(f, "{node} was in another cluster since its boot: that is forgotten")
+                write!(f, "{node} was in another cluster since its boot; discarding that state")
             }
             Self::OtherMemory { node, running } => {
                 write!(
                     f,
-                    "{node} was in another cluster since its boot and left there, perhaps still \
-                     running: "
+                    "{node} was in another cluster since its boot, and these resources may still \
+                     be running: "
                 )?;
                 list(f, running)?;
-                f.write_str(". Nobody watches over it: stop it by hand, or reboot the host")
+                f.write_str(". They are not monitored: stop them manually, or reboot the host")
             }
             Self::MemoryLost { node, why } => write!(
                 f,
-                "what {node} has begun since its boot cannot be read ({why}): it goes by the log"
+                "could not read the executor state of {node} ({why}); using the Raft log instead"
             ),
             Self::Refused { key, term, newest } => write!(
                 f,
-                "{key} is refused: it was ordered in term {term}, and orders of term {newest} have \
-                 been seen"
+                "rejected {key}: it was requested in term {term}, and this node has seen requests \
+                 of term {newest}"
             ),
             Self::LeftOut { names } => {
-                f.write_str("left out of the configuration, since they have not joined: ")?;
+                f.write_str("ignoring configured nodes that have not joined the cluster: ")?;
                 list(f, names)
             }
             Self::NobodyFollows => {
-                f.write_str("too few follow this leader: somebody else has to lead")
+                f.write_str("stepping down as leader: too few nodes acknowledge replication")
             }
             Self::VotesAlone { without } => votes_alone(f, without),
-            Self::Fencing { target, why } => write!(f, "{target} is to be fenced: {why}"),
+            Self::Fencing { target, why } => write!(f, "fencing {target}: {why}"),
             Self::Proven { target, proof } => write!(f, "{target} is off: {proof}"),
             Self::Stuck { target, why } => stuck(f, target, why),
-            Self::PlanRefused { why } => write!(f, "a plan was refused by its checker: {why}"),
+            Self::PlanRefused { why } => write!(f, "transition failed its safety check: {why}"),
             Self::StaysFor { target } => write!(
                 f,
-                "this node stays for up to a minute: a device may yet switch {target} off"
+                "delaying shutdown for up to a minute: a fence device may still power off {target}"
             ),
             Self::PlanIsSlow { since } => plan_is_slow(f, since.as_secs()),
-            Self::QuorumLost => f.write_str("quorum is lost"),
-            Self::QuorumBack => f.write_str("quorum is back"),
+            Self::QuorumLost => f.write_str("quorum lost"),
+            Self::QuorumBack => f.write_str("quorum regained"),
         }
     }
 }
@@ -228,20 +228,20 @@ impl fmt::Display for Story {
 fn votes_alone(f: &mut fmt::Formatter<'_>, without: &NodeName) -> fmt::Result {
     write!(
         f,
-        "all that both had agreed on is here: this node votes alone until {without} is back and has caught up"
+        "this node has all committed entries, and is the only voter until {without} has rejoined and caught up"
     )
 }
 
 fn stuck(f: &mut fmt::Formatter<'_>, target: &NodeName, why: &Text) -> fmt::Result {
     write!(
         f,
-        "{target} cannot be proven off: {why}. Nothing of it is recovered. If it is off for certain, say so with \
+        "fencing of {target} failed: {why}. Its resources cannot be recovered. If you are certain that it is off, run \
          'rota stonith confirm {target}'"
     )
 }
 
 fn plan_is_slow(f: &mut fmt::Formatter<'_>, seconds: u64) -> fmt::Result {
-    write!(f, "a plan has been in the making for {seconds} s; what has begun goes on")
+    write!(f, "the scheduler has been running for {seconds} s; in-flight actions continue")
 }
 
 struct Names<'a>(&'a [NodeName]);

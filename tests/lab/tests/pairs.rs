@@ -107,7 +107,7 @@ fn only_who_is_gone_from_the_network_of_the_bmcs_is_not_waited_for() {
         let has = || Ok(host.sh(&format!("grep -rqF '{what}' /var/log/rota")).is_ok());
         rota_lab::wait_until(what, SOON, has).unwrap();
     };
-    lab.hosts().iter().for_each(|host| found(host, "the roll call among the fence devices works"));
+    lab.hosts().iter().for_each(|host| found(host, "the ARP reachability check is available"));
 
     // Both reach the BMCs: had both shot at once, both would be off.
     lab.part(life.host(1), life.host(2)).unwrap();

@@ -82,7 +82,8 @@ fn the_only_one_that_can_be_promoted_is_tried_again_and_ever_more_slowly() {
         );
     }
     world.run_for(60 * SECOND);
-    let is_try = |(at, line): &&(_, String)| *at > since && line.contains("is to do db_promote_0");
+    let is_try =
+        |(at, line): &&(_, String)| *at > since && line.contains("requesting db_promote_0");
     let tries = world.story.iter().filter(is_try).count();
     assert!((8..20).contains(&tries), "{tries} tries\n{}", tail(&world));
 

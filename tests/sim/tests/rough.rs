@@ -244,7 +244,7 @@ fn the_back_of_a_group_that_is_being_started_while_its_front_dies_is_started_aga
     world.run_for(40 * SECOND);
     peace(&world);
     // A monitor that was ordered for the end of the first start ran after the stop.
-    let fails = format!("gb_monitor_1000 on {} ended unexpectedly", world.name(host));
+    let fails = format!("gb_monitor_1000 on {} failed", world.name(host));
     assert_eq!(told(&world, since, &fails), 0);
 }
 

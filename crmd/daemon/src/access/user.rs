@@ -1,0 +1,140 @@
+//! Authentication of local clients by their socket credentials.
+
+use nix::unistd::{Gid, Group, Uid, User as Account, geteuid};
+use rota_cib::change::{Author, Change};
+use rota_ids::Text;
+use tonic::transport::server::UdsConnectInfo;
+use tonic::{Request, Status};
+
+/// Members of this group administer the cluster without being root, as with Pacemaker.
+pub const ADMINISTRATORS: &str = "haclient";
+
+/// An authenticated local user.
+#[derive(Clone, Debug)]
+pub struct User {
+    uid: u32,
+    gid: u32,
+    pid: Option<i32>,
+    /// The user name, or the uid if there is none.
+    name: String,
+    /// Empty for root, to whom no ACL applies.
+    groups: Vec<String>,
+}
+
+/// Accepts root, the daemon's own user and members of the administrators' group.
+pub fn authenticate<T>(request: &Request<T>, administrators: Option<u32>) -> Result<User, Status> {
+    let peer =
+        request.extensions().get::<UdsConnectInfo>().and_then(|info| info.peer_cred).ok_or_else(
+            || Status::permission_denied("could not read the client's socket credentials"),
+        )?;
+    let (uid, gid) = (peer.uid(), peer.gid());
+    let is_in = |group| {
+        gid == group || peer.pid().is_some_and(|pid| has_supplementary_group(pid, uid, group))
+    };
+    if uid == 0 || uid == geteuid().as_raw() || administrators.is_some_and(is_in) {
+        let (name, groups) = (uid.to_string(), Vec::new());
+        return Ok(User { uid, gid, pid: peer.pid(), name, groups });
+    }
+    Err(Status::permission_denied(format!(
+        "only root and the group {ADMINISTRATORS} administer the cluster"
+    )))
+}
+
+impl User {
+    /// Resolves the user and group names on a blocking thread, because a directory service may be
+    /// slow.
+    pub async fn named(self) -> Self {
+        if self.uid == 0 {
+            return Self { name: "root".to_owned(), ..self };
+        }
+        let unnamed = self.clone();
+        let resolve = move || Self { name: self.find_name(), groups: self.find_groups(), ..self };
+        tokio::task::spawn_blocking(resolve).await.unwrap_or(unnamed)
+    }
+
+    /// The name to record as the author of a change.
+    pub fn author(&self) -> Text {
+        self.name.as_str().into()
+    }
+
+    /// Whether this is root or the daemon's own user. No ACL applies to them.
+    pub fn is_root(&self) -> bool {
+        self.uid == 0 || self.uid == geteuid().as_raw()
+    }
+
+    /// The uid and the primary gid.
+    pub const fn ids(&self) -> (u32, u32) {
+        (self.uid, self.gid)
+    }
+
+    /// The user name, or the uid if there is none.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The names of the user's groups.
+    pub fn groups(&self) -> &[String] {
+        &self.groups
+    }
+
+    fn find_name(&self) -> String {
+        let user = Account::from_uid(Uid::from_raw(self.uid)).ok().flatten();
+        user.map_or_else(|| self.uid.to_string(), |user| user.name)
+    }
+
+    fn find_groups(&self) -> Vec<String> {
+        let status = self.pid.map(|pid| std::fs::read_to_string(format!("/proc/{pid}/status")));
+        let mut numbers = vec![self.gid];
+        numbers.extend(groups_of(&status.and_then(Result::ok).unwrap_or_default(), self.uid));
+        let name = |gid| Group::from_gid(Gid::from_raw(gid)).ok().flatten();
+        numbers.into_iter().filter_map(name).map(|group| group.name).collect()
+    }
+
+    /// Records the user and the originating node in a change.
+    pub fn sign(&self, change: &mut Change, node: &str) {
+        let author: &mut Author = match change {
+            Change::Configure(asked) => &mut asked.author,
+            Change::ReplaceConfig(asked) => &mut asked.author,
+            _ => return,
+        };
+        author.user = self.author();
+        author.origin = node.into();
+    }
+}
+
+fn has_supplementary_group(pid: i32, uid: u32, group: u32) -> bool {
+    std::fs::read_to_string(format!("/proc/{pid}/status"))
+        .is_ok_and(|status| has_group(&status, uid, group))
+}
+
+fn has_group(status: &str, uid: u32, group: u32) -> bool {
+    groups_of(status, uid).contains(&group)
+}
+
+/// Parses `/proc/PID/status`. The uid is compared because the pid may have been reused.
+fn groups_of(status: &str, uid: u32) -> Vec<u32> {
+    let numbers = |name: &str| {
+        let line = status.lines().find_map(|line| line.strip_prefix(name));
+        line.unwrap_or_default().split_whitespace().filter_map(|word| word.parse::<u32>().ok())
+    };
+    // Real, effective, saved, of the file system.
+    match numbers("Uid:").nth(1) == Some(uid) {
+        true => numbers("Groups:").collect(),
+        false => Vec::new(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::has_group;
+
+    #[test]
+    fn a_supplementary_group_grants_access() {
+        let status = "Name:\trota\nUid:\t1000\t1001\t1000\t1000\nGid:\t100\t100\t100\t100\n\
+                      Groups:\t27 105 \nVmPeak:\t105 kB\n";
+        assert!(has_group(status, 1001, 105));
+        assert!(!has_group(status, 1001, 106), "not in it");
+        assert!(!has_group(status, 1000, 105), "another user has the number now");
+        assert!(!has_group("", 1001, 105));
+    }
+}

@@ -1,0 +1,166 @@
+//! Requests about cluster-wide daemon settings: keys, links, timing and the feature level.
+
+use std::collections::{BTreeMap, HashMap};
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use rota_ids::{NodeId, NodeName};
+use rota_node::common::{Common, LinkMode};
+use rota_node::level::{KEYS, LEVEL};
+use rota_node::links::{LinkOutcome, LinkWish, NO_LINK};
+use rota_node::sight::Sight;
+use rota_node::{Ask, Node, Told};
+use rota_store::Store;
+use rota_wire::admin::alter_request::What;
+use rota_wire::admin::{AgreedReply, AlterRequest, NodeLevel};
+use tonic::Status;
+
+use crate::inputs::Inputs;
+use crate::peer::keys;
+
+/// How long the members may take to validate a link change.
+const LINK_TRIAL_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long a restarted daemon may take to rejoin and compare its state.
+const COMPARISON_TIMEOUT: Duration = Duration::from_secs(5);
+
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Translates a request for the node.
+pub fn parse(request: AlterRequest, cluster: &str) -> Result<Ask, Status> {
+    match request.what {
+        Some(What::Keys(_)) => generate_keys(cluster).map(Ask::Rekey),
+        Some(What::Link(change)) => {
+            let link = change.link.map(u8::try_from).transpose();
+            let link = link.map_err(|_| Status::invalid_argument("there is no such link"))?;
+            let addresses = addresses(change.addresses)?;
+            Ok(Ask::Links(match link {
+                None => LinkWish::Add(addresses),
+                Some(link) if addresses.is_empty() => LinkWish::Remove(link),
+                Some(link) => LinkWish::Update(link, addresses),
+            }))
+        }
+        Some(What::Timing(new)) => Ok(Ask::LostAfter(new.lost_after_ms.map(Duration::from_millis))),
+        Some(What::Finalize(_)) => Ok(Ask::Finalize),
+        Some(What::Name(name)) => Ok(Ask::Agree(Common::Name(name.into()))),
+        Some(What::Priority(new)) => match (u8::try_from(new.link), u8::try_from(new.priority)) {
+            (Ok(link), Ok(priority)) => Ok(Ask::Agree(Common::LinkPriority { link, priority })),
+            _ => Err(Status::invalid_argument("links and their priorities go up to 255")),
+        },
+        Some(What::LinkMode(name)) => match LinkMode::named(&name) {
+            Some(mode) => Ok(Ask::Agree(Common::LinkMode(mode))),
+            None => Err(Status::invalid_argument(format!("there is no link_mode {name:?}"))),
+        },
+        None => Err(Status::invalid_argument(
+            "rotad does not support this change; is it older than rota?",
+        )),
+    }
+}
+
+/// The current settings. `local_lost_after` is from this node's `rotad.toml`.
+pub fn settings(node: &Node<Store>, local_lost_after: Option<Duration>) -> AgreedReply {
+    let (state, sight) = (node.state(), Sight::of(node));
+    let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+    let nodes = state.roster.values().map(|one| {
+        let member = state.view.members.contains_key(&one.id);
+        let level = sight.supported_level(one.id);
+        NodeLevel { name: one.name.to_string(), level, member }
+    });
+    let priorities = state.link_priorities.iter();
+    let mode = Some(state.link_mode).filter(|mode| !mode.is_passive());
+    let versions = sight.replicas.iter().filter_map(|(node, status)| {
+        Some((state.name_of(*node)?.to_string(), status.version.to_string()))
+    });
+    AgreedReply {
+        versions: versions.collect(),
+        link_mode: mode.map(LinkMode::name).unwrap_or_default().to_owned(),
+        link_priorities: priorities.map(|(link, high)| (link.0.into(), (*high).into())).collect(),
+        lost_after_ms: state.lost_after.map(millis),
+        own_lost_after_ms: millis(
+            local_lost_after.unwrap_or(rota_membership::Timing::default().silence),
+        ),
+        watchdog_s: state.watchdogs.armed.values().map(|armed| armed.timeout_s).min(),
+        level: state.level(),
+        nodes: nodes.collect(),
+        quorum: node.is_quorate(),
+    }
+}
+
+fn addresses(given: HashMap<String, String>) -> Result<BTreeMap<NodeName, SocketAddr>, Status> {
+    given
+        .into_iter()
+        .map(|(node, address)| match address.parse::<SocketAddr>() {
+            Ok(parsed) if parsed.port() != 0 && !parsed.ip().is_unspecified() => {
+                Ok((NodeName::from(node.as_str()), parsed))
+            }
+            Ok(_) | Err(_) => {
+                Err(Status::invalid_argument(format!("{address} is not an address with a port")))
+            }
+        })
+        .collect()
+}
+
+/// Gives daemons that have just started time to report what the request depends on.
+pub async fn await_reports(inputs: &Inputs, ask: &Ask) {
+    if *ask != Ask::Finalize {
+        return drop(inputs.await_level(KEYS).await);
+    }
+    let deadline = tokio::time::Instant::now() + COMPARISON_TIMEOUT;
+    while tokio::time::Instant::now() < deadline
+        && inputs.query(|node| node.why_not_finalize(LEVEL)).await.flatten().is_some()
+    {
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Explains that old members prevent a key rotation; empty if there are none.
+pub async fn key_rotation_warning(inputs: &Inputs) -> String {
+    let older = inputs.await_level(KEYS).await;
+    if older.is_empty() {
+        return String::new();
+    }
+    format!(
+        "the keys were not rotated: the feature level on {} is too low. Finish the upgrade ('rota \
+         upgrade status'), then run 'rota cluster keys rotate'",
+        older.join(", ")
+    )
+}
+
+/// Waits until all members have validated a link change.
+pub async fn await_link_trial(inputs: &Inputs) -> (bool, String) {
+    let deadline = tokio::time::Instant::now() + LINK_TRIAL_TIMEOUT;
+    loop {
+        let trial = inputs.query(|node| node.state().links.clone()).await.flatten();
+        match trial.and_then(|trial| trial.outcome) {
+            Some(LinkOutcome::Done) => return (true, String::new()),
+            Some(LinkOutcome::Refused(why)) => return (false, why.to_string()),
+            None if tokio::time::Instant::now() > deadline => {
+                let why = "the nodes are still validating the change; 'rota cluster config' shows the \
+                     result";
+                return (false, why.to_owned());
+            }
+            None => tokio::time::sleep(POLL_INTERVAL).await,
+        }
+    }
+}
+
+/// The addresses for a join token, this node's first.
+pub fn join_addresses(node: &Node<Store>, me: NodeId) -> Vec<SocketAddr> {
+    let mut members: Vec<_> = node.state().roster.values().collect();
+    members.sort_by_key(|member| member.id != me);
+    let links = members.into_iter().flat_map(|member| &member.links);
+    links.filter(|address| **address != NO_LINK).copied().collect()
+}
+
+/// Generates new cluster keys.
+pub fn generate_keys(cluster: &str) -> Result<Box<rota_node::keys::KeySet>, Status> {
+    keys::generate(cluster).map_err(|error| Status::internal(format!("{error:#}")))
+}
+
+/// Whether a request succeeded, and otherwise the reason.
+pub fn outcome(reply: Told) -> (bool, String) {
+    match reply {
+        Told::Refused(why) => (false, why.to_string()),
+        Told::Done(_) | Told::Admitted { .. } | Told::Idle => (true, String::new()),
+    }
+}

@@ -1,0 +1,36 @@
+//! The Unix socket for the command line.
+
+use std::fs::{Permissions, remove_file, rename, set_permissions};
+use std::io::ErrorKind;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+
+use anyhow::{Context, Result};
+use nix::unistd::{Group, chown};
+use tokio::net::UnixListener;
+
+/// Replaces the socket and listens on it. Its owner and `group` may connect.
+pub fn listen(path: &Path, group: Option<&Group>) -> Result<UnixListener> {
+    // Clients that wait for a restart must not find the socket missing, or without its permissions.
+    let staged = path.with_extension("temp");
+    let listener = bind(&staged, group)?;
+    rename(&staged, path).with_context(|| format!("creating {}", path.display()))?;
+    Ok(listener)
+}
+
+fn bind(path: &Path, group: Option<&Group>) -> Result<UnixListener> {
+    match remove_file(path) {
+        Ok(()) => {}
+        Err(error) if error.kind() == ErrorKind::NotFound => {}
+        Err(error) => return Err(error).context(format!("removing {}", path.display())),
+    }
+    let listener =
+        UnixListener::bind(path).with_context(|| format!("listening on {}", path.display()))?;
+    if let Some(group) = group {
+        // If this is not permitted, only root and the daemon's user can connect.
+        let _ = chown(path, None, Some(group.gid));
+    }
+    set_permissions(path, Permissions::from_mode(0o660))
+        .with_context(|| format!("permissions of {}", path.display()))?;
+    Ok(listener)
+}

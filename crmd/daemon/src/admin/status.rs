@@ -1,0 +1,210 @@
+//! Builds status reports outside the event loop.
+
+use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+
+use rota_cib::Version;
+use rota_cib::zone::Zone;
+use rota_ids::{NodeId, Term, Text};
+use rota_membership_net::Handle;
+use rota_node::PlanJob;
+use rota_node::planner::{Lately, Ticket};
+use rota_node::report::{self, ResourceReport, Restraint, StatusReport, trouble};
+use rota_node::sight::Sight;
+use rota_node::state::ClusterState;
+use rota_settings::{Directory, Settings};
+use tonic::Status;
+
+use crate::access::Access;
+use crate::clock::now;
+use crate::config;
+use crate::fencing::reachability::{self, DeviceChecker};
+use crate::inputs::Inputs;
+use crate::peer::connections::Peers;
+use crate::peer::exclusion::Exclusion;
+use crate::peer::server::Listener;
+use crate::peer::{heartbeat, link_status, links};
+use crate::rpc::{run_blocking, shutting_down};
+use crate::storage::disk_space::DiskSpace;
+
+/// Why resources are stopped or unmanaged, by id.
+type Reasons = BTreeMap<Text, Text>;
+
+/// The reasons for the latest CIB version. Every open web UI and monitor requests a report each second.
+pub type ReasonCache = Mutex<Option<(Version, Reasons)>>;
+
+/// Combines the node's state with what the other components know.
+pub struct Reporter {
+    /// The settings that the daemon started with.
+    pub settings: Settings,
+    /// For validating the current `rotad.toml`.
+    pub directory: Directory,
+    /// For the node's state.
+    pub inputs: Inputs,
+    /// For this node's links.
+    pub heartbeat: Weak<Handle>,
+    /// For the other nodes' links.
+    pub peers: Arc<Peers>,
+    /// For addresses that cannot be used.
+    pub listener: Listener,
+    /// For removed nodes and TLS problems.
+    pub exclusion: Exclusion,
+    /// For nodes that could not be fenced.
+    pub checker: DeviceChecker,
+    /// For low disk space.
+    pub disk: DiskSpace,
+    /// Initially empty.
+    pub reasons: ReasonCache,
+}
+
+impl Reporter {
+    /// Encodes the report that a user may see. With `all_links` it includes the links of the other members.
+    pub async fn render(
+        self: &Arc<Self>,
+        access: Access,
+        all_links: bool,
+        encode: fn(&StatusReport) -> serde_json::Result<String>,
+    ) -> Result<String, Status> {
+        let sight = self.inputs.query(Sight::of).await.ok_or_else(shutting_down)?;
+        let members = sight.state.view.members.keys().copied();
+        let others: Vec<_> =
+            members.filter(|node| all_links && *node != self.settings.node_id).collect();
+        let links = link_status::of_peers(&self.peers, others.into_iter()).await;
+        let reporter = Arc::clone(self);
+        run_blocking(move || {
+            let mut report = reporter.visible(sight, &access)?;
+            report.links.extend(links);
+            encode(&report).map_err(|error| Status::internal(error.to_string()))
+        })
+        .await
+    }
+
+    fn visible(&self, mut sight: Sight, access: &Access) -> Result<StatusReport, Status> {
+        let whole = Arc::clone(&sight.state.cib);
+        sight.state.cib = access.visible(Arc::clone(&whole))?;
+        let mut report = self.report(&sight);
+        if lacks_reasons(&report) {
+            // The DC schedules with the whole CIB.
+            sight.state.cib = whole;
+            let Sight { state, leader, zone, .. } = &sight;
+            let restraint = report.restraint.clone();
+            explain(&self.reasons, &mut report, zone, state.cib.header.version, || {
+                reasons(state, restraint, *leader, zone)
+            });
+        }
+        Ok(report)
+    }
+
+    /// Builds a report without applying ACLs. Blocks.
+    pub fn report(&self, sight: &Sight) -> StatusReport {
+        let now = now().wall;
+        let mut report = report::status(sight, &self.settings.node.as_str().into(), now);
+        if let Some(net) = heartbeat::status(&self.heartbeat) {
+            link_status::add(&mut report, &sight.state, &net);
+        }
+        self.exclusion.findings().add_to(&mut report, &sight.state);
+        self.disk.add_to(&mut report);
+        config::add_to(&mut report, &self.directory);
+        // With `bind`, the link addresses are not local ones.
+        if self.settings.bind.is_empty() {
+            links::warn_of_missing(&mut report, &self.listener.addresses());
+        }
+        links::warn_of_ports_in_use(&mut report, &self.listener.in_use());
+        let exposed = rota_access::veil::exposed(&sight.state.cib.config);
+        report.warnings.extend(exposed.iter().map(|one| one.to_string().into()));
+        if report.fencing {
+            report.warnings.extend(reachability::warnings(sight, self.checker.results(), now));
+        }
+        report.troubles = trouble::of(&report, &sight.zone);
+        report
+    }
+}
+
+/// Only the DC has the scheduler's reasons. Without quorum, that alone is the reason.
+fn lacks_reasons(report: &StatusReport) -> bool {
+    let needs_reason = |one: &ResourceReport| one.role == "Stopped" || !one.managed || one.blocked;
+    let is_dc = report.dc.as_ref() == Some(&report.via);
+    report.quorum && !is_dc && report.resources.iter().any(needs_reason)
+}
+
+/// Adds the reasons for this CIB version, from the cache if possible.
+fn explain(
+    cache: &ReasonCache,
+    report: &mut StatusReport,
+    zone: &Zone,
+    version: Version,
+    compute: impl FnOnce() -> Reasons,
+) {
+    // Held during the computation, so that concurrent requests share it.
+    let mut latest = cache.lock().unwrap_or_else(PoisonError::into_inner);
+    let reasons = match latest.take() {
+        Some((of, reasons)) if of == version => reasons,
+        _ => compute(),
+    };
+    for resource in &mut report.resources {
+        resource.why = resource.why.take().or_else(|| reasons.get(&resource.id).cloned());
+    }
+    *latest = Some((version, reasons));
+    report.troubles = trouble::of(report, zone);
+}
+
+/// Runs the scheduler as the DC would with no action in flight.
+fn reasons(state: &ClusterState, restraint: Restraint, dc: Option<NodeId>, zone: &Zone) -> Reasons {
+    let lost = state.unclean.keys().filter_map(|node| state.name_of(*node));
+    let job = PlanJob {
+        ticket: Ticket { term: Term(0), number: 0 },
+        cib: Arc::clone(&state.cib),
+        dc: dc.unwrap_or(NodeId(0)),
+        expected: Vec::new(),
+        lost: lost.cloned().collect(),
+        left_behind: state.left_behind.clone(),
+        doubted: restraint.doubted,
+        spared: restraint.spared,
+        needed: restraint.needed,
+        now: now().wall,
+        zone: zone.clone(),
+        lately: Lately::default(),
+    };
+    // A scheduler panic must not fail the report.
+    catch_unwind(AssertUnwindSafe(|| job.run().reasons.stuck().clone())).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixtures::report;
+
+    const CIB: &str = "
+        <cib validate-with='pacemaker-3.9' have-quorum='true'><configuration>
+          <crm_config><cluster_property_set id='p'>
+            <nvpair id='p1' name='stonith-enabled' value='false'/></cluster_property_set></crm_config>
+          <nodes><node id='1' uname='n1'/></nodes>
+          <resources><primitive id='vip' class='ocf' provider='t' type='D'/></resources>
+          <constraints><rsc_location id='l' rsc='vip' node='n1' score='-INFINITY'/></constraints>
+        </configuration><status><node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member'
+          expected='member'><lrm id='1'><lrm_resources><lrm_resource id='vip' class='ocf' provider='t'
+          type='D'><lrm_rsc_op id='vip_last_0' operation_key='vip_monitor_0' operation='monitor'
+          call-id='1' rc-code='7' op-status='0' interval='0' transition-magic='0:7;1:1:7:x'/>
+          </lrm_resource></lrm_resources></lrm></node_state></status></cib>";
+
+    #[test]
+    fn every_node_explains_a_stopped_resource() {
+        assert!(lacks_reasons(&report("n2", "Stopped")));
+        assert!(!lacks_reasons(&report("n2", "Started")), "a plan for nothing");
+        assert!(!lacks_reasons(&report("n1", "Stopped")), "the DC knows its own plan");
+
+        let cib = rota_cib::xml::read(CIB.as_bytes()).expect("a good document");
+        let mut state = ClusterState::default();
+        state.cib = Arc::new(cib);
+        let (zone, version) = (Zone::default(), Version { epoch: 7, ..Version::default() });
+        let (mut first, mut second) = (report("n2", "Stopped"), report("n2", "Stopped"));
+        let cache = ReasonCache::default();
+        explain(&cache, &mut first, &zone, version, || {
+            reasons(&state, Restraint::default(), Some(NodeId(1)), &zone)
+        });
+        assert!(first.troubles[0].what.starts_with("vip does not run: "), "{:?}", first.troubles);
+        explain(&cache, &mut second, &zone, version, || panic!("it was worked out already"));
+        assert_eq!(first.troubles, second.troubles);
+    }
+}

@@ -1,0 +1,353 @@
+//! Serves the web UI and the metrics. They have their own thread and runtime, so that HTTP load
+//! cannot delay peer messages.
+
+use std::ffi::CString;
+use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result};
+use nix::unistd::{Gid, Group, Uid, User as Account, geteuid, getgrouplist, gethostname};
+use rota_lookout::Past;
+use rota_lookout::metrics::{self, Counters};
+use rota_lookout::web::commands::Runner;
+use rota_lookout::web::{self, Document, Door, FullNames, Guest, Guests, Refused, Source};
+use rota_node::sight::Sight;
+use rota_settings::{Directory, Settings};
+use rota_wire::admin::WebLinkReply;
+use sha2::{Digest, Sha256};
+use tokio::net::TcpListener;
+use tokio_rustls::TlsAcceptor;
+use tonic::{Code, Status};
+
+use crate::access::user::{ADMINISTRATORS, User};
+use crate::access::{Access, Need};
+use crate::admin::status::Reporter;
+use crate::config;
+use crate::rpc::{run_blocking, shutting_down};
+
+const BIND_RETRY: Duration = Duration::from_secs(3);
+
+/// The web server of this node.
+pub struct WebServer {
+    documents: Arc<Documents>,
+    guests: Arc<Guests>,
+    /// `None` if no endpoint allows signing in.
+    login: Option<Login>,
+    rota: Runner,
+}
+
+/// The endpoint for signing in.
+struct Login {
+    address: String,
+    /// The fingerprint of its certificate.
+    fingerprint: String,
+    /// If another program has the port, a sign-in link would give it the ticket.
+    is_listening: Arc<AtomicBool>,
+}
+
+impl Login {
+    fn new(address: String, fingerprint: String) -> Self {
+        Self { address, fingerprint, is_listening: Arc::default() }
+    }
+}
+
+/// An address, its TLS acceptor, its routes, and whether it is bound.
+type Endpoint = (SocketAddr, Option<TlsAcceptor>, Door, Arc<AtomicBool>);
+
+impl WebServer {
+    /// Starts serving on the configured addresses.
+    pub fn open(
+        directory: &Directory,
+        settings: &Settings,
+        reporter: Arc<Reporter>,
+        counters: Arc<Counters>,
+        history: Arc<OnceLock<Past>>,
+    ) -> Result<Arc<Self>> {
+        let documents = Arc::new(Documents { reporter, counters, history });
+        let guests = Arc::<Guests>::default();
+        let (mut endpoints, mut login) = (Vec::new(), None);
+        if let Some(address) = settings.metrics {
+            // Signing in without TLS is safe only on loopback.
+            let is_loopback = address.ip().is_loopback();
+            let door = Door {
+                open: Some(documents.source(None)),
+                guests: is_loopback.then(|| Arc::clone(&guests)),
+                full_names: if is_loopback { FullNames::Nowhere } else { FullNames::Metrics },
+            };
+            login = is_loopback.then(|| Login::new(format!("http://{address}/"), String::new()));
+            let is_listening = login.as_ref().map(|login| Arc::clone(&login.is_listening));
+            endpoints.push((address, None, door, is_listening.unwrap_or_default()));
+        }
+        let secure =
+            settings.web.map(|address| (address, tls_acceptor(directory, settings, address)));
+        match secure {
+            Some((address, Ok((tls, fingerprint)))) => {
+                let guests = Some(Arc::clone(&guests));
+                let secure =
+                    Login::new(format!("https://{}/", public_address(address)), fingerprint);
+                let door = Door { open: None, guests, full_names: FullNames::Everywhere };
+                endpoints.push((address, Some(tls), door, Arc::clone(&secure.is_listening)));
+                login = Some(secure);
+            }
+            // A bad web certificate must not keep the node out of the cluster.
+            Some((address, Err(error))) => {
+                tracing::error!(%address, "the web UI is disabled: {error:#}")
+            }
+            None => {}
+        }
+        if !endpoints.is_empty() {
+            thread::Builder::new().name("page".to_owned()).spawn(move || serve(endpoints))?;
+        }
+        let program = std::env::current_exe().context("could not locate rotad")?;
+        let rota = Runner {
+            program: vec![program.with_file_name("rota").to_string_lossy().into_owned()],
+            environment: config::environment(settings),
+        };
+        Ok(Arc::new(Self { documents, guests, login, rota }))
+    }
+
+    /// The event history, once it is open.
+    pub fn history(&self) -> Arc<OnceLock<Past>> {
+        Arc::clone(&self.documents.history)
+    }
+
+    /// Creates a link that signs a browser in as `user`.
+    pub fn link(&self, user: User) -> Result<WebLinkReply, Status> {
+        let Some(Login { address, fingerprint, is_listening }) = &self.login else {
+            return Err(Status::failed_precondition(
+                "the web UI is not enabled. Add at the top of this host's rotad.toml: web = \
+                 \"ADDRESS:9612\" (remote access over TLS) or metrics = \"127.0.0.1:9611\" \
+                 (local access, or through ssh -L); then: systemctl reload rotad",
+            ));
+        };
+        if !is_listening.load(Ordering::Relaxed) {
+            return Err(Status::unavailable(format!(
+                "could not listen on {address}: the port is in use ('ss -ltnp'), or this host \
+                 does not have the address. Retrying every {} s",
+                BIND_RETRY.as_secs()
+            )));
+        }
+        let guest = Guest {
+            name: user.name().to_owned(),
+            rota: run_as(&user, &self.rota)?,
+            documents: self.documents.source(Some(user)),
+        };
+        let ticket = self.guests.invite(guest, Instant::now());
+        let ticket = ticket.map_err(|error| Status::internal(error.to_string()))?;
+        Ok(WebLinkReply { link: format!("{address}#{ticket}"), fingerprint: fingerprint.clone() })
+    }
+}
+
+/// Runs `rota` as the user, so that the admin socket applies their ACLs.
+fn run_as(user: &User, rota: &Runner) -> Result<Runner, Status> {
+    if user.is_root() {
+        return Ok(rota.clone());
+    }
+    if !geteuid().is_root() {
+        return Err(Status::permission_denied(
+            "rotad is not running as root, so it cannot run commands as your user",
+        ));
+    }
+    let (uid, gid) = user.ids();
+    let user = [format!("--reuid={uid}"), format!("--regid={gid}")];
+    let first = ["setpriv".to_owned()].into_iter().chain(user);
+    let program = first.chain(["--init-groups".to_owned()]).chain(rota.program.clone()).collect();
+    Ok(Runner { program, environment: rota.environment.clone() })
+}
+
+/// Replaces a wildcard address with the host name.
+fn public_address(address: SocketAddr) -> String {
+    match address.ip().is_unspecified() {
+        true => format!("{}:{}", host_name(), address.port()),
+        false => address.to_string(),
+    }
+}
+
+fn host_name() -> String {
+    let name = gethostname().ok().and_then(|name| name.into_string().ok());
+    name.unwrap_or_else(|| "localhost".to_owned())
+}
+
+/// The TLS acceptor, and the certificate's fingerprint as browsers show it.
+fn tls_acceptor(
+    directory: &Directory,
+    settings: &Settings,
+    address: SocketAddr,
+) -> Result<(TlsAcceptor, String)> {
+    let mut names = vec![host_name(), settings.node.clone(), "localhost".to_owned()];
+    names.extend(settings.links.iter().chain([&address]).map(|known| known.ip().to_string()));
+    names.sort();
+    names.dedup();
+    let identity = directory.browser_identity(names)?;
+    let (tls, certificate) = web::seal(&identity.certificate, &identity.key)
+        .context("web.pem and web.key beside rotad.toml cannot be used")?;
+    let digest = Sha256::digest(certificate);
+    let pairs: Vec<String> = digest.iter().map(|byte| format!("{byte:02X}")).collect();
+    Ok((tls, pairs.join(":")))
+}
+
+fn serve(endpoints: Vec<Endpoint>) {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = match runtime {
+        Ok(runtime) => runtime,
+        Err(error) => return tracing::error!(%error, "could not start the web server"),
+    };
+    runtime.block_on(async {
+        let all: Vec<_> = endpoints
+            .into_iter()
+            .map(|(address, tls, door, is_listening)| {
+                tokio::spawn(listen(address, tls, door, is_listening))
+            })
+            .collect();
+        for one in all {
+            // The listeners never return.
+            let _ = one.await;
+        }
+    });
+}
+
+/// Retries until the port is free and the address exists.
+async fn listen(
+    address: SocketAddr,
+    tls: Option<TlsAcceptor>,
+    door: Door,
+    is_listening: Arc<AtomicBool>,
+) {
+    let mut was_logged = false;
+    let listener = loop {
+        match TcpListener::bind(address).await {
+            Ok(listener) => break listener,
+            Err(error) if !was_logged => {
+                tracing::error!(%error, %address, "the web server could not listen; retrying");
+                was_logged = true;
+            }
+            Err(_) => {}
+        }
+        tokio::time::sleep(BIND_RETRY).await;
+    };
+    is_listening.store(true, Ordering::Relaxed);
+    let kind = if tls.is_some() { "https" } else { "http" };
+    tracing::info!("web UI listening on {kind}://{}/", public_address(address));
+    web::serve(listener, tls, door).await;
+}
+
+/// The sources of the served documents.
+struct Documents {
+    reporter: Arc<Reporter>,
+    counters: Arc<Counters>,
+    history: Arc<OnceLock<Past>>,
+}
+
+impl Documents {
+    /// Renders documents for a user, or for anonymous clients.
+    fn source(self: &Arc<Self>, user: Option<User>) -> Source {
+        let documents = Arc::clone(self);
+        let session = user.map(|user| Arc::new(Session { user, groups: LoginGroups::default() }));
+        Arc::new(move |document| {
+            let (documents, session) = (Arc::clone(&documents), session.clone());
+            Box::pin(async move {
+                documents.render(document, session).await.map_err(|why| match why.code() {
+                    Code::PermissionDenied => Refused::Forbidden(why.message().to_owned()),
+                    Code::Unauthenticated => Refused::Stranger(why.message().to_owned()),
+                    _ => Refused::Ending,
+                })
+            })
+        })
+    }
+
+    async fn render(
+        &self,
+        document: Document,
+        session: Option<Arc<Session>>,
+    ) -> Result<String, Status> {
+        let access = match session {
+            Some(session) => {
+                let access = Access::of(&self.reporter.inputs, &session.user)
+                    .await
+                    .ok_or_else(shutting_down)?;
+                run_blocking(move || session.revalidate()).await?;
+                access
+            }
+            None => Access::ANONYMOUS,
+        };
+        let (reporter, history, counters) =
+            (Arc::clone(&self.reporter), Arc::clone(&self.history), Arc::clone(&self.counters));
+        if document == Document::Status {
+            return reporter.render(access, false, web::status_json).await;
+        }
+        access.require(&reporter.inputs, Need::SeeAll).await?;
+        if document == Document::Events {
+            return run_blocking(move || Ok(web::events(history.get()))).await;
+        }
+        let sight = reporter.inputs.query(Sight::of).await.ok_or_else(shutting_down)?;
+        run_blocking(move || {
+            Ok(metrics::page_with_replicas(&reporter.report(&sight), &sight, &counters))
+        })
+        .await
+    }
+}
+
+/// A signed-in user.
+struct Session {
+    user: User,
+    groups: LoginGroups,
+}
+
+impl Session {
+    /// Fails if the user's groups have changed. May block on a directory service.
+    fn revalidate(&self) -> Result<(), Status> {
+        let is_same = self.user.is_root()
+            || match groups_of(self.user.ids().0) {
+                Ok(groups) => self.groups.are_unchanged(groups),
+                // An unreachable directory service revokes nothing.
+                Err(_) => true,
+            };
+        is_same.then_some(()).ok_or_else(|| {
+            Status::unauthenticated(format!(
+                "your groups have changed, or no longer include {ADMINISTRATORS}; sign in again \
+                 with 'rota web' on that host"
+            ))
+        })
+    }
+}
+
+/// The user's groups at sign-in. ACL roles may depend on any of them.
+#[derive(Default)]
+struct LoginGroups(OnceLock<Vec<u32>>);
+
+impl LoginGroups {
+    /// `None` means that the user has lost access.
+    fn are_unchanged(&self, groups: Option<Vec<u32>>) -> bool {
+        groups.is_some_and(|groups| *self.0.get_or_init(|| groups.clone()) == groups)
+    }
+}
+
+/// The current groups of a user; `None` if the user is deleted or not an administrator.
+fn groups_of(uid: u32) -> nix::Result<Option<Vec<u32>>> {
+    let user = Account::from_uid(Uid::from_raw(uid))?;
+    let named = user.and_then(|user| Some((CString::new(user.name).ok()?, user.gid)));
+    let (Some((name, own)), Some(administrators)) = (named, Group::from_name(ADMINISTRATORS)?)
+    else {
+        return Ok(None);
+    };
+    let mut groups: Vec<u32> = getgrouplist(&name, own)?.into_iter().map(Gid::as_raw).collect();
+    groups.sort_unstable();
+    Ok(groups.contains(&administrators.gid.as_raw()).then_some(groups))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::LoginGroups;
+
+    #[test]
+    fn a_change_of_groups_ends_the_session() {
+        let groups = LoginGroups::default();
+        assert!(groups.are_unchanged(Some(vec![100, 990])));
+        assert!(groups.are_unchanged(Some(vec![100, 990])));
+        assert!(!groups.are_unchanged(Some(vec![990])), "a role may have hung on it");
+        assert!(!groups.are_unchanged(None), "they may not ask any more");
+    }
+}

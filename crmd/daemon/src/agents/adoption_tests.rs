@@ -1,0 +1,69 @@
+//! Adoption of an agent that the previous daemon started.
+
+use rota_test_programs::Log;
+
+use super::*;
+
+/// Waits for a file, writes to stderr, and stores its result as a keeper does.
+const OUTLIVES: &str = "exec 3</proc/self/fd/1 4</proc/self/fd/2; cd HOST; touch begun
+    while [ ! -e adopted ]; do sleep 0.02; done; echo 'the disk is gone' >&2; echo exit 1 > $0";
+
+/// The daemon is replaced in the middle of a start that then fails.
+#[tokio::test]
+async fn the_output_of_an_adopted_agent_is_logged() {
+    let log = Log::default();
+    let writer = log.clone();
+    let listener = tracing_subscriber::fmt().with_writer(move || writer.clone()).finish();
+    let _listening = tracing::subscriber::set_default(listener);
+    let host = tempfile::tempdir().expect("test set-up");
+    let place = host.path().display().to_string();
+    let agent = host.path().join("resource.d/test/slow");
+    std::fs::create_dir_all(agent.parent().expect("a directory")).expect("test set-up");
+    rota_test_programs::write_program(&agent, "#!/bin/sh\n");
+    let script = OUTLIVES.replace("HOST", &place);
+    let keeper = Keeper { program: "/bin/sh".into(), args: vec!["-c".to_owned(), script] };
+    let journal = Some(host.path().join("journal"));
+    let config = Config {
+        ocf_root: place.clone().into(),
+        keeper: Some(keeper),
+        journal,
+        ..Config::default()
+    };
+    let before = Runner::open(config).expect("a journal").0;
+    let op = ResourceOp {
+        resource: "web".into(),
+        class: "ocf".into(),
+        provider: Some("test".into()),
+        agent: "slow".into(),
+        operation: "start".into(),
+        timeout_ms: 20_000,
+        ..ResourceOp::default()
+    };
+    let start = request((&"n1".into(), &"1".into()), RunId(7), &op).expect("a good order");
+    tokio::select! {
+        _ = before.run(start) => {}
+        () = async { while !host.path().join("begun").exists() { pause().await } } => {}
+    }
+    let text = format!(
+        "cluster='c'\nnode='n1'\nnode_id=1\nlinks=['127.0.0.1:1']\nstate_dir='{place}'\n\
+         run_dir='{place}'\nocf_root='{place}'\n"
+    );
+    std::fs::write(host.path().join("rotad.toml"), text).expect("test set-up");
+    let settings = rota_settings::Directory::at(&place).settings().expect("good settings");
+    let (inputs, _ended) = std::sync::mpsc::channel();
+    let agents = Agents::open(&settings, Inputs::new(inputs), Registry::default());
+    agents.expect("a journal").adopt_recovered();
+    std::fs::write(host.path().join("adopted"), "").expect("a file");
+    let logged = || log.text();
+    for _ in 0..2000 {
+        if logged().contains("gone") {
+            break;
+        }
+        pause().await;
+    }
+    assert!(logged().contains("web start: the disk is gone"), "{}", logged());
+}
+
+async fn pause() {
+    tokio::time::sleep(Duration::from_millis(10)).await;
+}

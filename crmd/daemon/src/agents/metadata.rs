@@ -1,0 +1,89 @@
+//! Parameter metadata is recorded with each result, so that the scheduler can choose between reload
+//! and restart.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use rota_ids::Text;
+use rota_node::AgentParams;
+use rota_runner::metadata::{Metadata, MetadataError};
+use rota_runner::{Agent, Class, Outcome, Request, Runner};
+use tokio::task::JoinHandle;
+
+/// How long a finished action waits for its metadata. Dependent actions are delayed as much.
+const METADATA_WAIT: Duration = Duration::from_secs(1);
+
+/// A metadata lookup in progress.
+pub type Lookup = JoinHandle<Result<Arc<Metadata>, MetadataError>>;
+
+/// Runs an agent, and fetches its metadata concurrently.
+pub async fn run_with_params(runner: &Runner, request: Request) -> (Outcome, Option<AgentParams>) {
+    let lookup = fetch(runner, Some(&request.agent));
+    let outcome = runner.run(request).await;
+    (outcome, params(lookup).await)
+}
+
+/// Starts a lookup. It continues if nobody waits for it, so that it fills the cache or kills a
+/// hanging agent.
+pub fn fetch(runner: &Runner, agent: Option<&Agent>) -> Option<Lookup> {
+    let agent = agent.filter(|agent| agent.class() == Class::Ocf)?.clone();
+    let runner = runner.clone();
+    Some(tokio::spawn(async move { runner.metadata(&agent).await }))
+}
+
+/// The result of a lookup; `None` if it fails or is late.
+pub async fn params(lookup: Option<Lookup>) -> Option<AgentParams> {
+    let metadata = tokio::time::timeout(METADATA_WAIT, lookup?).await.ok()?.ok()?.ok()?;
+    let fixed = metadata.fixed().map(|names| names.map(Text::from).collect());
+    Some(AgentParams { fixed, secret: metadata.secrets().map(Text::from).collect() })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use rota_runner::{Action, Config, OcfCode, OpId};
+    use rota_test_programs::write_program;
+
+    use super::*;
+
+    /// An agent on a busy host: the start is slow, and so is `meta-data`.
+    const BUSY: &str = r#"#!/bin/sh
+cd "${0%/*}" || exit 1
+case $1 in
+start) sleep 1.5; touch started ;;
+meta-data)
+    while [ ! -e started ]; do sleep 0.02; done
+    echo '<resource-agent name="busy"><parameters><parameter name="edition" reloadable="1">'
+    echo '<content type="string"/></parameter></parameters><actions/></resource-agent>'
+    ;;
+esac
+"#;
+
+    #[tokio::test]
+    async fn metadata_may_take_as_long_as_the_action() {
+        let host = tempfile::tempdir().expect("test set-up");
+        let agents = host.path().join("resource.d/test");
+        std::fs::create_dir_all(&agents).expect("test set-up");
+        write_program(&agents.join("busy"), BUSY);
+        let config = Config { ocf_root: host.path().into(), ..Config::default() };
+        let (runner, _) = Runner::open(config).expect("test set-up");
+        let request = Request {
+            op: OpId(1),
+            note: String::new(),
+            resource: "web".into(),
+            instance: "web".into(),
+            agent: "ocf:test:busy".parse().expect("a name"),
+            action: Action::Start,
+            interval: None,
+            timeout: Duration::from_secs(20),
+            node_name: "n1".into(),
+            node_uuid: "1".into(),
+            params: BTreeMap::new(),
+            meta: BTreeMap::new(),
+        };
+        let (outcome, metadata) = run_with_params(&runner, request).await;
+        assert_eq!(outcome.code, OcfCode::Ok);
+        assert!(metadata.is_some(), "a change of its edition would restart it");
+    }
+}

@@ -1,0 +1,94 @@
+//! Logs the output and the failures of agents, on the node that ran them.
+
+use rota_cib::status::state_of_exit;
+use rota_runner::{Action, OcfCode, Outcome, Status};
+
+/// Limits on the logged output of one run.
+const LINES_MAX: usize = 50;
+const LINE_CHARS_MAX: usize = 500;
+
+/// The result that counts as success.
+#[derive(Clone, Copy)]
+pub enum Expected {
+    /// This exit code.
+    Code(i32),
+    /// Any state that a probe may find, including a missing agent.
+    AnyState,
+}
+
+/// Logs an agent's stderr, and a warning if the action failed.
+pub fn log(resource: &str, action: Action, expected: Expected, outcome: &Outcome) {
+    for line in stderr_lines(outcome) {
+        tracing::info!("{resource} {action}: {line}");
+    }
+    if let Some(cause) = failure(expected, outcome) {
+        tracing::warn!("{action} of {resource} failed: {}", printable(&cause));
+    }
+}
+
+fn failure(expected: Expected, outcome: &Outcome) -> Option<String> {
+    use OcfCode::{NotInstalled, NotRunning, RunningPromoted};
+    let code = i32::from(outcome.code);
+    let state = state_of_exit(code);
+    let is_expected = match expected {
+        Expected::Code(expected) => state == expected,
+        Expected::AnyState => {
+            matches!(state.into(), OcfCode::Ok | NotRunning | RunningPromoted | NotInstalled)
+        }
+    };
+    let cause = match &outcome.status {
+        Status::Cancelled => return None,
+        Status::Done | Status::NotInstalled if is_expected => return None,
+        Status::Done if matches!(outcome.code, OcfCode::Other(_)) => outcome.code.to_string(),
+        Status::Done | Status::NotInstalled => format!("exit code {code} ({})", outcome.code),
+        Status::TimedOut => format!("timed out after {:.1} s", outcome.exec_time.as_secs_f64()),
+        Status::Error(why) | Status::NotExecuted(why) => why.clone(),
+        Status::Lost => "its result was lost".to_owned(),
+    };
+    let reason = &outcome.exit_reason;
+    Some(if cause.contains(reason) { cause } else { format!("{cause}: {reason}") })
+}
+
+/// The end of an agent's stderr, where agents log by default.
+fn stderr_lines(outcome: &Outcome) -> Vec<String> {
+    let lines: Vec<&str> = outcome.stderr.lines().filter(|line| !line.trim().is_empty()).collect();
+    lines[lines.len().saturating_sub(LINES_MAX)..].iter().copied().map(printable).collect()
+}
+
+fn printable(line: &str) -> String {
+    line.chars().take(LINE_CHARS_MAX).map(|c| if c.is_control() { ' ' } else { c }).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn agent_output_is_logged_by_line_and_bounded() {
+        let of = |stderr: String| {
+            let mut outcome = Outcome::unstarted(OcfCode::Ok, Status::Done, String::new());
+            outcome.stderr = stderr;
+            stderr_lines(&outcome)
+        };
+        assert_eq!(of("INFO: waiting\n\n\u{1b}[31mbad".into()), ["INFO: waiting", " [31mbad"]);
+        let flood = of("x".repeat(9_000) + "\n" + &"last\n".repeat(49));
+        assert_eq!((flood.len(), flood[0].len()), (50, LINE_CHARS_MAX));
+        assert_eq!(of("y\n".repeat(90)).len(), LINES_MAX);
+    }
+
+    #[test]
+    fn a_failure_is_logged_with_its_cause() {
+        let of = |expected, code: i32, status, reason: &str| {
+            let mut outcome = Outcome::unstarted(code.into(), status, reason.to_owned());
+            outcome.exec_time = std::time::Duration::from_secs(3);
+            failure(expected, &outcome)
+        };
+        let ok = Expected::Code(0);
+        assert_eq!(of(ok, 1, Status::TimedOut, "").unwrap(), "timed out after 3.0 s");
+        assert_eq!(of(ok, 7, Status::Done, "no pid").unwrap(), "exit code 7 (not running): no pid");
+        assert_eq!(of(Expected::AnyState, 1, Status::Done, "").unwrap(), "exit code 1 (error)");
+        assert_eq!(of(Expected::AnyState, 8, Status::Done, ""), None);
+        assert_eq!(of(ok, 190, Status::Done, "degraded"), None);
+        assert_eq!(of(ok, 1, Status::Cancelled, ""), None);
+    }
+}

@@ -1,0 +1,124 @@
+//! Loads and updates `rotad.toml`.
+//!
+//! An invalid file prevents a start, unless resources may be running: the node would then be fenced
+//! for an edit made long before. In that case the daemon uses the last valid settings.
+
+pub mod timing;
+
+use std::collections::BTreeMap;
+use std::io::ErrorKind;
+
+use anyhow::{Result, bail};
+use rota_cib::secret::is_secret;
+use rota_node::entry::Member;
+use rota_node::report::StatusReport;
+use rota_settings::{Directory, Roster, Settings};
+
+/// The settings to start with.
+pub fn at_start(directory: &Directory) -> Result<Settings> {
+    read(directory).or_else(|error| {
+        let Some(last) = fallback(directory) else { return Err(error) };
+        tracing::error!(
+            "{} is invalid; using the last valid settings because resources may be running. Fix \
+             it, verify with 'rotad check', then run 'systemctl reload rotad': {error:#}",
+            directory.settings_path().display()
+        );
+        Ok(last)
+    })
+}
+
+/// Reads and validates the settings.
+pub fn read(directory: &Directory) -> Result<Settings> {
+    check(directory, directory.settings()?)
+}
+
+/// The last valid settings, if resources may still be running.
+fn fallback(directory: &Directory) -> Option<Settings> {
+    let last = check(directory, directory.last_settings().ok()?).ok()?;
+    (!rota_settings::marks::is_idle(&last.run_dir)).then_some(last)
+}
+
+fn check(directory: &Directory, settings: Settings) -> Result<Settings> {
+    timing::options(&settings.timing)?;
+    // With another node's settings, this host would be rejected by its peers and fenced.
+    let owner = directory.identity().ok().and_then(|identity| identity.node());
+    if let Some(owner) = owner.filter(|owner| *owner != settings.node_id) {
+        bail!(
+            "the settings say that this is node {}, and the certificate is of node {owner}: set node_id = {owner} in \
+             {}",
+            settings.node_id,
+            directory.settings_path().display()
+        );
+    }
+    Ok(settings)
+}
+
+/// Whether the error is in the file's content, so that a retry cannot help.
+pub fn is_invalid(error: &anyhow::Error) -> bool {
+    match error.downcast_ref() {
+        // The file is not UTF-8.
+        Some(rota_settings::Error::File { source, .. }) => source.kind() == ErrorKind::InvalidData,
+        _ => true,
+    }
+}
+
+/// Saves the settings of a successful start.
+pub fn save_fallback(directory: &Directory, settings: &Settings) {
+    if let Err(error) = directory.keep_settings(settings) {
+        tracing::warn!(%error, "could not save the settings; there is no fallback if rotad.toml is invalid at the next \
+         start");
+    }
+}
+
+/// Warns if the file is invalid. The error is omitted, because it may quote a password.
+pub fn add_to(report: &mut StatusReport, directory: &Directory) {
+    if read(directory).is_err() {
+        let (via, path) = (&report.via, directory.settings_path());
+        let warning = format!(
+            "{via}: {} cannot be used; rotad keeps its previous settings. 'rotad check' there \
+             shows the error. Fix it, then run 'systemctl reload rotad'",
+            path.display()
+        );
+        report.warnings.push(warning.into());
+    }
+}
+
+/// Writes a cluster-wide change into the file, preserving an operator's edits. A failure is only logged, because the
+/// Raft log holds the change too.
+pub fn update(directory: &Directory, edit: impl FnOnce(&mut Settings)) {
+    let result = directory.settings().and_then(|before| {
+        let mut after = before.clone();
+        edit(&mut after);
+        if after == before { Ok(()) } else { directory.write_settings(&after) }
+    });
+    if let Err(error) = result {
+        tracing::error!("could not update rotad.toml: {error}");
+    }
+}
+
+/// The node list in the form of the roster file.
+pub fn roster<'a>(members: impl IntoIterator<Item = &'a Member>) -> Roster {
+    let members = members.into_iter().map(|member| rota_settings::Member {
+        node_id: member.id,
+        name: member.name.to_string(),
+        links: member.links.clone(),
+    });
+    Roster { members: members.collect() }
+}
+
+/// The environment of alert agents and web UI commands. Rota's tools come first in `PATH`.
+pub fn environment(settings: &Settings) -> BTreeMap<String, String> {
+    let tools = settings.tools();
+    let standard = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+    let path = format!("{}:{standard}", tools.display());
+    let socket = settings.run_dir.join("rota.sock").to_string_lossy().into_owned();
+    // Secrets are for resource agents only; these programs may run as other users.
+    let mut all = settings.agent_env.clone();
+    all.retain(|name, _| !is_secret(name));
+    all.extend([
+        ("LC_ALL".to_owned(), "C".to_owned()),
+        ("PATH".to_owned(), path),
+        ("ROTA_SOCKET".to_owned(), socket),
+    ]);
+    all
+}

@@ -1,0 +1,63 @@
+//! Heartbeat timing, from the cluster-wide setting or else from `rotad.toml`.
+
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail};
+use rota_membership::{Options, Timing};
+
+/// How long to wait for a former member after a cold start. Pacemaker's `dc-deadtime` is the same.
+const COLD_START_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Local settings can differ between nodes. These bounds keep every combination compatible.
+const INTERVAL_MAX: Duration = Duration::from_millis(100);
+const LOST_AFTER_LOCAL_MIN: Duration = Duration::from_millis(400);
+
+/// An unresponsive node counts as lost after this time anyway.
+const LOST_AFTER_LOCAL_MAX: Duration = rota_node::limits::STANDS_STILL;
+
+/// Validates the local timing, and converts it to heartbeat options.
+pub fn options(local: &rota_settings::Timing) -> Result<Options> {
+    let defaults = defaults();
+    let interval = local.heartbeat().unwrap_or(defaults.interval);
+    let silence = local.lost_after().unwrap_or(defaults.silence);
+    if interval > INTERVAL_MAX || !(LOST_AFTER_LOCAL_MIN..=LOST_AFTER_LOCAL_MAX).contains(&silence)
+    {
+        bail!(
+            "[timing] in rotad.toml: 'heartbeat_ms' must be at most {}, and 'lost_after_ms' \
+             between {} and {}, to stay compatible with the other nodes. Set other values \
+             cluster-wide with 'rota cluster timing'",
+            INTERVAL_MAX.as_millis(),
+            LOST_AFTER_LOCAL_MIN.as_millis(),
+            LOST_AFTER_LOCAL_MAX.as_millis()
+        );
+    }
+    Options::new(Timing { interval, silence, ..defaults }).context("[timing] in rotad.toml")
+}
+
+/// Like [`options`], but a cluster-wide detection time takes precedence.
+pub fn effective(lost_after: Option<Duration>, local: &rota_settings::Timing) -> Result<Options> {
+    match lost_after {
+        Some(silence) => Ok(Options::new(defaults().lost_after(silence))?),
+        None => options(local),
+    }
+}
+
+fn defaults() -> Timing {
+    Timing { absent: COLD_START_TIMEOUT, ..Timing::default() }
+}
+
+#[cfg(test)]
+mod tests {
+    use rota_node::timing::{LOST_AFTER_MAX, LOST_AFTER_MIN};
+
+    use super::*;
+
+    #[test]
+    fn every_valid_cluster_setting_gives_valid_options() {
+        let slow = rota_settings::Timing { heartbeat_ms: Some(100), lost_after_ms: Some(3_000) };
+        for time in [LOST_AFTER_MIN, LOST_AFTER_MAX] {
+            assert_eq!(effective(Some(time), &slow).unwrap().timing().silence, time);
+        }
+        assert_eq!(effective(None, &slow).unwrap().timing().silence, LOST_AFTER_LOCAL_MAX);
+    }
+}

@@ -1,0 +1,137 @@
+//! The main loop: feeds inputs to the node and applies its effects.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::process::ExitCode;
+use std::sync::mpsc::{Receiver, RecvTimeoutError};
+use std::time::Duration;
+
+use anyhow::Result;
+use rota_ids::Moment;
+use rota_membership::Report;
+use rota_node::drive::{self, BATCH_MAX, Edges};
+use rota_node::{Effect, Event, Node, Now, RequestId, Told};
+use rota_replica::limits::TICK_MS;
+use rota_store::Store;
+use tokio::sync::oneshot;
+
+use crate::clock::now;
+use crate::effects::Effects;
+use crate::inputs::Input;
+use crate::systemd;
+
+/// Owns the node.
+pub struct EventLoop {
+    node: Node<Store>,
+    effects: Effects,
+    queue: Receiver<Input>,
+    clients: BTreeMap<RequestId, oneshot::Sender<Told>>,
+    next_request: u64,
+    next_tick: Moment,
+    watchdog: systemd::Watchdog,
+    /// The inputs that this round has not processed yet.
+    batch: VecDeque<Input>,
+    /// The graceful shutdown is complete.
+    departed: bool,
+    /// Set by an effect that ends the daemon.
+    exit_code: Option<ExitCode>,
+}
+
+impl EventLoop {
+    /// Creates the loop, and tells systemd that the daemon is ready.
+    pub fn new(node: Node<Store>, effects: Effects, queue: Receiver<Input>) -> Self {
+        let clients = BTreeMap::new();
+        let next_tick = now().moment;
+        let watchdog = systemd::Watchdog::begin(next_tick);
+        Self {
+            node,
+            effects,
+            queue,
+            clients,
+            next_request: 0,
+            next_tick,
+            watchdog,
+            batch: VecDeque::new(),
+            departed: false,
+            exit_code: None,
+        }
+    }
+
+    /// Runs until the node shuts down or fails.
+    pub fn run(mut self) -> Result<ExitCode> {
+        loop {
+            if let Some(code) = self.round()? {
+                return Ok(code);
+            }
+        }
+    }
+
+    fn round(&mut self) -> Result<Option<ExitCode>> {
+        let wake = self.node.next_wake().map_or(self.next_tick, |at| at.min(self.next_tick));
+        match self.queue.recv_timeout(wake.since(now().moment)) {
+            Ok(input) => self.batch.push_back(input),
+            Err(RecvTimeoutError::Timeout) => {}
+            Err(RecvTimeoutError::Disconnected) => return Ok(Some(ExitCode::FAILURE)),
+        }
+        // Leave room for the tick.
+        self.batch.extend(self.queue.try_iter().take(BATCH_MAX - 2));
+        let time = now().moment;
+        if time >= self.next_tick {
+            // Missed ticks are skipped: Raft would take them for silence of the peers.
+            self.next_tick = time + Duration::from_millis(TICK_MS);
+            self.batch.push_back(Input::Event(Event::Tick));
+        }
+        drive::round(self)?;
+        if self.exit_code.is_some() {
+            return Ok(self.exit_code);
+        }
+        // Without heartbeats the peers consider this node lost, and it could not detect their loss.
+        if !self.departed && !self.effects.heartbeat.is_running() {
+            anyhow::bail!("the heartbeat thread has exited; see the errors above");
+        }
+        if !self.node.is_overdue(time) {
+            self.effects.heartbeat.progress();
+        }
+        self.watchdog.ping(time);
+        Ok(self.departed.then(|| self.effects.finish_shutdown()))
+    }
+}
+
+impl Edges for EventLoop {
+    type Store = Store;
+
+    fn node(&mut self) -> Option<&mut Node<Store>> {
+        self.exit_code.is_none().then_some(&mut self.node)
+    }
+
+    fn now(&self) -> Now {
+        now()
+    }
+
+    fn next_event(&mut self) -> Option<Event> {
+        loop {
+            match self.batch.pop_front()? {
+                Input::Message(event, _permit) => return Some(event),
+                Input::Event(event) => {
+                    if let Event::Membership(report) = &event {
+                        self.departed |= matches!(report, Report::Departed);
+                        self.effects.on_membership(report, self.node.state());
+                    }
+                    return Some(event);
+                }
+                Input::Ask(ask, reply, _permit) => {
+                    self.next_request += 1;
+                    let request = RequestId(self.next_request);
+                    self.clients.insert(request, reply);
+                    return Some(Event::Asked { request, ask });
+                }
+                Input::Query(query) => query(&self.node),
+            }
+        }
+    }
+
+    fn carry_out(&mut self, effect: Effect) {
+        if let Some(code) = self.effects.apply(effect, self.node.state(), &mut self.clients) {
+            self.exit_code = Some(code);
+        }
+    }
+}

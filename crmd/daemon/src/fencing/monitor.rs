@@ -1,0 +1,125 @@
+//! The start and monitor operations of fence devices. Both test the device, and list its targets if
+//! none are configured.
+
+use std::time::Duration;
+
+use rota_fencing::{Action, Device, Reply, Targets};
+use rota_fencing_devices::{DeviceCall, Registry};
+use rota_ids::{NodeName, Text};
+use rota_node::{AgentOutcome, ExecStatus};
+use rota_transition::ResourceOp;
+
+use crate::clock::now;
+
+/// Runs the operation. `nodes` are the cluster's node names.
+pub async fn run(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> AgentOutcome {
+    let started = now();
+    let mut device = device(op, nodes);
+    device.is_for(nodes);
+    let lists = matches!(device.targets, Targets::Listed(_));
+    let call = DeviceCall {
+        agent: op.agent.clone(),
+        params: device.params.into(),
+        target: None,
+        plug: Text::default(),
+    };
+    let timeout = Duration::from_millis(u64::from(op.timeout_ms));
+    let took = || now().moment.since(started.moment);
+    let reply = registry.run(&call, Action::Monitor, timeout).await;
+    let works = matches!(reply, Reply::Works | Reply::On | Reply::Off);
+    let mut reason = if works { Text::default() } else { reply.to_string().into() };
+    if !works {
+        tracing::warn!("{} of {} failed: {reply}", op.operation, op.resource);
+    }
+    let mut listed = None;
+    // Every time, because outlets can be rewired.
+    if works && lists {
+        match registry.list_targets(&call, timeout.saturating_sub(took())).await {
+            Ok(found) => {
+                if let Some(concern) = found.concern() {
+                    if op.operation == "start" {
+                        tracing::warn!(device = %op.resource, "{concern}");
+                    }
+                    reason = concern.into();
+                }
+                listed = Some(found.hosts);
+            }
+            Err(error) => reason = format!("could not list its targets: {error}").into(),
+        }
+    }
+    AgentOutcome {
+        rc: i32::from(!works),
+        status: ExecStatus::Done,
+        reason,
+        started: started.wall,
+        exec_ms: i64::try_from(took().as_millis()).unwrap_or(i64::MAX),
+        queue_ms: 0,
+        agent: None,
+        listed,
+    }
+}
+
+/// The device, without the parameters that only the fencer uses.
+fn device(op: &ResourceOp, nodes: &[NodeName]) -> Device {
+    let pairs = op.params.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    let nodes: Vec<&str> = nodes.iter().map(NodeName::as_str).collect();
+    Device::for_nodes(op.resource.as_str().into(), op.agent.clone(), pairs, &nodes).0
+}
+
+#[cfg(test)]
+mod tests {
+    use rota_test_programs::write_program;
+
+    use super::*;
+
+    /// Runs an operation on a PDU agent that lists these outlets.
+    async fn monitor(operation: &str, list: &str, params: &[(&str, &str)]) -> AgentOutcome {
+        let directory = tempfile::tempdir().unwrap();
+        let agent = format!(
+            "#!/bin/sh\nif [ \"$2\" = metadata ]; then echo '<resource-agent name=\"fence_strip\">\
+             <parameters><parameter name=\"port\"><content type=\"string\"/></parameter></parameters>\
+             <actions><action name=\"list\"/></actions></resource-agent>'; exit 0; fi\n\
+             grep -q '^action=list$' && printf '{list}'\nexit 0\n"
+        );
+        write_program(&directory.path().join("fence_strip"), &agent);
+        let op = ResourceOp {
+            resource: "strip".into(),
+            class: "stonith".into(),
+            agent: "fence_strip".into(),
+            operation: operation.into(),
+            timeout_ms: 20_000,
+            params: params.iter().map(|(n, v)| ((*n).into(), (*v).into())).collect(),
+            ..ResourceOp::default()
+        };
+        let nodes = ["n1".into(), "n2".into()];
+        run(&Registry::with_directory(directory.path()), &op, &nodes).await
+    }
+
+    #[tokio::test]
+    async fn every_start_and_monitor_lists_the_targets() {
+        for operation in ["start", "monitor"] {
+            let outcome = monitor(operation, "1,n2\\n2,n1\\n", &[]).await;
+            let hosts = outcome.listed.unwrap_or_default();
+            assert_eq!(hosts.get(&"n1".into()), Some(&"2".into()), "{operation}: {hosts:?}");
+        }
+        let configured = monitor("monitor", "1,n2\\n", &[("pcmk_host_list", "n1")]).await;
+        assert_eq!(configured.listed, None, "it was told");
+    }
+
+    #[tokio::test]
+    async fn a_host_on_two_outlets_is_fenced_by_none_of_them() {
+        let outcome = monitor("start", "1,n1\\n2,n2\\n3,n1\\n", &[]).await;
+        let hosts = outcome.listed.unwrap_or_default();
+        assert!(hosts.keys().eq([&"n2".into()]), "{hosts:?}");
+        assert!(outcome.reason.ends_with("pcmk_host_map=n1:1,3"), "{}", outcome.reason);
+    }
+
+    #[tokio::test]
+    async fn one_outlet_is_not_for_two_hosts() {
+        let both = ("pcmk_host_list", "n1 n2");
+        assert_eq!(monitor("start", "", &[both]).await.rc, 0);
+        let outcome = monitor("start", "", &[both, ("port", "3")]).await;
+        assert_eq!(outcome.rc, 1);
+        assert!(outcome.reason.contains("make one device for each"), "{}", outcome.reason);
+    }
+}

@@ -1,0 +1,281 @@
+//! The hardware watchdog ("The Linux Watchdog driver API"). The node decides when it is fed.
+
+use std::fs::{File, OpenOptions};
+use std::io::{self, Write as _};
+use std::os::fd::AsRawFd as _;
+use std::path::{Path, PathBuf};
+
+use rota_ids::{Moment, Text};
+use rota_settings::Settings;
+
+use crate::clock::now;
+
+/// A watchdog without it is stopped by a daemon that dies.
+const HAS_MAGIC_CLOSE: u32 = 0x0100;
+
+const IPMI_PARAMETERS: &str = "/sys/module/ipmi_watchdog/parameters";
+
+/// In seconds. Below this the device's own timeout is kept.
+const TIMEOUT_MIN: i32 = 3;
+
+/// `struct watchdog_info`.
+#[repr(C)]
+#[derive(Default)]
+struct Info {
+    options: u32,
+    firmware_version: u32,
+    identity: [u8; 32],
+}
+
+/// The device, open while it is armed.
+pub struct Watchdog {
+    path: Option<PathBuf>,
+    open: Option<Open>,
+    /// The state last reported to the node.
+    reported: Option<Result<u32, Text>>,
+}
+
+struct Open {
+    file: File,
+    /// The requested and the actual timeout, in seconds.
+    timeout: Option<(u32, u32)>,
+}
+
+impl Watchdog {
+    /// Does not open the device, because that arms it.
+    pub fn of(settings: &Settings) -> Self {
+        Self { path: settings.watchdog_device(), open: None, reported: None }
+    }
+
+    /// Feeds the watchdog unless `until` has passed. Returns its state if that has changed.
+    pub fn feed(&mut self, timeout_s: u32, until: Moment) -> Option<Result<u32, Text>> {
+        if now().moment > until {
+            return None;
+        }
+        let fed = self.arm(timeout_s).map_err(Text::from);
+        if self.reported.as_ref() == Some(&fed) {
+            return None;
+        }
+        match &fed {
+            Ok(actual) if *actual < timeout_s => tracing::warn!(
+                "the watchdog is armed with {actual} s because it does not support {timeout_s} \
+                 s; resources have less time to stop after a loss of quorum"
+            ),
+            Ok(timeout_s) => tracing::info!(timeout_s, "the watchdog is armed"),
+            Err(why) => tracing::error!("the watchdog cannot be used: {why}"),
+        }
+        Some(self.reported.insert(fed).clone())
+    }
+
+    /// Disarms the watchdog with the magic close character.
+    pub fn stop(&mut self) {
+        self.reported = None;
+        match self.open.take().map(|mut open| open.file.write_all(b"V")) {
+            Some(Ok(())) => tracing::info!("the watchdog is stopped"),
+            Some(Err(error)) => tracing::error!(%error, "could not stop the watchdog"),
+            None => {}
+        }
+    }
+
+    fn arm(&mut self, wanted: u32) -> Result<u32, String> {
+        let path = self.path.as_deref().ok_or(
+            "this daemon shares its host with others, and names no device in rotad.toml (watchdog = \"…\")",
+        )?;
+        let explain = |why: String| format!("{}: {why}", path.display());
+        let open = match &mut self.open {
+            Some(open) => open,
+            None => self.open.insert(open(path).map_err(explain)?),
+        };
+        // Feed it first: it is armed even if its timeout cannot be set.
+        open.file.write_all(b"\0").map_err(|error| explain(error.to_string()))?;
+        if let Some((_, actual)) = open.timeout.filter(|(requested, _)| *requested == wanted) {
+            return Ok(actual);
+        }
+        let actual = set_timeout(&open.file, wanted).map_err(|error| explain(error.to_string()))?;
+        open.timeout = Some((wanted, actual));
+        Ok(actual)
+    }
+}
+
+fn open(path: &Path) -> Result<Open, String> {
+    if cannot_be_stopped(path) {
+        return Err(
+            "it cannot be stopped again (nowayout), and 'rota cluster stop' would reset the host"
+                .into(),
+        );
+    }
+    let mut file =
+        OpenOptions::new().write(true).open(path).map_err(|error| match error.kind() {
+            io::ErrorKind::NotFound => {
+                "no such device; load its driver (ipmi_watchdog, iTCO_wdt, softdog …)".into()
+            }
+            io::ErrorKind::ResourceBusy => {
+                "another program has it (sbd? RuntimeWatchdogSec of systemd?)".into()
+            }
+            _ => error.to_string(),
+        })?;
+    let info = info(&file).map_err(|error| format!("not a watchdog device ({error})"))?;
+    if let Err(why) = check_driver(&info, Path::new(IPMI_PARAMETERS)) {
+        // Opening it has armed it.
+        let _ = file.write_all(b"V");
+        return Err(why);
+    }
+    if let Some(seconds) = clear_pretimeout(&file) {
+        tracing::warn!(
+            "could not disable the watchdog's pretimeout: the host may panic {seconds} s before the timeout. Add \
+             twice that to stonith-watchdog-timeout"
+        );
+    }
+    Ok(Open { file, timeout: None })
+}
+
+/// Checks that the driver resets the host, also after the daemon has died.
+fn check_driver(info: &Info, ipmi_parameters: &Path) -> Result<(), String> {
+    // ipmi_watchdog implements magic close without reporting it, and can be configured to do nothing.
+    if info.identity.starts_with(b"IPMI\0") {
+        let action = std::fs::read_to_string(ipmi_parameters.join("action"))
+            .map_err(|error| format!("could not read the action of ipmi_watchdog: {error}"))?;
+        // `cannot_be_stopped` misses it beside a second watchdog driver.
+        if is_set(&ipmi_parameters.join("nowayout")) {
+            tracing::warn!("ipmi_watchdog has nowayout set: stopping rotad will reset the host");
+        }
+        return match action.trim() {
+            "reset" | "power_cycle" | "power_off" => Ok(()),
+            other => Err(format!("ipmi_watchdog has action={other}; load it with action=reset")),
+        };
+    }
+    if info.options & HAS_MAGIC_CLOSE == 0 {
+        return Err("it stops when the daemon dies (no magic close)".into());
+    }
+    Ok(())
+}
+
+/// Disables the pretimeout: by default hpwdt panics the host 9 s early. Returns the seconds of one that remains.
+#[expect(unsafe_code, reason = "the watchdog API uses ioctl")]
+fn clear_pretimeout(file: &File) -> Option<i32> {
+    nix::ioctl_readwrite!(set, b'W', 8, i32);
+    nix::ioctl_read!(get, b'W', 9, i32);
+    let ioctl = |call: unsafe fn(i32, *mut i32) -> nix::Result<i32>| {
+        let mut seconds = 0;
+        // SAFETY: the file is open, and the kernel reads and writes one int, which `seconds` is.
+        unsafe { call(file.as_raw_fd(), &raw mut seconds) }.ok()?;
+        (seconds > 0).then_some(seconds)
+    };
+    ioctl(get)?;
+    ioctl(set);
+    ioctl(get)
+}
+
+fn cannot_be_stopped(device: &Path) -> bool {
+    let device = device.canonicalize().unwrap_or_else(|_| device.to_owned());
+    let name = device.file_name().unwrap_or_default();
+    // /dev/watchdog is an alias of the first device.
+    let name = if name == "watchdog" { "watchdog0".as_ref() } else { name };
+    let known = Path::new("/sys/class/watchdog").join(name);
+    // ipmi_watchdog does not appear in that class.
+    let flag = if known.exists() { known } else { IPMI_PARAMETERS.into() };
+    is_set(&flag.join("nowayout"))
+}
+
+fn is_set(flag: &Path) -> bool {
+    std::fs::read_to_string(flag).is_ok_and(|flag| matches!(flag.trim(), "1" | "Y"))
+}
+
+#[expect(unsafe_code, reason = "the watchdog API uses ioctl")]
+fn info(file: &File) -> nix::Result<Info> {
+    nix::ioctl_read!(get_support, b'W', 0, Info);
+    let mut info = Info::default();
+    // SAFETY: the file is open, and the kernel writes one `struct watchdog_info`, which `info` is.
+    unsafe { get_support(file.as_raw_fd(), &raw mut info) }?;
+    Ok(info)
+}
+
+/// Returns the actual timeout. Devices round it, and some have a fixed one.
+#[expect(unsafe_code, reason = "the watchdog API uses ioctl")]
+fn set_timeout(file: &File, seconds: u32) -> nix::Result<u32> {
+    nix::ioctl_readwrite!(set, b'W', 6, i32);
+    nix::ioctl_read!(get, b'W', 7, i32);
+    let ioctl = |call: unsafe fn(i32, *mut i32) -> nix::Result<i32>, mut seconds: i32| {
+        // SAFETY: the file is open, and the kernel reads and writes one int, which `seconds` is.
+        unsafe { call(file.as_raw_fd(), &raw mut seconds) }.map(|_| seconds)
+    };
+    // There is no ioctl for the maximum, so try decreasing values.
+    let less =
+        |seconds: &i32| Some(seconds - (seconds / 8).max(1)).filter(|less| *less > TIMEOUT_MIN);
+    let mut times = std::iter::successors(Some(i32::try_from(seconds).unwrap_or(i32::MAX)), less);
+    let seconds =
+        times.find_map(|seconds| ioctl(set, seconds).ok()).map_or_else(|| ioctl(get, 0), Ok)?;
+    u32::try_from(seconds).ok().filter(|seconds| *seconds > 0).ok_or(nix::Error::EINVAL)
+}
+
+/// Resets the host immediately, unless this daemon shares it with others.
+pub fn reset_host(settings: &Settings) {
+    if settings.is_the_hosts_own() {
+        tracing::error!("resetting this host (fence-reaction=panic)");
+        let Err(error) = nix::sys::reboot::reboot(nix::sys::reboot::RebootMode::RB_AUTOBOOT);
+        tracing::error!(%error, "could not reset this host");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+
+    /// Makes a plain file answer like hpwdt, and records in it that the pretimeout was disabled.
+    const HPWDT: &str = r#"
+#include <linux/watchdog.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+static int pretimeout = 9;
+int ioctl(int fd, unsigned long request, int *value) {
+    if (_IOC_TYPE(request) != 'W') return syscall(SYS_ioctl, fd, request, value);
+    if (request == WDIOC_GETSUPPORT) *value = WDIOF_MAGICCLOSE | WDIOF_SETTIMEOUT | WDIOF_PRETIMEOUT;
+    if (request == WDIOC_GETPRETIMEOUT) *value = pretimeout;
+    if (request == WDIOC_SETPRETIMEOUT && !(pretimeout = *value)) write(fd, "disabled", 8);
+    return 0;
+}
+"#;
+
+    /// Runs itself again with the driver preloaded.
+    #[test]
+    fn the_pretimeout_is_disabled() {
+        if let Some(path) = std::env::var_os("ROTA_TEST_WATCHDOG") {
+            let mut watchdog = Watchdog { path: Some(path.into()), open: None, reported: None };
+            return assert_eq!(watchdog.arm(12), Ok(12));
+        }
+        let dir = tempfile::tempdir().unwrap();
+        let [source, driver, device] =
+            ["driver.c", "driver.so", "device"].map(|name| dir.path().join(name));
+        std::fs::write(&source, HPWDT).unwrap();
+        std::fs::write(&device, "").unwrap();
+        assert!(
+            Command::new("cc")
+                .args(["-shared", "-fPIC", "-o"])
+                .args([&driver, &source])
+                .status()
+                .unwrap()
+                .success()
+        );
+        let mut test = Command::new(std::env::current_exe().unwrap());
+        test.arg("the_pretimeout_is_disabled")
+            .env("LD_PRELOAD", driver)
+            .env("ROTA_TEST_WATCHDOG", &device);
+        let done = test.output().unwrap();
+        assert!(done.status.success(), "{done:?}");
+        assert!(std::fs::read_to_string(device).unwrap().contains("disabled"));
+    }
+
+    #[test]
+    fn ipmi_watchdog_is_accepted_if_its_action_stops_the_host() {
+        let (dir, mut info) = (tempfile::tempdir().unwrap(), Info::default());
+        info.identity[..4].copy_from_slice(b"IPMI");
+        assert!(check_driver(&info, dir.path()).is_err());
+        for (action, is_accepted) in [("none\n", false), ("reset\n", true), ("power_cycle", true)] {
+            std::fs::write(dir.path().join("action"), action).unwrap();
+            assert_eq!(check_driver(&info, dir.path()).is_ok(), is_accepted, "{action}");
+        }
+        assert!(check_driver(&Info::default(), dir.path()).is_err());
+    }
+}

@@ -1,0 +1,12 @@
+//! Starting, reloading, stopping and supervising the daemon.
+
+#[cfg(target_env = "gnu")]
+mod allocator;
+mod backoff;
+mod components;
+mod incarnation;
+mod machine;
+pub mod reload;
+mod signals;
+pub mod start;
+pub mod supervisor;

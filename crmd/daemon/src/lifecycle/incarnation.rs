@@ -1,0 +1,227 @@
+//! Determines this node's incarnation: its boot id, and the daemon's start number within that boot.
+//!
+//! A new boot id tells the cluster that nothing runs here any more, so only a real reboot may
+//! produce one. The id is kept in the run directory, but that can be emptied without a reboot, and
+//! the state directory can be deleted or restored. So it is recorded in both and in the
+//! configuration directory, each time with the kernel's boot id and the start time of PID 1. The
+//! latter distinguishes boots of a container.
+
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use anyhow::{Context, Result, bail};
+use rota_ids::{BootId, Incarnation, StartId};
+// The marker has the same name in the run and state directories.
+use rota_settings::marks::{BOOT as MARKER, KERNEL_BOOT, OF_BOOT};
+
+use super::machine::machine;
+use crate::files::{replace, replace_durably};
+
+/// The marker's name in the configuration directory.
+const CONFIG_MARKER: &str = "last-boot";
+
+/// Identifies a boot of the host or container.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct HostBoot {
+    kernel: String,
+    /// In clock ticks since the kernel's boot.
+    init_start: u64,
+}
+
+/// The stored record of the latest incarnation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Record {
+    boot: BootId,
+    start: u32,
+    host_boot: HostBoot,
+}
+
+/// Counts this start of the daemon. Fails if it cannot tell whether the host has rebooted: a wrong
+/// guess would let other nodes start resources that still run here.
+pub fn begin(run_dir: &Path, state_dir: &Path, config_dir: &Path) -> Result<Start> {
+    begin_in(run_dir, state_dir, &config_dir.join(CONFIG_MARKER), host_boot()?)
+}
+
+/// This start of the daemon.
+#[derive(Debug)]
+pub struct Start {
+    /// Its incarnation.
+    pub incarnation: Incarnation,
+    /// The disk writes that are still to be done.
+    pending: Option<PendingWrite>,
+}
+
+#[derive(Debug)]
+struct PendingWrite {
+    line: String,
+    state: PathBuf,
+    config_marker: PathBuf,
+}
+
+impl Start {
+    /// Call this after heartbeats have started, so that a slow disk cannot get the node fenced. A
+    /// failure is not fatal, because the run directory holds the same data.
+    pub fn persist_or_log(&mut self) {
+        if let Err(error) = self.persist() {
+            tracing::error!("could not record this start in the state directory: {error:#}");
+        }
+    }
+
+    fn persist(&mut self) -> Result<()> {
+        match self.pending.take() {
+            Some(PendingWrite { line, state, config_marker }) => {
+                // Not synced: it is only read within this boot.
+                if let Err(error) = replace(&config_marker, line.as_bytes()) {
+                    tracing::warn!(
+                        "could not record this boot in the configuration directory: {error:#}"
+                    );
+                }
+                replace_durably(&state, line.as_bytes())
+            }
+            None => Ok(()),
+        }
+    }
+}
+
+fn begin_in(
+    run_dir: &Path,
+    state_dir: &Path,
+    config_marker: &Path,
+    host_boot: HostBoot,
+) -> Result<Start> {
+    let (marker, counter) = (run_dir.join(MARKER), run_dir.join("starts"));
+    let of_boot = run_dir.join(OF_BOOT);
+    let this_boot = format!("{} {}\n", host_boot.kernel, host_boot.init_start);
+    let is_same_boot = read(&of_boot)?.is_none_or(|known| known == this_boot);
+    if !is_same_boot {
+        clear_run_dir(run_dir)?;
+    }
+    let record = match read_record(&state_dir.join(MARKER), &host_boot)? {
+        Some(record) => Some(record),
+        // A partial file results from a power cut, so it belongs to an earlier boot.
+        None => read_record(config_marker, &host_boot).unwrap_or_default(),
+    };
+    let boot = match (read_boot_id(&marker)?, &record) {
+        (Some(boot), _) => boot,
+        (None, Some(record)) => {
+            tracing::error!(
+                "runtime state in {} was lost without a reboot; probing all resources again",
+                run_dir.display()
+            );
+            record.boot
+        }
+        (None, None) => new_boot()?,
+    };
+    let earlier = record.filter(|record| record.boot == boot).map_or(0, |record| record.start);
+    let is_first = earlier == 0;
+    let start = start_count(&counter)?.unwrap_or(0).max(earlier).saturating_add(1);
+    let incarnation = Incarnation { boot, start: StartId(start) };
+    fs::create_dir_all(state_dir).with_context(|| format!("creating {}", state_dir.display()))?;
+    let line = format!("{:016x} {start} {} {}\n", boot.0, host_boot.kernel, host_boot.init_start);
+    let pending = PendingWrite {
+        line,
+        state: state_dir.join(MARKER),
+        config_marker: config_marker.to_owned(),
+    };
+    let mut started = Start { incarnation, pending: Some(pending) };
+    if is_first {
+        started.persist()?;
+    }
+    // The state directory holds the same data, so a full /run need not prevent a restart.
+    let marked = replace(&marker, format!("{:016x}", boot.0).as_bytes())
+        .and_then(|()| replace(&counter, start.to_string().as_bytes()));
+    match marked.and_then(|()| replace(&of_boot, this_boot.as_bytes())) {
+        // The next start would otherwise count as another boot.
+        Err(error) if !is_same_boot => return Err(error),
+        Err(error) => {
+            tracing::error!("could not record this start in the run directory: {error:#}")
+        }
+        Ok(()) => {}
+    }
+    Ok(started)
+}
+
+/// Removes what an earlier boot left in a run directory that is on a disk.
+fn clear_run_dir(run_dir: &Path) -> Result<()> {
+    let remove = |name: &str| {
+        let path = run_dir.join(name);
+        let gone = if path.is_dir() { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
+        match gone {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => {
+                Err(error).context(format!("removing {}", path.display()))
+            }
+            _ => Ok(()),
+        }
+    };
+    ["memory", "journal", "starts", MARKER].into_iter().try_for_each(remove)
+}
+
+fn host_boot() -> Result<HostBoot> {
+    let kernel =
+        fs::read_to_string(KERNEL_BOOT).with_context(|| format!("reading {KERNEL_BOOT}"))?;
+    let stat = fs::read_to_string("/proc/1/stat").context("reading /proc/1/stat")?;
+    let init_start = start_time(&stat).context("could not parse /proc/1/stat")?;
+    Ok(HostBoot { kernel: kernel.trim().to_owned(), init_start })
+}
+
+/// The 22nd field (proc(5)); the second, a name in brackets, may hold anything.
+fn start_time(stat: &str) -> Option<u64> {
+    let (_, rest) = stat.rsplit_once(')')?;
+    rest.split_whitespace().nth(19)?.parse().ok()
+}
+
+fn read(path: &Path) -> Result<Option<String>> {
+    match fs::read_to_string(path) {
+        Ok(text) => Ok(Some(text)),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(error).context(format!("reading {}", path.display())),
+    }
+}
+
+fn damaged<T>(path: &Path) -> Result<T> {
+    bail!(
+        "{} is damaged, so rotad cannot tell whether this host has rebooted. Reboot it, or \
+         remove the file if it has rebooted",
+        path.display()
+    )
+}
+
+fn read_boot_id(path: &Path) -> Result<Option<BootId>> {
+    let Some(text) = read(path)? else { return Ok(None) };
+    match u64::from_str_radix(text.trim(), 16) {
+        Ok(boot) => Ok(Some(BootId(boot))),
+        Err(_) => damaged(path),
+    }
+}
+
+fn start_count(path: &Path) -> Result<Option<u32>> {
+    let Some(text) = read(path)? else { return Ok(None) };
+    text.trim().parse().map_or_else(|_| damaged(path), |start_count| Ok(Some(start_count)))
+}
+
+/// The record in a marker, if it belongs to this boot.
+fn read_record(path: &Path, host_boot: &HostBoot) -> Result<Option<Record>> {
+    let record = read(path)?.map(|text| parse(path, &text)).transpose()?;
+    Ok(record.filter(|record| record.host_boot == *host_boot))
+}
+
+fn parse(path: &Path, text: &str) -> Result<Record> {
+    let words: Vec<&str> = text.split_whitespace().collect();
+    if let [boot, start, kernel, init_start] = words[..]
+        && let Ok(boot) = u64::from_str_radix(boot, 16)
+        && let (Ok(start), Ok(init_start)) = (start.parse(), init_start.parse())
+    {
+        let host_boot = HostBoot { kernel: kernel.to_owned(), init_start };
+        return Ok(Record { boot: BootId(boot), start, host_boot });
+    }
+    damaged(path)
+}
+
+fn new_boot() -> Result<BootId> {
+    let mut bytes = [0; 8];
+    getrandom::fill(&mut bytes).context("could not generate a boot id")?;
+    Ok(BootId::of(machine(Path::new("/sys")), u64::from_be_bytes(bytes)))
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,168 @@
+//! Keeps client calls intact across a reload: the old daemon drains writes, and the new one answers only when it
+//! has caught up. See [`rota_settings::reload`] for the locks.
+
+pub mod command;
+
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, bail};
+use rota_cib::change::{Change, Configure};
+use rota_lookout::Lookout;
+use rota_node::{Ask, Event, Node};
+use rota_replica::LogStore as _;
+use rota_settings::reload::{Guard, Lock, Locks, REFUSAL_FILE};
+use rota_store::Store;
+use tokio::sync::RwLockWriteGuard;
+use tokio::time::{sleep, timeout};
+
+use crate::files;
+use crate::inputs::{Input, Inputs};
+use crate::rpc::RequestGate;
+
+/// Set in the successor's environment to `0` if there is no quorum for it to wait for.
+pub const HAD_QUORUM: &str = "ROTA_RELOAD_QUORUM";
+
+/// How long one attempt to drain holds back new writes. Agents write attributes within their own timeouts.
+const PAUSE_MAX: Duration = Duration::from_secs(2);
+
+/// How long a reload waits for slow requests, such as manual fencing, before it is refused.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(25);
+
+/// How long a successor holds back clients while it rejoins.
+const REJOIN_TIMEOUT: Duration = Duration::from_secs(5);
+
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// Writes stay paused until this is dropped or the daemon is replaced.
+pub struct Paused<'a> {
+    _clients: Option<Guard>,
+    _accepted: RwLockWriteGuard<'a, ()>,
+}
+
+/// This daemon's part in the reload that started it and in the next one.
+pub struct Reload {
+    run_dir: PathBuf,
+    locks: Locks,
+    rejoins: bool,
+    gate: Arc<RequestGate>,
+    /// [`Lock::Starting`] until clients are served, then [`Lock::Daemon`].
+    held: Option<Guard>,
+}
+
+impl Reload {
+    /// Call this early: it tells clients that a successor is starting.
+    pub fn new(run_dir: &Path, is_successor: bool) -> Self {
+        let locks = Locks::beside(&run_dir.join("rota.sock"));
+        let held = is_successor.then(|| locks.take(&[Lock::Starting], Duration::ZERO).ok());
+        let rejoins = is_successor && std::env::var(HAD_QUORUM).as_deref() != Ok("0");
+        Self {
+            run_dir: run_dir.to_owned(),
+            locks,
+            rejoins,
+            gate: Arc::default(),
+            held: held.flatten(),
+        }
+    }
+
+    /// The gate that services must pass.
+    pub fn gate(&self) -> Arc<RequestGate> {
+        Arc::clone(&self.gate)
+    }
+
+    /// Begins to answer clients. A successor first catches up, or it would report lost quorum and stale values.
+    pub async fn serve(&mut self, inputs: &Inputs) {
+        if self.rejoins && timeout(REJOIN_TIMEOUT, catch_up(inputs)).await.is_err() {
+            tracing::warn!("this node has not regained quorum since the reload");
+        }
+        let held = self.locks.take(&[Lock::Daemon], Duration::ZERO).inspect_err(|error| {
+            tracing::warn!(%error, "could not lock reload.lock; client writes may fail during a reload");
+        });
+        self.held = held.ok();
+        self.gate.open();
+    }
+
+    /// Pauses client writes.
+    ///
+    /// # Errors
+    /// As [`drain`].
+    pub async fn pause(&self, has_quorum: bool) -> Result<Option<Paused<'_>>> {
+        // Without our lock, `rotad reload` pauses the clients.
+        drain(&self.gate, self.held.as_ref().map(|_| &self.locks), has_quorum).await
+    }
+
+    /// Logs why this daemon was not replaced, and tells `rotad reload`.
+    pub fn refuse(&self, why: &str) {
+        tracing::error!("reload refused; the running daemon continues: {why}");
+        if let Err(error) = files::replace(&self.run_dir.join(REFUSAL_FILE), why.as_bytes()) {
+            tracing::warn!("could not write {REFUSAL_FILE}: {error:#}");
+        }
+    }
+}
+
+/// Writes a snapshot, so that the successor need not replay this daemon's entries. The history cannot be rebuilt
+/// from a snapshot, so it is flushed too.
+pub async fn save_state(inputs: &Inputs, observer: &Weak<Lookout>) {
+    let Some(applied) = inputs.query(|node| node.replica().applied().0).await else { return };
+    inputs.send(Input::Event(Event::SnapshotWanted));
+    let is_pending = move |node: &Node<Store>| {
+        !node.is_diverged() && node.replica().store().snapshot_meta().index < applied
+    };
+    while inputs.query(is_pending).await == Some(true) {
+        sleep(POLL_INTERVAL).await;
+    }
+    if let Some(flushed) = observer.upgrade().map(|observer| observer.flush()) {
+        // A stalled history must not prevent an upgrade.
+        let _ = timeout(PAUSE_MAX, flushed).await;
+    }
+}
+
+async fn catch_up(inputs: &Inputs) {
+    while inputs.query(|node| node.is_quorate()).await == Some(false) {
+        sleep(POLL_INTERVAL).await;
+    }
+    // An empty change is answered once this node has applied all that the leader had committed.
+    inputs.ask(Ask::Change(Change::Configure(Configure::default()))).await;
+}
+
+/// Waits for a moment without a write in flight. Without quorum writes cannot finish, and must not block the reload
+/// that may repair the node.
+///
+/// # Errors
+/// If there is quorum and no such moment comes.
+async fn drain<'a>(
+    gate: &'a RequestGate,
+    locks: Option<&Locks>,
+    has_quorum: bool,
+) -> Result<Option<Paused<'a>>> {
+    let deadline = Instant::now() + DRAIN_TIMEOUT;
+    loop {
+        let paused = try_pause(gate, locks.cloned()).await;
+        if paused.is_some() || !has_quorum {
+            return Ok(paused);
+        }
+        if Instant::now() >= deadline {
+            bail!(
+                "a client request, such as 'rota stonith fence', is still in progress after {} s; \
+                 reload again when it has finished",
+                DRAIN_TIMEOUT.as_secs()
+            );
+        }
+        sleep(PAUSE_MAX).await;
+    }
+}
+
+async fn try_pause(gate: &RequestGate, locks: Option<Locks>) -> Option<Paused<'_>> {
+    let pause = move || locks.map(|locks| locks.pause_writes(PAUSE_MAX)).transpose();
+    let clients = match tokio::task::spawn_blocking(pause).await.ok()? {
+        Err(error) if error.kind() == ErrorKind::TimedOut => return None,
+        // A full run directory must not prevent an upgrade.
+        result => result.unwrap_or_default(),
+    };
+    Some(Paused {
+        _clients: clients,
+        _accepted: timeout(PAUSE_MAX, gate.pause_writes()).await.ok()?,
+    })
+}

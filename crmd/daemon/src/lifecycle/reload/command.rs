@@ -1,0 +1,134 @@
+//! `rotad reload`: replaces the running daemon, and returns when its successor serves.
+//!
+//! During an upgrade this is the new program and the daemon is the old one. So it relies only on SIGHUP, and on
+//! `exec` closing the daemon's connections.
+
+use std::path::Path;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow, bail, ensure};
+use hyper_util::rt::TokioIo;
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use rota_settings::Directory;
+use rota_settings::reload::{Lock, Locks, REFUSAL_FILE, START_TIMEOUT};
+use rota_wire::admin::admin_client::AdminClient;
+use rota_wire::admin::{AgreedReply, AgreedRequest};
+use tokio::net::UnixStream;
+use tokio::time::{sleep, timeout};
+use tonic::transport::{Endpoint, Uri};
+
+use super::{POLL_INTERVAL, drain};
+use crate::config;
+use crate::lifecycle::start;
+use crate::rpc::RequestGate;
+
+/// Covers the daemon's check of its successor and its wait for writes.
+const EXEC_TIMEOUT: Duration = Duration::from_secs(45);
+
+/// The same for an early release, which checks for at most 5 s, waits for no writes, and only logs a refusal.
+const LEGACY_EXEC_TIMEOUT: Duration = Duration::from_secs(7);
+
+/// Time for writes that began before there was a lock file.
+const LEGACY_GRACE: Duration = Duration::from_millis(500);
+
+/// Runs the command and prints why it failed.
+pub fn run(config: &Path) -> ExitCode {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    match runtime.context("starting the runtime").and_then(|it| it.block_on(reload(config))) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("rotad: reload failed: {error:#}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+async fn reload(config: &Path) -> Result<()> {
+    let directory = Directory::at(config);
+    let next = config::read(&directory)?.run_dir;
+    let run_dir = directory.last_settings().map_or_else(|_| next.clone(), |last| last.run_dir);
+    let (socket, refusal) = (run_dir.join("rota.sock"), run_dir.join(REFUSAL_FILE));
+    let not_running = || format!("rotad is not running at {}", socket.display());
+    ensure!(socket.exists(), not_running());
+    let locks = Locks::beside(&socket);
+    let _command = locks.take(&[Lock::Command], EXEC_TIMEOUT).context("locking reload.lock")?;
+    while locks.is_held(Lock::Starting) {
+        sleep(POLL_INTERVAL).await;
+    }
+    let (mut connection, pid) = connect(&socket).await.with_context(not_running)?;
+    let before = wait_until_serving(&socket, pid).await.context("the running daemon")?;
+    start::check(config, Some(before.level))?;
+
+    // This process serves no requests, so only the lock file matters.
+    let gate = RequestGate::default();
+    let (paused, limit) = if locks.is_held(Lock::Daemon) {
+        (None, EXEC_TIMEOUT)
+    } else {
+        let paused = drain(&gate, Some(&locks), before.quorum).await?;
+        sleep(LEGACY_GRACE).await;
+        (paused, LEGACY_EXEC_TIMEOUT)
+    };
+    // Usually there is none.
+    let _ = std::fs::remove_file(&refusal);
+    kill(pid, Signal::SIGHUP).with_context(|| format!("sending SIGHUP to process {pid}"))?;
+    let mut sink = tokio::io::sink();
+    tokio::select! {
+        _ = tokio::io::copy(&mut connection, &mut sink) => drop(paused),
+        why = wait_for_file(&refusal) => bail!("the running daemon continues: {why}"),
+        () = sleep(limit) => bail!(
+            "the daemon was not replaced within {} s; see its log ('journalctl -u rotad')",
+            limit.as_secs()
+        ),
+    }
+    wait_until_serving(&next.join("rota.sock"), pid).await.context("the new daemon").map(drop)
+}
+
+async fn connect(socket: &Path) -> Result<(UnixStream, Pid)> {
+    let connection = UnixStream::connect(socket).await?;
+    // Zero would signal our own process group.
+    let pid = connection.peer_cred()?.pid().filter(|pid| *pid > 0);
+    Ok((connection, Pid::from_raw(pid.context("it is in another PID namespace")?)))
+}
+
+async fn wait_for_file(path: &Path) -> String {
+    loop {
+        match std::fs::read_to_string(path) {
+            Ok(text) => return text,
+            Err(_) => sleep(POLL_INTERVAL).await,
+        }
+    }
+}
+
+async fn wait_until_serving(socket: &Path, pid: Pid) -> Result<AgreedReply> {
+    let poll = async {
+        loop {
+            let reply = query(socket).await.transpose()?;
+            // After the query: the answer may be from a daemon that the supervisor has restarted.
+            ensure!(kill(pid, None).is_ok(), "exited; see its log ('journalctl -u rotad')");
+            match reply {
+                Some(reply) => return Ok(reply),
+                None => sleep(POLL_INTERVAL).await,
+            }
+        }
+    };
+    let late = || format!("no answer within {} s", START_TIMEOUT.as_secs());
+    timeout(START_TIMEOUT, poll).await.ok().with_context(late)?
+}
+
+/// Asks a question that the daemon's main loop answers.
+async fn query(socket: &Path) -> Option<Result<AgreedReply>> {
+    let socket = socket.to_owned();
+    let connector = tower::service_fn(move |_: Uri| {
+        let socket = socket.clone();
+        async move { UnixStream::connect(socket).await.map(TokioIo::new) }
+    });
+    let channel = Endpoint::from_static("http://rotad").connect_with_connector(connector).await;
+    match AdminClient::new(channel.ok()?).agreed(AgreedRequest {}).await {
+        Ok(reply) => Some(Ok(reply.into_inner())),
+        // The first release does not have this call, and SIGHUP would kill it.
+        Err(status) => (status.code() == tonic::Code::Unimplemented)
+            .then(|| Err(anyhow!("this release cannot be reloaded; see upgrade.md in the manual"))),
+    }
+}

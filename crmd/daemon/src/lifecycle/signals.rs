@@ -1,0 +1,232 @@
+//! SIGTERM and SIGINT shut the node down gracefully, as `rota cluster stop` does. SIGHUP
+//! re-executes the daemon.
+
+use std::fs::File;
+use std::os::unix::process::CommandExt as _;
+use std::path::Path;
+use std::process::Stdio;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result};
+use nix::sys::signal::{SigSet, Signal as Number, raise};
+use rota_lookout::Lookout;
+use rota_membership_net::Handle;
+use rota_node::{Ask, Told};
+use tokio::signal::unix::{Signal, SignalKind, signal};
+
+use crate::inputs::Inputs;
+use crate::lifecycle::reload::{HAD_QUORUM, Reload};
+use crate::systemd;
+
+/// How long resources may take to move away. `rota cluster stop` waits as long.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(20 * 60);
+
+/// A few heartbeat intervals, for the peers to learn of the reload.
+const ANNOUNCE_TIME: Duration = Duration::from_millis(150);
+
+/// Signals within this time count as one: the supervisor forwards a signal that may have reached
+/// both processes.
+const DEBOUNCE: Duration = Duration::from_secs(1);
+
+/// The time limit for `rotad check`.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A file in the run directory with one byte for each termination signal received.
+const PENDING_SIGNALS: &str = "asked-to-end";
+
+/// Marks a re-executed daemon. The value is its pid, because children inherit the variable.
+const IS_SUCCESSOR: &str = "ROTA_SUCCESSOR";
+
+/// Queues signals until [`handle`] is called.
+pub struct Signals {
+    terminate: Signal,
+    interrupt: Signal,
+    hangup: Signal,
+    /// What SIGHUP triggers.
+    pub reload: Reload,
+}
+
+/// The running components that signals act on.
+pub struct Daemon {
+    /// The node.
+    pub inputs: Inputs,
+    /// Announces a reload to the peers.
+    pub heartbeat: Weak<Handle>,
+    /// Is flushed before a reload.
+    pub observer: Weak<Lookout>,
+}
+
+impl Daemon {
+    fn announce_reload(&self, is_reloading: bool) {
+        // A heartbeat thread that has exited ends the daemon anyway.
+        let _ = self.heartbeat.upgrade().map(|heartbeat| heartbeat.replaced(is_reloading));
+    }
+}
+
+/// Blocks signals until [`listen`], so that an early one cannot kill a daemon whose resources are
+/// running.
+pub fn block() {
+    let _ = handled().thread_block();
+}
+
+/// Installs the handlers and unblocks the signals. Call it before starting threads, which inherit
+/// the signal mask.
+pub fn listen(run_dir: &Path) -> Result<Signals> {
+    // The listeners also work in a runtime that is created later.
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build();
+    let runtime = runtime.context("could not install signal handlers")?;
+    let _guard = runtime.enter();
+    let to = |kind| signal(kind).context("could not install signal handlers");
+    let signals = Signals {
+        terminate: to(SignalKind::terminate())?,
+        interrupt: to(SignalKind::interrupt())?,
+        hangup: to(SignalKind::hangup())?,
+        reload: Reload::new(run_dir, is_successor()),
+    };
+    // A full /run must not prevent a restart.
+    if let Err(error) = carry_across_exec(&run_dir.join(PENDING_SIGNALS)) {
+        tracing::warn!(%error, "could not record signals; a SIGTERM during a reload may be lost");
+    }
+    handled().thread_unblock().context("could not unblock signals")?;
+    Ok(signals)
+}
+
+/// Raises a termination signal that the predecessor did not act on. Any thread can receive a signal
+/// right up to `exec`, so the handler itself records it.
+fn carry_across_exec(file: &Path) -> std::io::Result<()> {
+    if is_successor() && file.metadata().is_ok_and(|file| file.len() > 0) {
+        raise(Number::SIGTERM)?;
+    }
+    let file = File::create(file)?;
+    for signal in [Number::SIGTERM, Number::SIGINT] {
+        signal_hook::low_level::pipe::register(signal as i32, file.try_clone()?)?;
+    }
+    Ok(())
+}
+
+fn is_successor() -> bool {
+    std::env::var(IS_SUCCESSOR) == Ok(std::process::id().to_string())
+}
+
+fn handled() -> SigSet {
+    SigSet::from_iter([Number::SIGTERM, Number::SIGINT, Number::SIGHUP])
+}
+
+/// Acts on signals. A second termination signal exits immediately.
+pub fn handle(signals: Signals, daemon: Daemon) {
+    let Signals { mut terminate, mut interrupt, mut hangup, mut reload } = signals;
+    let is_stopping = Arc::new(AtomicBool::new(false));
+    let (inputs, will_leave) = (daemon.inputs.clone(), Arc::clone(&is_stopping));
+    tokio::spawn(async move {
+        reload.serve(&daemon.inputs).await;
+        while hangup.recv().await.is_some() {
+            reload.refuse(&re_execute(&daemon, &will_leave, &reload).await);
+        }
+    });
+    tokio::spawn(async move {
+        let mut next = async || {
+            tokio::select! { _ = terminate.recv() => {}, _ = interrupt.recv() => {} }
+        };
+        next().await;
+        is_stopping.store(true, Ordering::SeqCst);
+        let first_at = Instant::now();
+        systemd::stopping();
+        tracing::info!(
+            "shutting down after resources have moved away. A second signal exits immediately, \
+             and the node may then be fenced"
+        );
+        let again = async {
+            next().await;
+            while first_at.elapsed() < DEBOUNCE {
+                next().await;
+            }
+        };
+        let leave = async {
+            if let Some(Told::Refused(why)) = inputs.ask(Ask::Leave).await {
+                tracing::error!("could not shut down: {why}");
+            }
+            // The loop ends the process when the node has left.
+            std::future::pending::<()>().await;
+        };
+        tokio::select! {
+            () = leave => {}
+            () = again => tracing::warn!("second signal received; exiting while resources may be running"),
+            () = tokio::time::sleep(SHUTDOWN_TIMEOUT) => {
+                tracing::error!("shutdown timed out; exiting while resources may be running");
+            }
+        }
+        std::process::exit(1);
+    });
+}
+
+/// Replaces this daemon with the program on disk. Returns only if that is refused or fails, with the reason.
+async fn re_execute(daemon: &Daemon, is_stopping: &AtomicBool, reload: &Reload) -> String {
+    // A successor would not know that it was to leave.
+    const LEAVING: &str = "this node is shutting down";
+    let inputs = &daemon.inputs;
+    let state = inputs.query(|node| (node.state().level(), node.is_quorate(), node.is_leaving()));
+    let Some((level, has_quorum, false)) = state.await else { return LEAVING.to_owned() };
+    // A successor that cannot start, or cannot read the Raft log, would get this node fenced.
+    if let Err(why) = check_successor(level).await {
+        return format!("the program on disk cannot take over: {why}");
+    }
+    let _paused = match reload.pause(has_quorum).await {
+        Ok(paused) => paused,
+        Err(error) => return error.to_string(),
+    };
+    super::reload::save_state(inputs, &daemon.observer).await;
+    tracing::info!("re-executing rotad; resources keep running");
+    let state = inputs.query(|node| (node.is_leaving(), node.state().level()));
+    let (is_leaving, level_now) = state.await.unwrap_or((true, level));
+    daemon.announce_reload(true);
+    tokio::time::sleep(ANNOUNCE_TIME).await;
+    let why = if is_leaving || is_stopping.load(Ordering::SeqCst) {
+        LEAVING.to_owned()
+    } else if level_now > level
+        && let Err(why) = check_successor(level_now).await
+    {
+        format!("the program on disk cannot take over: {why}")
+    } else {
+        format!("could not execute the program on disk: {}", exec_successor(has_quorum))
+    };
+    daemon.announce_reload(false);
+    why
+}
+
+/// Runs `rotad check` with the binary on disk. Releases without `--understands` fail it.
+async fn check_successor(level: u32) -> Result<(), String> {
+    let mut check = {
+        let mut args = std::env::args_os();
+        let mut check = tokio::process::Command::new(args.next().unwrap_or_default());
+        check.args(args).args(["check", "--understands", &level.to_string()]);
+        check.stdin(Stdio::null()).kill_on_drop(true);
+        check
+    };
+    match tokio::time::timeout(CHECK_TIMEOUT, check.output()).await {
+        Ok(Ok(done)) if done.status.success() => Ok(()),
+        Ok(Ok(done)) => {
+            let output = [done.stdout, done.stderr].concat();
+            Err(String::from_utf8_lossy(&output).trim().to_owned())
+        }
+        Ok(Err(error)) => Err(error.to_string()),
+        Err(_) => Err(format!("'rotad check' timed out after {} s", CHECK_TIMEOUT.as_secs())),
+    }
+}
+
+/// Executes the binary on disk, which adopts the running resources. Returns only on failure.
+fn exec_successor(has_quorum: bool) -> std::io::Error {
+    let mut args = std::env::args_os();
+    // After an upgrade, /proc/self/exe is the old binary.
+    let program = args.next().unwrap_or_default();
+    // The successor inherits the mask and pending signals.
+    block();
+    systemd::extend_watchdog();
+    let mut successor = std::process::Command::new(program);
+    successor.env(HAD_QUORUM, if has_quorum { "1" } else { "0" });
+    let error = successor.args(args).env(IS_SUCCESSOR, std::process::id().to_string()).exec();
+    systemd::restore_watchdog();
+    let _ = handled().thread_unblock();
+    error
+}

@@ -1,0 +1,207 @@
+//! Startup: opens this host's files, creates the components and runs the event loop.
+
+use std::path::Path;
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::sync::mpsc;
+use std::time::Instant;
+
+use anyhow::{Context, Result, anyhow, bail};
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
+use rota_ids::{Incarnation, NodeName};
+use rota_node::level::LEVEL;
+use rota_node::{Config, Node};
+use rota_replica::Replica;
+use rota_settings::{Directory, Settings, private};
+use rota_store::Store;
+
+use crate::clock::now;
+use crate::effects::Effects;
+use crate::event_loop::EventLoop;
+use crate::exit::NEEDS_OPERATOR;
+use crate::inputs::Inputs;
+use crate::lifecycle::signals::{self, Signals};
+use crate::lifecycle::{backoff, components, incarnation};
+use crate::peer::heartbeat;
+use crate::peer::keys::Keys;
+use crate::storage::{consistency, disk_space, runtime, store, versions};
+use crate::{config, systemd};
+
+/// Runs the daemon until it exits.
+pub fn run(config_dir: &Path) -> Result<ExitCode> {
+    signals::block();
+    let directory = Directory::at(config_dir);
+    if !directory.is_provisioned() {
+        anyhow::bail!(
+            "this host belongs to no cluster: there is no {}. Create one with 'rota cluster \
+             init' or join one with 'rota cluster join'",
+            directory.settings_path().display()
+        );
+    }
+    let settings = match config::at_start(&directory) {
+        Err(error) if config::is_invalid(&error) => return Ok(needs_operator(&error)),
+        found => found?,
+    };
+    if let Err(error @ rota_settings::Error::Damaged { .. }) = directory.store_key() {
+        return Ok(needs_operator(&error.into()));
+    }
+    if let Err(error) = versions::check_formats(&directory, &settings) {
+        return Ok(needs_operator(&error));
+    }
+    let (state_dir, run_dir) = (settings.state_dir.clone(), settings.run_dir.clone());
+    let (began, was_idle) = (Instant::now(), rota_settings::marks::is_idle(&run_dir));
+    if was_idle && let Some(why) = disk_space::why_not_start(&state_dir) {
+        return Ok(needs_operator(&anyhow!(why)));
+    }
+    let result = run_and_handle_store_errors(directory, settings, &state_dir);
+    if result.is_err() && systemd::is_unit() {
+        let wait = backoff::after_failure(&run_dir, began.elapsed(), was_idle);
+        tracing::info!("restarting in {:.1} s", wait.as_secs_f64());
+        std::thread::sleep(wait);
+    }
+    result
+}
+
+/// Logs an error that a restart cannot fix.
+fn needs_operator(why: &anyhow::Error) -> ExitCode {
+    tracing::error!("{why:#}");
+    ExitCode::from(NEEDS_OPERATOR)
+}
+
+fn run_and_handle_store_errors(
+    directory: Directory,
+    settings: Settings,
+    state_dir: &Path,
+) -> Result<ExitCode> {
+    match run_with_runtime(directory, settings) {
+        Err(error) if versions::is_too_new(&error) => versions::give_up(state_dir, &error),
+        Err(error) if matches!(error.downcast_ref(), Some(rota_store::Error::OtherKey)) => {
+            versions::mark_unreadable(state_dir)?;
+            Ok(needs_operator(&error))
+        }
+        Err(error) => store::set_aside_after(&error, state_dir).and(Err(error)),
+        result => result,
+    }
+}
+
+/// `rotad check`: fails if a start would fail, or if this release does not support the feature
+/// level.
+pub fn check(config_dir: &Path, level: Option<u32>) -> Result<ExitCode> {
+    if let Some(level) = level.filter(|level| *level > LEVEL) {
+        bail!(
+            "the cluster is at feature level {level}, but version {} supports only level \
+             {LEVEL}; reinstall the previous version before this host restarts",
+            rota_version::VERSION
+        );
+    }
+    let directory = Directory::at(config_dir);
+    let settings = config::read(&directory)?;
+    versions::check_formats(&directory, &settings)?;
+    directory.roster()?;
+    directory.cluster_id()?;
+    directory.store_key()?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn run_with_runtime(directory: Directory, settings: Settings) -> Result<ExitCode> {
+    private::state_dir(&settings.state_dir)?;
+    private::run_dir(&settings.run_dir)?;
+    versions::record_formats(&directory, &settings);
+    raise_file_limit();
+    #[cfg(target_env = "gnu")]
+    super::allocator::configure();
+    let signals = signals::listen(&settings.run_dir)?;
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(1)
+        // Calls that hang on a failed disk keep their threads, and fencing must still get one.
+        .max_blocking_threads(8_192)
+        .thread_name("io")
+        .enable_all()
+        .build()
+        .context("starting the runtime")?;
+    let result = {
+        let _guard = runtime.enter();
+        run_node(directory, settings, signals)
+    };
+    // Do not wait for calls that hang on DNS or a disk.
+    runtime.shutdown_background();
+    result
+}
+
+fn run_node(directory: Directory, settings: Settings, signals: Signals) -> Result<ExitCode> {
+    let mut start = incarnation::begin(&settings.run_dir, &settings.state_dir, directory.path())?;
+    let incarnation = start.incarnation;
+    tracing::info!(node = %settings.node, id = %settings.node_id, %incarnation, "starting");
+
+    versions::check_level(&settings.state_dir, LEVEL)?;
+    let mut opened = None;
+    if versions::is_marked_unreadable(&settings.state_dir) {
+        let found = store::open(&directory, &settings)?;
+        versions::verify(&settings.state_dir, &found)?;
+        opened = Some(found);
+    }
+    let (inputs, queue) = mpsc::channel();
+    let inputs = Inputs::new(inputs);
+    let keys = Arc::new(Keys::open(&directory, &settings, inputs.clone())?);
+    // Opening a large store takes longer than the peers wait for a heartbeat.
+    let heartbeat =
+        heartbeat::start(&directory.roster()?, &settings, incarnation, &keys, inputs.clone())?;
+    start.persist_or_log();
+    let opened = opened.map_or_else(|| store::open(&directory, &settings), Ok)?;
+    let replica = store::open_replica(&directory, &settings, incarnation, opened)?;
+
+    let heartbeat = Arc::new(heartbeat);
+    let base = components::Base { directory, settings, incarnation, inputs, keys, heartbeat };
+    let effects = components::start(base, signals.reload.gate())?;
+    let Effects { directory, settings, agents, .. } = &effects;
+    let daemon = signals::Daemon {
+        inputs: effects.inputs.clone(),
+        heartbeat: Arc::downgrade(&effects.heartbeat),
+        observer: Arc::downgrade(&effects.observer),
+    };
+    signals::handle(signals, daemon);
+
+    let mut node = node(directory, settings, incarnation, replica)?;
+    node.resume(now(), &agents.known_runs());
+    agents.adopt_recovered();
+    agents.watch_units();
+    config::save_fallback(directory, settings);
+    runtime::clear_shutdown(&settings.run_dir);
+    EventLoop::new(node, effects, queue).run()
+}
+
+fn node(
+    directory: &Directory,
+    settings: &Settings,
+    life: Incarnation,
+    replica: Replica<Store>,
+) -> Result<Node<Store>> {
+    let config = Config {
+        me: settings.node_id,
+        name: NodeName::from(settings.node.as_str()),
+        life,
+        memory: runtime::load_executor(&settings.run_dir)?,
+        cluster: directory.cluster_id()?.into(),
+    };
+    let mut node = Node::new(config, replica, now());
+    node.set_version(rota_version::VERSION.into());
+    node.set_diverged(consistency::is_diverged(&settings.state_dir));
+    if settings.run_dir.join(rota_settings::marks::LEFT).exists() {
+        node.started_after_shutdown();
+    }
+    node.set_zone(rota_settings::system_zone());
+    Ok(node)
+}
+
+/// Agents, peers and clients can exceed the usual limit of 1,024. Agents inherit this one.
+const OPEN_FILES: u64 = 16_384;
+
+fn raise_file_limit() {
+    let raised = getrlimit(Resource::RLIMIT_NOFILE).and_then(|(soft, hard)| {
+        let wanted = OPEN_FILES.min(hard).max(soft);
+        setrlimit(Resource::RLIMIT_NOFILE, wanted, hard)
+    });
+    if let Err(error) = raised {
+        tracing::warn!(%error, "could not raise the limit on open files");
+    }
+}

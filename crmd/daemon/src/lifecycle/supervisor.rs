@@ -1,0 +1,102 @@
+//! `rotad supervise`: restarts the daemon on hosts without systemd.
+
+use std::path::Path;
+use std::process::ExitCode;
+use std::time::Instant;
+
+use anyhow::{Context, Result};
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use rota_settings::supervisor;
+use tokio::process::{Child, Command};
+use tokio::signal::unix::{SignalKind, signal};
+
+use crate::exit::NEEDS_OPERATOR;
+use crate::lifecycle::backoff::{DELAY_MAX, DELAY_MIN, STABLE_UPTIME};
+use crate::logging::rotation;
+
+/// Restarts the daemon until it exits successfully, needs an operator, or is told to stop. Forwards
+/// signals.
+pub fn run(config: &Path) -> Result<ExitCode> {
+    // Survive a logout. This fails harmlessly in a session leader.
+    let _ = nix::unistd::setsid();
+    // Two daemons cannot share a store.
+    let _held = match supervisor::lock(config, supervisor::ENDS_WITHIN) {
+        Ok(Some(held)) => Some(held),
+        Ok(None) => {
+            tracing::error!("another supervisor is already running for {}", config.display());
+            return Ok(ExitCode::from(NEEDS_OPERATOR));
+        }
+        Err(error) if config.is_dir() => {
+            tracing::warn!(%error, "could not take the supervisor lock");
+            None
+        }
+        Err(error) => return Err(error).with_context(|| format!("opening {}", config.display())),
+    };
+    rotation::start().context("could not start log rotation")?;
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()
+        .context("starting the runtime")?;
+    runtime.block_on(keep_alive(config))
+}
+
+async fn keep_alive(config: &Path) -> Result<ExitCode> {
+    let program = std::env::current_exe().context("could not locate rotad")?;
+    let mut terminate =
+        signal(SignalKind::terminate()).context("could not install signal handlers")?;
+    let mut hangup = signal(SignalKind::hangup()).context("could not install signal handlers")?;
+    let mut wait = DELAY_MIN;
+    loop {
+        let began = Instant::now();
+        let mut daemon = match Command::new(&program).arg("--config").arg(config).spawn() {
+            Ok(daemon) => daemon,
+            // The cause may be temporary, such as lack of memory.
+            Err(error) => {
+                tracing::error!(%error, "could not start rotad; retrying");
+                tokio::select! {
+                    () = tokio::time::sleep(wait) => {}
+                    _ = terminate.recv() => return Ok(ExitCode::FAILURE),
+                }
+                wait = (wait * 2).min(DELAY_MAX);
+                continue;
+            }
+        };
+        let mut is_stopping = false;
+        let status = loop {
+            tokio::select! {
+                status = daemon.wait() => break status.context("waiting for the daemon")?,
+                _ = terminate.recv() => {
+                    is_stopping = true;
+                    forward(&daemon, Signal::SIGTERM);
+                }
+                // The new program takes over in the same process.
+                _ = hangup.recv() => forward(&daemon, Signal::SIGHUP),
+            }
+        };
+        if status.success() {
+            return Ok(ExitCode::SUCCESS);
+        }
+        if is_stopping || status.code() == Some(NEEDS_OPERATOR.into()) {
+            return Ok(status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(1).into());
+        }
+        tracing::error!(%status, "rotad exited; restarting it");
+        if began.elapsed() >= STABLE_UPTIME {
+            wait = DELAY_MIN;
+            continue;
+        }
+        tokio::select! {
+            () = tokio::time::sleep(wait) => {}
+            _ = terminate.recv() => return Ok(ExitCode::FAILURE),
+        }
+        wait = (wait * 2).min(DELAY_MAX);
+    }
+}
+
+fn forward(daemon: &Child, terminate: Signal) {
+    let pid = daemon.id().and_then(|id| i32::try_from(id).ok());
+    if let Some(pid) = pid {
+        // Fails only if the daemon has just exited.
+        let _ = kill(Pid::from_raw(pid), terminate);
+    }
+}

@@ -1,0 +1,80 @@
+//! Logs cluster events with their severity, and with node names in place of ids.
+
+use rota_ids::NodeId;
+use rota_membership::{LinkState, LostReason, Report};
+use rota_node::Story;
+use rota_node::state::ClusterState;
+
+/// Logs a report of the heartbeat thread.
+pub fn membership(report: &Report, cluster: &ClusterState) {
+    let name = |node: &NodeId| name_of(*node, cluster);
+    match report {
+        Report::PeerHeard { peer, incarnation, birth } => {
+            tracing::info!(%incarnation, ?birth, "{} is reachable", name(peer));
+        }
+        Report::PeerLost { peer, silent_for, reason, .. } => {
+            let cause = match reason {
+                LostReason::Silent => format!("no heartbeat for {} ms", silent_for.as_millis()),
+                LostReason::Stalled => "its event loop has stalled".to_owned(),
+                LostReason::Restarting => "its daemon keeps restarting".to_owned(),
+            };
+            tracing::warn!("{} is lost: {cause}", name(peer));
+        }
+        Report::PeerLeft { peer, .. } => tracing::info!("{} has shut down", name(peer)),
+        Report::PeerAbsent { peer } => tracing::warn!("no heartbeat from {} yet", name(peer)),
+        Report::LinkChanged { peer, link, state } => match state {
+            LinkState::Lost => tracing::warn!("link {link} to {} is down", name(peer)),
+            LinkState::Late => tracing::info!("link {link} to {} is delayed", name(peer)),
+            LinkState::Heard => tracing::info!("link {link} to {} is up", name(peer)),
+            LinkState::Untried => tracing::info!("link {link} to {} is untested", name(peer)),
+        },
+        Report::Overslept { by } => {
+            tracing::warn!(delay = ?by, "the heartbeat thread was not scheduled in time");
+        }
+        Report::BestLinkChanged { .. }
+        | Report::StillTalking(_)
+        | Report::Quiet(_)
+        | Report::HearingChanged(_)
+        | Report::Departed => {}
+    }
+}
+
+/// Logs an event that the node reports.
+pub fn story(story: &Story, cluster: &ClusterState) {
+    match story {
+        Story::Leader { leader: Some(leader), term } => {
+            tracing::info!("{} is the Raft leader (term {term})", name_of(*leader, cluster));
+        }
+        Story::Proven { target, proof } => {
+            tracing::warn!("{target} is off: {}", cluster.proof_in_words(proof));
+        }
+        Story::Stuck { .. } | Story::PlanRefused { .. } | Story::QuorumLost => {
+            tracing::error!("{story}");
+        }
+        Story::Fencing { .. }
+        | Story::NotFollowing { .. }
+        | Story::NobodyFollows
+        | Story::VotesAlone { .. }
+        | Story::LeftOut { .. }
+        | Story::OtherMemory { .. }
+        | Story::MemoryLost { .. }
+        | Story::Refused { .. }
+        | Story::PlanIsSlow { .. }
+        | Story::Ended { unexpected: true, .. } => {
+            tracing::warn!("{story}");
+        }
+        Story::Leader { .. }
+        | Story::InCharge { .. }
+        | Story::View { .. }
+        | Story::Planned { .. }
+        | Story::Finished { .. }
+        | Story::Ordered { .. }
+        | Story::Ended { unexpected: false, .. }
+        | Story::StaysFor { .. }
+        | Story::QuorumBack => tracing::info!("{story}"),
+    }
+}
+
+fn name_of(node: NodeId, cluster: &ClusterState) -> String {
+    cluster.name_of(node).map_or_else(|| format!("node {node}"), ToString::to_string)
+}

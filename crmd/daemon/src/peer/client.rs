@@ -1,0 +1,155 @@
+//! Outgoing mutual TLS connections.
+//!
+//! In TLS 1.3 the client finishes its handshake before the server checks its certificate. The
+//! client therefore waits for the server's first bytes, so that it sees a rejection and not just a
+//! broken connection.
+
+use std::io::{Error, ErrorKind, Result};
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+
+use hyper_util::rt::TokioIo;
+use rota_ids::NodeId;
+use rota_settings::server_name;
+use rota_wire::peer::peer_client::PeerClient;
+use tokio::io::{AsyncBufReadExt as _, BufReader};
+use tokio::net::{TcpSocket, TcpStream};
+use tokio::time::timeout;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
+use tokio_rustls::rustls::crypto::ring;
+use tokio_rustls::rustls::pki_types::pem::PemObject as _;
+use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use tokio_rustls::rustls::version::TLS13;
+use tokio_rustls::rustls::{ClientConfig, Error as TlsError, RootCertStore};
+use tonic::codegen::http::Uri;
+use tonic::transport::{Channel, Endpoint};
+use tower::service_fn;
+
+use crate::peer::MESSAGE_MAX;
+
+/// After this time the connection is retried, possibly on another link.
+pub const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// The kernel of a frozen host still accepts connections, so the handshake needs its own limit.
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// A dead idle stream must be detected before its peer counts as lost for not acknowledging
+/// requests.
+const KEEPALIVE_INTERVAL: Duration = Duration::from_millis(500);
+const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// One link to a peer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Route {
+    /// The peer's address.
+    pub to: SocketAddr,
+    /// The source address to bind, if any.
+    pub from: Option<IpAddr>,
+}
+
+/// The trusted CAs and this node's client certificate.
+#[derive(Clone)]
+pub struct Credentials(Arc<ClientConfig>);
+
+impl Credentials {
+    /// Parses PEM certificates and a PEM key.
+    pub fn new(trusted: &str, certificate: &str, key: &str) -> Result<Self> {
+        let mut roots = RootCertStore::empty();
+        for root in CertificateDer::pem_slice_iter(trusted.as_bytes()) {
+            roots.add(root.map_err(Error::other)?).map_err(Error::other)?;
+        }
+        let chain = CertificateDer::pem_slice_iter(certificate.as_bytes());
+        let chain = chain.collect::<std::result::Result<_, _>>().map_err(Error::other)?;
+        let key = PrivateKeyDer::from_pem_slice(key.as_bytes()).map_err(Error::other)?;
+        let provider = Arc::new(ring::default_provider());
+        let mut config = ClientConfig::builder_with_provider(provider)
+            // Before TLS 1.3 a rejection arrives before the server is authenticated.
+            .with_protocol_versions(&[&TLS13])
+            .map_err(Error::other)?
+            .with_root_certificates(roots)
+            .with_client_auth_cert(chain, key)
+            .map_err(Error::other)?;
+        config.alpn_protocols = vec![b"h2".to_vec()];
+        Ok(Self(Arc::new(config)))
+    }
+
+    /// Connects, and verifies that the server is `peer`.
+    pub async fn connect(
+        self,
+        peer: NodeId,
+        route: Route,
+    ) -> std::result::Result<PeerClient<Channel>, tonic::transport::Error> {
+        let open = service_fn(move |_: Uri| {
+            let own = self.clone();
+            async move { own.open(peer, route).await.map(TokioIo::new) }
+        });
+        let channel = Endpoint::from_shared(format!("http://{}", route.to))?
+            .http2_keep_alive_interval(KEEPALIVE_INTERVAL)
+            .keep_alive_timeout(KEEPALIVE_TIMEOUT)
+            .connect_with_connector(open)
+            .await?;
+        Ok(PeerClient::new(channel).max_encoding_message_size(MESSAGE_MAX))
+    }
+
+    async fn open(&self, peer: NodeId, route: Route) -> Result<BufReader<TlsStream<TcpStream>>> {
+        let timed_out = |_| Error::from(ErrorKind::TimedOut);
+        let name = ServerName::try_from(server_name(peer)).map_err(Error::other)?;
+        let stream = timeout(CONNECT_TIMEOUT, dial(route)).await.map_err(timed_out)??;
+        let handshake = async {
+            let stream = TlsConnector::from(Arc::clone(&self.0)).connect(name, stream);
+            let mut stream = BufReader::new(stream.await.map_err(discard_unauthenticated_alert)?);
+            let has_ended = stream.fill_buf().await?.is_empty();
+            if has_ended { Err(ErrorKind::UnexpectedEof.into()) } else { Ok(stream) }
+        };
+        timeout(HANDSHAKE_TIMEOUT, handshake).await.map_err(timed_out)?
+    }
+}
+
+/// An alert before authentication can be forged, and must not keep this node from becoming leader.
+fn discard_unauthenticated_alert(error: Error) -> Error {
+    let tls = error.get_ref().and_then(|inner| inner.downcast_ref::<TlsError>());
+    match tls {
+        Some(TlsError::AlertReceived(_)) => ErrorKind::ConnectionAborted.into(),
+        _ => error,
+    }
+}
+
+async fn dial(route: Route) -> Result<TcpStream> {
+    let socket = if route.to.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
+    if let Some(from) = route.from {
+        socket.bind(SocketAddr::new(from, 0))?;
+    }
+    let stream = socket.connect(route.to).await?;
+    stream.set_nodelay(true)?;
+    Ok(stream)
+}
+
+#[cfg(test)]
+mod tests {
+    use rota_settings::Authority;
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+    use tokio::net::TcpListener;
+
+    use super::*;
+    use crate::peer::tls_errors;
+
+    #[tokio::test]
+    async fn an_unauthenticated_alert_is_not_a_key_rejection() {
+        let authority = Authority::found("test").unwrap();
+        let own = authority.issue(NodeId(1)).unwrap();
+        let own = Credentials::new(&authority.certificate, &own.certificate, &own.key).unwrap();
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let route = Route { to: listener.local_addr().unwrap(), from: None };
+        let impostor = async {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            let _ = stream.read(&mut [0; 64]).await;
+            // A plaintext `unknown_ca` alert.
+            stream.write_all(&[0x15, 3, 3, 0, 2, 2, 48]).await.unwrap();
+        };
+        let (result, ()) = tokio::join!(own.connect(NodeId(2), route), impostor);
+        let error = result.unwrap_err();
+        assert!(!tls_errors::refuses_our_keys(&error), "{error:?}");
+    }
+}

@@ -1,0 +1,80 @@
+//! Starts and configures the heartbeat thread.
+
+use std::collections::BTreeMap;
+use std::sync::Weak;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use rota_ids::{Incarnation, LinkId, NodeId};
+use rota_membership_net::{Config, Handle, NetStatus, PeerAddresses};
+use rota_node::Event;
+use rota_node::links::on;
+use rota_settings::{Roster, Settings};
+
+use crate::config::timing;
+use crate::inputs::{Input, Inputs};
+use crate::peer::keys::Keys;
+use crate::peer::links;
+
+/// Starts the thread. Its reports arrive as events, and it stops when the handle is dropped.
+pub fn start(
+    roster: &Roster,
+    settings: &Settings,
+    incarnation: Incarnation,
+    keys: &Keys,
+    inputs: Inputs,
+) -> Result<Handle> {
+    let config = Config {
+        me: settings.node_id,
+        incarnation,
+        links: settings.listen().to_vec(),
+        peers: peers(roster, settings.node_id),
+        keys: keys.heartbeat_keys(),
+        options: timing::options(&settings.timing)?,
+        realtime: true,
+        lock_memory: true,
+    };
+    let report = Box::new(move |report| inputs.send(Input::Event(Event::Membership(report))));
+    let handle = rota_membership_net::start(config, report).context("starting heartbeats")?;
+    tracing::info!(privileges = ?handle.privileges(), "heartbeats started");
+    links::log_missing_addresses(settings.listen());
+    Ok(handle)
+}
+
+/// The heartbeat addresses of all nodes except `me`.
+pub fn peers(roster: &Roster, me: NodeId) -> Vec<PeerAddresses> {
+    roster
+        .members
+        .iter()
+        .filter(|member| member.node_id != me)
+        .take(rota_membership::NODES_MAX - 1)
+        .map(|member| PeerAddresses {
+            peer: member.node_id,
+            addresses: (0..member.links.len()).map(|link| on(&member.links, link)).collect(),
+        })
+        .collect()
+}
+
+/// The thread's view of the links. Blocks until it answers.
+pub fn status(handle: &Weak<Handle>) -> Option<NetStatus> {
+    handle.upgrade()?.status().ok()
+}
+
+/// Applies the cluster-wide detection time, or the local one if there is none.
+pub fn retime(handle: &Handle, lost_after: Option<Duration>, settings: &Settings) {
+    let result = timing::effective(lost_after, &settings.timing).and_then(|options| {
+        handle.retime(options)?;
+        Ok(options.timing().silence)
+    });
+    match result {
+        Ok(silence) => tracing::info!("a node counts as lost after {silence:?} of silence"),
+        Err(error) => tracing::error!("could not change the heartbeat timing: {error:#}"),
+    }
+}
+
+/// Applies the link priorities.
+pub fn prefer(handle: &Handle, priorities: BTreeMap<LinkId, u8>) {
+    if let Err(error) = handle.prefer(priorities) {
+        tracing::error!(%error, "could not change the link priorities");
+    }
+}

@@ -1,0 +1,185 @@
+//! The heartbeat thread's part of the status report.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use rota_ids::{NodeId, NodeName, Text};
+use rota_membership::{LinkState, LinkStatus, LostReason, PeerStatus, Standing};
+use rota_membership_net::NetStatus;
+use rota_node::report::{DatagramReport, LinkReport, StatusReport};
+use rota_node::state::ClusterState;
+use rota_wire::peer::LinksRequest;
+
+use crate::peer::connections::Peers;
+
+const OTHER_KEYS: &str = "no peer is reachable, and incoming heartbeats use different keys: this host or the others were \
+ restored from a backup. Do not recover the cluster from this host while the others run. If this \
+ host was restored, run 'rota cluster node remove' for it on a member, then 'rota cluster \
+ destroy' and 'rota cluster join' here";
+
+/// Adds links, datagram counters and warnings to a report.
+pub fn add(report: &mut StatusReport, state: &ClusterState, net: &NetStatus) {
+    report.links = links(&report.via, state, net);
+    for peer in &net.table.peers {
+        let Some(name) = state.name_of(peer.peer) else { continue };
+        if let Standing::Returning(left) = peer.standing {
+            report.warnings.push(returning(name, left));
+        }
+        if peer.standing == Standing::Lost(LostReason::Restarting) {
+            report.warnings.push(crash_loop(name));
+        }
+        if peer.has_twin {
+            report.warnings.push(duplicate_node(name));
+        }
+        if peer.standing == Standing::Heard {
+            let down = report.links.iter().filter(|link| link.peer == *name && !link.up);
+            report.warnings.extend(down.map(warning));
+        }
+    }
+    let counters = &net.counters;
+    let is_isolated = !net.table.peers.iter().any(|peer| peer.standing == Standing::Heard);
+    if is_isolated && net.other_keys {
+        super::drop_recovery_advice(report);
+        report.warnings.push(OTHER_KEYS.into());
+    }
+    report.datagrams = DatagramReport {
+        sent: counters.sent,
+        received: counters.received,
+        rejected_size: counters.rejected_size,
+        rejected_version: counters.rejected_version,
+        rejected_address: counters.rejected_address,
+        rejected_key: counters.rejected_key,
+        rejected_replayed: counters.rejected_replayed,
+        rejected_content: counters.rejected_content,
+    };
+}
+
+/// The links from this node, `via`, to all its peers.
+pub fn links(via: &NodeName, state: &ClusterState, net: &NetStatus) -> Vec<LinkReport> {
+    let peers = net.table.peers.iter().filter_map(|peer| Some((peer, state.name_of(peer.peer)?)));
+    peers
+        .flat_map(|(peer, name)| peer.links.iter().map(|link| link_report(via, peer, link, name)))
+        .collect()
+}
+
+/// Asks other nodes for their links. Those that do not answer within a second are omitted.
+pub async fn of_peers(peers: &Arc<Peers>, nodes: impl Iterator<Item = NodeId>) -> Vec<LinkReport> {
+    let query = |node| {
+        let peers = Arc::clone(peers);
+        tokio::spawn(tokio::time::timeout(Duration::from_secs(1), async move {
+            let reply = peers.connect(node).await.ok()?.links(LinksRequest {}).await.ok()?;
+            serde_json::from_str::<Vec<LinkReport>>(&reply.get_ref().json).ok()
+        }))
+    };
+    let mut all = Vec::new();
+    for reply in nodes.map(query).collect::<Vec<_>>() {
+        if let Ok(Ok(Some(links))) = reply.await {
+            all.extend(links);
+        }
+    }
+    all
+}
+
+fn link_report(
+    via: &NodeName,
+    peer: &PeerStatus,
+    link: &LinkStatus,
+    name: &NodeName,
+) -> LinkReport {
+    let state = match link.state {
+        LinkState::Untried => "untried",
+        LinkState::Heard => "heard",
+        LinkState::Late => "late",
+        LinkState::Lost => "lost",
+    };
+    LinkReport {
+        from: via.0.clone(),
+        peer: name.clone(),
+        link: link.link.0,
+        up: matches!(link.state, LinkState::Heard | LinkState::Late),
+        state: state.into(),
+        used: peer.best == Some(link.link),
+        round_trip_us: link.round_trip.and_then(|time| u64::try_from(time.as_micros()).ok()),
+        loss_here_permille: link.loss_here_permille,
+        loss_there_permille: link.loss_there_permille,
+        longest_silence_ms: peer.longest_silence.and_then(|time| time.as_millis().try_into().ok()),
+    }
+}
+
+fn returning(name: &NodeName, left: Duration) -> Text {
+    format!(
+        "{name} was lost and is reachable again. It rejoins after another {:.1} s of \
+         uninterrupted heartbeats; the delay grows with each loss. If this recurs, check its \
+         links: 'rota status --full'",
+        left.as_secs_f64()
+    )
+    .into()
+}
+
+fn duplicate_node(name: &NodeName) -> Text {
+    format!(
+        "two machines claim to be {name}: a copy was started while the original was running. The \
+         copy cannot join; power it off. To replace {name} with the copy, power off the original \
+         and reboot the copy"
+    )
+    .into()
+}
+
+fn crash_loop(name: &NodeName) -> Text {
+    format!(
+        "rotad on {name} keeps crashing, so {name} counts as lost. See 'journalctl -u rotad' \
+         there; a full disk is a common cause"
+    )
+    .into()
+}
+
+fn warning(link: &LinkReport) -> Text {
+    format!(
+        "link {} to {} is down ({}); other links are up. Check its cable, switch port and \
+         firewall; 'rota status --full' shows all links",
+        link.link, link.peer, link.state
+    )
+    .into()
+}
+
+#[cfg(test)]
+mod tests {
+    use rota_node::entry::Member;
+
+    use super::*;
+    use crate::fixtures;
+
+    #[test]
+    fn crash_loops_and_duplicate_nodes_are_reported() {
+        let (peer, mut state) = (NodeId(2), ClusterState::default());
+        state.roster.insert(peer, Member { id: peer, name: "n2".into(), links: Vec::new() });
+        for (standing, has_twin, expected) in [
+            (Standing::Lost(LostReason::Restarting), false, "rotad on n2 keeps crashing"),
+            (Standing::Heard, true, "two machines claim to be n2"),
+        ] {
+            let peers = vec![PeerStatus {
+                longest_silence: None,
+                peer,
+                standing,
+                has_twin,
+                incarnation: None,
+                best: None,
+                links: Vec::new(),
+            }];
+            let table = rota_membership::Status { peers };
+            let net = NetStatus {
+                table,
+                counters: Default::default(),
+                other_keys: false,
+                cpu: Default::default(),
+            };
+            let mut report = fixtures::report("n1", "Started");
+            add(&mut report, &state, &net);
+            assert!(
+                matches!(&report.warnings[..], [only] if only.starts_with(expected)),
+                "{:?}",
+                report.warnings
+            );
+        }
+    }
+}

@@ -1,0 +1,187 @@
+//! This node's link addresses, which can change while the daemon runs.
+
+use std::io::ErrorKind;
+use std::net::{IpAddr, SocketAddr, TcpListener, UdpSocket};
+
+use nix::ifaddrs::{InterfaceAddress, getifaddrs};
+use rota_ids::{LinkId, Text};
+use rota_membership::{LinkState, PeerStatus, Standing};
+use rota_membership_net::Handle;
+use rota_node::links::{LinkTrial, NO_LINK, on};
+use rota_node::report::StatusReport;
+use rota_settings::{Directory, Settings};
+
+use crate::config;
+use crate::peer::server::Listener;
+
+/// Validates and applies changes of this node's links.
+pub struct Links {
+    directory: Directory,
+    /// Its `links` are kept equal to the addresses that heartbeats use.
+    settings: Settings,
+}
+
+impl Links {
+    /// Starts with the links in the settings.
+    pub fn new(directory: &Directory, settings: &Settings) -> Self {
+        Self { directory: directory.clone(), settings: settings.clone() }
+    }
+
+    /// Why this node cannot accept a link change; `None` if it can.
+    pub fn check_trial(&self, trial: &LinkTrial, heartbeat: &Handle) -> Option<Text> {
+        let node = &self.settings.node;
+        if !self.settings.bind.is_empty() {
+            return Some(Text::from(format!(
+                "{node} has 'bind' in its rotad.toml, so its links cannot be changed while it \
+                 runs"
+            )));
+        }
+        let new = trial.addresses.get(&self.settings.node_id);
+        if let Some((address, error)) = new.and_then(|new| Some((new, try_address(*new).err()?))) {
+            return Some(Text::from(match error.kind() {
+                ErrorKind::AddrNotAvailable => format!(
+                    "{node} has no address {}; 'ip address' there shows those that it has",
+                    address.ip()
+                ),
+                _ => format!("{node} cannot listen on {address}: {error}"),
+            }));
+        }
+        let Ok(status) = heartbeat.status() else {
+            return Some(format!("the heartbeat thread on {node} does not respond").into());
+        };
+        let depends_on_link = |peer: &&PeerStatus| {
+            let is_other = |link: &rota_membership::LinkStatus| {
+                let is_up = matches!(link.state, LinkState::Heard | LinkState::Late);
+                is_up && link.link.0 != trial.link
+            };
+            peer.standing == Standing::Heard && !peer.links.iter().any(is_other)
+        };
+        let peer = status.table.peers.iter().find(depends_on_link)?.peer;
+        let roster = self.directory.roster().unwrap_or_default().members;
+        let name = roster.into_iter().find(|member| member.node_id == peer);
+        let name = name.map_or_else(|| format!("node {peer}"), |member| member.name);
+        Some(Text::from(format!(
+            "{node} reaches {name} on link {} only: repair the other links first ('rota cluster \
+             link')",
+            trial.link
+        )))
+    }
+
+    /// Moves heartbeats and the peer server to these addresses, and saves them.
+    pub fn listen_on(&mut self, links: &[SocketAddr], heartbeat: &Handle, listener: &Listener) {
+        let current = &mut self.settings.links;
+        if !self.settings.bind.is_empty() || *current == links {
+            return;
+        }
+        for index in 0..links.len().max(current.len()) {
+            let (old, new) = (on(current, index), on(links, index));
+            let Ok(link) = u8::try_from(index) else { break };
+            if old == new {
+                continue;
+            }
+            let new = new.unwrap_or(NO_LINK);
+            if let Err(error) = heartbeat.relink(LinkId(link), new) {
+                return tracing::error!(%error, link, "could not move the heartbeats to the new address");
+            }
+            if current.len() <= index {
+                current.resize(index + 1, NO_LINK);
+            }
+            current[index] = new;
+        }
+        *current = links.to_vec();
+        listener.listen_on(links);
+        config::update(&self.directory, |settings| settings.links = links.to_vec());
+    }
+}
+
+/// Logs the link addresses that no interface has.
+pub fn log_missing_addresses(addresses: &[SocketAddr]) {
+    for (_, address) in missing(addresses) {
+        tracing::error!(
+            "no interface has the link address {address}. If all hosts have moved to another \
+             network, add the old address to each, then run 'rota cluster link add'"
+        );
+    }
+}
+
+/// Warns of link addresses that no interface has. If all are missing, the other nodes are probably
+/// running.
+pub fn warn_of_missing(report: &mut StatusReport, addresses: &[SocketAddr]) {
+    let missing = missing(addresses);
+    if !missing.is_empty() && missing.len() == addresses.iter().filter(|a| **a != NO_LINK).count() {
+        super::drop_recovery_advice(report);
+    }
+    for (link, address) in missing {
+        let via = &report.via;
+        let warning = format!(
+            "{via}: no interface has {address}, its address on link {link}. Check the cable and \
+             DHCP, and restore the address ('ip address add'). While another link is up, you can \
+             change it: 'rota cluster link update {link} {via}=ADDRESS'"
+        );
+        report.warnings.push(warning.into());
+    }
+}
+
+/// Heartbeats use UDP, so a link looks healthy even if its TCP port is in use.
+pub fn warn_of_ports_in_use(report: &mut StatusReport, in_use: &[SocketAddr]) {
+    for address in in_use {
+        let (via, port) = (&report.via, address.port());
+        let warning = format!(
+            "{via}: another program has TCP port {port} of {}, so other nodes cannot connect \
+             there. 'ss -tanp sport = :{port}' shows which; rotad binds the port once it is free",
+            address.ip()
+        );
+        report.warnings.push(warning.into());
+    }
+}
+
+/// The addresses that no interface has, with their link numbers.
+fn missing(addresses: &[SocketAddr]) -> Vec<(usize, IpAddr)> {
+    let links = addresses.iter().map(SocketAddr::ip).enumerate();
+    // Skip removed links, wildcards and 127.0.0.0/8, of which only one address is listed.
+    let named = links.filter(|(_, ip)| !ip.is_unspecified() && !ip.is_loopback());
+    named.filter(|(_, ip)| matches!(is_local(*ip), Ok(false))).collect()
+}
+
+fn is_local(ip: IpAddr) -> std::io::Result<bool> {
+    let address = |interface: InterfaceAddress| {
+        let known = interface.address?;
+        let v4 = known.as_sockaddr_in().map(|known| IpAddr::V4(known.ip()));
+        v4.or_else(|| known.as_sockaddr_in6().map(|known| IpAddr::V6(known.ip())))
+    };
+    Ok(getifaddrs()?.filter_map(address).any(|known| known == ip))
+}
+
+/// Test-binds UDP and TCP. Interfaces are checked too, because `ip_nonlocal_bind` lets any bind
+/// succeed.
+fn try_address(address: SocketAddr) -> std::io::Result<()> {
+    if !is_local(address.ip())? {
+        return Err(ErrorKind::AddrNotAvailable.into());
+    }
+    UdpSocket::bind(address)?;
+    TcpListener::bind(address).map(drop)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixtures;
+
+    #[test]
+    fn a_missing_address_is_reported() {
+        // A documentation address (RFC 5737).
+        let gone: SocketAddr = "192.0.2.7:7610".parse().unwrap();
+        let here: SocketAddr = "127.0.0.9:7610".parse().unwrap();
+        let warnings = |addresses: &[SocketAddr]| {
+            let mut report = fixtures::report("n2", "Started");
+            report.warnings = vec!["n1 was lost: 'rota cluster recover'".into()];
+            warn_of_missing(&mut report, addresses);
+            report.warnings.join("\n")
+        };
+        let alone = warnings(&[NO_LINK, gone]);
+        assert!(alone.contains("link update 1 n2=") && !alone.contains("recover"), "{alone}");
+        let with_another = warnings(&[here, gone]);
+        assert!(with_another.contains("192.0.2.7") && with_another.contains("recover"));
+        assert!(!warnings(&[here]).contains("address"));
+    }
+}

@@ -1,0 +1,223 @@
+//! Listens on every link for peers and joining nodes.
+
+mod admission;
+mod auth;
+mod dedup;
+mod join;
+mod service;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::Duration;
+
+use rota_ids::{NodeId, NodeName};
+use rota_membership_net::Handle;
+use rota_node::links::NO_LINK;
+use rota_node::state::ClusterState;
+use rota_wire::peer::peer_server::PeerServer;
+use tokio::net::TcpListener;
+use tokio::sync::{mpsc, watch};
+use tokio::task::AbortHandle;
+use tokio_stream::StreamExt;
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::transport::Server;
+use tonic::transport::server::Router;
+
+use self::auth::members_only;
+use self::dedup::Dedup;
+use self::join::JoinService;
+pub use self::service::FencingHandler;
+use self::service::PeerService;
+use crate::inputs::Inputs;
+use crate::peer::MESSAGE_MAX;
+use crate::peer::exclusion::Exclusion;
+use crate::peer::keys::{Keys, Tls};
+use crate::peer::server::admission::Admission;
+use crate::rpc::RequestGate;
+
+/// Concurrent requests per connection. A member needs one; the limit bounds memory for
+/// unauthenticated clients.
+const STREAMS_MAX: u32 = 4;
+
+const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
+
+/// The components that serve incoming requests.
+pub struct Handlers {
+    /// This node's name.
+    pub name: NodeName,
+    /// Receives messages and join requests.
+    pub inputs: Inputs,
+    /// Authenticates connections.
+    pub keys: Arc<Keys>,
+    /// Records requests from removed nodes.
+    pub exclusion: Exclusion,
+    /// Knows the state of the links.
+    pub heartbeat: Weak<Handle>,
+    /// Answers requests about fence devices.
+    pub fencing: Box<dyn FencingHandler>,
+    /// Keeps joins from overlapping with a reload.
+    pub gate: Arc<RequestGate>,
+}
+
+/// The listening sockets. Clones share state.
+#[derive(Clone)]
+pub struct Listener {
+    handlers: Arc<Handlers>,
+    admission: Arc<Admission>,
+    /// Serializes joins across all links.
+    join_lock: Arc<tokio::sync::Mutex<()>>,
+    /// The ids of removed nodes.
+    removed: watch::Sender<BTreeSet<NodeId>>,
+    dedup: Dedup,
+    /// By link number.
+    addresses: watch::Sender<Vec<SocketAddr>>,
+    listening: Arc<Mutex<BTreeMap<SocketAddr, AbortHandle>>>,
+    /// Addresses whose port was in use at the last attempt.
+    in_use: Arc<Mutex<BTreeSet<SocketAddr>>>,
+}
+
+impl Listener {
+    /// Starts listening.
+    pub fn open(addresses: &[SocketAddr], handlers: Handlers) -> Self {
+        let server = Self {
+            handlers: Arc::new(handlers),
+            admission: Arc::default(),
+            join_lock: Arc::default(),
+            removed: watch::Sender::default(),
+            dedup: Dedup::default(),
+            addresses: watch::Sender::default(),
+            listening: Arc::default(),
+            in_use: Arc::default(),
+        };
+        server.listen_on(addresses);
+        server
+    }
+
+    /// Updates the current and the removed nodes.
+    pub fn set_members(&self, state: &ClusterState) {
+        let links = state.roster.values().flat_map(|member| &member.links);
+        self.admission.set_node_addresses(links.map(SocketAddr::ip).collect());
+        let numbers = (0..=state.highest_id).map(NodeId);
+        self.removed.send_replace(numbers.filter(|node| state.was_removed(*node)).collect());
+    }
+
+    /// Listens on exactly these addresses. Established connections are kept.
+    pub fn listen_on(&self, links: &[SocketAddr]) {
+        self.addresses.send_replace(links.to_vec());
+        let mut listening = self.listening.lock().unwrap_or_else(PoisonError::into_inner);
+        listening.retain(|address, listener| {
+            let is_wanted = links.contains(address);
+            if !is_wanted {
+                listener.abort();
+            }
+            is_wanted
+        });
+        for &address in links.iter().filter(|address| **address != NO_LINK) {
+            let server = self.clone();
+            listening.entry(address).or_insert_with(|| {
+                tokio::spawn(async move { server.listen(address).await }).abort_handle()
+            });
+        }
+    }
+
+    /// The configured addresses.
+    pub fn addresses(&self) -> Vec<SocketAddr> {
+        self.addresses.borrow().clone()
+    }
+
+    /// The configured addresses whose port another program uses.
+    pub fn in_use(&self) -> Vec<SocketAddr> {
+        let listening = self.listening.lock().unwrap_or_else(PoisonError::into_inner);
+        let in_use = self.in_use.lock().unwrap_or_else(PoisonError::into_inner);
+        in_use.iter().copied().filter(|address| listening.contains_key(address)).collect()
+    }
+
+    async fn bind(&self, address: SocketAddr) -> std::io::Result<TcpListener> {
+        let bound = TcpListener::bind(address).await;
+        let mut in_use = self.in_use.lock().unwrap_or_else(PoisonError::into_inner);
+        match &bound {
+            Err(error) if error.kind() == std::io::ErrorKind::AddrInUse => in_use.insert(address),
+            _ => in_use.remove(&address),
+        };
+        bound
+    }
+
+    async fn listen(&self, address: SocketAddr) {
+        let mut logged = None;
+        loop {
+            match self.bind(address).await {
+                Ok(listener) => {
+                    logged = None;
+                    self.accept(listener).await;
+                }
+                // Logged once: an interface may stay down for months.
+                Err(error) if logged != Some(error.kind()) => {
+                    tracing::warn!(%address, ?error, "could not listen for peers; retrying");
+                    logged = Some(error.kind());
+                }
+                Err(_) => {}
+            }
+            tokio::time::sleep(Duration::from_millis(500)).await;
+        }
+    }
+
+    /// Accepts connections, each with the keys that are current at that time.
+    async fn accept(&self, listener: TcpListener) {
+        let mut connections = Arc::clone(&self.admission).open(listener);
+        let mut tls = self.handlers.keys.tls();
+        loop {
+            let current = tls.borrow_and_update().clone();
+            let server = match self.server(&current) {
+                Ok(server) => server,
+                Err(error) => {
+                    return tracing::error!(?error, "could not load the node certificate");
+                }
+            };
+            let (sender, queue) = mpsc::channel(1);
+            let mut serving = tokio::spawn(server.serve_with_incoming(ReceiverStream::new(queue)));
+            loop {
+                tokio::select! {
+                    changed = tls.changed() => match changed {
+                        Ok(()) => break,
+                        Err(_) => return,
+                    },
+                    ended = &mut serving => {
+                        return tracing::warn!(?ended, "the peer server failed; restarting it");
+                    }
+                    connection = connections.next() => match connection {
+                        Some(connection) => if sender.send(connection).await.is_err() { break },
+                        None => return,
+                    },
+                }
+            }
+        }
+    }
+
+    fn server(&self, tls: &Tls) -> Result<Router, tonic::transport::Error> {
+        let service = PeerService {
+            handlers: Arc::clone(&self.handlers),
+            dedup: self.dedup.clone(),
+            trusted_generation: tls.oldest_trusted,
+            removed: self.removed.subscribe(),
+        };
+        let peers = PeerServer::new(service).max_decoding_message_size(MESSAGE_MAX);
+        let join = JoinService {
+            inputs: self.handlers.inputs.clone(),
+            keys: Arc::clone(&self.handlers.keys),
+            gate: Arc::clone(&self.handlers.gate),
+            join_lock: Arc::clone(&self.join_lock),
+        };
+        Ok(Server::builder()
+            .tls_config(tls.server.clone())?
+            .max_concurrent_streams(STREAMS_MAX)
+            // Streams from a peer that lost power would otherwise stay open.
+            .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
+            .add_service(members_only(
+                peers,
+                self.removed.subscribe(),
+                self.handlers.exclusion.clone(),
+            ))
+            .add_service(join.service()))
+    }
+}

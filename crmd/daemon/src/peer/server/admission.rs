@@ -1,0 +1,321 @@
+//! Limits the number and lifetime of unauthenticated connections, so that they cannot exhaust file
+//! descriptors or memory.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeSet, VecDeque};
+use std::io;
+use std::net::IpAddr;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
+
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::Sleep;
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::transport::server::Connected;
+
+/// Beyond this, each new connection evicts one. A member authenticates within milliseconds.
+const UNAUTHENTICATED_MAX: usize = 128;
+
+/// Longer than a join may wait for its commit.
+const AUTH_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// A failed accept usually means that descriptors ran out, and would fail again at once.
+const ACCEPT_RETRY: Duration = Duration::from_millis(50);
+
+/// Tracks the unauthenticated connections of all links.
+pub struct Admission {
+    timeout: Duration,
+    pending: Mutex<Pending>,
+}
+
+impl Default for Admission {
+    fn default() -> Self {
+        Self { timeout: AUTH_TIMEOUT, pending: Mutex::default() }
+    }
+}
+
+#[derive(Default)]
+struct Pending {
+    last: u64,
+    node_addresses: BTreeSet<IpAddr>,
+    /// The oldest first.
+    waiting: VecDeque<Waiting>,
+}
+
+struct Waiting {
+    number: u64,
+    from: IpAddr,
+    /// Signalled on authentication; dropped to evict the connection.
+    notify: oneshot::Sender<()>,
+}
+
+impl Pending {
+    /// A flood must not lock out a rejoining node. Evicts the oldest connection from a foreign
+    /// address, or else the oldest from the address that has the most.
+    fn evict(&mut self) {
+        if self.waiting.len() <= UNAUTHENTICATED_MAX {
+            return;
+        }
+        let count_from = |from| self.waiting.iter().filter(|one| one.from == from).count();
+        let is_foreign = |one: &Waiting| !self.node_addresses.contains(&one.from);
+        let victim = self.waiting.iter().position(is_foreign).or_else(|| {
+            let indexed = self.waiting.iter().enumerate();
+            indexed.min_by_key(|(_, one)| Reverse(count_from(one.from))).map(|(index, _)| index)
+        });
+        victim.and_then(|index| self.waiting.remove(index));
+    }
+}
+
+/// Identifies the connection of a request.
+#[derive(Clone)]
+pub struct Ticket {
+    admission: Arc<Admission>,
+    number: u64,
+}
+
+impl Ticket {
+    /// Exempts the connection from the limits.
+    pub fn mark_authenticated(&self) {
+        let mut pending = self.admission.pending.lock().unwrap_or_else(PoisonError::into_inner);
+        let index = pending.waiting.iter().position(|one| one.number == self.number);
+        if let Some(unauthenticated) = index.and_then(|index| pending.waiting.remove(index)) {
+            // The connection may have closed.
+            let _ = unauthenticated.notify.send(());
+        }
+    }
+}
+
+impl Admission {
+    /// Sets the addresses whose connections are evicted last.
+    pub fn set_node_addresses(&self, node_addresses: BTreeSet<IpAddr>) {
+        self.pending.lock().unwrap_or_else(PoisonError::into_inner).node_addresses = node_addresses;
+    }
+
+    /// Accepts connections until the returned stream is dropped.
+    pub fn open(self: Arc<Self>, listener: TcpListener) -> ReceiverStream<io::Result<Connection>> {
+        let (into, connections) = mpsc::channel(1);
+        tokio::spawn(async move {
+            loop {
+                let accepted = tokio::select! {
+                    accepted = listener.accept() => accepted,
+                    // Release the address.
+                    () = into.closed() => return,
+                };
+                match accepted {
+                    Ok((stream, from)) => {
+                        // Fails only if the connection has closed.
+                        let _ = stream.set_nodelay(true);
+                        if into.send(Ok(self.admit(stream, from.ip()))).await.is_err() {
+                            return;
+                        }
+                    }
+                    Err(error) => {
+                        tracing::warn!(%error, "could not accept a peer connection");
+                        tokio::time::sleep(ACCEPT_RETRY).await;
+                    }
+                }
+            }
+        });
+        ReceiverStream::new(connections)
+    }
+
+    fn admit(self: &Arc<Self>, stream: TcpStream, from: IpAddr) -> Connection {
+        let (notify, authenticated) = oneshot::channel();
+        let mut pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
+        pending.waiting.retain(|one| !one.notify.is_closed());
+        pending.last += 1;
+        let number = pending.last;
+        pending.waiting.push_back(Waiting { number, from, notify });
+        pending.evict();
+        let timeout = Box::pin(tokio::time::sleep(self.timeout));
+        let ticket = Ticket { admission: Arc::clone(self), number };
+        Connection {
+            stream,
+            ticket,
+            unauthenticated: Some(Deadline { authenticated, timeout }),
+            is_expired: false,
+        }
+    }
+}
+
+/// A connection whose I/O fails once it has expired or been evicted.
+pub struct Connection {
+    stream: TcpStream,
+    ticket: Ticket,
+    unauthenticated: Option<Deadline>,
+    is_expired: bool,
+}
+
+fn expired() -> io::Error {
+    io::Error::new(io::ErrorKind::TimedOut, "the client did not authenticate in time")
+}
+
+struct Deadline {
+    authenticated: oneshot::Receiver<()>,
+    timeout: Pin<Box<Sleep>>,
+}
+
+impl Deadline {
+    /// Ready on authentication, expiry or eviction.
+    fn poll(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        if let Poll::Ready(authenticated) = Pin::new(&mut self.authenticated).poll(context) {
+            return Poll::Ready(authenticated.map_err(|_| expired()));
+        }
+        ready!(self.timeout.as_mut().poll(context));
+        Poll::Ready(Err(expired()))
+    }
+}
+
+impl Connection {
+    /// Called for writes too: a client that does not read would block the server before its next
+    /// read.
+    fn check(&mut self, context: &mut Context<'_>) -> io::Result<()> {
+        if let Some(unauthenticated) = &mut self.unauthenticated
+            && let Poll::Ready(end) = unauthenticated.poll(context)
+        {
+            self.unauthenticated = None;
+            self.is_expired = end.is_err();
+        }
+        if self.is_expired { Err(expired()) } else { Ok(()) }
+    }
+}
+
+impl Connected for Connection {
+    type ConnectInfo = Ticket;
+
+    fn connect_info(&self) -> Ticket {
+        self.ticket.clone()
+    }
+}
+
+impl AsyncRead for Connection {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        self.check(context)?;
+        Pin::new(&mut self.stream).poll_read(context, buffer)
+    }
+}
+
+impl AsyncWrite for Connection {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        self.check(context)?;
+        Pin::new(&mut self.stream).poll_write(context, bytes)
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.check(context)?;
+        Pin::new(&mut self.stream).poll_flush(context)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.check(context)?;
+        Pin::new(&mut self.stream).poll_shutdown(context)
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffers: &[io::IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        self.check(context)?;
+        Pin::new(&mut self.stream).poll_write_vectored(context, buffers)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        self.stream.is_write_vectored()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::SocketAddr;
+
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    use tokio::net::TcpSocket;
+    use tokio_stream::StreamExt;
+
+    use super::*;
+
+    async fn connections(
+        admission: Admission,
+    ) -> (ReceiverStream<io::Result<Connection>>, SocketAddr) {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        (Arc::new(admission).open(listener), address)
+    }
+
+    #[tokio::test]
+    async fn the_oldest_unauthenticated_connection_is_evicted() {
+        let (mut connections, address) = connections(Admission::default()).await;
+        let (mut callers, mut taken) = (Vec::new(), Vec::new());
+        for _ in 0..UNAUTHENTICATED_MAX + 2 {
+            callers.push(TcpStream::connect(address).await.unwrap());
+            taken.push(connections.next().await.unwrap().unwrap());
+            taken[0].ticket.mark_authenticated();
+        }
+        let mut byte = [0];
+        assert_eq!(taken[1].read(&mut byte).await.unwrap_err().kind(), io::ErrorKind::TimedOut);
+        for stays in [0, 2] {
+            callers[stays].shutdown().await.unwrap();
+            assert_eq!(taken[stays].read(&mut byte).await.unwrap(), 0, "line {stays}");
+        }
+    }
+
+    async fn call(host: [u8; 4], to: SocketAddr) -> TcpStream {
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.bind((host, 0).into()).unwrap();
+        socket.connect(to).await.unwrap()
+    }
+
+    #[tokio::test]
+    async fn a_connection_flood_keeps_no_node_out() {
+        let nodes = [[127, 0, 0, 2], [127, 0, 0, 3]];
+        // First from a foreign address, then from a node's address.
+        for attacker in [[127, 0, 0, 9], nodes[1]] {
+            let admission = Admission::default();
+            admission.set_node_addresses(nodes.map(IpAddr::from).into());
+            let (mut connections, address) = connections(admission).await;
+            let mut node = call(nodes[0], address).await;
+            let mut connection = connections.next().await.unwrap().unwrap();
+            let mut others = Vec::new();
+            for _ in 0..2 * UNAUTHENTICATED_MAX {
+                others.push((call(attacker, address).await, connections.next().await));
+            }
+            node.write_all(b"!").await.unwrap();
+            assert_eq!(connection.read(&mut [0]).await.unwrap(), 1, "{attacker:?} drove it out");
+        }
+    }
+
+    #[tokio::test]
+    async fn an_address_that_was_given_up_is_free() {
+        let (connections, address) = connections(Admission::default()).await;
+        drop(connections);
+        let free = async {
+            while TcpListener::bind(address).await.is_err() {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        };
+        tokio::time::timeout(Duration::from_secs(5), free).await.unwrap();
+    }
+
+    #[tokio::test]
+    async fn a_silent_unauthenticated_connection_expires() {
+        let admission = Admission { timeout: Duration::from_millis(1), ..Admission::default() };
+        let (mut connections, address) = connections(admission).await;
+        let _caller = TcpStream::connect(address).await.unwrap();
+        let mut connection = connections.next().await.unwrap().unwrap();
+        let silence = connection.read(&mut [0]).await;
+        assert_eq!(silence.unwrap_err().kind(), io::ErrorKind::TimedOut);
+    }
+}

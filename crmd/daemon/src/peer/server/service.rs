@@ -1,0 +1,160 @@
+//! The gRPC service that nodes offer each other.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use rota_ids::NodeId;
+use rota_node::Event;
+use rota_node::message::Message;
+use rota_wire::peer::envelope::Body;
+use rota_wire::peer::peer_server::Peer;
+use rota_wire::peer::{
+    Delivered, Envelope, LinksReply, LinksRequest, Looks, NeighbourReply, NeighbourRequest,
+    TryDevicesRequest,
+};
+use tokio::sync::watch;
+use tokio_stream::StreamExt;
+use tonic::{Request, Response, Status, Streaming};
+
+use super::auth::caller;
+use super::dedup::Dedup;
+use crate::peer::server::admission::Ticket;
+use crate::peer::{exclusion, heartbeat, link_status};
+use crate::rpc::{run_blocking, shutting_down};
+
+/// Answers the requests of authenticated peers about fence devices.
+#[tonic::async_trait]
+pub trait FencingHandler: Send + Sync {
+    /// Checks these devices from this node; all of them if none is named.
+    async fn check_devices(&self, devices: &[String]) -> Result<Looks, Status>;
+
+    /// Records the results of another node's check.
+    fn record_checks(&self, results: &Looks) -> Result<(), Status>;
+
+    /// This node's address on the network of the fence devices.
+    async fn own_address(&self, request: NeighbourRequest) -> Result<NeighbourReply, Status>;
+}
+
+/// Serves the connections that were accepted with one set of keys.
+pub(super) struct PeerService {
+    pub handlers: Arc<super::Handlers>,
+    pub dedup: Dedup,
+    /// The oldest key generation that these connections may have used.
+    pub trusted_generation: u64,
+    pub removed: watch::Receiver<BTreeSet<NodeId>>,
+}
+
+impl PeerService {
+    /// Identifies the calling node, and rejects it if it was removed.
+    async fn authorize<T: Sync>(&self, request: &Request<T>) -> Result<(NodeId, Ticket), Status> {
+        let (from, ticket) = caller(request)?;
+        match self.handlers.inputs.query(move |node| node.listens_to(from)).await {
+            Some(true) => Ok((from, ticket)),
+            Some(false) => {
+                self.handlers.exclusion.refused(from, request.metadata());
+                Err(exclusion::refusal())
+            }
+            None => Err(shutting_down()),
+        }
+    }
+}
+
+#[tonic::async_trait]
+impl Peer for PeerService {
+    async fn deliver(
+        &self,
+        request: Request<Streaming<Envelope>>,
+    ) -> Result<Response<Delivered>, Status> {
+        let (from, ticket) = self.authorize(&request).await?;
+        ticket.mark_authenticated();
+        let (mut stream, mut oldest_trusted) =
+            (request.into_inner(), self.handlers.keys.incoming_generation());
+        let outdated = async {
+            oldest_trusted
+                .wait_for(|oldest_trusted| *oldest_trusted > self.trusted_generation)
+                .await
+                .is_ok()
+        };
+        let mut outdated = std::pin::pin!(outdated);
+        let mut removed = self.removed.clone();
+        let removed = async { removed.wait_for(|nodes| nodes.contains(&from)).await.is_ok() };
+        let mut removed = std::pin::pin!(removed);
+        loop {
+            let envelope = tokio::select! {
+                biased;
+                _ = &mut outdated => {
+                    return Err(Status::unauthenticated("the keys were rotated; reconnect"));
+                }
+                _ = &mut removed => return Err(exclusion::refusal()),
+                envelope = stream.next() => match envelope {
+                    Some(envelope) => envelope?,
+                    None => break,
+                },
+            };
+            if envelope.from != from.0 {
+                return Err(Status::permission_denied("the sender does not match the certificate"));
+            }
+            let event = match envelope.body {
+                Some(Body::Raft(message)) => Event::Raft { from, message },
+                Some(Body::Node(bytes) | Body::OptionalNode(bytes)) => {
+                    match Message::decode(&bytes) {
+                        Ok(message) => {
+                            if matches!(message, Message::StoreIsNew { .. }) {
+                                self.handlers.exclusion.has_no_log(from);
+                            }
+                            Event::Peer { from, message }
+                        }
+                        Err(error) => {
+                            tracing::warn!(%from, %error, "message not understood");
+                            continue;
+                        }
+                    }
+                }
+                // A message type from a newer release.
+                None => continue,
+            };
+            self.dedup.once(from, envelope.serial, self.handlers.inputs.deliver(event)).await;
+        }
+        Ok(Response::new(Delivered {}))
+    }
+
+    async fn links(&self, request: Request<LinksRequest>) -> Result<Response<LinksReply>, Status> {
+        self.authorize(&request).await?;
+        let state = self
+            .handlers
+            .inputs
+            .query(|node| node.state().clone())
+            .await
+            .ok_or_else(shutting_down)?;
+        let handlers = Arc::clone(&self.handlers);
+        let json = run_blocking(move || {
+            let net = heartbeat::status(&handlers.heartbeat);
+            let links = net.map(|net| link_status::links(&handlers.name, &state, &net));
+            serde_json::to_string(&links.unwrap_or_default())
+                .map_err(|error| Status::internal(error.to_string()))
+        });
+        Ok(Response::new(LinksReply { json: json.await? }))
+    }
+
+    async fn neighbour(
+        &self,
+        request: Request<NeighbourRequest>,
+    ) -> Result<Response<NeighbourReply>, Status> {
+        self.authorize(&request).await?;
+        self.handlers.fencing.own_address(request.into_inner()).await.map(Response::new)
+    }
+
+    async fn try_devices(
+        &self,
+        request: Request<TryDevicesRequest>,
+    ) -> Result<Response<Looks>, Status> {
+        self.authorize(&request).await?.1.mark_authenticated();
+        self.handlers.fencing.check_devices(&request.get_ref().devices).await.map(Response::new)
+    }
+
+    async fn hear_looks(&self, request: Request<Looks>) -> Result<Response<Delivered>, Status> {
+        self.authorize(&request).await?;
+        self.handlers.fencing.record_checks(request.get_ref())?;
+        Ok(Response::new(Delivered {}))
+    }
+}

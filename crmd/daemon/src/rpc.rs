@@ -1,0 +1,49 @@
+//! What the admin and peer services share.
+
+use tokio::sync::{RwLock, RwLockReadGuard, RwLockWriteGuard, SetOnce};
+use tonic::Status;
+
+/// The error for a request that arrives after the event loop has exited.
+pub fn shutting_down() -> Status {
+    Status::unavailable("rotad is shutting down")
+}
+
+/// Runs slow work on another thread, because the one that serves requests also carries peer messages.
+pub async fn run_blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, Status> + Send + 'static,
+) -> Result<T, Status> {
+    let result = tokio::task::spawn_blocking(work).await;
+    result.map_err(|error| Status::internal(error.to_string()))?
+}
+
+/// Holds back client requests before and after a reload.
+#[derive(Default)]
+pub struct RequestGate {
+    opened: SetOnce<()>,
+    /// Shared by writes in flight, including those of clients that do not use the lock file.
+    writes: RwLock<()>,
+}
+
+impl RequestGate {
+    /// Begins to answer clients.
+    pub fn open(&self) {
+        let _ = self.opened.set(());
+    }
+
+    /// Waits for [`Self::open`].
+    pub async fn opened(&self) {
+        self.opened.wait().await;
+    }
+
+    /// Keeps the daemon from being replaced during a write. Fails if a reload has begun.
+    pub fn begin_write(&self) -> Result<RwLockReadGuard<'_, ()>, Status> {
+        self.writes.try_read().map_err(|_| {
+            Status::unavailable("rotad is reloading and did not apply the request; send it again")
+        })
+    }
+
+    /// Waits for the writes in flight, and rejects new ones until the guard is dropped.
+    pub async fn pause_writes(&self) -> RwLockWriteGuard<'_, ()> {
+        self.writes.write().await
+    }
+}

@@ -1,0 +1,88 @@
+//! The host's side of divergence detection: computing digests, and remembering the verdict.
+
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
+use std::{fs, io, thread};
+
+use anyhow::{Context, Result};
+use rota_node::Event;
+use rota_node::consistency::{COMPARE_EVERY, DigestJob};
+
+use crate::files;
+use crate::inputs::{Input, Inputs};
+use crate::storage::store;
+
+/// The thread that computes digests and looks for forked stores.
+pub struct Digester(Sender<Box<DigestJob>>);
+
+impl Digester {
+    /// Starts the thread.
+    ///
+    /// # Errors
+    /// When the thread cannot be created.
+    pub fn start(inputs: Inputs, state_dir: PathBuf) -> Result<Self> {
+        let (jobs, queue) = channel();
+        thread::Builder::new()
+            .name("digest".into())
+            .spawn(move || work(&queue, &inputs, &state_dir))
+            .context("could not start the digest thread")?;
+        Ok(Self(jobs))
+    }
+
+    /// Queues a job; the result arrives as an event.
+    pub fn submit(&self, job: Box<DigestJob>) {
+        // The thread ends only with the process.
+        let _ = self.0.send(job);
+    }
+}
+
+fn work(queue: &Receiver<Box<DigestJob>>, inputs: &Inputs, state_dir: &Path) {
+    let mut reported = Vec::new();
+    loop {
+        let forked = store::forked(state_dir);
+        if forked != reported {
+            reported.clone_from(&forked);
+            inputs.send(Input::Event(Event::ForkedStores(forked)));
+        }
+        let job = match queue.recv_timeout(COMPARE_EVERY) {
+            Ok(job) => queue.try_iter().last().unwrap_or(job),
+            Err(RecvTimeoutError::Timeout) => continue,
+            Err(RecvTimeoutError::Disconnected) => return,
+        };
+        match job.run() {
+            Ok(digest) => inputs.send(Input::Event(Event::Digested(digest))),
+            Err(error) => tracing::error!(%error, "could not compute the state digest"),
+        }
+    }
+}
+
+/// The verdict is about the store, so it lies inside it and is set aside with it.
+fn verdict_file(state_dir: &Path) -> PathBuf {
+    store::active(state_dir).join("diverged")
+}
+
+/// Whether the last comparison found this replica diverged.
+pub fn is_diverged(state_dir: &Path) -> bool {
+    verdict_file(state_dir).exists()
+}
+
+/// Logs a new verdict and stores it, so that a restart does not let a diverged replica lead.
+pub fn record(state_dir: &Path, diverged: bool) {
+    let file = verdict_file(state_dir);
+    let stored = if diverged {
+        tracing::error!(
+            "the state on this node has diverged from the cluster's; it will not become DC. To \
+             repair it: 'rota cluster stop', 'rota cluster resync', 'rota cluster start'"
+        );
+        files::replace_durably(&file, b"")
+    } else {
+        tracing::info!("the state on this node matches the cluster's again");
+        match fs::remove_file(&file) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
+            _ => Ok(()),
+        }
+    };
+    if let Err(error) = stored {
+        tracing::error!("could not update {}: {error:#}", file.display());
+    }
+}

@@ -1,0 +1,242 @@
+//! `rotad recover`: after a majority is permanently lost, continues with this node alone, from its
+//! Raft log.
+
+use std::fs::File;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow, bail};
+use nix::errno::Errno;
+use nix::fcntl::{AT_FDCWD, RenameFlags, renameat2};
+use rota_ids::Term;
+use rota_node::report::said;
+use rota_node::state::{ClusterState, Gone};
+use rota_replica::{LogIndex, Replica};
+use rota_settings::{Directory, Member, Seen, Settings};
+use rota_store::Opened;
+
+use crate::clock::now;
+use crate::config;
+use crate::peer::exclusion;
+use crate::storage::store;
+
+/// A single probe could miss a daemon that is restarting.
+const PROBE_ATTEMPTS: u32 = 3;
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+/// The command's flags.
+#[derive(Clone, Copy, Debug)]
+pub struct Options {
+    /// Recover, instead of showing what would be lost.
+    pub yes: bool,
+    /// Recover even if other nodes are running.
+    pub force: bool,
+}
+
+/// Previews or performs the recovery. Fails if rotad is running on any node, or the store is
+/// unreadable.
+pub fn run(config: &Path, options: Options) -> Result<ExitCode> {
+    let directory = Directory::at(config);
+    let settings = directory.settings()?;
+    finish_interrupted_recovery(&settings.state_dir)?;
+    let opened = store::open(&directory, &settings).map_err(|error| match error.downcast_ref() {
+        Some(rota_store::Error::InUse) => {
+            anyhow!("rotad is running on this host; run 'rota cluster stop' first")
+        }
+        _ => error,
+    });
+    let Opened::Ready(store) = opened? else {
+        bail!("this host has no usable Raft log; try another surviving host");
+    };
+    let found = rota_replica::salvage(&store).context("reading the log")?;
+    drop(store);
+    let (me, at) = (settings.node_id, now().wall);
+    let (state, gone) = ClusterState::survivor(&found.snapshot, &found.entries, me, at)?;
+    if !options.force {
+        refuse_if_any_runs(&gone)?;
+    }
+    if state.is_witness(me) {
+        println!(
+            "{} is a witness: no service runs until another host has joined.\n",
+            settings.node
+        );
+    }
+    if !options.yes {
+        // Show the version before the nodes are removed, so that hosts can be compared.
+        let current = ClusterState::of_log(&found.snapshot, &found.entries)?;
+        println!("{}", preview(&settings.node, &current, &gone));
+        return Ok(ExitCode::FAILURE);
+    }
+    let kept = bootstrap_log(&directory, &settings, state.encode()?, (found.last, found.term))?;
+    directory.write_roster(&config::roster(state.roster.values()))?;
+    exclusion::clear(&settings.state_dir)?;
+    println!(
+        "{} is the cluster's only node now. The old log is kept in {}.\nStart it with 'rota \
+         cluster start', and add nodes with 'rota cluster token'.",
+        settings.node,
+        kept.display()
+    );
+    if let Some(lost) = lost_attributes(&gone) {
+        println!("\n{lost}");
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn preview(me: &str, state: &ClusterState, gone: &[Gone]) -> String {
+    let names: Vec<&str> = gone.iter().map(|gone| gone.member.name.as_str()).collect();
+    let header = &state.cib.header;
+    let version = header.version;
+    let written = header.other.iter().find(|(name, _)| name == "cib-last-written");
+    let written = written.map(|(_, date)| format!(" (last changed {date})")).unwrap_or_default();
+    let lost = lost_attributes(gone).map(|lost| format!("{lost}\n\n")).unwrap_or_default();
+    format!(
+        "{me} would continue alone, with configuration {}.{}.{}{written}. Nodes to be removed: \
+         {}.\n\nIf several hosts survive, recover the one with the highest configuration \
+         version. The others must be powered off and stay off: two of them could form a \
+         majority, start the resources and fence this host. To bring one back, run 'rota cluster \
+         destroy' there, then 'rota cluster join'.\n\n{lost}To proceed: rota cluster recover \
+         --yes",
+        version.admin_epoch,
+        version.epoch,
+        version.num_updates,
+        if names.is_empty() { "none".to_owned() } else { names.join(", ") },
+    )
+}
+
+/// A removed or isolated host sees the others as lost, and would create a second cluster.
+fn refuse_if_any_runs(gone: &[Gone]) -> Result<()> {
+    let others = config::roster(gone.iter().map(|gone| &gone.member)).members;
+    let runs: Vec<&str> = std::thread::scope(|scope| {
+        let probes: Vec<_> =
+            others.iter().map(|other| (other, scope.spawn(|| runs(other)))).collect();
+        let runs = probes.into_iter().filter_map(|(other, look)| {
+            look.join().unwrap_or(false).then_some(other.name.as_str())
+        });
+        runs.collect()
+    });
+    let Some(first) = runs.first() else { return Ok(()) };
+    bail!(
+        "the cluster is still running: rotad answers on {}. A second cluster would run the same \
+         resources twice. If this host was removed or cannot rejoin: 'rota cluster destroy' \
+         here, 'rota cluster token' on {first}, then join with that token. To abandon {first}, \
+         run 'rota cluster stop' there first. If the daemon there belongs to another cluster, \
+         use --force",
+        runs.join(", ")
+    )
+}
+
+fn runs(other: &Member) -> bool {
+    (0..PROBE_ATTEMPTS).any(|look| {
+        if look > 0 {
+            std::thread::sleep(POLL_INTERVAL);
+        }
+        other.look() == Seen::Runs
+    })
+}
+
+/// The commands that restore the attributes of the removed nodes.
+fn lost_attributes(gone: &[Gone]) -> Option<String> {
+    said::lost(gone.iter().filter_map(|gone| gone.entry.as_ref()))
+}
+
+/// Completes a non-atomic swap that a power cut interrupted. Opening a missing store would create
+/// an empty one.
+fn finish_interrupted_recovery(state_dir: &Path) -> Result<()> {
+    let (log, new) = (state_dir.join("log"), state_dir.join("recovering/log"));
+    if !log.exists() && new.exists() {
+        std::fs::rename(&new, &log)?;
+    }
+    if !log.exists() {
+        bail!(
+            "there is no Raft log in {0}. If a disk is not mounted ('findmnt -T {0}'), mount it; \
+             otherwise try another surviving host",
+            state_dir.display()
+        );
+    }
+    Ok(())
+}
+
+/// Replaces the store with one that starts from `state`, and returns where the old one is kept. The
+/// old one stays in place until the new one is complete.
+fn bootstrap_log(
+    directory: &Directory,
+    settings: &Settings,
+    state: Vec<u8>,
+    old: (LogIndex, Term),
+) -> Result<PathBuf> {
+    let staging = settings.state_dir.join("recovering");
+    match std::fs::remove_dir_all(&staging) {
+        Err(error) if error.kind() != ErrorKind::NotFound => return Err(error.into()),
+        _ => {}
+    }
+    let store =
+        store::open(directory, &Settings { state_dir: staging.clone(), ..settings.clone() })?;
+    let config = rota_replica::Config::new(settings.node_id);
+    drop(Replica::bootstrap_after(config, store.into_store(), state, old.0, old.1)?);
+    let log = settings.state_dir.join("log");
+    let kept = replace(&log, &staging.join("log"))?;
+    std::fs::remove_dir(&staging)?;
+    Ok(kept)
+}
+
+/// Swaps the stores atomically where possible, so that a daemon never finds none and creates an
+/// empty one.
+fn replace(log: &Path, new: &Path) -> Result<PathBuf> {
+    let kept = rota_store::place_aside(log, "before-recovery")?;
+    std::fs::rename(new, &kept)?;
+    match renameat2(AT_FDCWD, log, AT_FDCWD, &kept, RenameFlags::RENAME_EXCHANGE) {
+        Ok(()) => {}
+        // Some file systems cannot (ZFS before 2.2, NFS).
+        Err(Errno::EINVAL | Errno::ENOSYS | Errno::EOPNOTSUPP) => {
+            std::fs::rename(&kept, new)?;
+            std::fs::rename(log, &kept)?;
+            std::fs::rename(new, log)?;
+        }
+        Err(error) => return Err(error).context("could not replace the Raft log"),
+    }
+    File::open(log.parent().unwrap_or(log))?.sync_all()?;
+    Ok(kept)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_interrupted_recovery_keeps_the_new_log() {
+        let dir = tempfile::tempdir().unwrap();
+        let state = dir.path();
+        assert!(finish_interrupted_recovery(state).is_err());
+        assert!(!state.join("log").exists(), "no empty log is begun");
+        std::fs::create_dir_all(state.join("recovering/log")).unwrap();
+        std::fs::create_dir(state.join("log.before-recovery-1")).unwrap();
+        finish_interrupted_recovery(state).unwrap();
+        assert!(state.join("log").exists());
+    }
+
+    #[test]
+    fn there_is_a_log_at_each_moment() {
+        let dir = tempfile::tempdir().unwrap();
+        let (log, new) = (dir.path().join("log"), dir.path().join("new"));
+        std::fs::create_dir(&log).unwrap();
+        let ended = std::sync::atomic::AtomicBool::new(false);
+        let is_over = || ended.load(std::sync::atomic::Ordering::SeqCst);
+        let missed = std::thread::scope(|scope| {
+            let probes = scope.spawn(|| {
+                std::iter::repeat(()).take_while(|()| !is_over()).any(|()| !log.exists())
+            });
+            for n in 1..=20 {
+                std::fs::create_dir(&new).unwrap();
+                std::fs::write(new.join(n.to_string()), "").unwrap();
+                let kept = replace(&log, &new).unwrap();
+                assert!(log.join(n.to_string()).exists() && !new.exists());
+                std::fs::remove_dir_all(kept).unwrap();
+            }
+            ended.store(true, std::sync::atomic::Ordering::SeqCst);
+            probes.join().unwrap()
+        });
+        assert!(!missed, "a daemon that starts now begins an empty one");
+    }
+}

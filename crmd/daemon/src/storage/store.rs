@@ -1,0 +1,199 @@
+//! The Raft store: opening it, and setting aside, finding and exporting unusable ones.
+
+use std::fs::{File, Permissions};
+use std::io::Write as _;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use anyhow::{Context, Result, anyhow, ensure};
+use rota_ids::{Incarnation, NodeName, Text};
+use rota_node::entry::{Entry, Member};
+use rota_node::level::LEVEL;
+use rota_node::state::ClusterState;
+use rota_replica::Error::{Diverged, Inconsistent};
+use rota_replica::{Replica, StoreId};
+use rota_settings::{Directory, Settings};
+use rota_store::{Opened, Store};
+
+use crate::clock::now;
+use crate::files;
+use crate::storage::consistency;
+
+const STORE_FILE: &str = "log.redb";
+
+/// The store that the daemon uses.
+pub fn active(state_dir: &Path) -> PathBuf {
+    state_dir.join("log")
+}
+
+/// Opens the Raft store, or creates an empty one.
+pub fn open(directory: &Directory, settings: &Settings) -> Result<Opened<Store>> {
+    let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    // Larger than any earlier store of this node, as long as its clock does not go back.
+    let fresh = StoreId(u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX));
+    let dir = active(&settings.state_dir);
+    if !dir.exists() {
+        // The old key may have been lost with the old log.
+        directory.make_store_key()?;
+    }
+    let opened = rota_store::open(&dir, fresh, directory.store_key()?.map(Into::into).as_ref())
+        .with_context(|| format!("opening the log in {}", dir.display()))?;
+    if let Opened::Damaged { why, moved_to, .. } = &opened {
+        tracing::error!(
+            "the Raft log was damaged ({why}) and is kept in {}; this node resynchronises before \
+             it votes",
+            moved_to.display()
+        );
+    }
+    Ok(opened)
+}
+
+/// Opens the replica. Only the node that created the cluster bootstraps a log, and only once.
+pub fn open_replica(
+    directory: &Directory,
+    settings: &Settings,
+    life: Incarnation,
+    opened: Opened<Store>,
+) -> Result<Replica<Store>> {
+    let config = rota_replica::Config::new(settings.node_id);
+    // In the configuration directory, so that losing the state directory cannot bootstrap a second
+    // cluster.
+    let marker = directory.path().join("log-began");
+    let had_a_log = marker.exists();
+    if had_a_log && matches!(opened, Opened::Fresh(_)) {
+        tracing::error!(
+            "the Raft log in {0} is missing. If a disk is not mounted ('findmnt -T {0}'), mount \
+             it and restart rotad. Until then this node uses an empty log, and resynchronises \
+             before it votes",
+            settings.state_dir.display()
+        );
+    }
+    let store = opened.into_store();
+    let is_empty = rota_replica::LogStore::bounds(&store).last == 0;
+    let replica = if settings.founder && !had_a_log && is_empty {
+        Replica::bootstrap(config, store, initial_state(settings, life)?)?
+    } else {
+        Replica::open(config, store)?
+    };
+    if !had_a_log {
+        files::replace(&marker, b"this node has had a log\n")?;
+    }
+    Ok(replica)
+}
+
+/// The state of a new cluster with this node as its only member.
+fn initial_state(settings: &Settings, life: Incarnation) -> Result<Vec<u8>> {
+    let member = Member {
+        id: settings.node_id,
+        name: NodeName::from(settings.node.as_str()),
+        links: settings.links.clone(),
+    };
+    let cluster = settings.cluster.as_str().into();
+    let entry = Entry::Found { cluster, member, life };
+    Ok(ClusterState::founded_at_level(&entry, now().wall, LEVEL).encode()?)
+}
+
+/// Sets the store aside if `error` shows that its log contradicts the leader's; the next daemon
+/// would fail in the same way.
+///
+/// # Errors
+/// When the store cannot be renamed.
+pub fn set_aside_after(error: &anyhow::Error, state_dir: &Path) -> Result<()> {
+    let cause = match error.downcast_ref() {
+        Some(rota_node::Error::Replica(cause)) => Some(cause),
+        _ => error.downcast_ref(),
+    };
+    let (suffix, problem) = match cause {
+        Some(Diverged(_)) => (
+            "forked",
+            "committed changes were lost: the leader's Raft log lacks entries that are committed \
+             on this node, probably because a node was restored from an old disk",
+        ),
+        Some(Inconsistent(_)) => (
+            "damaged",
+            "the Raft log on this node is older than what it has acknowledged, probably because \
+             an old disk was restored here",
+        ),
+        _ => return Ok(()),
+    };
+    let kept = rota_store::set_aside_as(&active(state_dir), suffix)?;
+    tracing::error!(
+        "{problem}. The store is kept in {}; this node resynchronises before it votes",
+        kept.display()
+    );
+    Ok(())
+}
+
+/// The stores that hold committed entries which the cluster's log lacks.
+pub fn forked(state_dir: &Path) -> Vec<Text> {
+    let is_forked = |name: &str| {
+        name.strip_prefix("log.forked-").is_some_and(|number| number.parse::<u32>().is_ok())
+    };
+    let entries = std::fs::read_dir(state_dir).into_iter().flatten().flatten();
+    let stores = entries.filter(|entry| entry.file_name().to_str().is_some_and(is_forked));
+    let mut paths: Vec<Text> = stores.map(|it| it.path().display().to_string().into()).collect();
+    paths.sort();
+    paths
+}
+
+/// `rotad resync`: sets a diverged store aside, so that the next start copies the DC's state.
+///
+/// # Errors
+/// When the replica has not diverged, or the daemon is running.
+pub fn resync(config: &Path) -> Result<ExitCode> {
+    let directory = Directory::at(config);
+    let settings = directory.settings()?;
+    let (node, path) = (&settings.node, active(&settings.state_dir));
+    ensure!(
+        consistency::is_diverged(&settings.state_dir),
+        "the state on {node} has not diverged; its store is left as it is"
+    );
+    // The lock keeps a daemon from opening the store meanwhile.
+    let _locked = open_existing(&directory, &path)?;
+    let kept = rota_store::set_aside_as(&path, "diverged")?;
+    println!(
+        "The store of {node} is kept in {}.\nRun 'rota cluster start' while all other nodes are \
+         online: {node} then copies the state from the DC.",
+        kept.display()
+    );
+    Ok(ExitCode::SUCCESS)
+}
+
+/// `rotad export-store`: prints the CIB that a store of this host holds.
+///
+/// # Errors
+/// When the store is in use or cannot be read.
+pub fn export(config: &Path, path: &Path) -> Result<ExitCode> {
+    let directory = Directory::at(config);
+    let file = path.join(STORE_FILE);
+    ensure!(file.is_file(), "{} is not a store: it has no {STORE_FILE}", path.display());
+    // Opening a store writes to it, and this may be the only copy of some changes.
+    let copy = tempfile::Builder::new().permissions(Permissions::from_mode(0o700)).tempdir()?;
+    let original =
+        File::open(&file).with_context(|| format!("could not read {}", file.display()))?;
+    original.try_lock_shared().map_err(|_| in_use(path))?;
+    std::fs::copy(&file, copy.path().join(STORE_FILE)).context("could not copy the store")?;
+    let store = open_existing(&directory, copy.path());
+    let log = rota_replica::salvage(&store.with_context(|| path.display().to_string())?)?;
+    let state = ClusterState::of_log(&log.snapshot, &log.entries)?;
+    let xml = rota_cib::xml::write(&state.cib);
+    std::io::stdout().write_all(xml.as_ref()).context("could not print the CIB")?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn open_existing(directory: &Directory, path: &Path) -> Result<Store> {
+    let key = directory.store_key()?.map(Into::into);
+    rota_store::open_existing(path, key.as_ref()).map_err(|error| match error {
+        rota_store::Error::InUse => in_use(path),
+        rota_store::Error::OtherKey => {
+            anyhow!("the store is encrypted with another key; run this on the node that wrote it")
+        }
+        error => anyhow!(error).context("could not open the store"),
+    })
+}
+
+fn in_use(path: &Path) -> anyhow::Error {
+    anyhow!("rotad is using {}; run 'rota cluster stop' first", path.display())
+}
