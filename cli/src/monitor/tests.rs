@@ -117,7 +117,7 @@ fn of_a_thousand_resources_those_around_the_chosen_one_are_shown() {
     let shown = text(&screen, WIDE);
     assert!(shown.contains("Resources (11, with 'r99')") && shown.contains("r999"), "{shown}");
     press(&mut screen, "\u{1b}f");
-    assert!(text(&screen, WIDE).contains("Resources (0, only what needs attention)"));
+    assert!(text(&screen, WIDE).contains("Resources (1, only what needs attention)"));
 }
 
 #[test]
