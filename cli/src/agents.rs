@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use rota_fencing_devices::{Params, Registry};
 use rota_runner::metadata::Metadata;
 
-use crate::commands::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
+use crate::edit::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
 
 /// Agents below `OCF_ROOT` and the fence agents of the host.
 pub struct HostAgents {
@@ -31,7 +31,7 @@ impl HostAgents {
 /// Where OCF agents and their library are: `OCF_ROOT`, or where this host's daemon has them, or the
 /// usual place.
 pub fn ocf_root() -> PathBuf {
-    let of_daemon = || crate::live::directory(None).settings().ok()?.ocf_root;
+    let of_daemon = || crate::host::directory(None).settings().ok()?.ocf_root;
     let set = std::env::var_os("OCF_ROOT").map(PathBuf::from);
     set.or_else(of_daemon).unwrap_or_else(|| "/usr/lib/ocf".into())
 }
@@ -262,7 +262,7 @@ fn ocf_objection(program: &Path, parameters: &[(&str, &str)]) -> Option<String> 
 }
 
 fn fence_objection(agent: &str, parameters: &[(&str, &str)]) -> Option<String> {
-    let runtime = crate::runtime::here().ok()?;
+    let runtime = crate::host::runtime::here().ok()?;
     let mut given = Params::default();
     parameters.iter().for_each(|(name, value)| given.set(name, value));
     let found = runtime.block_on(Registry::default().validate(agent, &given));
@@ -311,7 +311,7 @@ fn action(spec: rota_runner::metadata::ActionSpec) -> Action {
 }
 
 fn fence_agent(name: &str) -> Option<AgentInfo> {
-    let runtime = crate::runtime::here().ok()?;
+    let runtime = crate::host::runtime::here().ok()?;
     let metadata = runtime.block_on(Registry::default().metadata(name)).ok()?;
     let parameters = metadata
         .parameters

@@ -95,6 +95,13 @@ fn shown(text: &str) -> Cow<'_, str> {
     shown.into()
 }
 
+/// Prints a text as whole lines, unless it is empty.
+pub fn say(text: &str) {
+    if !text.is_empty() {
+        out!("{}", text.trim_end());
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::{Colour, in_colour, shown};

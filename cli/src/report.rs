@@ -8,12 +8,22 @@ use rota_cib::{Cib, xml};
 use rota_settings::Directory;
 use rota_tree::Element;
 
+use crate::args;
 use crate::client::Client;
 use rota_cib::secret::is_private;
 
-use crate::commands::{VEIL, Words, is_secret};
+use crate::args::Words;
+use crate::edit::{VEIL, is_secret};
 use crate::error::Error;
-use crate::live::directory;
+use crate::host::directory;
+
+/// The commands of this module.
+pub const COMMANDS: &[args::Command] = &[args::Command::new(
+    "cluster report",
+    "DEST [--from TIME] [--to TIME] [--overwrite] [--config DIR]",
+    "Write this host's configuration, status and logs to DEST.tar.gz, without passwords",
+    run,
+)];
 
 /// How much of a log is taken: its end.
 const LOG_BYTES_MAX: u64 = 32 << 20;
@@ -56,7 +66,7 @@ pub fn write(
     to: Option<&str>,
 ) -> Result<(), Error> {
     let time = |(option, time): (&str, Option<&str>)| {
-        Some(crate::past::since(time?).map(|ms| format!("{option}=@{}", ms / 1_000)))
+        Some(crate::host::clock::since(time?).map(|ms| format!("{option}=@{}", ms / 1_000)))
     };
     let span = [("--since", from), ("--until", to)].into_iter().filter_map(time);
     let span: Vec<String> = span.collect::<Result<_, _>>()?;
@@ -108,7 +118,7 @@ fn write_parts(folder: &Path, place: &Directory, span: &[String]) -> std::io::Re
     if place.settings_path().exists() {
         write_settings(folder, place)?;
     }
-    let log = crate::cluster::log::path(place);
+    let log = crate::host::log::path(place);
     if log.exists() {
         put("rotad.log", &end_of(&log)?)?;
     }

@@ -1,46 +1,47 @@
 //! The command grammar, driven as the program drives it.
 
-#[path = "commands/agents.rs"]
 mod agents;
-#[path = "commands/apart.rs"]
 mod apart;
-#[path = "commands/book.rs"]
 mod book;
-#[path = "commands/complete.rs"]
 mod complete;
-#[path = "commands/counting.rs"]
 mod counting;
-#[path = "commands/everyday.rs"]
 mod everyday;
-#[path = "commands/excerpt.rs"]
 mod excerpt;
-#[path = "commands/golden.rs"]
 mod golden;
-#[path = "commands/grammar.rs"]
 mod grammar;
-#[path = "commands/idle.rs"]
 mod idle;
-#[path = "commands/lost.rs"]
 mod lost;
-#[path = "commands/meant.rs"]
 mod meant;
-#[path = "commands/moved_role.rs"]
 mod moved_role;
-#[path = "commands/parting.rs"]
 mod parting;
-#[path = "commands/random.rs"]
 mod random;
-#[path = "commands/replay.rs"]
 mod replay;
-#[path = "commands/stories.rs"]
 mod stories;
-#[path = "commands/under_way.rs"]
 mod under_way;
 
-use crate::commands;
+use rota_cli::app::{self, Invocation};
+use rota_cli::edit::{Context, Needs, Outcome, Request};
+use rota_cli::error::UserError;
+
+/// Parses a command line as the program does, and evaluates it if it is a command on the CIB.
+fn run(args: &[String], context: &Context<'_>) -> Result<Outcome, UserError> {
+    match app::parse(args)? {
+        Invocation::Help(text) => Ok(Outcome { text, ..Outcome::default() }),
+        Invocation::Edit(request) => request.run(context),
+        Invocation::Command(..) => Err(UserError::OnlyLive(args.join(" "))),
+    }
+}
+
+fn needs(args: &[String]) -> Needs {
+    Request::parse(args).map_or(Needs::NoCluster, |request| request.needs())
+}
+
+fn about(args: &[String]) -> Option<Vec<String>> {
+    Request::parse(args).ok()?.about()
+}
 
 /// What a command knows that works on a file, with the agents that are known by heart.
-fn on_file(cib: &rota_cib::Cib) -> commands::Context<'_> {
+fn on_file(cib: &rota_cib::Cib) -> Context<'_> {
     let (agents, now) = (&agents::ByHeart, rota_ids::WallTime(0));
-    commands::Context { cib, agents, local_node: None, now, restraint: None }
+    Context { cib, agents, local_node: None, now, restraint: None }
 }

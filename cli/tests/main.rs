@@ -3,14 +3,11 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
-#[path = "commands.rs"]
-mod command_grammar;
-// The crate has no library, so the tests of the grammar compile its source.
-#[path = "../src/commands/mod.rs"]
 mod commands;
 mod compat;
 mod compat_live;
 mod hosts;
+mod layers;
 mod live;
 mod pcs;
 mod recipes;

@@ -11,8 +11,9 @@ use rota_wire::admin::PrivateReply;
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::attribute::{self, Filter, Scope, but_agents_go_on, new_value};
 use super::fail::{CONFIG, Failure, Outcome, USAGE};
-use super::source::{Source, known_name};
+use super::source::Source;
 use crate::client::Client;
+use crate::view::known_name;
 
 /// Its options.
 pub const SPECS: &[Spec] = &[

@@ -9,7 +9,8 @@ use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::{Cib, Text};
 
 use super::fail::{Failure, MULTIPLE, NO_SUCH, Outcome, QUORUM};
-use super::source::{Source, node_id};
+use super::source::Source;
+use crate::view::node_id;
 
 /// Which attributes are meant.
 #[derive(Clone, Debug)]

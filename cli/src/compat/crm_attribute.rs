@@ -7,8 +7,9 @@ use super::args::{Args, Spec, Takes::Nothing, Takes::Perhaps, Takes::Value};
 use super::attribute::{self, Filter, Scope, but_agents_go_on, known_node, promotion_name};
 use super::fail::{ERROR, Failure, NO_SUCH, Outcome, USAGE};
 use super::result;
-use super::source::{Source, known_name};
-use super::tree::element;
+use super::source::Source;
+use crate::view::known_name;
+use rota_tree::element;
 
 /// Its options.
 pub const SPECS: &[Spec] = &[

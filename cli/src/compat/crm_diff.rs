@@ -4,8 +4,8 @@ use std::io::Read;
 
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::fail::{DATA, ERROR, Failure, Outcome};
-use super::patchset::{Refused, Versions, apply, between};
-use super::tree::Element;
+use crate::document::patchset::{Refused, Versions, apply, between};
+use rota_tree::Element;
 
 /// Its options.
 pub const SPECS: &[Spec] = &[

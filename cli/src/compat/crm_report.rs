@@ -4,7 +4,8 @@ use std::path::Path;
 
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::fail::{Failure, Outcome, UNWRITABLE, USAGE};
-use crate::{live, report};
+use crate::host;
+use crate::report;
 
 /// Its options.
 pub const SPECS: &[Spec] = &[
@@ -28,12 +29,12 @@ pub fn run(words: &[String]) -> Outcome {
     let archive = match (args.value("dest"), args.words.as_slice()) {
         (Some(target), []) => report::archive(target),
         (None, [target]) => report::archive(target),
-        (None, []) => report::archive(&format!("rota-{}", crate::edit::now().0)),
+        (None, []) => report::archive(&format!("rota-{}", crate::host::clock::now().0)),
         _ => return usage("name one destination"),
     };
     if Path::new(&archive).exists() {
         let words = format!("{TOOL}: {archive} is there already; name another destination");
         return Err(Failure::new(UNWRITABLE, words));
     }
-    Ok(report::write(&archive, &live::directory(None), args.value("from"), args.value("to"))?)
+    Ok(report::write(&archive, &host::directory(None), args.value("from"), args.value("to"))?)
 }

@@ -10,8 +10,9 @@ use rota_ids::WallTime;
 
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::fail::{Failure, NO_SUCH, Outcome, USAGE};
-use super::source::{Source, now, read};
-use super::tree::element;
+use super::source::{Source, read};
+use crate::host::clock::now;
+use rota_tree::element;
 
 /// Its options.
 pub const SPECS: &[Spec] = &[

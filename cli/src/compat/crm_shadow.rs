@@ -7,10 +7,10 @@ use std::process::Command;
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::cibadmin::{EMPTY, commit, document};
 use super::fail::{ERROR, Failure, NO_SUCH, Outcome, USAGE};
-use super::patchset::{Versions, apply, between};
 use super::source::{Source, shadow, shadow_file};
-use super::tree::Element;
-use crate::cib::write_private;
+use crate::document::patchset::{Versions, apply, between};
+use crate::host::files::write_private;
+use rota_tree::Element;
 
 /// Its options.
 pub const SPECS: &[Spec] = &[

@@ -11,8 +11,8 @@ use super::cibadmin::document;
 use super::crm_mon::text;
 use super::fail::{Failure, NO_SUCH, Outcome, USAGE};
 use super::source::Source;
-use super::tree::Element;
-use crate::clock::ctime;
+use crate::host::clock::ctime;
+use rota_tree::Element;
 
 /// Its options.
 pub const SPECS: &[Spec] = &[
@@ -236,7 +236,7 @@ fn xml(known: &[&TicketState], one: bool) -> Outcome {
     out!("State XML:\n");
     let mut text = String::new();
     for ticket in known {
-        let mut element = super::tree::element("ticket_state", &[]);
+        let mut element = rota_tree::element("ticket_state", &[]);
         element.set("id", &ticket.id);
         for (name, value) in attributes(ticket) {
             element.set(&name, &value);

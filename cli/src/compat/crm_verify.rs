@@ -8,9 +8,10 @@ use rota_cib::value::lenient_score;
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::fail::{CONFIG, ERROR, Failure, Outcome, USAGE};
 use super::result;
-use super::source::{Source, now, read};
-use crate::cib::write_private;
-use crate::commands::unfenced;
+use super::source::{Source, read};
+use crate::edit::unfenced;
+use crate::host::clock::now;
+use crate::host::files::write_private;
 
 /// Its options.
 pub const SPECS: &[Spec] = &[

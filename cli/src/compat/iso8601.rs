@@ -5,7 +5,7 @@ use rota_cib::value::parse_duration;
 
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::fail::{ERROR, Failure, Outcome};
-use super::source::now;
+use crate::host::clock::now;
 
 /// Its options.
 pub const SPECS: &[Spec] = &[

@@ -4,8 +4,8 @@ use rota_cib::options::{CLUSTER, FENCE_DEVICE, Kind, Known};
 
 use super::args::Spec;
 use super::fail::{Failure, Outcome, USAGE};
-use super::tree::{Element, element};
 use super::{BUILD, VERSION};
+use rota_tree::{Element, element};
 
 /// These daemons have commands, and no options.
 pub const SPECS: &[Spec] = &[];

@@ -27,31 +27,20 @@ mod install;
 mod iso8601;
 mod metadata;
 mod pacemakerd;
-mod patchset;
+
 mod result;
 mod source;
 mod stonith_admin;
-pub mod view;
 
 use std::process::ExitCode;
 
+use crate::args::Command;
+use crate::emulated::{BUILD, FEATURE_SET, PCS, VERSION};
+use crate::error::Error;
+use crate::view::View;
 pub use crm_mon::Only;
 pub use crm_simulate::prepared as prepared_for_simulation;
 use fail::Outcome;
-pub use rota_tree as tree;
-use rota_tree as xpath;
-
-/// The release whose formats these tools answer in.
-const VERSION: &str = rota_cib::AS_PACEMAKER;
-
-/// The build that this release names in `dc-version`.
-const BUILD: &str = "a3f44794f94";
-
-/// The feature set of that release.
-const FEATURE_SET: &str = "3.16.1";
-
-/// The name under which people call the command line of Rota itself.
-pub const PCS: &str = "pcs";
 
 /// How a tool is run.
 type Run = fn(&[String]) -> Outcome;
@@ -164,41 +153,52 @@ pub fn install(directory: &std::path::Path) -> Result<(), String> {
 /// # Errors
 /// In words, when the daemon cannot answer.
 pub fn resource_list(inactive: bool, only: Only<'_>) -> Result<String, String> {
-    let view = source::Source::cluster().and_then(|mut source| view::View::of(&mut source));
+    let view = source::Source::cluster().and_then(|mut source| source.view());
     let wanted = crm_mon::Wanted { inactive, ..crm_mon::Wanted::resources() };
-    let list = |mut view: view::View| {
+    let list = |mut view: View| {
         only.narrow(&mut view);
         crm_mon::text::list(&view, &wanted, true)
     };
     view.map(list).map_err(|failure| failure.words)
 }
 
-/// `rota simulate` where it asks for nothing that `crm_simulate` does not have.
-pub fn simulate(args: &[String]) -> ExitCode {
-    Tool(&("crm_simulate", crm_simulate::SPECS, crm_simulate::run)).run(args)
-}
-
-/// `rota compat NAME ARGS…`, `rota compat install DIR [pcs]`, `rota compat list` and so on.
-pub fn command(args: &[String]) -> ExitCode {
-    let outcome = match args.split_first() {
-        Some((verb, rest)) if verb == "install" => install::run(rest),
-        Some((verb, _)) if verb == "list" => {
-            names().for_each(|name| out!("{name}"));
-            return ExitCode::SUCCESS;
-        }
-        Some((verb, _)) if verb == "corosync.conf" => corosync::configuration(),
-        Some((name, rest)) => match Tool::by_name(name) {
-            Some(tool) => return tool.run(rest),
-            None => Err(fail::Failure::new(
-                fail::USAGE,
-                format!("rota compat: no tool named '{name}'; 'rota compat list' names them"),
-            )),
+/// The `rota compat` commands.
+pub const COMMANDS: &[Command] = &[
+    Command::with_code(
+        "compat install",
+        "DIR [pcs]",
+        "Create links in DIR under the names of Pacemaker's and Corosync's tools",
+        |words| Ok(exit_code(install::run(words.owned()))),
+    )
+    .raw(),
+    Command::new("compat list", "", "List the compatibility tools", |_| {
+        names().for_each(|name| out!("{name}"));
+        Ok(())
+    })
+    .raw(),
+    Command::with_code(
+        "compat corosync.conf",
+        "",
+        "Print a corosync.conf for programs that read the node list from it",
+        |_| Ok(exit_code(corosync::configuration())),
+    )
+    .raw(),
+    Command::with_code(
+        "compat",
+        "TOOL [ARGUMENT…]",
+        "Run a compatibility tool, as in 'rota compat crm_mon -1'",
+        |words| match words.words() {
+            [name, args @ ..] if Tool::by_name(name).is_some() => Ok(run(name, args)),
+            [name, ..] => {
+                Err(Error::Usage(format!("no tool named '{name}'; see 'rota compat list'")))
+            }
+            [] => Err(Error::Usage("name a tool; see 'rota compat list'".to_owned())),
         },
-        None => Err(fail::Failure::new(
-            fail::USAGE,
-            "rota compat: name a tool ('rota compat list' names them), or see 'rota help compat'",
-        )),
-    };
+    )
+    .raw(),
+];
+
+fn exit_code(outcome: Outcome) -> ExitCode {
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => {
@@ -206,4 +206,10 @@ pub fn command(args: &[String]) -> ExitCode {
             ExitCode::from(failure.code)
         }
     }
+}
+
+/// Runs a tool on behalf of a `rota` command.
+pub fn run(name: &str, args: &[&str]) -> ExitCode {
+    let args: Vec<String> = args.iter().map(|arg| (*arg).to_owned()).collect();
+    Tool::by_name(name).map_or(ExitCode::FAILURE, |tool| tool.run(&args))
 }

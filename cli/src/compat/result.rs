@@ -2,7 +2,7 @@
 
 use super::args::Args;
 use super::fail::{Failure, Outcome, UNWRITABLE, meaning};
-use super::tree::{Element, element};
+use rota_tree::{Element, element};
 
 /// The version of the schema that the answers follow.
 pub const API: &str = "2.25";

@@ -4,13 +4,14 @@ use std::path::PathBuf;
 
 use rota_cib::change::{Change, Configure, Refused, apply, doubled};
 use rota_cib::{Cib, Text, Version, xml};
-use rota_ids::WallTime;
 use rota_node::report::StatusReport;
 
 use super::fail::{CONFIG, DATA, DISCONNECTED, Failure};
-use super::patchset::{self, Versions};
-use super::tree::Element;
 use crate::client::{Client, Histories, socket_path};
+use crate::document::patchset::{self, Versions};
+use crate::host::clock::now;
+use crate::view::View;
+use rota_tree::Element;
 
 /// The cluster, or a file that stands for it.
 #[expect(clippy::large_enum_variant, reason = "there is one in a process")]
@@ -29,12 +30,6 @@ pub enum Source {
         /// What was read last without histories, and the name of the node that gave it.
         light: Option<Box<(Cib, String)>>,
     },
-}
-
-/// The time now, in whole seconds since 1970.
-pub fn now() -> WallTime {
-    let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
-    WallTime(since.map_or(0, |d| i64::try_from(d.as_secs()).unwrap_or(i64::MAX)))
 }
 
 /// Where shadow copies are kept: `CIB_shadow_dir`, or the usual place.
@@ -123,15 +118,14 @@ impl Source {
         }
     }
 
-    /// The Cib, and what the daemon reports; none of that for a file.
-    ///
-    /// # Errors
-    /// As [`Source::cib`].
-    pub fn cib_and_report(&mut self) -> Result<(Cib, Option<StatusReport>), Failure> {
-        let Self::Cluster { client, seen, .. } = self else { return Ok((self.cib()?, None)) };
+    /// The cluster status.
+    pub fn view(&mut self) -> Result<View, Failure> {
+        let Self::Cluster { client, seen, .. } = self else {
+            return Ok(View::new(self.cib()?, None));
+        };
         let (cib, report) = client.cib_and_status()?;
         *seen = Some(cib.header.version);
-        Ok((cib, Some(report)))
+        Ok(View::new(cib, Some(report)))
     }
 
     /// The Cib without what agents did, where that does not matter: it is much smaller. (A file is
@@ -218,13 +212,13 @@ impl Source {
         }
     }
 
-    /// There was nothing to change in this: see [`crate::edit::nothing_since`].
+    /// There was nothing to change in this: see [`crate::transaction::nothing_since`].
     ///
     /// # Errors
     /// When the cluster's configuration is another by now, or nobody can say.
     pub fn is_so_already(&mut self, cib: &Cib) -> Result<(), Failure> {
         match self {
-            Self::Cluster { .. } => self.change(&crate::edit::nothing_since(cib)),
+            Self::Cluster { .. } => self.change(&crate::transaction::nothing_since(cib)),
             Self::File { .. } => Ok(()),
         }
     }
@@ -299,27 +293,4 @@ fn unreadable(error: xml::Error) -> Failure {
 pub fn host_name() -> Text {
     let name = nix::unistd::gethostname().ok().and_then(|name| name.into_string().ok());
     name.unwrap_or_default().into()
-}
-
-/// The identity of a node, by its name or identity.
-pub fn node_id(cib: &Cib, name: &str) -> Option<Text> {
-    // States may lack their names.
-    if name.is_empty() {
-        return None;
-    }
-    let configured = cib.config.nodes.iter().map(|node| (&node.uname, &node.id));
-    let seen = cib.status.nodes.iter().map(|state| (&state.uname, &state.id));
-    let mut all: Vec<_> = configured.chain(seen).collect();
-    all.dedup();
-    let name = known_name(cib, name);
-    let by_name = all.iter().find(|(uname, _)| **uname == name);
-    by_name.or_else(|| all.iter().find(|(_, id)| **id == name)).map(|(_, id)| (*id).clone())
-}
-
-/// A node's name as the cluster has it: some agents write their host's in small letters (that of PostgreSQL does,
-/// and waited for a day for an answer about it).
-pub fn known_name(cib: &Cib, name: &str) -> Text {
-    let configured = cib.config.nodes.iter().map(|node| &node.uname);
-    let names = configured.chain(cib.status.nodes.iter().map(|state| &state.uname));
-    rota_ids::NodeName::canonical(name, names.map(Text::as_str)).0
 }

@@ -20,8 +20,19 @@ mod wires;
 
 use std::process::Command;
 
+use crate::args;
 use crate::error::Error;
 use place::{Crew, Host, Place};
+
+/// The commands of this module.
+pub const COMMANDS: &[args::Command] = &[args::Command::new(
+    "sandbox",
+    "[up] [--hosts HOSTS]\nstatus | watch | down\n\
+     kill | freeze | thaw | cut | mend | crash HOST\nexec HOST COMMAND…",
+    concat!("Run a three-node test cluster on this machine\n\n", include_str!("help.txt")),
+    |words| run(words.owned()),
+)
+.raw()];
 
 /// The script `sandbox` shows it, too, before anything is built.
 const HELP: &str = include_str!("help.txt");
@@ -39,10 +50,7 @@ pub fn run(args: &[String]) -> Result<(), Error> {
         {
             up::up(Crew::named(rest)?)
         }
-        ["help" | "--help" | "-h"] => {
-            out_part!("{HELP}");
-            Ok(())
-        }
+
         ["status"] => show::status(&Place::existing()?),
         ["watch"] => story::watch(&Place::existing()?),
         ["kill", host] => faults::kill(&Place::existing()?, Host::named(host)?),
@@ -79,7 +87,7 @@ fn exec(place: &Place, host: Host, args: &[String]) -> Result<(), Error> {
         .env(processes::MARK, place.host_dir(host))
         .env("ROTA_SOCKET", place.socket(host))
         .env("ROTA_CONFIG", place.host_dir(host))
-        .env(crate::cluster::remote::VARIABLE, format!("{} sandbox exec", me.display()))
+        .env(crate::commands::cluster::remote::VARIABLE, format!("{} sandbox exec", me.display()))
         .exec();
     Err(Error::File(format!("running rota: {error}")))
 }

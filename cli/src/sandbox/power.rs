@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::place::{Host, Place, VARIABLE, file, own_program};
 use super::processes::{MARK, Whose, find, kill_all};
-use crate::cluster::sibling;
+use crate::commands::cluster::sibling;
 use crate::error::Error;
 
 /// How long a host is busy with itself before its daemon starts. Real ones take minutes.

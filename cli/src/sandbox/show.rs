@@ -80,7 +80,7 @@ pub fn text(place: &Place) -> Result<String, Error> {
     let said = said.unwrap_or_else(|| "nobody answers".to_owned());
     out.push_str(&format!("  http://{}: {said}\n\n", place.service()));
     match best_report(place) {
-        Some(report) => out.push_str(&crate::status::text(&report)),
+        Some(report) => out.push_str(&crate::commands::status::text(&report)),
         None => out.push_str("No daemon answers.\n"),
     }
     Ok(out)

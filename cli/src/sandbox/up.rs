@@ -13,7 +13,7 @@ use super::place::{Crew, Host, LINKS, Place, check_ours, file, own_program};
 use super::processes::{MARK, Whose, find};
 use super::{agents, down, power, service, show};
 use crate::client::Client;
-use crate::cluster::sibling;
+use crate::commands::cluster::sibling;
 use crate::error::Error;
 
 /// What is part of the sandbox, but of no host.

@@ -98,7 +98,7 @@ fn read_cut(word: &str) -> Option<Cut> {
 pub fn run(place: &Place) -> Result<(), Error> {
     let odd = |error: std::io::Error| Error::File(format!("the sandbox's cables: {error}"));
     nix::unistd::setsid().map_err(|error| odd(error.into()))?;
-    let runtime = crate::runtime::here();
+    let runtime = crate::host::runtime::here();
     runtime.map_err(odd)?.block_on(serve(place)).map_err(odd)
 }
 

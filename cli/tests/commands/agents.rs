@@ -1,9 +1,9 @@
 //! What is known of agents: a few by heart, and whatever is installed here.
 
+use rota_cli::edit::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
+
 use std::path::Path;
 use std::process::Command;
-
-use crate::commands::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
 
 /// Agents that the stories use.
 pub struct ByHeart;

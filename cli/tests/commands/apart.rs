@@ -2,7 +2,7 @@
 
 use rota_cib::{Cib, xml};
 
-use crate::commands::run;
+use super::run;
 
 /// A cluster of n1, n2, n3 with a board in n1.
 fn cib() -> Cib {

@@ -1,29 +1,53 @@
-//! The book's list of commands is what help says.
+//! Generates `docs/commands.md` from the command tree.
 
-use crate::commands::help;
+use std::collections::BTreeMap;
+
+use rota_cli::app::help;
 
 const HEAD: &str = "\
 # Commands
 
-<!-- Made of the rows of the grammar (cli/src/commands); ROTA_BLESS=1 cargo test writes it anew. -->
+<!-- Generated from the command tree. ROTA_BLESS=1 cargo test rewrites it. -->
 
-`rota help AREA` and `man rota` say the same. How they differ from those of `pcs`: [compatibility](compatibility.md#commands-of-pcs).
+`rota help COMMAND` and `man rota` have the same content. See also the [options](#options), the [error codes](errors.md)
+and the [differences from pcs](compatibility.md#commands-of-pcs).
+
+Options may appear anywhere before `--`. Commands that edit the configuration also take `-f FILE`, `--force`,
+`--wait[=TIME]` and `--dry-run`. Every `cluster` command takes `--config DIR`.
 ";
+
+fn options(command: &clap::Command, found: &mut BTreeMap<String, String>) {
+    for arg in command.get_arguments().filter(|arg| !arg.is_hide_set()) {
+        found.insert(arg.get_id().to_string(), arg.get_help().unwrap().to_string());
+    }
+    command.get_subcommands().for_each(|inner| options(inner, found));
+}
 
 #[test]
 fn the_book_has_every_command() {
-    let overview = help(&[]).expect("help");
-    let (areas, foot) = overview.split_once("\n\n").expect("areas, and what holds for all");
-    let mut page = format!("{HEAD}\n```text\n{foot}```\n");
-    for line in areas.lines() {
-        let (area, about) = line.trim_start_matches("rota ").split_once(" …").expect("an area");
-        let forms = help(&["help".to_owned(), area.to_owned()]).expect("its help");
-        page += &format!("\n## {area}\n\n{}\n\n```text\n{forms}```\n", about.trim());
+    let (tree, mut page) = (help::tree(), HEAD.to_owned());
+    for area in tree.get_subcommands() {
+        let name = area.get_name();
+        page += &format!("\n## {name}\n\n```text\n");
+        for syntax in help::visible().iter().filter(|syntax| syntax.path().next() == Some(name)) {
+            let does = syntax.does.trim_end().replace("\n\n", ".\n").replace('\n', "\n    ");
+            page += &format!("{}\n    {does}\n", syntax.forms());
+        }
+        page += "```\n";
+    }
+    page += "\n## Options\n\n| Option | Meaning |\n|---|---|\n";
+    let mut found = BTreeMap::new();
+    options(&tree, &mut found);
+    for (name, help) in found {
+        assert!(!help.is_empty(), "{name} has no description");
+        page += &format!("| `{name}` | {help} |\n");
     }
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/commands.md");
     if std::env::var_os("ROTA_BLESS").is_some() {
-        std::fs::write(path, &page).expect("a writable page");
+        std::fs::write(path, &page).unwrap();
     }
-    let written = std::fs::read_to_string(path).expect("the page");
-    assert!(written == page, "docs/commands.md is out of date; ROTA_BLESS=1 writes it anew");
+    assert!(
+        std::fs::read_to_string(path).unwrap() == page,
+        "docs/commands.md is out of date; set ROTA_BLESS=1"
+    );
 }

@@ -1,9 +1,9 @@
 //! What shells are offered.
 
 use rota_cib::xml;
+use rota_cli::app::completion::candidates;
 
 use super::agents::ByHeart;
-use crate::commands::{candidates, manual};
 
 const CIB: &str = r#"<cib validate-with="pacemaker-3.9"><configuration><crm_config/>
 <nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes><resources>
@@ -38,14 +38,11 @@ fn words_things_and_options_are_completed() {
 
 #[test]
 fn the_manual_has_every_command() {
-    let page = manual();
-    for line in [".B rota resource move ID [NODE]", ".SH PROPERTY", "rota cluster cib\\-push FILE"]
-    {
-        assert!(page.contains(line), "{line}");
+    let page = rota_cli::args::manual(rota_cli::app::help::tree()).unwrap().replace("\\-", "-");
+    for syntax in rota_cli::app::help::visible() {
+        for form in syntax.forms().replace('…', "...").lines() {
+            assert!(page.contains(form), "{form}");
+        }
     }
-    // A line that begins with a dot is a command of troff.
-    let known = [".TH", ".SH", ".TP", ".TQ", ".B", ".I", ".R"];
-    let odd =
-        |line: &&str| line.starts_with('.') && !known.iter().any(|name| line.starts_with(name));
-    assert_eq!(page.lines().find(odd), None);
+    assert!(page.contains(".SH PROPERTY") && page.contains("Override the safety checks"));
 }

@@ -6,11 +6,12 @@ use rota_cib::node::Node;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::value::parse_bool;
 use rota_cib::{Cib, xml};
+use rota_cli::edit::Context;
 use rota_ids::WallTime;
 
 use super::agents::ByHeart;
+use super::run;
 use super::stories::words;
-use crate::commands::{Context, run};
 
 /// Services that stand still or run for a reason of their own. What `disable` and its kin write into the
 /// first set loses against each of them.

@@ -2,10 +2,13 @@
 //! of habit: it is taken here, or `docs/compatibility.md` says what to do instead.
 
 use rota_cib::xml;
+use rota_cli::app::{self, Invocation};
+use rota_cli::edit::Context;
+use rota_cli::error::UserError;
 use rota_ids::WallTime;
 
 use super::agents::ByHeart;
-use crate::commands::{Asked, Context, Run, UserError, run};
+use super::run;
 
 /// What is used every day, in the order of `pcs`.
 const DAILY: &str = "\
@@ -213,13 +216,13 @@ const SHOP: &str = r#"<cib validate-with="pacemaker-3.9" epoch="5" num_updates="
 /// What becomes of a command: taken, not understood, or to be done otherwise.
 fn tried(line: &str) -> Result<bool, String> {
     let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
-    let verb = match Asked::read(&words) {
-        Ok(asked) => asked.verb,
+    let invocation = match app::parse(&words) {
+        Ok(invocation) => invocation,
         // Others do it: `there is no … here`, with what to do.
         Err(UserError::NotHere { .. }) => return Ok(false),
         Err(error) => return Err(error.to_string()),
     };
-    if !matches!(verb.run, Run::Edit(_)) {
+    if !matches!(invocation, Invocation::Edit(_)) {
         return Ok(true);
     }
     let cib = xml::read(SHOP.as_bytes()).expect("a readable Cib");

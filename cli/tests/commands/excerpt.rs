@@ -6,7 +6,7 @@ use rota_cib::{Cib, Text, xml};
 use super::counting::shop;
 use super::on_file;
 use super::stories::words;
-use crate::commands::{about, run};
+use super::{about, run};
 
 /// The id that `db`'s meta attributes would get is another one's.
 const NAMESAKES: &str = r#"<cib validate-with="pacemaker-3.9" epoch="5" num_updates="0" admin_epoch="0"><configuration>

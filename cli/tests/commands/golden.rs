@@ -7,11 +7,12 @@ use rota_cib::constraint::Constraint;
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::Resource;
 use rota_cib::{Cib, Config, xml};
+use rota_cli::edit::Context;
 use rota_ids::WallTime;
 use rota_test_programs::skip;
 
 use super::agents::Installed;
-use crate::commands::{Context, run};
+use super::run;
 
 fn files() -> Vec<PathBuf> {
     let Some(folder) = skip::shared("reference/openstack") else { return Vec::new() };
@@ -136,7 +137,7 @@ fn real_configurations_are_imported_to_the_letter_but_for_remote_nodes() {
     for commands in files() {
         let text = std::fs::read(commands.with_extension("")).expect("the Cib that they make");
         let mut theirs = xml::read(&text).expect("a Cib").config;
-        let (kept, remarks) = crate::commands::adopt(&theirs, &super::agents::ByHeart);
+        let (kept, remarks) = rota_cli::edit::adopt(&theirs, &super::agents::ByHeart);
         let is_said = |how: &str, id: &str| {
             remarks.iter().any(|line| line.starts_with(how) && line.contains(&format!("'{id}'")))
         };

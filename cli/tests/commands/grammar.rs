@@ -3,52 +3,63 @@
 use std::time::Duration;
 
 use rota_cib::{Cib, xml};
+use rota_cli::app::{self, Invocation, help};
+use rota_cli::args::{Arguments, Style, Target};
+use rota_cli::edit::Request;
+use rota_cli::edit::{consequences, is_secret, members_of};
+use rota_cli::error::UserError;
 use rota_ids::WallTime;
 
-use crate::commands::{
-    Asked, Live, Run, UserError, Words, consequences, defer_separator, help, is_own, is_secret,
-    members_of, run, take_directory, take_general, verbs,
-};
+use super::run;
 
 fn line(words: &str) -> Vec<String> {
     words.split_whitespace().map(str::to_owned).collect()
 }
 
-/// The name of a command, with the first of several names for one thing.
-fn name(name: &str) -> String {
-    let words = name.split(' ').map(|word| word.trim_matches(['[', ']']));
-    words.filter_map(|word| word.split('|').next()).collect::<Vec<_>>().join(" ")
+fn parsed(typed: &str) -> Result<Arguments, UserError> {
+    match app::parse(&line(typed))? {
+        Invocation::Edit(Request { arguments, .. }) | Invocation::Command(_, arguments) => {
+            Ok(arguments)
+        }
+        Invocation::Help(_) => panic!("'{typed}' prints help"),
+    }
+}
+
+fn help_for(name: &str) -> String {
+    let Ok(Invocation::Help(text)) = app::parse(&line(&format!("help {name}"))) else {
+        panic!("no help for {name}")
+    };
+    text
 }
 
 #[test]
 fn every_command_has_a_name_of_its_own_and_help() {
-    let mut names: Vec<String> = verbs().map(|verb| name(verb.name)).collect();
-    let count = names.len();
-    names.sort_unstable();
-    names.dedup();
-    assert_eq!(names.len(), count);
-    for verb in verbs().filter(|verb| verb.is_here()) {
-        let name = name(verb.name);
-        let text = help(&line(&format!("help {name}"))).unwrap_or_else(|| panic!("{name}"));
-        assert!(text.contains("rota "), "{name}: {text}");
-        assert!(!verb.does.is_empty(), "{name}");
-        let area = name.split(' ').next().unwrap_or_default();
-        assert!(help(&[]).is_some_and(|all| all.contains(&format!("rota {area}"))), "{area}");
+    fn check(command: &clap::Command) {
+        assert!(command.get_about().is_some(), "{command} has no description");
+        command.get_subcommands().for_each(check);
+    }
+    check(&help::tree());
+    help::tree().debug_assert();
+    let mut names = std::collections::BTreeSet::new();
+    for syntax in app::syntaxes() {
+        assert!(names.insert(Vec::from_iter(syntax.path())), "{}", syntax.name);
     }
 }
 
 #[test]
 fn what_asks_the_living_cluster_touches_no_file() {
-    let cib = Cib::default();
-    let context = super::on_file(&cib);
-    let mut asked: Vec<Live> = Vec::new();
-    for verb in verbs() {
-        let Run::Live(live) = verb.run else { continue };
-        let refused = run(&line(&name(verb.name)), &context);
-        assert!(matches!(refused, Err(UserError::OnlyLive(_))), "{}: {refused:?}", verb.name);
-        asked.push(live);
+    let mut exempt = Vec::new();
+    for syntax in help::visible() {
+        let name = Vec::from_iter(syntax.path()).join(" ");
+        let Invocation::Command(command, _) = app::parse(&line(&name)).unwrap() else { continue };
+        exempt.extend(syntax.path().next().filter(|_| command.target != Target::Cluster));
     }
-    assert!(asked.contains(&Live::Stop) && asked.contains(&Live::CibReplace));
+    exempt.dedup();
+    assert_eq!(exempt, ["compat", "completion", "man", "sandbox", "simulate", "topology"]);
+    let Ok(Invocation::Command(command, arguments)) = app::parse(&line("status -f c.xml")) else {
+        panic!("not a command")
+    };
+    assert_eq!(command.run(&arguments.words()).unwrap_err().code().name, "only-live");
 }
 
 /// That a majority decides helps nobody who has none.
@@ -66,8 +77,8 @@ fn who_wants_to_unblock_the_quorum_is_told_the_ways_out() {
 fn options_are_taken_apart_as_their_command_has_them() {
     let given = line("cluster cib F --config");
     let words = |given: &[String]| -> Result<usize, UserError> {
-        let Asked { words, .. } = Asked::read(given)?;
-        let words: Words<'_> = words;
+        let arguments = parsed(&given.join(" "))?;
+        let words = arguments.words();
         Ok(words.words().len() + usize::from(words.has("--config")))
     };
     // A switch here, a directory there.
@@ -89,11 +100,9 @@ fn options_are_taken_apart_as_their_command_has_them() {
 
 #[test]
 fn words_that_people_know_from_elsewhere_are_answered_with_what_to_type_here() {
-    for verb in verbs() {
-        let Run::Renamed(new) = verb.run else { continue };
-        let text = help(&line(&format!("help {new}"))).unwrap_or_else(|| panic!("{new}"));
-        let text = text.replace(['[', ']'], "");
-        assert!(text.starts_with(&format!("rota {new}")), "{new}: {text}");
+    for syntax in app::syntaxes() {
+        let Style::Renamed(new) = syntax.style else { continue };
+        assert!(help_for(new).replace(['[', ']'], "").contains(&format!("rota {new}")), "{new}");
     }
     for (typed, answer) in [
         ("cluster standby n1 --wait=5", "write: rota node standby n1 --wait=5"),
@@ -105,7 +114,7 @@ fn words_that_people_know_from_elsewhere_are_answered_with_what_to_type_here() {
         ("resource create x Dummy --clone", "write clone"),
         ("statsu", "did you mean 'status'?"),
     ] {
-        let refused = Asked::read(&line(typed)).err().map(|error| error.to_string());
+        let refused = app::parse(&line(typed)).err().map(|error| error.to_string());
         assert!(
             refused.as_ref().is_some_and(|text| text.ends_with(answer)),
             "{typed}: {refused:?}"
@@ -116,8 +125,6 @@ fn words_that_people_know_from_elsewhere_are_answered_with_what_to_type_here() {
 /// Scripts clean up with them, and end at the first command that fails.
 #[test]
 fn where_there_is_nothing_to_do_a_command_says_why_and_ends_well() {
-    let cib = Cib::default();
-    let context = super::on_file(&cib);
     for typed in [
         "stonith history cleanup n2",
         "host deauth n1 n2",
@@ -126,35 +133,36 @@ fn where_there_is_nothing_to_do_a_command_says_why_and_ends_well() {
         "cluster reload corosync",
         "cluster cib-upgrade",
     ] {
-        let said = run(&line(typed), &context).map(|outcome| outcome.text);
-        assert!(said.as_ref().is_ok_and(|text| text.starts_with("Nothing to do: ")), "{said:?}");
+        let done = std::process::Command::new(env!("CARGO_BIN_EXE_rota"))
+            .args(line(typed))
+            .output()
+            .unwrap();
+        assert!(done.status.success() && done.stdout.starts_with(b"Nothing to do: "), "{done:?}");
     }
 }
 
 #[test]
 fn what_pcs_takes_with_every_command_is_taken() {
-    let taken = |typed: &str| {
-        let mut given = line(typed);
-        (take_general(&mut given), given.join(" "))
-    };
-    let half_a_minute = Some(Duration::from_secs(30));
     for typed in [
         "--debug resource enable web --request-timeout=30",
         "--request-timeout 30 resource enable web",
     ] {
-        assert_eq!(taken(typed), (Ok(half_a_minute), "resource enable web".to_owned()));
+        let arguments = parsed(typed).unwrap();
+        assert_eq!(
+            (arguments.request_timeout, arguments.tail),
+            (Some(Duration::from_secs(30)), line("web"))
+        );
     }
-    // What has it itself looks at it.
-    for typed in ["cluster stop --request-timeout=30", "resource create a b -- --debug"] {
-        assert_eq!(taken(typed), (Ok(None), typed.to_owned()));
-    }
-    assert!(taken("resource --request-timeout").0.is_err());
+    let own = parsed("cluster stop --request-timeout=30").unwrap();
+    assert_eq!(own.words().value("--request-timeout"), Some("30"));
+    assert!(parsed("resource --request-timeout").is_err());
 }
 
 #[test]
-fn what_has_a_grammar_of_its_own_is_known_by_its_first_word() {
-    assert!(["simulate", "sandbox", "compat"].into_iter().all(is_own));
-    assert!(!["resource", "status", ""].into_iter().any(is_own));
+fn a_line_without_a_command_is_an_error() {
+    for typed in ["--", "-f c.xml", "-f c.xml --", "--force", "resource -f", "--explain simulate"] {
+        assert!(parsed(typed).is_err(), "{typed}");
+    }
 }
 
 #[test]
@@ -182,7 +190,7 @@ fn names_stand_for_what_serves_and_configurations_for_what_would_follow() {
 fn whatever_the_page_asks_for_is_a_command() {
     for words in rota_lookout::web::commands::all() {
         let given: Vec<String> = words.iter().map(ToString::to_string).collect();
-        let read = Asked::read(&given);
+        let read = app::parse(&given);
         assert!(read.is_ok(), "{}: {:?}", words.join(" "), read.err());
     }
 }
@@ -190,7 +198,7 @@ fn whatever_the_page_asks_for_is_a_command() {
 /// A question is answered without a quorum; that a change is needless is not.
 #[test]
 fn changes_are_told_from_questions() {
-    let is_change = |line: &str| crate::commands::is_change(&super::stories::words(line));
+    let is_change = |line: &str| Request::parse(&super::stories::words(line)).unwrap().is_change();
     for line in ["node standby", "resource clear a", "node attribute n1 a=", "stonith disable f"] {
         assert!(is_change(line), "{line}");
     }
@@ -207,16 +215,34 @@ fn changes_are_told_from_questions() {
 
 #[test]
 fn the_separator_and_the_directory_leave_other_arguments_alone() {
-    for (typed, left, directory) in [
-        ("-- cluster status --config d", "cluster status -- --config d", None),
-        ("--config d -- cluster status", "cluster status", Some("d")),
-        ("cluster init --config d", "cluster init --config d", None),
-        ("cluster cib --config file", "cluster cib --config file", None),
-        ("resource status --config d", "resource status --config d", None),
+    for (typed, tail, directory) in [
+        ("--force -f c -- resource create a b --debug -f -h", "a b --debug -f -h", None),
+        ("constraint --force colocation add a with b -INFINITY", "a with b -INFINITY", None),
+        ("--config d -- cluster status", "", Some("d")),
+        ("cluster init --config d", "", None),
+        ("cluster cib --config file", "file", None),
+        ("cluster cib --config /", "", Some("/")),
+        ("simulate -f n1 --explain", "-f n1 --explain", None),
+        ("compat crm_error --help -- -5", "crm_error --help -- -5", None),
     ] {
-        let mut args = line(typed);
-        defer_separator(&mut args);
-        assert_eq!(take_directory(&mut args, |path| path == "d").as_deref(), directory);
-        assert_eq!(args, line(left));
+        let arguments = parsed(typed).unwrap();
+        assert_eq!((arguments.tail, arguments.directory.as_deref()), (line(tail), directory));
+    }
+    assert!(parsed("resource status --config d").is_err());
+}
+
+#[test]
+fn help_is_available_in_every_spelling() {
+    let expected = help_for("node standby");
+    assert!(
+        expected.contains("Usage: rota node standby [NODE… | --all]")
+            && expected.contains("--wait[=<TIME>]"),
+        "{expected}"
+    );
+    for typed in ["node help standby", "node standby n1 --help", "-h node standby"] {
+        assert!(
+            matches!(app::parse(&line(typed)), Ok(Invocation::Help(text)) if text == expected),
+            "{typed}"
+        );
     }
 }

@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 
 use rota_cib::options::{CLUSTER, Known, META, OPERATION};
 
+use super::run;
 use super::stories::words;
-use crate::commands::idle::IDLE;
-use crate::commands::run;
+use rota_cli::edit::idle::IDLE;
 
 /// Written by tools for people to read.
 const NOTES: [&str; 2] = ["dc-version", "last-lrm-refresh"];
@@ -116,7 +116,7 @@ fn services_that_nothing_could_fence_for_are_warned_of() {
         let text =
             format!("<cib><configuration><resources>{resources}</resources></configuration></cib>");
         let cib = rota_cib::xml::read(text.as_bytes()).expect("a good document");
-        crate::commands::unfenced(&cib, rota_ids::WallTime(0)).is_some()
+        rota_cli::edit::unfenced(&cib, rota_ids::WallTime(0)).is_some()
     };
     let service = "<primitive id='a' class='ocf' provider='p' type='T'/>";
     assert!(is_warned(service) && !is_warned(""));

@@ -2,9 +2,10 @@
 
 use rota_cib::change::Change;
 use rota_cib::xml;
+use rota_cli::edit::{Needs, objection_for_lost_nodes};
 use rota_ids::WallTime;
 
-use crate::commands::{Needs, needs, objection_for_lost_nodes, run};
+use super::{needs, run};
 
 /// n1 is a member; n2 is as `state` says.
 fn cib(state: &str) -> rota_cib::Cib {

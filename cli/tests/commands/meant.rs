@@ -5,11 +5,13 @@ use rota_cib::change::Change;
 use rota_cib::constraint::Role;
 use rota_cib::resource::{Clone_, CloneChild, Primitive, Resource};
 use rota_cib::{Cib, xml};
+use rota_cli::edit::{Context, Outcome, Restart};
+use rota_cli::error::UserError;
 use rota_ids::WallTime;
 
 use super::agents::ByHeart;
+use super::run;
 use super::stories::words;
-use crate::commands::{Context, Outcome, Restart, UserError, run};
 
 /// `db` and `web` run on n1, as do `ip` and `www` of a group; the instances of `c` are told apart.
 fn shop() -> Cib {

@@ -2,11 +2,12 @@
 
 use rota_cib::change::{Change, NewValue};
 use rota_cib::{Cib, xml};
+use rota_cli::edit::{Context, MovedRole};
 use rota_ids::WallTime;
 
 use super::agents::ByHeart;
+use super::run;
 use super::stories::words;
-use crate::commands::{Context, MovedRole, run};
 
 const NOW: WallTime = WallTime(1_714_564_800);
 

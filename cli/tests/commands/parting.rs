@@ -1,9 +1,9 @@
 //! What is deleted stops first, in an order that only the configuration knows.
 
 use rota_cib::xml;
+use rota_cli::edit::Outcome;
 
 use super::meant::done;
-use crate::commands::Outcome;
 
 /// What stands in the configuration while it stops, as XML.
 fn meanwhile(outcome: &Outcome) -> String {

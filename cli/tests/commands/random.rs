@@ -5,8 +5,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use rota_cib::validate::errors;
 use rota_cib::{Cib, xml};
+use rota_cli::edit::Context;
 
-use crate::commands::{Context, run};
+use super::run;
 
 /// Beginnings of commands; random words follow.
 const BEGINNINGS: [&str; 81] = [

@@ -4,8 +4,8 @@ use rota_cib::change::{Author, apply};
 use rota_cib::{Cib, xml};
 use rota_ids::WallTime;
 
+use super::run;
 use super::stories::words;
-use crate::commands::run;
 
 const SHOP: &str = r#"<cib validate-with="pacemaker-3.9" epoch="5" num_updates="0" admin_epoch="0"><configuration>
 <crm_config><cluster_property_set id="cib-bootstrap-options">

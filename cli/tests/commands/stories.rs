@@ -9,11 +9,12 @@ use std::process::Command;
 
 use rota_cib::change::{Author, Change, Configure, apply};
 use rota_cib::{Cib, xml};
+use rota_cli::edit::{Context, Needs, Wait};
 use rota_ids::WallTime;
 use rota_test_programs::skip;
 
 use super::agents::ByHeart;
-use crate::commands::{Context, Needs, Wait, needs, run};
+use super::{needs, run};
 
 /// Three nodes; `vip` ran on n1 in the past and failed there, as the status of stories says.
 const BASE: &str = r#"<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0" have-quorum="1" dc-uuid="2">

@@ -3,8 +3,8 @@
 use rota_cib::{Cib, xml};
 
 use super::on_file;
+use super::run;
 use super::stories::words;
-use crate::commands::run;
 
 /// Two nodes, and a service that is being started on the first.
 fn starting(constraints: &str) -> Cib {

@@ -1,244 +1,122 @@
-//! `rota stonith …`: fence devices and their levels. What fences nodes or asks for history is done
-//! by the cluster, not here.
+//! `rota stonith fence | confirm | check | history`: fencing by hand, and whether it would work. Devices are configured by the
+//! commands in [`crate::edit`].
 
-mod apart;
-mod cover;
-mod level;
-mod own;
+mod check;
+mod confirm;
 
-use rota_cib::resource::AgentClass;
+use std::time::Duration;
 
-pub(super) use apart::check_apart;
-pub(super) use level::{lines as levels, show as show_levels, target_words};
-pub(super) use own::check_own;
+pub use check::check;
+pub use confirm::confirm;
 
-use super::agents::AgentSpec;
-use super::catalog;
-use super::error::UserError;
-use super::grammar::{Live, Needs, Verb};
-use super::resource::{self, Depth, Sections, build, primitive_words};
-use super::sets::set_values;
-use super::work::Work;
-use super::{find, running, show};
+use crate::args::Command;
+use crate::args::Words;
+use crate::client::Client;
+use crate::error::Error;
 
-/// What `rota stonith` knows.
-pub(super) const VERBS: &[Verb] = &[
-    Verb::question(
-        "stonith [status]",
-        "[ID | TAG] [node=NODE] [--hide-inactive]",
-        "fence devices, where they are watched from, and why not",
-        running::devices,
-    )
-    .needing(Needs::Histories),
-    Verb::question(
-        "stonith list",
-        "[FILTER] [--nodesc]",
-        "fence agents that are installed here",
-        catalog::devices,
-    )
-    .needing(Needs::NoCluster),
-    Verb::question(
-        "stonith describe",
-        "AGENT [--full]",
-        "what an agent does and takes",
-        catalog::describe_device,
-    )
-    .needing(Needs::NoCluster),
-    Verb::edit(
-        "stonith create",
-        "ID AGENT [NAME=VALUE…] [op ACTION NAME=VALUE…]… [meta NAME=VALUE…] [--disabled] \
-         [--no-default-ops] [--agent-validation]",
-        "a fence device; 'rota stonith describe AGENT' says what it takes. password=- asks for the \
-         password, password_file=PATH reads it",
-        create,
-    ),
-    Verb::edit(
-        "stonith update",
-        "ID [NAME=VALUE…] [op ACTION NAME=VALUE…]… [meta NAME=VALUE…] [--agent-validation]",
-        "change it; an empty value removes, and passwords are given as to 'create'",
-        |work, words| {
-            check_devices(work, words.get(..1).unwrap_or_default())?;
-            resource::update(work, words)
-        },
-    ),
-    Verb::edit("stonith delete|remove", "ID…", "with all that refers to it", |work, ids| {
-        check_devices(work, ids)?;
-        resource::delete(work, ids)
-    }),
-    Verb::edit("stonith enable", "ID…", "use it", |work, ids| {
-        check_devices(work, ids)?;
-        resource::enable(work, ids)
-    }),
-    Verb::edit("stonith disable", "ID…", "do not use it", |work, ids| {
-        check_devices(work, ids)?;
-        resource::disable(work, ids)
-    }),
-    Verb::edit("stonith meta", "ID NAME=VALUE…", "how the cluster treats it", |work, words| {
-        check_devices(work, words.get(..1).unwrap_or_default())?;
-        resource::meta(work, words)
-    }),
-    Verb::edit(
-        "stonith op add",
-        "ID ACTION [NAME=VALUE…]",
-        "an operation, such as a monitor",
-        |work, words| {
-            check_devices(work, words.get(..1).unwrap_or_default())?;
-            resource::operations::add(work, words)
-        },
-    ),
-    Verb::edit(
-        "stonith op delete|remove",
-        "ID ACTION [NAME=VALUE…]\nOPERATION-ID",
-        "the operation that has these values",
-        resource::operations::remove,
-    ),
-    Verb::question(
-        "stonith op defaults",
-        resource::DEFAULTS_FORMS,
-        "the same as 'resource op defaults'",
-        resource::operation_defaults,
-    )
-    .changing_if(resource::changes_defaults),
-    Verb::question(
-        "stonith defaults",
-        resource::DEFAULTS_FORMS,
-        "the same as 'resource defaults'",
-        resource::resource_defaults,
-    )
-    .changing_if(resource::changes_defaults),
-    Verb::question(
-        "stonith failcount",
-        resource::FAILCOUNT_FORMS,
-        "failures that count",
-        resource::failcount,
-    )
-    .changing_if(resource::is_reset)
-    .needing(Needs::Histories),
-    Verb::question(
-        "stonith config|show",
-        "[ID…] [--show-secrets] [--output-format FORMAT]",
-        "what is configured (FORMAT: text, json, cmd)",
-        config,
-    ),
-    Verb::edit(
-        "stonith level add",
-        "LEVEL TARGET DEVICE… [id=ID]",
-        "which devices fence a node, and in which order; TARGET: a node (also %NODE), regexp%PATTERN or \
-         attrib%NAME=VALUE",
-        level::add,
-    ),
-    Verb::edit(
-        "stonith level delete|remove",
-        "LEVEL [target TARGET] [stonith DEVICE…]",
-        "take it back",
-        level::remove,
-    ),
-    Verb::edit(
-        "stonith level clear",
-        "[target TARGET | stonith DEVICE…]",
-        "take back all, or all of one",
-        level::clear,
-    ),
-    Verb::question("stonith level verify", "", "whether devices and nodes exist", level::verify),
-    Verb::question(
-        "stonith level [config]",
-        "[--output-format FORMAT]",
-        "the levels that there are",
-        level::show,
-    ),
-    Verb::edit(
-        "stonith cleanup",
-        "[ID] [node=NODE] [operation=ACTION [interval=TIME]] [--strict]",
-        "forget failures, and try again",
-        |work, words| resource::cleanup(work, words, Depth::Failures),
-    )
-    .needing(Needs::Histories),
-    Verb::edit(
-        "stonith refresh",
-        "[ID] [node=NODE] [--strict]",
-        "forget all, and look again",
-        |work, words| resource::cleanup(work, words, Depth::Everything),
-    )
-    .needing(Needs::Histories),
-    Verb::live(
+/// The commands of this module.
+pub const COMMANDS: &[Command] = &[
+    Command::new(
         "stonith fence",
         "NODE [--off | --on | --cancel] [--timeout TIME]",
-        "switch a node off and on again",
-        Live::Fence,
+        "Fence a node, by default with a reboot",
+        fence,
     ),
-    Verb::live(
+    Command::with_code(
         "stonith check",
         "[DEVICE|NODE] [--output-format FORMAT]",
-        "whether each node could be fenced now: tries every device from every node, and switches \
-         nothing",
-        Live::FenceCheck,
+        "Test every fence device from every node, without fencing",
+        check,
     ),
-    Verb::live(
+    Command::new(
         "stonith confirm",
         "NODE [--i-verified-it-is-off] [--force]",
-        "the node is off: say so only when you know it. What its devices say is shown first",
-        Live::Confirm,
+        "Confirm manually that a node is powered off\n\nIf the node is still running, this can \
+         corrupt data.",
+        confirm,
     ),
-    Verb::live(
+    Command::new(
         "stonith history",
         "[show] [NODE]\nupdate",
-        "what was fenced, and what is being fenced",
-        Live::FencingHistory,
+        "Show past and pending fencing",
+        history,
     ),
 ];
 
-/// `rota stonith config [ID…]`; all of them with their levels.
-fn config(work: &mut Work<'_>, ids: &[&str]) -> Result<(), UserError> {
-    check_devices(work, ids)?;
-    show::devices(work, ids)?;
-    let is_text = matches!(work.words.value("--output-format"), None | Some("text"));
-    if ids.is_empty() && is_text && !work.config.fencing_topology.is_empty() {
-        work.line("\nFencing Levels:");
-        levels(work, " ");
-    }
-    Ok(())
+/// How long a fencing by hand is waited for.
+const PATIENCE: Duration = Duration::from_secs(120);
+
+/// The node that a name on the command line refers to.
+pub fn node_named<'a>(
+    report: &'a rota_node::report::StatusReport,
+    written: &str,
+) -> Option<&'a str> {
+    rota_ids::NodeName::resolve(written, report.nodes.iter().map(|node| node.name.as_str()))
 }
 
-/// `rota stonith create ID AGENT [NAME=VALUE…] [op …] [meta …]`
-fn create(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
-    let [id, agent, rest @ ..] = words else {
-        return Err(UserError::Form);
+fn one_node<'a>(words: &Words<'a>) -> Result<&'a str, Error> {
+    match words.words() {
+        [node] => Ok(node),
+        _ => Err(Error::Usage("name one node; 'rota status nodes' lists them".to_owned())),
+    }
+}
+
+/// `rota stonith fence NODE [--off | --on | --cancel] [--timeout TIME]`
+///
+/// # Errors
+/// When it is refused, or not done in time.
+pub fn fence(words: &Words<'_>) -> Result<(), Error> {
+    let node = one_node(words)?;
+    let action = match (words.has("--off"), words.has("--on"), words.has("--cancel")) {
+        (true, true, _) => return Err(Error::Usage("give --off or --on, not both".to_owned())),
+        (false, false, true) => "cancel",
+        (_, _, true) => return Err(Error::Usage("give --cancel alone".to_owned())),
+        (true, false, false) => "off",
+        (false, true, false) => "on",
+        (false, false, false) => "reboot",
     };
-    let sections: Sections<'_> = primitive_words(rest)?;
-    if sections.clone.is_some() || sections.group.is_some() || sections.bundle.is_some() {
-        return Err(UserError::refused(
-            "fence devices cannot be in clones, groups or bundles",
-            "leave that out: any node can use a device anyway",
-        ));
+    let patience = match words.value("--timeout") {
+        None => PATIENCE,
+        Some(text) => rota_cib::value::parse_duration(text)
+            .ok_or_else(|| Error::Usage(format!("'{text}' is no time; give seconds, or 5min")))?,
+    };
+    let done = Client::connect()?.fence(node, action, patience)?;
+    match action {
+        "cancel" => out!("{node}: taken back. What a device was told already it may yet do."),
+        _ => out!("{node}: {done}"),
     }
-    let agent = agent.strip_prefix("stonith:").unwrap_or(agent);
-    let agent = AgentSpec { class: "stonith".to_owned(), provider: None, agent: agent.to_owned() };
-    let mut ids = work.ids();
-    let mut device = build(work, id, &agent, &sections, &mut ids)?;
-    if work.has("--disabled") {
-        let base = format!("{id}-meta_attributes");
-        set_values(&mut device.meta, &base, &[("target-role", "Stopped")], &mut ids);
-    }
-    work.config.resources.push(device.into());
-    check_apart(work, id)?;
-    cover::remark_cover(work, id);
     Ok(())
 }
 
-/// Whether these are fence devices.
-fn check_devices(work: &Work<'_>, ids: &[&str]) -> Result<(), UserError> {
-    for id in ids {
-        find::check(&work.config, id)?;
-        let is_device = work
-            .config
-            .all_primitives()
-            .any(|primitive| primitive.id == *id && primitive.class == Some(AgentClass::Stonith));
-        if !is_device {
-            return Err(UserError::refused(
-                format!("'{id}' is no fence device"),
-                "use: rota resource",
-            ));
-        }
+/// `rota stonith history [show] [NODE]`, `rota stonith history update`
+///
+/// # Errors
+/// When the daemon cannot answer, and for a node that there is not.
+pub fn history(words: &Words<'_>) -> Result<(), Error> {
+    let report = Client::connect()?.status()?;
+    if words.words() == ["update"] {
+        out!("All nodes have the same history.");
+        return Ok(());
+    }
+    let node = match words.words() {
+        ["show", rest @ ..] | rest => rest.first(),
+    };
+    let node = node.map(|node| node_named(&report, node).unwrap_or(node));
+    let known = || report.nodes.iter().map(|node| node.name.as_str());
+    if let Some(node) = node.filter(|node| !known().any(|known| known == *node)) {
+        let all: Vec<&str> = known().collect();
+        return Err(Error::Refused(format!(
+            "there is no node '{node}'; there are {}",
+            all.join(", ")
+        )));
+    }
+    let wanted = |target: &str| node.is_none_or(|node| node == target);
+    for past in report.fencing_history.iter().filter(|past| wanted(past.target.as_str())) {
+        let at = crate::host::clock::ctime(past.at.0);
+        out!("{at}  {}: {}", past.target, past.outcome);
+    }
+    for now in report.fencing_now.iter().filter(|now| wanted(now.target.as_str())) {
+        out!("now {}: {}", now.target, now.phase);
     }
     Ok(())
 }

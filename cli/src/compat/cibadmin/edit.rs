@@ -1,9 +1,9 @@
 //! The edits of `cibadmin`, made on a document: create, modify, replace, delete.
 
-use super::super::patchset;
-use super::super::tree::Element;
-use super::super::xpath::XPath;
 use super::{SECTIONS, section};
+use crate::document::patchset;
+use rota_tree::Element;
+use rota_tree::XPath;
 
 /// What is asked.
 pub struct Asked<'a> {

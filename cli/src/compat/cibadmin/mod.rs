@@ -11,10 +11,11 @@ use rota_ids::Text;
 
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::fail::{CONFIG, DATA, ERROR, EXISTS, Failure, NO_SUCH, Outcome, UNSAFE, USAGE};
-use super::patchset;
-use super::source::{Source, now, read, read_known};
-use super::tree::{Element, element};
-use super::xpath::XPath;
+use super::source::{Source, read, read_known};
+use crate::document::patchset;
+use crate::host::clock::now;
+use rota_tree::XPath;
+use rota_tree::{Element, element};
 
 /// Its options.
 pub const SPECS: &[Spec] = &[

@@ -10,8 +10,9 @@ use rota_node::report::{NodeCondition, NodeReport, StatusReport};
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::crm_node::is_member;
 use super::fail::{ERROR, Failure, Outcome, USAGE};
-use super::source::{Source, now};
-use crate::clock::ctime;
+use super::source::Source;
+use crate::host::clock::ctime;
+use crate::host::clock::now;
 
 /// Its options.
 pub const QUORUM: &[Spec] = &[

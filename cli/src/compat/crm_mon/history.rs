@@ -9,7 +9,7 @@ use rota_node::report::{FencingReport, NodeCondition};
 
 pub use rota_cib::status_words::{rc_text, status_text};
 
-use super::super::view::View;
+use crate::view::View;
 
 /// With this an agent says that nothing runs (OCF 1.1, chapter 3.7).
 const NOT_RUNNING: i32 = 7;

@@ -13,7 +13,7 @@ use super::args::{Args, Spec, Takes::Nothing, Takes::Perhaps, Takes::Value};
 use super::fail::{DISCONNECTED, Failure, Outcome, USAGE};
 use super::result;
 use super::source::Source;
-use super::view::View;
+use crate::view::View;
 use sections::Sections;
 
 /// Its options.
@@ -108,7 +108,7 @@ impl Only<'_> {
             narrow::to_resource(view, name);
         }
         if let Some(name) = self.node {
-            let name = super::source::known_name(&view.cib, name);
+            let name = crate::view::known_name(&view.cib, name);
             narrow::to_node(view, &name);
         }
     }
@@ -142,7 +142,7 @@ fn shown(
         Some(path) => Ok(Source::File { path: path.into() }),
         None => Source::open(),
     };
-    let mut view = match source.and_then(|mut source| View::of(&mut source)) {
+    let mut view = match source.and_then(|mut source| source.view()) {
         Ok(view) => view,
         Err(failure) if failure.code == DISCONNECTED => return not_connected(format, words),
         Err(failure) => return Err(failure),

@@ -5,7 +5,7 @@ use rota_ids::leaf;
 use rota_policy::picture::{Instance, Shown};
 
 use super::super::args::Args;
-use super::super::view::View;
+use crate::view::View;
 
 /// The names that a word means: itself, or what bears the tag of this name.
 fn meant(view: &View, word: &str) -> Vec<Text> {

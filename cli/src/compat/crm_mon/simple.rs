@@ -1,6 +1,6 @@
 //! `--simple-status`: one line and an exit code, as Nagios wants them.
 
-use super::super::view::View;
+use crate::view::View;
 
 const WARNING: u8 = 1;
 /// The exit code when nothing is known.

@@ -68,7 +68,7 @@ impl<R: AsyncRead + Unpin> Stream<R> {
 /// # Errors
 /// When it cannot be started.
 pub fn run(command: Command, patience: Duration, is_shown: bool) -> std::io::Result<Ended> {
-    let runtime = crate::runtime::here()?;
+    let runtime = crate::host::runtime::here()?;
     runtime.block_on(watch(command, patience, is_shown))
 }
 

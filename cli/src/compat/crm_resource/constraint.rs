@@ -8,10 +8,11 @@ use rota_cib::{Cib, Score, Text, date};
 use super::super::args::Args;
 use super::super::fail::{EXISTS, Failure, Outcome, USAGE};
 use super::super::iso8601;
-use super::super::source::{Source, now};
-use super::super::view::{Instance, View, meant};
+use super::super::source::Source;
 use super::TOOL;
-use crate::commands::RESTART;
+use crate::edit::RESTART;
+use crate::host::clock::now;
+use crate::view::{Instance, View, meant};
 
 /// The end of a `--lifetime`; none for constraints that last until they are cleared.
 fn until(args: &Args) -> Result<Option<Text>, Failure> {

@@ -8,9 +8,9 @@ use rota_ids::leaf;
 use super::super::args::Args;
 use super::super::fail::{Failure, NO_SUCH, Outcome, USAGE};
 use super::super::result;
-use super::super::tree::element;
 use super::subject::parameters;
 use super::{TOOL, find};
+use rota_tree::element;
 
 /// Runs `--digests`; words of the form `NAME=VALUE` stand for changed parameters.
 pub fn run(cib: &Cib, id: &str, args: &Args, words: &[String]) -> Outcome {

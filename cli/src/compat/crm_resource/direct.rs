@@ -13,12 +13,12 @@ use super::super::crm_mon::history::rc_text;
 use super::super::fail::{Failure, Outcome, TIMEOUT as TIME_IS_UP, UNSAFE, USAGE, meaning};
 use super::super::result;
 use super::super::source::{Source, host_name};
-use super::super::tree::{Element, element};
-use super::super::view::{View, meant};
 use super::agents::ocf_root;
 use super::before_eyes::{self, Ended};
 use super::subject::Subject;
 use super::{TOOL, find};
+use crate::view::{View, meant};
+use rota_tree::{Element, element};
 
 /// What the options run.
 const ACTIONS: &[(&str, Action)] = &[
@@ -56,7 +56,7 @@ pub fn run(command: &str, args: &Args, words: &[String]) -> Outcome {
                 return Err(unimplemented(&words));
             };
             if matches!(action, Action::Start | Action::Promote) && !args.has("force") {
-                refuse_second(&mut source, &View::of(&mut Source::open()?)?, id)?;
+                refuse_second(&mut source, &Source::open()?.view()?, id)?;
             }
             Subject::of(&cib, primitive, source.node_or_local(None)?, *action)
         }
@@ -130,7 +130,7 @@ fn execute(
     if let Some(level) = args.value("force-check").or_else(|| args.value("validate")) {
         params.insert("OCF_CHECK_LEVEL".into(), level.into());
     }
-    let settings = crate::live::directory(None).settings().ok();
+    let settings = crate::host::directory(None).settings().ok();
     let instance = subject.id.clone().unwrap_or_else(|| "test".into());
     let configured = || settings.as_ref().map_or_else(host_name, |s| s.node.as_str().into());
     let node = subject.node.clone().unwrap_or_else(configured);

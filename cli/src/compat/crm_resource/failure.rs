@@ -7,10 +7,10 @@ use rota_policy::simulate;
 
 use super::super::args::Args;
 use super::super::fail::{ERROR, Failure, NO_SUCH, Outcome, USAGE};
-use super::super::source::{Source, now};
-use super::super::view::View;
-use super::super::view::meant;
+use super::super::source::Source;
 use super::TOOL;
+use crate::host::clock::now;
+use crate::view::meant;
 
 /// Records a failed monitor of the resource on a node, as if its agent had reported it.
 pub fn run(source: &mut Source, cib: &Cib, id: &str, args: &Args) -> Outcome {
@@ -20,7 +20,7 @@ pub fn run(source: &mut Source, cib: &Cib, id: &str, args: &Args) -> Outcome {
     if source.client().is_none() {
         return Err(Failure::new(ERROR, format!("{TOOL}: a file runs nothing that could fail")));
     }
-    let view = View::of(source)?;
+    let view = source.view()?;
     let found = meant(&view, id).into_iter().find(|one| one.nodes.iter().any(|n| n == node));
     let Some(one) = found else {
         return Err(Failure::new(NO_SUCH, format!("{TOOL}: {id} is not active on {node}")));

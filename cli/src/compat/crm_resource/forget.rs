@@ -12,11 +12,12 @@ use rota_ids::leaf;
 use super::super::args::Args;
 use super::super::crm_failcount::operation;
 use super::super::fail::{Failure, Outcome, UNSAFE};
-use super::super::source::{Source, node_id};
+use super::super::source::Source;
 use super::{TOOL, find, no_node};
-use crate::commands::failed::Meant;
-use crate::commands::forgetting::Lost;
-use crate::edit::now;
+use crate::edit::failed::Meant;
+use crate::edit::forgetting::Lost;
+use crate::host::clock::now;
+use crate::view::node_id;
 
 /// Forgets failures, or everything.
 pub fn run(source: &mut Source, args: &Args, everything: bool) -> Outcome {

@@ -22,8 +22,9 @@ use rota_ids::leaf;
 
 use super::args::{Args, Spec, Takes::Nothing, Takes::Perhaps, Takes::Value};
 use super::fail::{CONFIG, Failure, NO_SUCH, Outcome, USAGE};
-use super::source::{Source, known_name};
-use super::view::{View, meant};
+use super::source::Source;
+use crate::view::known_name;
+use crate::view::{View, meant};
 
 /// Its options.
 pub const SPECS: &[Spec] = &[
@@ -153,21 +154,21 @@ fn of_cluster(command: &str, parameter: &str, args: &Args, words: &[String]) -> 
     let args = &with_known_node(&mut source, args)?;
     match command {
         "wait" => wait(&mut source, args),
-        "list" => query::list(&View::of(&mut source)?),
-        "list-raw" => query::list_raw(&View::of(&mut source)?),
+        "list" => query::list(&source.view()?),
+        "list-raw" => query::list_raw(&source.view()?),
         "operations" => {
-            let view = View::of(&mut source)?;
+            let view = source.view()?;
             node_exists(&view, args)?;
             query::operations(&view, args)
         }
         "cleanup" | "refresh" => forget::run(&mut source, args, command == "refresh"),
         "why" => {
-            let view = View::of(&mut source)?;
+            let view = source.view()?;
             exists(&view, args)?;
             why::run(&view, args, words)
         }
         "clear" if args.has("expired") => {
-            let view = View::of(&mut source)?;
+            let view = source.view()?;
             exists(&view, args)?;
             let (id, node) = (args.value("resource"), args.value("node"));
             constraint::clear(&mut source, &view.cib, id, node, true)
@@ -190,9 +191,9 @@ fn of_resource(
     let cib = source.cib()?;
     find(&cib, id)?;
     match command {
-        "locate" => query::locate(&View::of(source)?, id, args, words),
+        "locate" => query::locate(&source.view()?, id, args, words),
         "query-xml" | "query-xml-raw" => {
-            let view = View::of(source)?;
+            let view = source.view()?;
             query::xml(&view, &source.text()?, id)
         }
         "constraints" => query::constraints(&cib, id),
@@ -212,7 +213,7 @@ fn of_resource(
         "fail" => failure::run(source, &cib, id, args),
         "digests" => digests::run(&cib, id, args, words),
         "clear" | "move" | "ban" => {
-            let view = View::of(source)?;
+            let view = source.view()?;
             node_exists(&view, args)?;
             if command == "clear" {
                 return constraint::clear(source, &view.cib, Some(id), args.value("node"), false);

@@ -12,9 +12,10 @@ use super::super::args::Args;
 use super::super::attribute::several;
 use super::super::fail::{Failure, Outcome};
 use super::super::result;
-use super::super::source::{Source, now};
-use super::super::tree::{Element, element};
+use super::super::source::Source;
 use super::{TOOL, cloned, find, invalid};
+use crate::host::clock::now;
+use rota_tree::{Element, element};
 
 /// Which sets of a resource are meant.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -13,13 +13,13 @@ use super::super::crm_mon::{Wanted, history, text};
 use super::super::fail::{ERROR, Failure, NO_SUCH, Outcome};
 use super::super::result;
 use super::super::stonith_admin::devices;
-use super::super::tree::{Element, element};
-use super::super::view::{View, meant};
 use super::TOOL;
 use super::agents::ocf_root;
 use crate::agents::HostAgents;
-use crate::clock::ctime;
-use crate::commands::{AgentMetadata, AgentSpec};
+use crate::edit::{AgentMetadata, AgentSpec};
+use crate::host::clock::ctime;
+use crate::view::{View, meant};
+use rota_tree::{Element, element};
 
 /// `--list`.
 pub fn list(view: &View) -> Outcome {
@@ -78,7 +78,7 @@ pub fn xml(view: &View, document: &str, id: &str) -> Outcome {
         out!("{}", instance(one, text::SHOW));
     }
     out!("Resource XML:");
-    let root = super::super::tree::Element::parse(document).map_err(|e| Failure::new(ERROR, e))?;
+    let root = rota_tree::Element::parse(document).map_err(|e| Failure::new(ERROR, e))?;
     let path =
         root.find(&|element| element.name != "lrm_resource" && element.get("id") == Some(leaf(id)));
     if let Some(found) = path.and_then(|path| root.at(&path)) {

@@ -11,18 +11,20 @@ use rota_ids::leaf;
 use super::super::args::Args;
 use super::super::fail::{ERROR, Failure, NO_SUCH, Outcome};
 use super::super::source::Source;
-use super::super::view::{View, meant};
 use super::{PATIENCE, TOOL, cloned, find};
 use crate::client::Client;
+use crate::edit::Request;
 use crate::error::Error;
-use crate::{edit, settled};
+use crate::transaction;
+use crate::transaction::verdict;
+use crate::view::{View, meant};
 
 /// Restarts a resource, or the instance of a clone on one node.
 pub fn run(source: &mut Source, cib: &Cib, id: &str, args: &Args) -> Outcome {
     let holding = find(cib, id)?;
     let id = whole(holding, leaf(id));
     let node = args.value("node");
-    if !is_active(&View::of(source)?, id, node) {
+    if !is_active(&source.view()?, id, node) {
         let place = node.map_or("anywhere".to_owned(), |node| format!("on {node}"));
         let words = format!(
             "{id} is not running {place} and so cannot be restarted\n{TOOL}: Error performing \
@@ -58,14 +60,14 @@ fn restart(
 ) -> Result<(), Error> {
     let words = ["resource", "restart", id].into_iter().chain(node);
     let words: Vec<String> = words.map(str::to_owned).collect();
-    let (outcome, before) = edit::make(client, &words)?;
+    let (outcome, before) = transaction::commit(client, &Request::parse(&words)?)?;
     let Some(restart) = outcome.restart else { return Err(Error::Refused(outcome.text)) };
     out!("Waiting for {id} to stop");
     restart.stop(client, &outcome.remove_when_settled, patience)?;
     out!("Waiting for {id} to start again");
     restart.start(client, patience)?;
-    let before = settled::Before { cib: &before, fenced: None };
-    settled::found(client, &words, &before).map(drop)
+    let before = verdict::Before { cib: &before, fenced: None };
+    verdict::found(client, &words, &before).map(drop)
 }
 
 /// Whether it is active, on this node or anywhere.

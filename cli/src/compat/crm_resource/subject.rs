@@ -12,7 +12,7 @@ use rota_cib::value::parse_duration;
 use rota_cib::{Cib, Text};
 use rota_runner::Action;
 
-use super::super::source::now;
+use crate::host::clock::now;
 
 /// The agent to be run, and with what.
 pub struct Subject {

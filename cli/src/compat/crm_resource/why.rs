@@ -3,9 +3,9 @@
 use super::super::args::Args;
 use super::super::fail::Outcome;
 use super::super::result;
-use super::super::tree::{Element, element};
-use super::super::view::{Instance, View, meant};
 use super::TOOL;
+use crate::view::{Instance, View, meant};
+use rota_tree::{Element, element};
 
 /// One answer.
 struct Answer {

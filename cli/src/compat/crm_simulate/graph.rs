@@ -5,8 +5,8 @@ use rota_cib::Cib;
 use rota_transition::graph::{Action, Graph, Task};
 
 use crate::compat::FEATURE_SET;
-use crate::compat::source::node_id;
-use crate::compat::tree::{Element, element};
+use crate::view::node_id;
+use rota_tree::{Element, element};
 
 /// The whole graph.
 pub fn xml(cib: &Cib, graph: &Graph) -> String {
@@ -170,7 +170,7 @@ mod tests {
         let path = "//synapse[inputs/trigger/rsc_op/@operation_key='a_monitor_0']/action_set\
                     /rsc_op[@operation='start'][@on_node='n1'][@on_node_uuid='7']\
                     /primitive[@id='a' and @class='ocf' and @provider='heartbeat']";
-        let found = crate::compat::xpath::XPath::parse(path).unwrap().select(&graph);
+        let found = rota_tree::XPath::parse(path).unwrap().select(&graph);
         assert_eq!(found.len(), 1, "{}", graph.text());
     }
 }

@@ -12,8 +12,9 @@ use rota_ids::WallTime;
 use rota_policy::{Options, Plan, simulate};
 
 use super::fail::{Failure, Outcome, USAGE};
-use super::source::{Source, now as clock, read_known};
-use crate::cib::write_private;
+use super::source::{Source, read_known};
+use crate::host::clock::now as clock;
+use crate::host::files::write_private;
 use modify::modify;
 pub use request::SPECS;
 use request::{Request, unreadable, wrong};

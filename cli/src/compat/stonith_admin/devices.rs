@@ -12,14 +12,15 @@ use tokio::runtime::LocalRuntime;
 use super::super::args::Args;
 use super::super::fail::{ERROR, Failure, NO_SUCH, Outcome, USAGE};
 use super::super::result;
-use super::super::source::{Source, known_name};
-use super::super::tree::{Element, element};
+use super::super::source::Source;
+use crate::view::known_name;
+use rota_tree::{Element, element};
 
 /// How long a device may take to answer a question.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 fn runtime() -> Result<LocalRuntime, Failure> {
-    let built = crate::runtime::here();
+    let built = crate::host::runtime::here();
     built.map_err(|error| Failure::new(ERROR, format!("stonith_admin: {error}")))
 }
 
@@ -43,7 +44,7 @@ pub fn installed() -> Vec<Text> {
 
 /// As the fencer reads them.
 fn configured(cib: &Cib) -> Vec<Device> {
-    rota_node::fences::of(&cib.config, crate::edit::now(), &rota_settings::system_zone())
+    rota_node::fences::of(&cib.config, crate::host::clock::now(), &rota_settings::system_zone())
 }
 
 fn call(device: &Device) -> DeviceCall {

@@ -11,8 +11,9 @@ use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::crm_mon::{history::what_was_done, iso, xml::fence_event};
 use super::fail::{Failure, NO_SUCH, Outcome, USAGE};
 use super::result;
-use super::source::{Source, now};
-use super::tree::element;
+use super::source::Source;
+use crate::host::clock::now;
+use rota_tree::element;
 
 /// Its options.
 pub const SPECS: &[Spec] = &[
@@ -130,7 +131,8 @@ fn was_fenced(events: &[FencingReport], name: &str, now: WallTime, tolerance: Du
 /// The name of the node that is meant; with `--as-node-id` it was given by its number.
 fn name_of(node: &str, report: &StatusReport, args: &Args) -> Result<String, Failure> {
     if !args.has("as-node-id") {
-        return Ok(crate::stonith::node_named(report, node).unwrap_or(node).to_owned());
+        let names = report.nodes.iter().map(|known| known.name.as_str());
+        return Ok(rota_ids::NodeName::resolve(node, names).unwrap_or(node).to_owned());
     }
     let known = report.nodes.iter().find(|known| known.id.to_string() == node);
     let missing = || Failure::new(NO_SUCH, format!("stonith_admin: no node has the id {node}"));

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use rota_policy::picture::Shown;
 use rota_policy::picture::text::{Show, line, resource};
 
-use super::super::super::view::Instance;
+use crate::view::Instance;
 
 /// How many there are of one agent.
 #[derive(Default)]

@@ -6,10 +6,10 @@ mod past;
 use rota_policy::picture::text::{Show, instance, line, nodes, resource, state, title};
 use rota_policy::picture::{Shown, Sort};
 
-use super::super::view::{Instance, Node, View};
 use super::xml::{negative_locations, shown_attributes};
 use super::{Wanted, iso};
-use crate::clock::ctime;
+use crate::host::clock::ctime;
+use crate::view::{Instance, Node, View};
 use past::{failed_fencing, failures, fencing_history, histories, pending_fencing};
 
 /// Everything, in the words that this tool has.
@@ -56,7 +56,7 @@ fn summary(view: &View, wanted: &Wanted) -> Option<String> {
         lines.push(dc(view, wanted));
     }
     if sections.has("times") {
-        lines.push(format!("Last updated: {}", ctime(super::super::source::now().0)));
+        lines.push(format!("Last updated: {}", ctime(crate::host::clock::now().0)));
         lines.push(last_change(view));
     }
     if sections.has("counts") {

@@ -9,8 +9,8 @@ use super::super::history::{
 };
 use super::super::iso;
 use super::super::xml::threshold;
-use crate::clock::ctime;
-use crate::compat::view::View;
+use crate::host::clock::ctime;
+use crate::view::View;
 
 /// What was done, node by node: fail counts, perhaps with all operations.
 pub fn histories(view: &View, with_operations: bool, with_times: bool) -> Vec<String> {

@@ -10,12 +10,12 @@ pub use rules::{negative_locations, shown_attributes};
 
 use super::super::VERSION;
 use super::super::result::{begin, close};
-use super::super::tree::{Element, element};
-use super::super::view::View;
 use super::{Wanted, iso};
-use crate::clock::ctime;
+use crate::host::clock::ctime;
+use crate::view::View;
 use past::{failures, fence_history, node_history};
 use places::{nodes, resources};
+use rota_tree::{Element, element};
 use rules::{attributes, bans, tickets};
 
 const fn truth(value: bool) -> &'static str {
@@ -94,7 +94,7 @@ fn summary(view: &View, wanted: &Wanted) -> Element {
         None => element("current_dc", &[("present", "false")]),
     };
     add("dc", dc);
-    let updated = ctime(super::super::source::now().0);
+    let updated = ctime(crate::host::clock::now().0);
     add("times", element("last_update", &[("time", &updated)]));
     let change = element(
         "last_change",

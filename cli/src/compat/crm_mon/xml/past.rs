@@ -2,9 +2,9 @@
 
 use super::super::history::{count, failed, known_as, operations, pending, rc_text, status_text};
 use super::super::iso;
-use crate::clock::ctime;
-use crate::compat::tree::{Element, element};
-use crate::compat::view::View;
+use crate::host::clock::ctime;
+use crate::view::View;
+use rota_tree::{Element, element};
 
 /// The number of failures after which a resource leaves a node.
 pub fn threshold(view: &View, resource: &str) -> String {

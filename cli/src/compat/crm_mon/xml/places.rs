@@ -4,8 +4,8 @@ use rota_policy::picture::{Bundle, CloneSet, Group, Health, Sort, Whole, text::d
 
 use super::super::{Wanted, text::here};
 use super::truth;
-use crate::compat::tree::{Element, element};
-use crate::compat::view::{Instance, Node, Shown, View};
+use crate::view::{Instance, Node, Shown, View};
+use rota_tree::{Element, element};
 
 pub(super) fn nodes(view: &View, wanted: &Wanted) -> Element {
     let mut nodes = element("nodes", &[]);

@@ -4,9 +4,9 @@ use rota_cib::Text;
 use rota_cib::constraint::Constraint;
 
 use super::truth;
-use crate::clock::ctime;
-use crate::compat::tree::{Element, element};
-use crate::compat::view::{Node, Shown, View};
+use crate::host::clock::ctime;
+use crate::view::{Node, Shown, View};
+use rota_tree::{Element, element};
 
 /// Attributes of the online nodes that people may want to see, by name.
 pub fn shown_attributes(view: &View, node: &Node) -> Vec<(Text, Text)> {

@@ -1,0 +1,79 @@
+//! Help and the manual page.
+
+use super::syntaxes;
+use crate::args::{self, Command, Groups, Syntax, Target};
+use crate::error::{Error, UserError, codes};
+
+const GROUPS: &Groups = &[
+    ("cluster", "Create and manage the cluster, its nodes and its links"),
+    ("cluster node", "Add, remove and rename nodes"),
+    ("cluster link", "Manage the cluster networks"),
+    ("cluster keys", "Manage the cluster keys"),
+    ("cluster authkey", "Manage the cluster keys, in pcs syntax"),
+    ("cluster config", "Show or change the membership settings"),
+    ("host", "Check ssh access to other hosts"),
+    ("status query", "Query the status from scripts"),
+    ("resource", "Manage resources"),
+    ("resource op", "Manage the operations of resources"),
+    ("resource group", "Manage groups"),
+    ("constraint", "Manage location, order, colocation and ticket constraints"),
+    ("constraint colocation", "Manage colocation constraints"),
+    ("constraint ticket", "Manage ticket constraints"),
+    ("constraint rule", "Manage the rules of location constraints"),
+    ("stonith", "Manage fence devices, and fence nodes"),
+    ("stonith op", "Manage the operations of fence devices"),
+    ("stonith level", "Manage fencing levels"),
+    ("node", "Manage standby, maintenance and node attributes"),
+    ("property", "Manage cluster properties"),
+    ("config", "Show, back up and restore the configuration"),
+    ("tag", "Manage tags"),
+    ("quorum", "Show the quorum"),
+    ("upgrade", "Show and finalize a rolling upgrade"),
+    ("acl", "Manage access control lists"),
+    ("acl role", "Manage ACL roles"),
+    ("acl user", "Manage ACL users"),
+    ("acl group", "Manage ACL groups"),
+    ("acl permission", "Manage the permissions of ACL roles"),
+    ("alert", "Manage alert agents"),
+    ("alert recipient", "Manage alert recipients"),
+    ("cib", "Export or replace the CIB as XML"),
+];
+
+pub(super) const COMMANDS: &[Command] =
+    &[Command::new("man", "", "Print the manual page in roff format", |_| {
+        let page = args::manual(tree()).map_err(|error| Error::File(error.to_string()))?;
+        out_part!("{page}");
+        Ok(())
+    })
+    .on(Target::Local)];
+
+/// The documented commands, sorted by their first word.
+pub fn visible() -> Vec<&'static Syntax> {
+    let mut all = syntaxes();
+    all.retain(|syntax| syntax.is_visible());
+    all.sort_by_key(|syntax| syntax.path().next());
+    all
+}
+
+/// The tree of the documented commands.
+pub fn tree() -> clap::Command {
+    args::tree(&visible(), GROUPS)
+}
+
+/// The help for the command that `topic` begins with.
+pub(super) fn render(topic: &[&str]) -> Result<String, UserError> {
+    if topic == ["errors"] {
+        return Ok(codes::help());
+    }
+    let mut tree = tree();
+    tree.build();
+    let (command, depth) = args::descend(&tree, topic);
+    if depth < topic.len()
+        && let Err(unknown) = args::find(&visible(), topic)
+    {
+        // A command of pcs or crmsh has better advice.
+        let line: Vec<String> = topic.iter().map(|word| (*word).to_owned()).collect();
+        return Err(args::parse(&syntaxes(), &line).err().unwrap_or(unknown));
+    }
+    Ok(command.clone().render_help().to_string())
+}

@@ -1,0 +1,116 @@
+//! The parsed arguments of a command.
+
+use std::cell::RefCell;
+use std::time::Duration;
+
+use rota_cib::value::parse_duration;
+
+use crate::error::{Error, UserError};
+
+/// A parsed command line, without the command's name.
+#[derive(Clone, Debug, Default)]
+pub struct Arguments {
+    /// The positional arguments.
+    pub tail: Vec<String>,
+    /// The command's options with their dashes, and their values.
+    pub options: Vec<(&'static str, Option<String>)>,
+    /// `-f`.
+    pub file: Option<String>,
+    /// `--config-dir`.
+    pub directory: Option<String>,
+    /// `--request-timeout`, unless the command declares that option itself.
+    pub request_timeout: Option<Duration>,
+    /// Whether the program was called as `pcs`.
+    pub is_pcs: bool,
+}
+
+impl Arguments {
+    /// The view that handlers get.
+    pub fn words(&self) -> Words<'_> {
+        Words {
+            tail: self.tail.iter().map(String::as_str).collect(),
+            arguments: self,
+            queried: RefCell::default(),
+        }
+    }
+}
+
+/// A handler's view of its arguments. It records which options the handler reads.
+pub struct Words<'a> {
+    arguments: &'a Arguments,
+    tail: Vec<&'a str>,
+    queried: RefCell<Vec<&'static str>>,
+}
+
+impl<'a> Words<'a> {
+    /// The time limit of `--wait` without a value.
+    pub const LONGEST_WAIT: Duration = Duration::from_secs(24 * 3600);
+
+    /// The positional arguments.
+    pub fn words(&self) -> &[&'a str] {
+        &self.tail
+    }
+
+    /// The positional arguments as they are stored.
+    pub fn owned(&self) -> &'a [String] {
+        &self.arguments.tail
+    }
+
+    /// Whether an option was given.
+    pub fn has(&self, name: &str) -> bool {
+        let found = self.arguments.options.iter().find(|(known, _)| *known == name);
+        self.queried.borrow_mut().extend(found.map(|(known, _)| known));
+        found.is_some()
+    }
+
+    /// The value of an option.
+    pub fn value(&self, name: &str) -> Option<&'a str> {
+        self.values(name).pop()
+    }
+
+    /// The values of an option that may be repeated.
+    pub fn values(&self, name: &str) -> Vec<&'a str> {
+        self.has(name);
+        let given = self.arguments.options.iter().filter(|(known, _)| *known == name);
+        given.filter_map(|(_, value)| value.as_deref()).collect()
+    }
+
+    /// The time limit of `--wait`, if it was given.
+    pub fn wait(&self) -> Result<Option<Duration>, Error> {
+        let Some(text) = self.value("--wait") else {
+            return Ok(self.has("--wait").then_some(Self::LONGEST_WAIT));
+        };
+        parse_duration(text).map(Some).ok_or_else(|| Error::duration(text))
+    }
+
+    /// The value of `-f`.
+    pub fn file_option(&self) -> Option<&'a str> {
+        self.arguments.file.as_deref()
+    }
+
+    /// The CIB file to use instead of the cluster: `-f`, or else `CIB_file`.
+    pub fn file(&self) -> Option<String> {
+        self.arguments
+            .file
+            .clone()
+            .or_else(|| std::env::var("CIB_file").ok().filter(|path| !path.is_empty()))
+    }
+
+    /// Whether the program was called as `pcs`.
+    pub const fn is_pcs(&self) -> bool {
+        self.arguments.is_pcs
+    }
+
+    /// Refuses options that the handler did not read, since they would have no effect.
+    pub fn refuse_unread(&self) -> Result<(), UserError> {
+        let queried = self.queried.borrow();
+        let is_read = |name| ["--force", "--wait"].contains(name) || queried.contains(name);
+        match self.arguments.options.iter().find(|(name, _)| !is_read(name)) {
+            None => Ok(()),
+            Some((name, _)) => Err(UserError::refused(
+                format!("'{name}' has no meaning for this command"),
+                "leave it out",
+            )),
+        }
+    }
+}

@@ -1,0 +1,324 @@
+//! The daemon on this host, reached by its socket.
+
+mod agreed;
+mod calls;
+mod connect;
+mod document;
+mod history;
+mod idle;
+mod tokens;
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+pub use history::Remembered;
+use hyper_util::rt::TokioIo;
+use rota_cib::Version;
+use rota_cib::change::{Change, NewValue};
+use rota_fencing::reach::Reach;
+use rota_node::report::StatusReport;
+use rota_wire::admin::admin_client::AdminClient;
+use rota_wire::admin::alter_request::What;
+use rota_wire::admin::{
+    AlterRequest, ChangeReply, ChangeRequest, FenceRequest, PrivateReply, PrivateRequest,
+    RemoveNodeRequest, SetDelayedRequest, SetPrivateRequest, StatusRequest, StopRequest,
+    TryDevicesRequest,
+};
+use tokio::runtime::LocalRuntime;
+use tonic::transport::{Channel, Endpoint, Uri};
+use tower::service_fn;
+
+use crate::error::Error;
+use connect::connect;
+
+const MESSAGE_MAX: usize = 256 << 20;
+
+/// Of HTTP/2. With the usual 16 kB a large CIB takes hundreds of calls of the kernel on each side.
+const FRAME_BYTES: u32 = 256 << 10;
+
+const SHADOW: &str = "CIB_shadow is set, and this would act on the cluster itself. Unset it, or work \
+                      on the shadow copy: rota -f \"$(crm_shadow --file)\"";
+
+/// Where the daemon listens: `ROTA_SOCKET`, where the settings in `ROTA_CONFIG` have it, or the usual place.
+pub fn socket_path() -> PathBuf {
+    let of_settings = || {
+        crate::host::chosen_directory()?;
+        Some(crate::host::directory(None).settings().ok()?.run_dir.join("rota.sock"))
+    };
+    let named = std::env::var_os("ROTA_SOCKET").map(PathBuf::from);
+    named.or_else(of_settings).unwrap_or_else(|| "/run/rota/rota.sock".into())
+}
+
+/// Whether a CIB is to hold what agents did.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Histories {
+    /// It is.
+    Wanted,
+    /// It need not; it then is much smaller.
+    LeftOut,
+}
+
+/// A connection to the daemon; each call waits for its answer.
+pub struct Client {
+    runtime: LocalRuntime,
+    admin: AdminClient<Channel>,
+    socket: PathBuf,
+}
+
+impl Client {
+    /// Connects.
+    ///
+    /// # Errors
+    /// When nobody listens, or this user may not.
+    pub fn connect() -> Result<Self, Error> {
+        // Whoever works on a shadow copy believes that nothing happens to the cluster.
+        if std::env::var_os("CIB_shadow").is_some_and(|name| !name.is_empty()) {
+            return Err(Error::Refused(SHADOW.to_owned()));
+        }
+        Self::connect_to(&socket_path())
+    }
+
+    /// Connects to the daemon that listens there.
+    ///
+    /// # Errors
+    /// As [`Client::connect`].
+    pub fn connect_to(path: &Path) -> Result<Self, Error> {
+        let (socket, path) = (path.to_owned(), path.to_owned());
+        let shown = path.display().to_string();
+        let runtime = crate::host::runtime::here()
+            .map_err(|error| Error::File(format!("cannot start: {error}")))?;
+        let connector = service_fn(move |_: Uri| {
+            let path = path.clone();
+            async move { connect(&path).await.map(TokioIo::new) }
+        });
+        let channel = runtime
+            .block_on(async {
+                // The name is not looked up: the connector knows its socket.
+                let daemon = Endpoint::from_static("http://rotad").max_frame_size(FRAME_BYTES);
+                daemon.connect_with_connector(connector).await
+            })
+            .map_err(|error| no_daemon(&shown, &error))?;
+        let admin = AdminClient::new(channel)
+            .max_decoding_message_size(MESSAGE_MAX)
+            .max_encoding_message_size(MESSAGE_MAX);
+        Ok(Self { runtime, admin, socket })
+    }
+
+    /// What the cluster looks like from here.
+    ///
+    /// # Errors
+    /// When the daemon cannot answer.
+    pub fn status(&mut self) -> Result<StatusReport, Error> {
+        report(&self.status_json()?)
+    }
+
+    /// The same, with the links as all members see them.
+    ///
+    /// # Errors
+    /// When the daemon cannot answer.
+    pub fn status_with_all_links(&mut self) -> Result<StatusReport, Error> {
+        let request = StatusRequest { all_links: true };
+        let reply = self.read(async |mut admin| admin.status(request).await)?;
+        report(&reply.json)
+    }
+
+    /// The same as the daemon writes it.
+    ///
+    /// # Errors
+    /// When the daemon cannot answer.
+    pub fn status_json(&mut self) -> Result<String, Error> {
+        let reply = self.read(async |mut admin| admin.status(StatusRequest::default()).await)?;
+        Ok(reply.json)
+    }
+
+    /// Asks for a change and waits until it is committed.
+    ///
+    /// # Errors
+    /// When it is refused, or the cluster has no quorum.
+    pub fn change(&mut self, change: &Change) -> Result<Version, Error> {
+        let change = rmp_serde::to_vec_named(change).map_err(unwritten)?;
+        let request = ChangeRequest { change };
+        let reply = self.write(async |mut admin| admin.change(request).await)?;
+        version(reply)
+    }
+
+    /// Writes a private attribute and waits until that is committed.
+    ///
+    /// # Errors
+    /// As [`Client::change`].
+    pub fn set_private(
+        &mut self,
+        node: &str,
+        name: &str,
+        value: &NewValue,
+    ) -> Result<Version, Error> {
+        let value = rmp_serde::to_vec_named(value).map_err(unwritten)?;
+        let request = SetPrivateRequest { node: node.to_owned(), name: name.to_owned(), value };
+        let reply = self.write(async |mut admin| admin.set_private(request).await)?;
+        version(reply)
+    }
+
+    /// Writes an attribute whose changes wait for more, or changes that delay alone.
+    ///
+    /// # Errors
+    /// When it is refused. Nothing was changed then.
+    pub fn set_delayed(
+        &mut self,
+        name: &str,
+        delay: Duration,
+        sets_delay: bool,
+        write: Option<(&str, &NewValue)>,
+    ) -> Result<Version, Error> {
+        let value = write.map(|(_, value)| rmp_serde::to_vec_named(value)).transpose();
+        let request = SetDelayedRequest {
+            name: name.to_owned(),
+            delay_ms: millis(delay),
+            sets_delay,
+            node: write.map(|(node, _)| node.to_owned()).unwrap_or_default(),
+            value: value.map_err(unwritten)?.unwrap_or_default(),
+        };
+        let reply = self.write(async |mut admin| admin.set_delayed(request).await)?;
+        version(reply)
+    }
+
+    /// The private attributes of all nodes, and values that wait for their delay.
+    ///
+    /// # Errors
+    /// When the daemon cannot answer.
+    pub fn private(&mut self) -> Result<PrivateReply, Error> {
+        self.read(async |mut admin| admin.private(PrivateRequest {}).await)
+    }
+
+    /// Has a node fenced, or confirms by hand that it is off. What came of it.
+    ///
+    /// # Errors
+    /// When it is refused, or was not done in time.
+    pub fn fence(&mut self, node: &str, action: &str, patience: Duration) -> Result<String, Error> {
+        let request = FenceRequest {
+            node: node.to_owned(),
+            action: action.to_owned(),
+            timeout_ms: millis(patience),
+        };
+        let reply = self.write(async |mut admin| admin.fence(request).await)?;
+        if reply.done { Ok(reply.message) } else { Err(Error::Refused(reply.message)) }
+    }
+
+    /// Has a node try fence devices (all, if none is named), and says what is known of all nodes;
+    /// without a node nothing is tried.
+    ///
+    /// # Errors
+    /// When the node cannot be asked.
+    pub fn try_devices(&mut self, node: &str, devices: &[String]) -> Result<Reach, Error> {
+        let request = TryDevicesRequest { node: node.to_owned(), devices: devices.to_vec() };
+        let call = self.repeat(async |mut admin| admin.try_devices(request.clone()).await);
+        let reply = self.runtime.block_on(call).map_err(answer)?;
+        serde_json::from_str(&reply.json)
+            .map_err(|error| Error::Refused(format!("the daemon's answer is odd: {error}")))
+    }
+
+    /// Asks the node to empty itself and leave.
+    ///
+    /// # Errors
+    /// When that is refused.
+    pub fn stop(&mut self) -> Result<(), Error> {
+        let request = StopRequest { now: false };
+        let reply = self.write(async |mut admin| admin.stop(request).await)?;
+        if reply.stopped { Ok(()) } else { Err(Error::Refused(reply.message)) }
+    }
+
+    /// Takes a node out of the cluster for good.
+    ///
+    /// # Errors
+    /// When it is up, unclean or unknown.
+    pub fn remove_node(&mut self, node: &str) -> Result<(), Error> {
+        let request = RemoveNodeRequest { node: node.to_owned() };
+        let reply = self.write(async |mut admin| admin.remove_node(request).await)?;
+        if !reply.done {
+            return Err(Error::Refused(reply.message));
+        }
+        if !reply.message.is_empty() {
+            eprintln!("{}", reply.message);
+        }
+        Ok(())
+    }
+
+    /// Changes what the daemons themselves go by.
+    ///
+    /// # Errors
+    /// When it is refused, or the cluster has no quorum.
+    pub fn alter(&mut self, what: What) -> Result<(), Error> {
+        let request = AlterRequest { what: Some(what) };
+        let reply = self.write(async |mut admin| admin.alter(request).await)?;
+        if reply.done { Ok(()) } else { Err(Error::Refused(reply.message)) }
+    }
+}
+
+fn report(json: &str) -> Result<StatusReport, Error> {
+    serde_json::from_str(json)
+        .map_err(|error| Error::Refused(format!("the daemon's answer is odd: {error}")))
+}
+
+fn version(reply: ChangeReply) -> Result<Version, Error> {
+    if reply.refused.contains(rota_cib::change::STALE) {
+        return Err(Error::Stale(reply.refused));
+    }
+    if reply.refused.contains(rota_node::NOT_WRITTEN_ALONE) {
+        return Err(Error::Alone(reply.refused));
+    }
+    if !reply.refused.is_empty() {
+        return Err(Error::Refused(reply.refused));
+    }
+    Ok(Version {
+        admin_epoch: reply.admin_epoch,
+        epoch: reply.epoch,
+        num_updates: reply.num_updates,
+    })
+}
+
+fn unwritten(error: rmp_serde::encode::Error) -> Error {
+    Error::Refused(format!("the change cannot be written: {error}"))
+}
+
+fn millis(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}
+
+fn no_daemon(socket: &str, error: &(dyn std::error::Error + 'static)) -> Error {
+    let mut deepest = error;
+    while let Some(source) = deepest.source() {
+        deepest = source;
+    }
+    let denied = std::io::ErrorKind::PermissionDenied;
+    if deepest.downcast_ref::<std::io::Error>().is_some_and(|error| error.kind() == denied) {
+        return Error::NoDaemon(format!(
+            "{socket} is for root and the group haclient only: use sudo, or become a member of the \
+             group"
+        ));
+    }
+    Error::NoDaemon(format!(
+        "rotad does not answer at {socket} ({deepest}). Start it with 'rota cluster start', or \
+         look into its log"
+    ))
+}
+
+/// Whether the connection broke under a call. What the daemon itself says has no source.
+fn is_cut_short(status: &tonic::Status) -> bool {
+    status.code() != tonic::Code::Unavailable && std::error::Error::source(status).is_some()
+}
+
+fn answer(status: tonic::Status) -> Error {
+    match status.code() {
+        // Not a refusal: that promises that nothing was changed.
+        _ if is_cut_short(&status) => Error::NoDaemon(format!(
+            "the daemon has gone before it answered ({}). What was asked for may have been done: see 'rota status'",
+            status.message()
+        )),
+        tonic::Code::Unavailable => Error::NoDaemon(status.message().to_owned()),
+        tonic::Code::PermissionDenied => Error::Forbidden(status.message().to_owned()),
+        tonic::Code::Unimplemented if status.message().is_empty() => Error::Refused(
+            "the daemon on this host is older than this program, and does not know that; start it anew"
+                .to_owned(),
+        ),
+        _ => Error::Refused(status.message().to_owned()),
+    }
+}

@@ -1,0 +1,267 @@
+//! `rota config backup` and `restore`: all that people have said of a cluster, in one sealed file.
+//!
+//! Keys and the log are not in it: hosts that have lost them join anew.
+
+mod seal;
+
+use std::collections::{BTreeMap, HashMap};
+use std::net::SocketAddr;
+use std::path::Path;
+
+use rota_node::common::LinkMode;
+use rota_settings::Roster;
+use rota_wire::admin::alter_request::What;
+use rota_wire::admin::{LinkChange, LinkPriority, NewTiming};
+use serde::{Deserialize, Serialize};
+
+use crate::args::Command;
+use crate::args::Words;
+use crate::client::Client;
+use crate::commands::cib;
+use crate::commands::cluster::members;
+use crate::error::Error;
+use crate::host::directory;
+use crate::host::secrets;
+use seal::Sealed;
+
+/// The commands of this module.
+pub const COMMANDS: &[Command] = &[
+    Command::new(
+        "config backup",
+        "FILE [--passphrase-file FILE] [--force] [--config DIR]",
+        "Write an encrypted backup of the configuration, membership and local settings",
+        write,
+    ),
+    Command::new(
+        "config restore",
+        "FILE [--passphrase-file FILE] [--dry-run] [--force] [--wait[=TIME]] [--config DIR]",
+        "Restore a backup into the running cluster\n\n--dry-run needs no cluster, and prints \
+         the commands that recreate it.",
+        restore,
+    ),
+];
+
+/// What is sealed, as JSON.
+#[derive(Serialize, Deserialize)]
+struct Backup {
+    cluster: String,
+    roster: Roster,
+    witnesses: Vec<String>,
+    lost_after_ms: Option<u64>,
+    #[serde(default)]
+    link_priorities: BTreeMap<u32, u32>,
+    /// Empty where it is the usual one.
+    #[serde(default)]
+    link_mode: String,
+    /// The host on which it was made, and its `rotad.toml`.
+    node: String,
+    settings: String,
+    cib: String,
+}
+
+/// `rota config backup FILE`
+///
+/// # Errors
+/// When there is no quorum, passwords are hidden from who asks, or the file cannot be written.
+pub fn write(words: &Words<'_>) -> Result<(), Error> {
+    let [path] = words.words() else {
+        return Err(Error::Usage("rota config backup FILE".to_owned()));
+    };
+    if Path::new(path).exists() && !words.has("--force") {
+        return Err(Error::Doubted(format!("{path} is there already; --force replaces it")));
+    }
+    let backup = gather(words)?;
+    let passphrase = secrets::passphrase(words.value("--passphrase-file"), true)?;
+    let content = serde_json::to_vec(&backup).map_err(|error| of_file(path, &error))?;
+    let sealed = seal::seal(content, &passphrase).map_err(|error| of_file(path, &error))?;
+    keep(Path::new(path), &sealed).map_err(|error| of_file(path, &error))?;
+    out!("{path} holds cluster {}. Without the passphrase nobody can read it.", backup.cluster);
+    Ok(())
+}
+
+fn gather(words: &Words<'_>) -> Result<Backup, Error> {
+    let place = directory(words.value("--config"));
+    let (settings, mut client) = (place.settings()?, Client::connect()?);
+    if !client.agreed()?.quorum {
+        return Err(Error::Alone(
+            "there is no quorum here, and others may know more: ask on a node that has one. What this one knows \
+             writes 'rota cluster cib FILE'"
+                .to_owned(),
+        ));
+    }
+    client.catch_up()?;
+    let cib = client.cib_xml()?;
+    if cib::holds_veils(&cib) {
+        let why = "passwords of fence devices are shown to root alone: make the backup as root";
+        return Err(Error::Forbidden(why.to_owned()));
+    }
+    let file = place.settings_path().display().to_string();
+    Ok(Backup {
+        roster: place.roster()?,
+        witnesses: members::witnesses(&settings.cluster),
+        lost_after_ms: client.agreed()?.lost_after_ms,
+        link_priorities: client.agreed()?.link_priorities.into_iter().collect(),
+        link_mode: client.agreed()?.link_mode,
+        settings: String::from_utf8_lossy(&cib::read(&file)?).into_owned(),
+        cib: String::from_utf8_lossy(&cib).into_owned(),
+        cluster: settings.cluster,
+        node: settings.node,
+    })
+}
+
+/// The backup of yesterday stays until that of today is whole.
+fn keep(path: &Path, sealed: &[u8]) -> std::io::Result<()> {
+    use std::io::Write as _;
+    use std::os::unix::fs::OpenOptionsExt as _;
+    if path.symlink_metadata().is_ok_and(|found| !found.is_file()) {
+        return crate::host::files::write_private(path, sealed);
+    }
+    let mut beside = path.as_os_str().to_owned();
+    beside.push(format!(".{}", std::process::id()));
+    let mut file =
+        std::fs::File::options().write(true).create_new(true).mode(0o600).open(&beside)?;
+    let written = file.write_all(sealed).and_then(|()| file.sync_all());
+    written.and_then(|()| std::fs::rename(&beside, path)).inspect_err(|_| {
+        // The first error is the one that matters.
+        let _ = std::fs::remove_file(&beside);
+    })
+}
+
+/// `rota config restore FILE`
+///
+/// # Errors
+/// When the file does not open, hosts of it are missing, or something would be lost and nobody said `--force`.
+pub fn restore(words: &Words<'_>) -> Result<(), Error> {
+    let [path] = words.words() else {
+        return Err(Error::Usage("rota config restore FILE".to_owned()));
+    };
+    let file = cib::read(path)?;
+    let sealed = Sealed::of(&file).map_err(|error| of_file(path, &error))?;
+    let passphrase = secrets::passphrase(words.value("--passphrase-file"), false)?;
+    let content = sealed.open(&passphrase).map_err(|error| of_file(path, &error))?;
+    let backup: Backup = serde_json::from_slice(&content).map_err(|error| of_file(path, &error))?;
+    let wanted = cib::parse(path, backup.cib.as_bytes())?;
+    let founding = members::command(&backup.cluster, &backup.roster, &backup.witnesses);
+    if words.has("--dry-run") {
+        out!("Cluster {}, configuration {}.", backup.cluster, cib::as_of(&wanted));
+        if let Some(ms) = backup.lost_after_ms {
+            out!("A silent node is lost after {ms} ms.");
+        }
+        if !backup.link_mode.is_empty() {
+            out!("link_mode is {}.", backup.link_mode);
+        }
+        for (link, priority) in &backup.link_priorities {
+            out!("Link {link} has priority {priority}.");
+        }
+        out!("\nThis founds it anew:\n{founding}\nrota config restore {path}");
+        out!("\nrotad.toml of {}, which is not put back:\n{}", backup.node, backup.settings);
+        return Ok(());
+    }
+    let (is_forced, mut client) = (words.has("--force"), Client::connect()?);
+    let roster = directory(words.value("--config")).roster()?;
+    let is_there = |name: &&str| roster.members.iter().any(|member| member.name == *name);
+    let names = backup.roster.members.iter().map(|member| member.name.as_str());
+    let missing: Vec<&str> = names.filter(|name| !is_there(name)).collect();
+    if !missing.is_empty() && !is_forced {
+        return Err(Error::Doubted(format!(
+            "no nodes of this cluster: {}. Nothing was changed; let them join first ('rota config restore \
+             --dry-run' says how it was founded), or go on without them with --force. One that was renamed since \
+             cannot be fenced then, until 'rota cluster node rename-cib OLD NEW'",
+            missing.join(", ")
+        )));
+    }
+    cib::push(&mut client, words, |now| {
+        if is_forced || now.config == wanted.config || cib::has_nothing_to_lose(&now.config) {
+            return Ok((wanted.config.clone(), now));
+        }
+        Err(Error::Doubted(format!(
+            "{path} is of {}, and the cluster has another configuration, of {}, which would be lost. Nothing was \
+             changed; to replace it, use --force",
+            cib::as_of(&wanted),
+            cib::as_of(now)
+        )))
+    })?;
+    out!("The configuration is that of {}.", cib::as_of(&wanted));
+    restore_the_rest(&mut client, &backup, &roster)?;
+    restore_use_of_links(&mut client, &backup, &directory(words.value("--config")).roster()?)?;
+    let name = client.status()?.cluster;
+    if name != backup.cluster {
+        out!(
+            "This cluster is called {name}, and rules and agents are told {0}: 'rota cluster rename {name}' or \
+             'rota cluster rename {0}' makes them the same.",
+            backup.cluster
+        );
+    }
+    crate::transaction::wait_if_asked(&mut client, words)
+}
+
+/// The detection time, and links that the cluster lacks.
+fn restore_the_rest(client: &mut Client, backup: &Backup, roster: &Roster) -> Result<(), Error> {
+    let lost_after_ms = backup.lost_after_ms;
+    if client.agreed()?.lost_after_ms != lost_after_ms {
+        client.alter(What::Timing(NewTiming { lost_after_ms })).map_err(|error| {
+            Error::Unsettled(format!("its timing and links are not put back: {error}"))
+        })?;
+        crate::commands::cluster::timing::show(client)?;
+    }
+    for (link, addresses) in missing_links(&backup.roster, roster) {
+        match client.alter(What::Link(LinkChange { link: None, addresses })) {
+            Ok(()) => {
+                out!("What was link {link} is in use again; 'rota cluster link' has its number.")
+            }
+            // Other hosts may well have other addresses.
+            Err(error) => eprintln!("link {link} of the backup is left out: {error}"),
+        }
+    }
+    Ok(())
+}
+
+/// Links have the priorities and the mode of then. One that was put back may have another number.
+fn restore_use_of_links(
+    client: &mut Client,
+    backup: &Backup,
+    roster: &Roster,
+) -> Result<(), Error> {
+    let addresses = |roster: &Roster| -> BTreeMap<SocketAddr, u32> {
+        let links = roster.members.iter().flat_map(members::links);
+        links.filter_map(|(link, address)| Some((*address, link.try_into().ok()?))).collect()
+    };
+    let (then, present) = (addresses(&backup.roster), client.agreed()?.link_priorities);
+    let priority_then = |link| backup.link_priorities.get(link).copied().unwrap_or_default();
+    let wanted: BTreeMap<u32, u32> = addresses(roster)
+        .into_iter()
+        .filter_map(|(address, link)| Some((link, priority_then(then.get(&address)?))))
+        .collect();
+    for (link, priority) in wanted {
+        if present.get(&link).copied().unwrap_or_default() != priority {
+            client.alter(What::Priority(LinkPriority { link, priority }))?;
+            out!("Link {link} has priority {priority}.");
+        }
+    }
+    if client.agreed()?.link_mode != backup.link_mode {
+        let mode = LinkMode::named(&backup.link_mode).unwrap_or_default();
+        crate::commands::cluster::links::use_mode(client, mode)?;
+    }
+    Ok(())
+}
+
+/// Links of then of which no address is in use now, with the addresses of those who are still nodes.
+fn missing_links(then: &Roster, now: &Roster) -> BTreeMap<usize, HashMap<String, String>> {
+    let mut links: BTreeMap<usize, HashMap<String, String>> = BTreeMap::new();
+    let mut in_use = Vec::new();
+    for member in &then.members {
+        let Some(present) = now.members.iter().find(|one| one.name == member.name) else {
+            continue;
+        };
+        for (link, address) in members::links(member) {
+            in_use.extend(present.links.contains(address).then_some(link));
+            links.entry(link).or_default().insert(member.name.clone(), address.to_string());
+        }
+    }
+    links.retain(|link, _| !in_use.contains(link));
+    links
+}
+
+fn of_file(path: &str, error: &dyn std::error::Error) -> Error {
+    Error::File(format!("{path}: {error}"))
+}

@@ -1,0 +1,117 @@
+//! Parts of the configuration as documents of their own: `scope=resources`.
+
+use rota_cib::{Cib, Config, xml};
+
+use crate::commands::cib::as_of;
+use crate::error::Error;
+use rota_tree::Element;
+
+/// Names of parts, as `pcs` and `cibadmin` have them.
+const NAMES: [&str; 11] = [
+    "acls",
+    "alerts",
+    "configuration",
+    "constraints",
+    "crm_config",
+    "fencing-topology",
+    "nodes",
+    "op_defaults",
+    "resources",
+    "rsc_defaults",
+    "tags",
+];
+
+/// What a document says of the configuration that it was read from.
+const MARK: (&str, &str) = ("<!-- as of ", " -->");
+
+/// A part of the configuration.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Scope(&'static str);
+
+/// A part that was read, within the configuration that there is.
+pub struct Part {
+    /// The whole configuration with the part in it.
+    pub config: Config,
+    /// Which configuration the part was read from, if it says so.
+    pub as_of: Option<String>,
+}
+
+impl Scope {
+    /// The part that `scope=NAME` or `--config` asks for; none, if neither is there.
+    ///
+    /// # Errors
+    /// When there is no such part.
+    pub fn asked(word: Option<&str>, config: bool) -> Result<Option<Self>, Error> {
+        let Some(word) = word else { return Ok(config.then_some(Self("configuration"))) };
+        let name = word.strip_prefix("scope=").filter(|_| !config);
+        let known = NAMES.into_iter().find(|known| name == Some(known));
+        known.map(|known| Some(Self(known))).ok_or_else(|| {
+            Error::Usage(format!("'{word}' is no part: give scope= one of {}", NAMES.join(", ")))
+        })
+    }
+
+    /// The part as a document that remembers which configuration it is of.
+    ///
+    /// # Errors
+    /// When the configuration has none.
+    pub fn write(self, cib: &Cib) -> Result<String, Error> {
+        let odd = |error: String| Error::Refused(format!("the configuration is odd: {error}"));
+        let whole = Element::parse(&xml::write_config(&cib.config)).map_err(odd)?;
+        let part = match self.0 {
+            "configuration" => Some(&whole),
+            name => whole.children.iter().find(|child| child.name == name),
+        };
+        let part = part.map_or_else(|| format!("<{}/>\n", self.0), Element::text);
+        Ok(format!("{}{}{}\n{}\n", MARK.0, as_of(cib), MARK.1, part.trim_end()))
+    }
+
+    /// Puts the part that a document holds into the configuration that there is.
+    ///
+    /// # Errors
+    /// When the document does not hold it.
+    pub fn read(self, path: &str, text: &[u8], now: &Cib) -> Result<Part, Error> {
+        let refused = |error: String| Error::Refused(format!("{path}: {error}"));
+        let text = String::from_utf8_lossy(text);
+        let marked = text.split_once(MARK.0).and_then(|(_, rest)| rest.split_once(MARK.1));
+        let root = Element::parse(&text).map_err(refused)?;
+        let is_whole = root.name == "cib";
+        let wrapped = match self.0 {
+            _ if is_whole => root,
+            name if name != root.name => {
+                return Err(refused(format!("it holds '{}', not '{name}'", root.name)));
+            }
+            "configuration" => around("cib", root),
+            _ => around("cib", around("configuration", root)),
+        };
+        let found =
+            xml::read(wrapped.text().as_bytes()).map_err(|error| Error::document(path, &error))?;
+        let as_of =
+            if is_whole { Some(as_of(&found)) } else { marked.map(|(of, _)| of.to_owned()) };
+        Ok(Part { config: self.put(found.config, now.config.clone()), as_of })
+    }
+
+    fn put(self, part: Config, now: Config) -> Config {
+        match self.0 {
+            "acls" => Config { acls: part.acls, ..now },
+            "alerts" => Config { alerts: part.alerts, ..now },
+            "constraints" => Config { constraints: part.constraints, ..now },
+            "crm_config" => Config { properties: part.properties, ..now },
+            "fencing-topology" => Config { fencing_topology: part.fencing_topology, ..now },
+            "nodes" => Config { nodes: part.nodes, ..now },
+            "op_defaults" => Config { op_defaults: part.op_defaults, ..now },
+            "resources" => Config { resources: part.resources, templates: part.templates, ..now },
+            "rsc_defaults" => Config { rsc_defaults: part.rsc_defaults, ..now },
+            "tags" => Config { tags: part.tags, ..now },
+            _ => part,
+        }
+    }
+}
+
+fn around(name: &str, child: Element) -> Element {
+    Element {
+        name: name.to_owned(),
+        attributes: Vec::new(),
+        children: vec![child],
+        ..Element::default()
+    }
+}

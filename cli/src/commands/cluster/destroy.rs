@@ -1,0 +1,328 @@
+//! `rota cluster destroy`: what a cluster left on this host goes, and nothing else.
+
+use std::ffi::OsStr;
+use std::fs::File;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+use rota_settings::{Directory, Settings, supervisor};
+
+use super::{daemon, hosts, orphans, remote, run_dir, state_dir};
+use crate::args::Command;
+use crate::args::Words;
+use crate::client::socket_path;
+use crate::error::Error;
+use crate::host::directory;
+
+/// The commands of this module.
+pub const COMMANDS: &[Command] = &[Command::new(
+    "cluster destroy",
+    "[--all] [--yes | --force] [--config DIR]",
+    "Delete the cluster's data on this host, or on all hosts over ssh\n\nWith --force, \
+         running resources are stopped first.",
+    run,
+)];
+
+/// What Rota keeps beside its settings. Those come last: while they are there, it can be repeated.
+const BESIDE_SETTINGS: [&str; 17] = [
+    rota_settings::formats::FILE,
+    "ca.pem",
+    "ca.key",
+    "node.pem",
+    "node.key",
+    "link.key",
+    "keys.ring",
+    "store.key",
+    "web.pem",
+    "web.key",
+    "roster.toml",
+    "cluster-id",
+    "log-began",
+    "last-boot",
+    "last-settings.toml",
+    "rotad.log",
+    "rotad.toml",
+];
+
+/// What the daemon keeps in its state directory and in its run directory. A damaged log stays beside
+/// the new one, as `log.damaged-1`.
+const KEPT: [&str; 19] = [
+    rota_settings::formats::FILE,
+    "log",
+    "level",
+    "boot",
+    "of-boot",
+    "too-new",
+    "gone-on-without-us",
+    "recovering",
+    "archive",
+    "rota.sock",
+    rota_settings::reload::LOCK_FILE,
+    rota_settings::reload::REFUSAL_FILE,
+    "memory",
+    "starts",
+    "failed-starts",
+    "left",
+    "journal",
+    "history",
+    "plans",
+];
+
+/// What a host with an older Rota refuses with when it has forgotten the cluster already.
+const NOTHING_THERE: &str = "holds no cluster";
+
+/// `rota cluster destroy [--all] [--yes | --force]`: forgets the cluster on this host, or on all; here last, so
+/// that it can be repeated when another host has not done it. `--force` ends what runs first, as `pcs` does.
+///
+/// # Errors
+/// When the daemon or what it has begun runs and nobody said `--force`, or nobody is sure.
+pub fn run(words: &Words<'_>) -> Result<(), Error> {
+    let place = directory(words.value("--config"));
+    let is_forced = words.has("--force");
+    if is_forced && runs(&place) {
+        hosts::stop(words)?;
+    }
+    let is_sure = is_forced || words.has("--yes");
+    if words.has("--all") && !is_forced && runs(&place) {
+        let why = "the daemon runs: have all leave in peace first, with 'rota cluster stop --all'";
+        return Err(Error::Refused(why.to_owned()));
+    }
+    if words.has("--all") && !is_sure && place.is_provisioned() {
+        let why =
+            "this forgets the cluster on all its hosts, with its configuration. Say so with --yes";
+        return Err(Error::Refused(why.to_owned()));
+    }
+    let Some(kept) = check(&place, is_sure)? else {
+        // Whoever automates it runs it twice.
+        out!("{} {NOTHING_THERE}. Nothing was removed.", place.path().display());
+        return Ok(());
+    };
+    let _no_supervisor = keep_supervisors_away(&place)?;
+    match orphans::left_by_daemon(&kept.run) {
+        Some(what) if !is_forced => {
+            return Err(Error::Refused(format!(
+                "the daemon has died here, and what it had begun may run on: {what}. Nobody would ever stop it. \
+                 'rota cluster start', then 'rota cluster stop' does. To forget it all the same: --force"
+            )));
+        }
+        Some(what) => out!("This may run on here, and is yours to stop: {what}"),
+        None => {}
+    }
+    if words.has("--all") {
+        let (own, mut others) = hosts::members(&place)?;
+        others.retain(|name| *name != own);
+        let asks = ["cluster", "destroy", if is_forced { "--force" } else { "--yes" }];
+        let mut answers = remote::everywhere(&others, &asks);
+        answers
+            .retain(|answer| !answer.said.as_ref().is_err_and(|why| why.contains(NOTHING_THERE)));
+        remote::report(&answers, &asks)?;
+    }
+    forget(&place, &kept)
+}
+
+/// What a host was that joins anew. It is forgotten only when the host has been let in.
+pub(super) struct Former {
+    kept: Kept,
+    settings: Settings,
+    _no_supervisor: Option<File>,
+}
+
+impl Former {
+    /// That of this host, if it was in a cluster.
+    ///
+    /// # Errors
+    /// When its daemon runs, or something that it has begun.
+    pub(super) fn of(place: &Directory) -> Result<Option<Self>, Error> {
+        let Some(kept) = check(place, true)? else { return Ok(None) };
+        let _no_supervisor = keep_supervisors_away(place)?;
+        if let Some(what) = orphans::left_by_daemon(&kept.run) {
+            return Err(Error::Refused(format!(
+                "the daemon has died here, and what it had begun may run on: {what}. Stop that, then 'rota cluster \
+                 destroy --force'"
+            )));
+        }
+        Ok(Some(Self { kept, settings: place.settings()?, _no_supervisor }))
+    }
+
+    /// The addresses that it had.
+    pub(super) fn links(&self) -> Vec<std::net::SocketAddr> {
+        self.settings
+            .links
+            .iter()
+            .filter(|link| **link != rota_node::links::NO_LINK)
+            .copied()
+            .collect()
+    }
+
+    /// Forgets it. The settings of the new node, with what people had set for this host.
+    pub(super) fn give_way(self, place: &Directory, new: Settings) -> Result<Settings, Error> {
+        forget(place, &self.kept)?;
+        let Settings { cluster, node, node_id, links, founder, key_number, .. } = new;
+        let bind = if links == self.settings.links { self.settings.bind } else { Vec::new() };
+        Ok(Settings { cluster, node, node_id, links, bind, founder, key_number, ..self.settings })
+    }
+}
+
+/// Whether the daemon of this place runs, and is the one that this shell is set to talk to.
+fn runs(place: &Directory) -> bool {
+    let run = place.settings().map_or_else(|_| run_dir(place), |settings| settings.run_dir);
+    let socket = run.join("rota.sock");
+    socket == socket_path() && daemon::runs_on(&socket)
+}
+
+/// Takes the lock of `rotad supervise`. Between two starts of a daemon that keeps failing nobody listens, and the next
+/// one would vote with a log that is being removed.
+fn keep_supervisors_away(place: &Directory) -> Result<Option<File>, Error> {
+    // Where no lock can be taken no supervisor has one.
+    let Ok(held) = supervisor::lock(place.path(), supervisor::ENDS_WITHIN) else { return Ok(None) };
+    let why = "the daemon is started again and again here: end 'rotad supervise' first (SIGTERM)";
+    held.map(Some).ok_or_else(|| Error::Refused(why.to_owned()))
+}
+
+/// Where a host keeps what is not in its directory of settings.
+struct Kept {
+    state: PathBuf,
+    run: PathBuf,
+}
+
+/// Whether the cluster may be forgotten here; none if there is none.
+fn check(place: &Directory, is_sure: bool) -> Result<Option<Kept>, Error> {
+    let is_there = place.is_provisioned();
+    let settings = place.settings().ok();
+    let (state, run) = settings.map_or_else(
+        || (state_dir(place), run_dir(place)),
+        |settings| (settings.state_dir, settings.run_dir),
+    );
+    // The daemon of this place, whatever others this shell is set to talk to.
+    if daemon::runs_on(&run.join("rota.sock")) {
+        return Err(Error::Refused(
+            "the daemon runs: leave in peace first, with 'rota cluster stop'".to_owned(),
+        ));
+    }
+    if !is_there && !state.join("log").exists() {
+        return Ok(None);
+    }
+    if !is_sure {
+        return Err(Error::Refused(format!(
+            "this forgets the cluster on this host: what Rota keeps in {} and the log in {}. Say so \
+             with --yes",
+            place.path().display(),
+            state.display()
+        )));
+    }
+    Ok(Some(Kept { state, run }))
+}
+
+fn forget(place: &Directory, Kept { state, run }: &Kept) -> Result<(), Error> {
+    // What this boot remembers of the cluster goes with it, or the next one would stumble over it.
+    for (path, own) in [(state, state_dir(place)), (run, run_dir(place))] {
+        // A directory that somebody else chose may hold more than ours.
+        if *path == own { whole(path)? } else { parts(path, &KEPT)? }
+    }
+    parts(place.path(), &BESIDE_SETTINGS)
+}
+
+/// Removes all that is in a directory, also behind a link to it. The directory itself may be a file system of
+/// its own, and stays then.
+fn whole(path: &Path) -> Result<(), Error> {
+    let entries = match std::fs::read_dir(path) {
+        Ok(entries) => entries,
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
+        Err(error) => return Err(refused(path, &error)),
+    };
+    for entry in entries {
+        let inside = entry.map_err(|error| refused(path, &error))?;
+        let is_dir = inside.file_type().is_ok_and(|kind| kind.is_dir());
+        let removed = match is_dir {
+            true => std::fs::remove_dir_all(inside.path()),
+            false => std::fs::remove_file(inside.path()),
+        };
+        removed.map_err(|error| refused(&inside.path(), &error))?;
+    }
+    match std::fs::remove_dir(path) {
+        Ok(()) => out!("{} is gone.", path.display()),
+        Err(_) => out!("{} is empty.", path.display()),
+    }
+    Ok(())
+}
+
+/// Removes what has one of the names, and the directory if nothing else is in it.
+fn parts(dir: &Path, names: &[&str]) -> Result<(), Error> {
+    let entries = match std::fs::read_dir(dir) {
+        Ok(entries) => entries.flatten().map(|entry| entry.path()).collect::<Vec<PathBuf>>(),
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
+        Err(error) => return Err(refused(dir, &error)),
+    };
+    for name in names {
+        for path in entries.iter().filter(|path| is_named(path, name)) {
+            let is_dir = path.symlink_metadata().is_ok_and(|found| found.is_dir());
+            let done =
+                if is_dir { std::fs::remove_dir_all(path) } else { std::fs::remove_file(path) };
+            done.map_err(|error| refused(path, &error))?;
+        }
+    }
+    match std::fs::remove_dir(dir) {
+        Ok(()) => out!("{} is gone.", dir.display()),
+        Err(_) => out!("{}: what was Rota's is gone, the rest stays.", dir.display()),
+    }
+    Ok(())
+}
+
+/// A file of that name, one that was being written (`.NAME.new`, `NAME.new`) or was set aside.
+fn is_named(path: &Path, name: &str) -> bool {
+    let Some(found) = path.file_name().and_then(OsStr::to_str) else { return false };
+    let rest = found.trim_start_matches('.').strip_prefix(name);
+    let is_aside = |rest: &str| {
+        [".damaged-", ".forked-", ".diverged-", ".before-recovery-"]
+            .iter()
+            .any(|why| rest.starts_with(why))
+    };
+    rest.is_some_and(|rest| rest.is_empty() || rest == ".new" || is_aside(rest))
+}
+
+fn refused(path: &Path, error: &std::io::Error) -> Error {
+    Error::File(format!("{}: {error}", path.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn names(dir: &Path) -> Vec<String> {
+        let entries = std::fs::read_dir(dir).into_iter().flatten().flatten();
+        let mut names: Vec<String> =
+            entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
+        names.sort();
+        names
+    }
+
+    #[test]
+    fn nothing_is_forgotten_under_a_supervisor() {
+        let root = tempfile::tempdir().expect("a directory");
+        let supervisor = File::open(root.path()).expect("it is there");
+        supervisor.lock().expect("nobody has it");
+        assert!(keep_supervisors_away(&Directory::at(root.path())).is_err());
+        drop(supervisor);
+        assert!(keep_supervisors_away(&Directory::at(root.path())).is_ok());
+    }
+
+    #[test]
+    fn only_what_is_ours_goes() {
+        let root = tempfile::tempdir().expect("a directory");
+        let put = |path: &str| {
+            let path = root.path().join(path);
+            std::fs::create_dir_all(path.parent().expect("a parent")).expect("a directory");
+            std::fs::write(path, "").expect("a file");
+        };
+        for file in ["rotad.toml", "ca.key", ".roster.toml.new", "notes.txt", "log/1", "logbook"] {
+            put(file);
+        }
+        parts(root.path(), &BESIDE_SETTINGS).expect("done");
+        assert_eq!(names(root.path()), ["log", "logbook", "notes.txt"]);
+        put("log.damaged-1/1");
+        put("log.before-recovery-1/1");
+        put("gone-on-without-us");
+        parts(root.path(), &KEPT).expect("done");
+        assert_eq!(names(root.path()), ["logbook", "notes.txt"]);
+    }
+}

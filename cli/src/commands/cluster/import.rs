@@ -1,0 +1,121 @@
+//! `rota cluster import`: a Pacemaker cluster's configuration becomes this one's.
+
+mod corosync;
+
+use std::collections::BTreeSet;
+
+use rota_cib::value::parse_bool;
+use rota_cib::{Cib, Config};
+
+use crate::agents::HostAgents;
+use crate::args::Command;
+use crate::args::Words;
+use crate::client::{Client, Histories};
+use crate::commands::cib;
+use crate::edit::adopt;
+use crate::error::Error;
+
+/// The commands of this module.
+pub const COMMANDS: &[Command] = &[Command::new(
+    "cluster import",
+    "--cib FILE [--corosync FILE] [--dry-run] [--force] [--wait[=TIME]]",
+    "Import a Pacemaker cluster's configuration, tickets and node attributes\n\n--dry-run \
+         needs no cluster, and reports everything that would behave differently.",
+    run,
+)];
+
+/// Says what cannot be honoured, and has the cluster take the rest. With `--dry-run` no cluster is needed.
+///
+/// # Errors
+/// When a file cannot be read, the cluster has a configuration of its own, or a service might come to run twice.
+pub fn run(words: &Words<'_>) -> Result<(), Error> {
+    let Some(path) = words.value("--cib") else {
+        return Err(Error::Usage(
+            "name the configuration: rota cluster import --cib FILE; 'pcs cluster cib FILE' writes it".into(),
+        ));
+    };
+    let theirs = cib::parse(path, &cib::read(path)?)?;
+    let corosync =
+        words.value("--corosync").map(corosync::Conf::read).transpose()?.unwrap_or_default();
+    let (config, remarks) = adopt(&theirs.config, &HostAgents::default());
+    let unmatched = rota_node::fences::unmatched(
+        &config,
+        crate::host::clock::now(),
+        &rota_settings::system_zone(),
+    );
+    let unmatched = unmatched.iter().map(|warning| format!("warning: {warning}"));
+    for remark in remarks.into_iter().chain(unmatched).chain(corosync.not_honoured()) {
+        out!("{remark}");
+    }
+    let size = format!(
+        "{} resources and {} constraints",
+        config.all_primitives().count(),
+        config.constraints.len()
+    );
+    if words.has("--dry-run") {
+        corosync.founding().iter().for_each(|line| out!("{line}"));
+        out!("{size} would come over. Nothing was changed.");
+        return Ok(());
+    }
+    let mut client = Client::connect()?;
+    let (ours, _) = client.cib_and_name(Histories::LeftOut)?;
+    let named = config.nodes.iter().map(|node| node.uname.as_str()).chain(corosync.names());
+    for name in named.filter(|name| !is_node(&ours.config, name)).collect::<BTreeSet<_>>() {
+        out!(
+            "{name} has not joined: it is not waited for, and not fenced. There: {}",
+            corosync.joining(name)
+        );
+    }
+    cib::push(&mut client, words, |now| match objection(&theirs, &config, &now.config) {
+        Some(why) if !words.has("--force") => {
+            Err(Error::Refused(format!("{why}. Nothing was changed")))
+        }
+        _ => Ok((config.clone(), now)),
+    })?;
+    out!("{size} have come over.");
+    if is_in_maintenance(&config) {
+        out!("Nothing is touched yet. Next: rota property unset maintenance-mode --dry-run");
+    }
+    crate::transaction::wait_if_asked(&mut client, words)
+}
+
+/// Why what is `kept` of their configuration had better not take the place of ours.
+fn objection(theirs: &Cib, kept: &Config, ours: &Config) -> Option<String> {
+    // Nodes have other numbers here.
+    let is_done = Config { nodes: ours.nodes.clone(), ..kept.clone() } == *ours;
+    if !is_done && !cib::has_nothing_to_lose(ours) {
+        return Some("this cluster has a configuration already; --force replaces all of it".into());
+    }
+    let mut running =
+        rota_policy::running(theirs, crate::host::clock::now(), &rota_settings::system_zone());
+    running.retain(|one| {
+        !one.nodes.is_empty()
+            && !one.agent.starts_with("stonith:")
+            && kept.resource_holding(rota_ids::leaf(&one.id)).is_some()
+    });
+    for one in &running {
+        if let Some(host) = one.nodes.iter().find(|host| !is_node(ours, host.as_str())) {
+            return Some(format!(
+                "{} runs on {host}, which is no node here: nobody would find it, and it would be started a second \
+                 time. Let {host} join first; if the service has been stopped since, use --force",
+                one.id
+            ));
+        }
+    }
+    running.iter().find(|one| one.managed).map(|one| {
+        format!(
+            "Pacemaker was looking after {} when the file was written. Run 'pcs property set \
+             maintenance-mode=true', write the file again, and end Pacemaker; if it has ended already, use --force",
+            one.id
+        )
+    })
+}
+
+fn is_node(config: &Config, name: &str) -> bool {
+    config.nodes.iter().any(|node| node.uname == name)
+}
+
+fn is_in_maintenance(config: &Config) -> bool {
+    let said = config.properties.iter().find_map(|set| set.get("maintenance-mode"));
+    said.and_then(|word| parse_bool(word)) == Some(true)
+}

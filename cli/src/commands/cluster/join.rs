@@ -1,0 +1,181 @@
+//! `rota cluster join LINE`: this host knocks at the members that the line names.
+
+use std::io::Write as _;
+use std::net::SocketAddr;
+use std::os::unix::process::CommandExt as _;
+use std::process::Command;
+use std::time::Duration;
+
+use rota_ids::NodeId;
+use rota_node::report::votes;
+use rota_settings::{
+    ANY_MEMBER, Authority, DEFAULT_PORT, Identity, JoinLine, LinkKey, Member, Roster,
+};
+use rota_wire::join::join_client::JoinClient;
+use rota_wire::join::{JoinReply, JoinRequest};
+use tonic::transport::{Certificate, ClientTlsConfig, Endpoint};
+
+use super::destroy::Former;
+use super::{given_links, node_name, order, refuse_second_cluster, settings, start};
+use crate::args;
+use crate::args::Words;
+use crate::error::Error;
+
+/// The commands of this module.
+pub const COMMANDS: &[args::Command] = &[args::Command::new(
+    "cluster join",
+    "LINE [--node NAME] [--link ADDRESS]… [--witness] [--anew] [--if-needed] [--no-start] \
+         [--config DIR]",
+    "Join the cluster that issued the token LINE",
+    join,
+)];
+
+/// `rota cluster join LINE`
+///
+/// # Errors
+/// When this host belongs to a cluster, or no member lets it in.
+pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
+    let place = &crate::host::directory(options.value("--config"));
+    let former = options.has("--anew").then(|| Former::of(place)).transpose()?.flatten();
+    if former.is_none() {
+        refuse_second_cluster(place)?;
+    }
+    let word = options.words().last().copied().ok_or_else(|| {
+        Error::Usage("give the line that 'rota cluster token' printed on a member".to_owned())
+    })?;
+    if word != "-" {
+        return Err(take_by_standard_input(word));
+    }
+    let line: JoinLine = std::io::read_to_string(std::io::stdin())
+        .map_err(|error| Error::File(format!("standard input: {error}")))?
+        .parse()?;
+    let node = node_name(options.value("--node"))?;
+    let links = match &former {
+        Some(former) if options.values("--link").is_empty() => former.links(),
+        Some(_) | None => given_links(options)?,
+    };
+    order::refuse_crossed(&links, &line.addresses)?;
+    let (key, csr) = Identity::request()?;
+    // The line is used up by whoever is let in, also when nothing of it can be kept.
+    place.try_out()?;
+    let request = JoinRequest {
+        secret: line.secret.to_vec(),
+        name: node.clone(),
+        links: links.iter().map(ToString::to_string).collect(),
+        csr,
+        witness: options.has("--witness"),
+    };
+    let reply = ask_to_join(&line, &request)?;
+    let link_key: [u8; 32] = reply.link_key.as_slice().try_into().map_err(|_| {
+        Error::Refused("the member's answer is odd: its link key has another length".to_owned())
+    })?;
+    let me = (NodeId(reply.node_id), node);
+    let roster = roster(&reply)?;
+    // At the places that the cluster's links have.
+    let own = roster.members.iter().find(|member| member.node_id == me.0);
+    let links = own.map_or(links, |own| own.links.clone());
+    let mut settings = settings(place, &reply.cluster_name, me, links, false);
+    settings.key_number = reply.key_number;
+    let settings =
+        former.map_or(Ok(settings.clone()), |former| former.give_way(place, settings))?;
+    let authority =
+        Authority { certificate: reply.ca_certificate_pem.clone(), key: reply.ca_key_pem.clone() };
+    let identity = Identity { certificate: reply.certificate_pem.clone(), key };
+    place.provision(&settings, &authority, &identity, &LinkKey(link_key), &roster)?;
+    out!("This host is node {} of cluster {}.", settings.node, settings.cluster);
+    if request.witness && !reply.witness {
+        return Err(Error::Refused(format!(
+            "it was let in by an older Rota, which knows no witnesses, and was not started. Have it run nothing \
+             first ('rota node standby {}' on a member), or take it out, upgrade, and join again",
+            settings.node
+        )));
+    }
+    if let Some(hint) = votes::even(votes::voters(roster.members.len())) {
+        out!("{hint}");
+    }
+    if options.has("--no-start") { Ok(()) } else { start(place) }
+}
+
+/// Begins anew with the line on standard input: while a member is looked for, everybody on this host could
+/// read it among the arguments. Returns only when that fails.
+fn take_by_standard_input(line: &str) -> Error {
+    let begin = || -> std::io::Result<std::convert::Infallible> {
+        let (read, mut write) = std::io::pipe()?;
+        // A pipe holds more than the longest line.
+        write.write_all(line.as_bytes())?;
+        drop(write);
+        let mut words = std::env::args_os();
+        let name = words.next().unwrap_or_default();
+        let words = words.map(|word| if word == line { "-".into() } else { word });
+        let mut anew = Command::new(std::env::current_exe()?);
+        Err(anew.arg0(name).args(words).stdin(read).exec())
+    };
+    match begin() {
+        Err(error) => Error::File(format!("starting 'rota cluster join -': {error}")),
+        Ok(never) => match never {},
+    }
+}
+
+fn roster(reply: &JoinReply) -> Result<Roster, Error> {
+    let members = reply
+        .members
+        .iter()
+        .map(|member| {
+            let links = member.links.iter().map(|l| l.parse()).collect::<Result<_, _>>();
+            Ok(Member {
+                node_id: NodeId(member.node_id),
+                name: member.name.clone(),
+                links: links.map_err(|_| {
+                    Error::Refused(format!("node {} has an odd address", member.name))
+                })?,
+            })
+        })
+        .collect::<Result<_, Error>>()?;
+    Ok(Roster { members })
+}
+
+/// Asks one member after the other. The line names the only authority that is believed.
+fn ask_to_join(line: &JoinLine, request: &JoinRequest) -> Result<JoinReply, Error> {
+    let runtime = crate::host::runtime::here()
+        .map_err(|error| Error::File(format!("cannot start: {error}")))?;
+    let mut failures = Vec::new();
+    for address in &line.addresses {
+        match runtime.block_on(knock(*address, line, request)) {
+            Ok(reply) => return Ok(reply),
+            Err(status) if status.code() == tonic::Code::Unavailable => {
+                failures.push(format!("{address}: {}", status.message()));
+            }
+            Err(status) => return Err(Error::Refused(status.message().to_owned())),
+        }
+    }
+    Err(Error::NoDaemon(format!(
+        "no member can be reached: {}. Is TCP port {DEFAULT_PORT} open between the hosts, and UDP \
+         too?",
+        failures.join("; ")
+    )))
+}
+
+async fn knock(
+    address: SocketAddr,
+    line: &JoinLine,
+    request: &JoinRequest,
+) -> Result<JoinReply, tonic::Status> {
+    let unavailable = |error: tonic::transport::Error| {
+        let mut deepest: &dyn std::error::Error = &error;
+        while let Some(source) = deepest.source() {
+            deepest = source;
+        }
+        tonic::Status::unavailable(deepest.to_string())
+    };
+    let tls = ClientTlsConfig::new()
+        .ca_certificate(Certificate::from_pem(&line.ca_certificate))
+        .domain_name(ANY_MEMBER);
+    let channel = Endpoint::from_shared(format!("https://{address}"))
+        .and_then(|endpoint| endpoint.tls_config(tls.timeout(Duration::from_secs(3))))
+        .map_err(unavailable)?
+        .connect_timeout(Duration::from_secs(3))
+        .connect()
+        .await
+        .map_err(unavailable)?;
+    Ok(JoinClient::new(channel).join(request.clone()).await?.into_inner())
+}

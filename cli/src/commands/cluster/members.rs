@@ -1,0 +1,204 @@
+//! `rota cluster config`: who the nodes are, and where.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::path::Path;
+
+use rota_node::links::NO_LINK;
+use rota_settings::{Member, Roster};
+use rota_wire::admin::AgreedReply;
+
+use crate::args::Command;
+use crate::args::Words;
+use crate::client::Client;
+use crate::error::Error;
+use crate::host::directory;
+
+/// The commands of this module.
+pub const COMMANDS: &[Command] = &[Command::new(
+    "cluster config [show]",
+    "[--output-format FORMAT] [--config DIR]",
+    "Show node names and addresses (text, json or cmd)",
+    show,
+)];
+
+/// Shows names and addresses, for people, for programs, or as the commands that found such a cluster.
+///
+/// # Errors
+/// When this host belongs to no cluster.
+pub fn show(words: &Words<'_>) -> Result<(), Error> {
+    let place = directory(words.value("--config"));
+    let (cluster, roster) = (place.settings()?.cluster, place.roster()?);
+    let agreed = Options::of(&place.settings()?.run_dir);
+    let witnesses = witnesses(&cluster);
+    match words.value("--output-format").unwrap_or("text") {
+        "text" => {
+            text(&cluster, &roster, &witnesses);
+            agreed.text();
+        }
+        "json" => out!("{:#}", json(&cluster, &roster, &witnesses, &agreed)),
+        "cmd" => {
+            out!("{}{}", command(&cluster, &roster, &witnesses), agreed.commands(&roster))
+        }
+        other => {
+            return Err(Error::Usage(format!("--output-format {other}: give text, json or cmd")));
+        }
+    }
+    Ok(())
+}
+
+/// What the log knows, and the files do not.
+struct Options {
+    priorities: BTreeMap<u32, u32>,
+    /// None where it is the usual one.
+    link_mode: Option<String>,
+    lost_after_ms: Option<u64>,
+}
+
+impl Options {
+    /// None where no daemon answers.
+    fn of(run_dir: &Path) -> Self {
+        let client = Client::connect_to(&run_dir.join("rota.sock"));
+        let agreed = client.and_then(|mut client| client.agreed()).unwrap_or_else(|_| {
+            eprintln!("no daemon answers here: link_mode, priorities and token are left out");
+            AgreedReply::default()
+        });
+        let priorities = agreed.link_priorities.into_iter().collect();
+        let link_mode = Some(agreed.link_mode).filter(|mode| !mode.is_empty());
+        Self { priorities, link_mode, lost_after_ms: agreed.lost_after_ms }
+    }
+
+    fn text(&self) {
+        if !self.priorities.is_empty() {
+            out!("Links Options:");
+        }
+        for (link, priority) in &self.priorities {
+            out!("  Link {link}:\n    link_priority: {priority}");
+        }
+        if let Some(mode) = &self.link_mode {
+            out!("Transport Options:\n  link_mode: {mode}");
+        }
+        if let Some(token) = self.lost_after_ms {
+            out!("Totem Options:\n  token: {token}");
+        }
+    }
+
+    /// Each after a line break. A cluster that is founded anew numbers its links without gaps.
+    fn commands(&self, roster: &Roster) -> String {
+        let in_use = roster.members.first().into_iter().flat_map(links).enumerate();
+        let links = in_use.filter_map(|(anew, (link, _))| {
+            let priority = self.priorities.get(&u32::try_from(link).ok()?)?;
+            Some(format!("\nrota cluster link update {anew} options link_priority={priority}"))
+        });
+        let token = |token| format!("\nrota cluster config update totem token={token}");
+        let mode = |mode| format!("\nrota cluster config update transport link_mode={mode}");
+        links
+            .chain(self.link_mode.as_ref().map(mode))
+            .chain(self.lost_after_ms.map(token))
+            .collect()
+    }
+}
+
+/// Its links with their numbers; some may have been given up.
+pub fn links(member: &Member) -> impl Iterator<Item = (usize, &SocketAddr)> {
+    member.links.iter().enumerate().filter(|(_, address)| **address != NO_LINK)
+}
+
+fn text(cluster: &str, roster: &Roster, witnesses: &[String]) {
+    out!("Cluster Name: {cluster}");
+    out!("Nodes:");
+    for member in &roster.members {
+        out!("  {}:", member.name);
+        for (link, address) in links(member) {
+            out!("    Link {link} address: {address}");
+        }
+        out!("    nodeid: {}", member.node_id.0);
+        if witnesses.contains(&member.name) {
+            out!("    witness: yes");
+        }
+    }
+}
+
+fn json(
+    cluster: &str,
+    roster: &Roster,
+    witnesses: &[String],
+    agreed: &Options,
+) -> serde_json::Value {
+    let nodes = roster.members.iter().map(|member| {
+        let addresses = links(member).map(|(link, address)| {
+            let kind = if address.is_ipv4() { "IPv4" } else { "IPv6" };
+            serde_json::json!({ "addr": address.ip(), "link": link.to_string(), "type": kind })
+        });
+        serde_json::json!({
+            "name": member.name,
+            "nodeid": member.node_id.0.to_string(),
+            "witness": witnesses.contains(&member.name),
+            "addrs": addresses.collect::<Vec<_>>(),
+        })
+    });
+    let links = agreed.priorities.iter().map(|(link, priority)| {
+        let (link, priority) = (link.to_string(), priority.to_string());
+        (link.clone(), serde_json::json!({ "linknumber": link, "link_priority": priority }))
+    });
+    let totem = agreed.lost_after_ms.map(|token| ("token", token.to_string()));
+    let transport = agreed.link_mode.iter().map(|mode| ("link_mode", mode));
+    serde_json::json!({
+        "cluster_name": cluster,
+        "transport_options": transport.collect::<BTreeMap<_, _>>(),
+        "nodes": nodes.collect::<Vec<_>>(),
+        "links_options": links.collect::<BTreeMap<_, _>>(),
+        "totem_options": totem.into_iter().collect::<BTreeMap<_, _>>(),
+    })
+}
+
+/// Who is here for a vote only. The daemon knows that; the files do not.
+pub fn witnesses(cluster: &str) -> Vec<String> {
+    let seen = Client::connect().and_then(|mut client| client.status());
+    let Some(seen) = seen.ok().filter(|seen| seen.cluster.as_str() == cluster) else {
+        eprintln!(
+            "no daemon answers here: if there are witnesses, they are written as other nodes"
+        );
+        return Vec::new();
+    };
+    seen.nodes.iter().filter(|node| node.witness).map(|node| node.name.to_string()).collect()
+}
+
+/// What founds such a cluster. Witnesses are let in as such.
+pub fn command(cluster: &str, roster: &Roster, witnesses: &[String]) -> String {
+    let host = |member: &Member| {
+        let links = links(member).map(|(_, address)| format!(" addr={address}"));
+        format!(" {}{}", member.name, links.collect::<String>())
+    };
+    let is_witness = |member: &&Member| witnesses.contains(&member.name);
+    let (apart, others): (Vec<_>, Vec<_>) = roster.members.iter().partition(is_witness);
+    let others: String = others.into_iter().map(host).collect();
+    // A witness founds nothing.
+    let others = if others.is_empty() { " NODE addr=ADDRESS" } else { &others };
+    let apart = apart.into_iter().map(host);
+    let apart = apart.map(|host| format!("\nrota cluster node add{host} --witness"));
+    format!("rota cluster setup {cluster}{others}{}", apart.collect::<String>())
+}
+
+#[cfg(test)]
+mod tests {
+    use rota_ids::NodeId;
+
+    use super::*;
+
+    /// Founded anew, the cluster had one more host that runs services.
+    #[test]
+    fn a_witness_comes_back_as_one() {
+        let member = |id: u8| Member {
+            node_id: NodeId(id.into()),
+            name: format!("n{id}"),
+            links: vec![([10, 0, 0, id], 7610).into()],
+        };
+        let roster = Roster { members: (1..=3).map(member).collect() };
+        assert_eq!(
+            command("shop", &roster, &["n2".to_owned()]),
+            "rota cluster setup shop n1 addr=10.0.0.1:7610 n3 addr=10.0.0.3:7610\n\
+             rota cluster node add n2 addr=10.0.0.2:7610 --witness"
+        );
+    }
+}

@@ -1,0 +1,287 @@
+//! `rota cluster …`: founding, joining, leaving.
+
+mod away;
+pub mod boot;
+mod claim;
+mod daemon;
+pub mod destroy;
+pub mod enroll;
+pub mod hosts;
+pub mod import;
+pub mod join;
+pub mod keys;
+pub mod links;
+
+pub mod members;
+mod order;
+mod orphans;
+pub mod remote;
+pub mod rename;
+mod stopped;
+pub mod store;
+pub mod timing;
+mod unmanaged;
+pub mod upgrade;
+
+use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use rota_ids::{NodeId, NodeName};
+use rota_settings::{
+    Authority, DEFAULT_PORT, Directory, LinkKey, Member, Roster, Settings, Timing,
+};
+
+use crate::args::Command;
+use crate::args::Words;
+use crate::client::Client;
+use crate::error::Error;
+use crate::host::beside;
+use daemon::start;
+
+/// The commands of this module.
+pub const COMMANDS: &[Command] = &[
+    Command::new(
+        "cluster init",
+        "[NAME] [--name NAME] [--node NAME] [--link ADDRESS]… [--if-needed] [--no-start] \
+         [--config DIR]",
+        "Create a cluster on this host, and print a join token",
+        init,
+    ),
+    Command::new("cluster token", "[--valid TIME]", "Print a new join token", token),
+];
+
+/// How long a join line is good unless asked otherwise.
+const TOKEN_VALID: Duration = Duration::from_secs(24 * 3600);
+
+/// How long a node may take to empty itself.
+const STOP_PATIENCE: Duration = Duration::from_secs(20 * 60);
+
+fn init(options: &Words<'_>) -> Result<(), Error> {
+    let place = &crate::host::directory(options.value("--config"));
+    let name = options.value("--name").or(options.words().first().copied());
+    found(
+        place,
+        name.unwrap_or("rota"),
+        node_name(options.value("--node"))?,
+        given_links(options)?,
+    )?;
+    if options.has("--no-start") {
+        out!("Start it with 'rota cluster start', then 'rota cluster token' lets others in.");
+        return Ok(());
+    }
+    start(place)?;
+    out!("\nRun this on another host to let it in (good once, for a day):\n");
+    token(options)?;
+    out!(
+        "\nA majority decides, so three hosts are better than two. The third one may be a small machine that \
+         votes and runs no services; there, add --witness to the line."
+    );
+    Ok(())
+}
+
+/// Makes this host the first node of a new cluster.
+fn found(place: &Directory, name: &str, node: String, links: Vec<SocketAddr>) -> Result<(), Error> {
+    refuse_second_cluster(place)?;
+    let (node_id, founder) = (NodeId(1), true);
+    let settings = settings(place, name, (node_id, node), links, founder);
+    let authority = Authority::found(name)?;
+    let identity = authority.issue(settings.node_id)?;
+    let me = Member {
+        node_id: settings.node_id,
+        name: settings.node.clone(),
+        links: settings.links.clone(),
+    };
+    let roster = Roster { members: vec![me] };
+    place.provision(&settings, &authority, &identity, &LinkKey::random()?, &roster)?;
+    out!("Cluster {name} is founded; this host is its node {}.", settings.node);
+    Ok(())
+}
+
+/// What a new node begins with.
+fn settings(
+    place: &Directory,
+    cluster: &str,
+    (node_id, node): (NodeId, String),
+    links: Vec<SocketAddr>,
+    founder: bool,
+) -> Settings {
+    Settings {
+        cluster: cluster.to_owned(),
+        node,
+        node_id,
+        links,
+        bind: Vec::new(),
+        founder,
+        key_number: 0,
+        state_dir: state_dir(place),
+        run_dir: run_dir(place),
+        tools_dir: tools_dir(),
+        ocf_root: None,
+        agent_env: std::collections::BTreeMap::new(),
+        metrics: None,
+        web: None,
+        watchdog: None,
+        log: None,
+        timing: Timing::default(),
+    }
+}
+
+fn token(options: &Words<'_>) -> Result<(), Error> {
+    let valid = match options.value("--valid") {
+        None => TOKEN_VALID,
+        Some(word) => rota_cib::value::parse_duration(word)
+            .ok_or_else(|| Error::Usage(format!("--valid {word}: give seconds, 30min or 2h")))?,
+    };
+    let line = Client::connect()?.token(valid)?;
+    out!("rota cluster join {line}");
+    Ok(())
+}
+
+/// Has this node leave, and waits for that.
+fn stop(patience: Duration) -> Result<(), Error> {
+    match Client::connect()?.stop() {
+        Ok(()) => out!("Moving resources away …"),
+        // Without a quorum a node leaves when it has stopped what runs on it.
+        Err(Error::NoDaemon(why)) => out!("{why}\nStopping what runs here …"),
+        Err(error) if Client::connect().is_ok() => return Err(error),
+        // It has left already, with nobody to ask.
+        Err(_) => {}
+    }
+    let deadline = Instant::now() + patience;
+    while Instant::now() < deadline {
+        if Client::connect().is_err() {
+            out!("This node has left and its daemon has ended.");
+            return Ok(());
+        }
+        std::thread::sleep(Duration::from_millis(50));
+    }
+    Err(Error::TimedOut("the node is not empty yet; 'rota status' says what is left".to_owned()))
+}
+
+/// The log counts as well: with it the daemon would go on in the cluster of before, and start its services.
+fn refuse_second_cluster(place: &Directory) -> Result<(), Error> {
+    let (settings, log) = (place.settings_path(), state_dir(place).join("log"));
+    let Some(found) = [settings, log].into_iter().find(|path| path.exists()) else { return Ok(()) };
+    Err(Error::Refused(format!(
+        "this host belongs to a cluster already ({}). 'rota cluster destroy' forgets it",
+        found.display()
+    )))
+}
+
+/// The name that was given, or this host's.
+fn node_name(given: Option<&str>) -> Result<String, Error> {
+    let name = match given {
+        Some(name) => name.to_owned(),
+        None => nix::unistd::gethostname()
+            .map_err(|error| Error::File(format!("this host's name: {error}")))?
+            .to_string_lossy()
+            .into_owned(),
+    };
+    NodeName::from(name.as_str())
+        .check()
+        .map_err(|why| Error::Usage(format!("{why}; give another with --node")))?;
+    Ok(name)
+}
+
+/// The links of a new node. With an address that this host does not have it would be deaf there, which shows
+/// when the other networks are gone.
+fn given_links(options: &Words<'_>) -> Result<Vec<SocketAddr>, Error> {
+    own_links(&options.values("--link"))
+}
+
+/// The same of these words.
+fn own_links(given: &[&str]) -> Result<Vec<SocketAddr>, Error> {
+    let links = links(given)?;
+    if let Some(link) = links.iter().find(|link| link.ip().is_unspecified() || link.port() == 0) {
+        return Err(Error::Usage(format!(
+            "--link {link}: the others call this host there; give one of its addresses"
+        )));
+    }
+    match foreign(&links, &own_addresses()?) {
+        Some(link) => Err(Error::Usage(format!(
+            "--link {}: this host has no such address; 'ip address' shows those that it has",
+            link.ip()
+        ))),
+        None => Ok(links),
+    }
+}
+
+/// The first link that is none of these addresses. To try and listen there says nothing: hosts with load balancers
+/// let programs do that at addresses that they do not have.
+fn foreign<'l>(links: &'l [SocketAddr], own: &[IpAddr]) -> Option<&'l SocketAddr> {
+    // All of 127.0.0.0/8 is here, and one address of it is named.
+    links.iter().find(|link| !link.ip().is_loopback() && !own.contains(&link.ip()))
+}
+
+/// The addresses given, or the first address of this host that others can reach.
+fn links(given: &[&str]) -> Result<Vec<SocketAddr>, Error> {
+    if given.is_empty() {
+        return own_address().map(|ip| vec![SocketAddr::new(ip, DEFAULT_PORT)]);
+    }
+    given
+        .iter()
+        .map(|text| {
+            text.parse::<SocketAddr>()
+                .or_else(|_| text.parse::<IpAddr>().map(|ip| SocketAddr::new(ip, DEFAULT_PORT)))
+                .map_err(|_| {
+                    Error::Usage(format!("--link {text}: give an IP address of this host"))
+                })
+        })
+        .collect()
+}
+
+fn own_address() -> Result<IpAddr, Error> {
+    own_addresses()?.into_iter().find(|ip| ip.is_ipv4() && !ip.is_loopback()).ok_or_else(|| {
+        Error::Usage("this host has no address that others could reach; give --link".to_owned())
+    })
+}
+
+/// All addresses of this host, by its interfaces.
+fn own_addresses() -> Result<Vec<IpAddr>, Error> {
+    let interfaces = nix::ifaddrs::getifaddrs()
+        .map_err(|error| Error::File(format!("this host's addresses: {error}")))?;
+    let addresses = interfaces.filter_map(|interface| interface.address).filter_map(|address| {
+        let v4 = address.as_sockaddr_in().map(|v4| IpAddr::V4(v4.ip()));
+        v4.or_else(|| address.as_sockaddr_in6().map(|v6| IpAddr::V6(v6.ip())))
+    });
+    Ok(addresses.collect())
+}
+
+fn state_dir(place: &Directory) -> PathBuf {
+    beside(place, "/var/lib/rota", "state")
+}
+
+fn run_dir(place: &Directory) -> PathBuf {
+    beside(place, "/run/rota", "run")
+}
+
+/// The directory of links to this program under the names that agents call, when it was made.
+fn tools_dir() -> Option<PathBuf> {
+    let dir = sibling("tools");
+    dir.is_dir().then_some(dir)
+}
+
+/// A program of ours: beside this one, or wherever PATH has it.
+pub fn sibling(name: &str) -> PathBuf {
+    std::env::current_exe()
+        .ok()
+        .and_then(|me| me.parent().map(|dir| dir.join(name)))
+        .filter(|path| path.exists())
+        .unwrap_or_else(|| PathBuf::from(name))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// With ip_nonlocal_bind=1 a slip was taken for an address of this host, which then heard nobody there.
+    #[test]
+    fn only_what_an_interface_has_is_an_address_of_this_host() {
+        let links = ["127.0.0.7:1", "10.0.0.1:1", "[fd00::1]:1", "10.0.0.2:1"];
+        let links = links.map(|link| link.parse::<SocketAddr>().expect("an address"));
+        let own = ["10.0.0.1", "fd00::1"].map(|ip| ip.parse::<IpAddr>().expect("an address"));
+        assert_eq!(foreign(&links, &own), Some(&links[3]));
+        assert_eq!(foreign(&links[..3], &own), None);
+    }
+}

@@ -1,0 +1,164 @@
+//! What only another host can do, asked of it by ssh: nobody else listens there while its daemon is
+//! down.
+
+use std::io::Write as _;
+use std::net::{IpAddr, SocketAddr};
+use std::process::{Command, Stdio};
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use crate::error::Error;
+use crate::host::directory;
+
+/// The variable that names another program than ssh, as `RSYNC_RSH` does; words are split at blanks.
+pub const VARIABLE: &str = "ROTA_RSH";
+
+/// How long a host may take to answer ssh, unless somebody says otherwise.
+const CONNECT: Duration = Duration::from_secs(10);
+
+/// The same as somebody says with `--request-timeout`.
+static ASKED: OnceLock<Duration> = OnceLock::new();
+
+/// Gives hosts so long to answer ssh, in all that this program asks of them.
+pub fn answer_within(time: Duration) {
+    // It is said once.
+    let _ = ASKED.set(time);
+}
+
+/// How long a host may take to answer ssh.
+pub fn patience() -> Duration {
+    ASKED.get().copied().unwrap_or(CONNECT)
+}
+
+/// What ssh says of a name that nobody knows. Nothing was done then.
+const UNKNOWN_NAME: &str = "Could not resolve hostname";
+
+/// A host that can be asked.
+pub struct Host<'a> {
+    /// Its name, by which ssh is asked for it: that may have settings of its own for it.
+    pub name: &'a str,
+    /// Where it is if nobody knows that name.
+    pub address: Option<IpAddr>,
+}
+
+impl<'a> Host<'a> {
+    /// The host of this name, with the address that the cluster has for it, if it is a node.
+    pub fn known(name: &'a str) -> Self {
+        let roster = directory(None).roster().unwrap_or_default();
+        let member = roster.members.iter().find(|member| member.name == name);
+        let link = member.and_then(|member| member.links.first());
+        Self { name, address: link.map(SocketAddr::ip) }
+    }
+}
+
+/// What a host answered.
+pub struct Answer {
+    /// The host.
+    pub host: String,
+    /// What `rota` printed there, or why it could not be asked.
+    pub said: Result<String, String>,
+}
+
+/// Runs `rota WORDS` on all these hosts at once.
+pub fn everywhere(hosts: &[String], words: &[&str]) -> Vec<Answer> {
+    everywhere_within(patience(), hosts, words)
+}
+
+/// The same; a host that does not answer ssh for so long is given up.
+pub fn everywhere_within(connect: Duration, hosts: &[String], words: &[&str]) -> Vec<Answer> {
+    let hosts: Vec<Host<'_>> = hosts.iter().map(|name| Host::known(name)).collect();
+    at_once(connect, &hosts, words)
+}
+
+/// The same for hosts that need not be nodes yet.
+pub fn at_once(connect: Duration, hosts: &[Host<'_>], words: &[&str]) -> Vec<Answer> {
+    let ask = |host: &Host<'_>| Answer {
+        host: host.name.to_owned(),
+        said: ask(connect, host, words, ""),
+    };
+    std::thread::scope(|scope| {
+        let asked: Vec<_> = hosts.iter().map(|host| scope.spawn(move || ask(host))).collect();
+        asked.into_iter().filter_map(|one| one.join().ok()).collect()
+    })
+}
+
+/// Runs `rota WORDS` on a host, with a text that it can read; what it printed.
+///
+/// # Errors
+/// With what it said instead, if it failed or cannot be reached.
+pub fn on(host: &Host<'_>, words: &[&str], input: &str) -> Result<String, String> {
+    ask(patience(), host, words, input)
+}
+
+fn ask(connect: Duration, host: &Host<'_>, words: &[&str], input: &str) -> Result<String, String> {
+    match (ask_at(None, connect, host.name, words, input), host.address) {
+        (Err(why), Some(_)) if why.contains(UNKNOWN_NAME) => {
+            ask_at(host.address, connect, host.name, words, input)
+        }
+        (said, _) => said,
+    }
+}
+
+fn ask_at(
+    address: Option<IpAddr>,
+    connect: Duration,
+    host: &str,
+    words: &[&str],
+    input: &str,
+) -> Result<String, String> {
+    // As a program uses it: it asks nobody for passwords.
+    let ssh = || format!("ssh -o BatchMode=yes -o ConnectTimeout={}", connect.as_secs().max(1));
+    let shell = std::env::var(VARIABLE).unwrap_or_else(|_| ssh());
+    let mut shell = shell.split_whitespace();
+    let address = address.map(|address| format!("HostName={address}"));
+    let explain = |error: std::io::Error| format!("running ssh: {error}");
+    let mut asked = Command::new(shell.next().unwrap_or("ssh"))
+        .args(shell)
+        .args(address.iter().flat_map(|address| ["-o", address.as_str()]))
+        .args([host, "rota"])
+        .args(words)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .map_err(explain)?;
+    if let Some(mut stdin) = asked.stdin.take() {
+        // Who does not read it answers nevertheless.
+        let _ = stdin.write_all(input.as_bytes());
+    }
+    let done = asked.wait_with_output().map_err(explain)?;
+    let text = |said: &[u8]| String::from_utf8_lossy(said).trim().to_owned();
+    if done.status.success() {
+        return Ok(text(&done.stdout));
+    }
+    // It is told behind our own name and code.
+    let said = text(&done.stderr);
+    let coded = said.strip_prefix("rota: [").and_then(|rest| rest.split_once("] "));
+    Err(coded.map_or(said.as_str(), |(_, words)| words).to_owned())
+}
+
+/// Prints what hosts answered.
+///
+/// # Errors
+/// When some did not do it, with what to type there.
+pub fn report(answers: &[Answer], words: &[&str]) -> Result<(), Error> {
+    let mut failed = String::new();
+    for Answer { host, said } in answers {
+        match said {
+            Ok(said) => {
+                let own = format!("{host}: ");
+                said.lines()
+                    .for_each(|line| out!("{own}{}", line.strip_prefix(&own).unwrap_or(line)));
+            }
+            Err(why) => failed.push_str(&format!("\n  {host}: {why}")),
+        }
+    }
+    if failed.is_empty() {
+        return Ok(());
+    }
+    let words = words.join(" ");
+    Err(Error::Refused(format!(
+        "not done everywhere:{failed}\nOther hosts are asked by ssh; where that is not possible, type \
+         there: rota {words}"
+    )))
+}

@@ -1,0 +1,259 @@
+//! Other names for the cluster and its nodes.
+//!
+//! Histories, proofs of fencing and agents know a node by its name. So one that is renamed leaves, and comes back
+//! as another node: nothing that was said of the old name is taken for the new one by mistake.
+
+mod mentions;
+mod plugs;
+
+use rota_cib::Config;
+use rota_cib::node::Node;
+use rota_ids::NodeName;
+use rota_node::report::{NodeCondition, StatusReport, said};
+use rota_wire::admin::alter_request::What;
+
+use super::remote::{self, Host};
+use super::{enroll, hosts, keys, members};
+use crate::args::Arguments;
+use crate::args::Command;
+use crate::args::Words;
+use crate::client::{Client, Histories};
+use crate::commands::cib;
+use crate::error::Error;
+use crate::host::directory;
+
+/// The commands of this module.
+pub const COMMANDS: &[Command] = &[
+    Command::new(
+        "cluster node rename",
+        "OLD NEW [--force]",
+        "Rename a node, also in constraints and fence devices\n\nIts resources move away during \
+         the rename.",
+        node,
+    ),
+    Command::new(
+        "cluster node rename-cib",
+        "OLD NEW [--force]",
+        "Rename a node in the configuration only",
+        in_configuration,
+    ),
+    Command::new("cluster rename", "NAME [--force]", "Rename the running cluster", cluster),
+];
+
+/// `rota cluster rename NAME`
+///
+/// # Errors
+/// When rules ask for the name and nobody said `--force`, or the cluster refuses.
+pub fn cluster(words: &Words<'_>) -> Result<(), Error> {
+    let [name] = words.words() else {
+        return Err(Error::Usage("rota cluster rename NAME".to_owned()));
+    };
+    let mut client = Client::connect()?;
+    let (cib, _) = client.cib_and_name(Histories::LeftOut)?;
+    let asking = ["#cluster-name", "#site-name"].map(|word| mentions::holders(&cib.config, word));
+    doubt(words, "these rules may ask for the cluster's name", &asking.concat())?;
+    client.alter(What::Name((*name).to_owned()))?;
+    out!("The cluster is called {name}.");
+    Ok(())
+}
+
+/// `rota cluster node rename-cib OLD NEW`
+///
+/// # Errors
+/// When OLD is still a node, or something is left that names it and nobody said `--force`.
+pub fn in_configuration(words: &Words<'_>) -> Result<(), Error> {
+    let (old, new) = names(words)?;
+    let mut client = Client::connect()?;
+    if client.status()?.nodes.iter().any(|node| node.name.as_str() == old) {
+        return Err(Error::Refused(format!(
+            "{old} is a node, and could not be fenced any more: 'rota cluster node rename {old} {new}' does all"
+        )));
+    }
+    let (cib, _) = client.cib_and_name(Histories::LeftOut)?;
+    say_what_is_left(words, &cib.config)?;
+    if renamed(words, &cib.config)? == cib.config {
+        out!("No constraint, fencing level or fence device names {old}. Nothing was changed.");
+        return Ok(());
+    }
+    // A slip of the pen would give the node another machine's plug.
+    if !mentions::names(&cib.config, old, new) {
+        let what = format!("nothing names {old}, and {new} would be fenced by the plug");
+        doubt(words, &what, &[old.to_owned()])?;
+    }
+    cib::push(&mut client, words, |now| Ok((renamed(words, &now.config)?, now)))?;
+    out!(
+        "Constraints, fencing levels and fence devices name {new} where they named {old}; {new} hangs on the plugs of {old}."
+    );
+    Ok(())
+}
+
+/// `rota cluster node rename OLD NEW`
+///
+/// # Errors
+/// When it is not a member beside this one, ssh does not get there, or as [`in_configuration`]: nothing is done then.
+/// Later ones say what is left to do.
+pub fn node(words: &Words<'_>) -> Result<(), Error> {
+    let (old, new) = names(words)?;
+    let mut client = Client::connect()?;
+    let (report, (cib, _)) = (client.status()?, client.cib_and_name(Histories::LeftOut)?);
+    let is_witness = may_leave(&report, old, new)?;
+    hosts::can_remove(&report.nodes, &[old], &hosts::leaving(&cib.status.nodes))?;
+    if mentions::names(&cib.config, new, old) {
+        return Err(is_taken(new));
+    }
+    say_what_is_left(words, &cib.config)?;
+    let host = Host::known(old);
+    let knows_how = remote::on(&host, &["cluster", "join", "--help"], "");
+    knows_how
+        .and_then(|help| help.contains("--anew").then_some(()).ok_or("its Rota is older".into()))
+        .map_err(|why| {
+            Error::Refused(format!(
+                "nothing was changed, since {old} cannot be asked by ssh to join anew: {why}"
+            ))
+        })?;
+    let join = join_words(old, new, is_witness)?;
+
+    let node = Arguments { tail: vec![(*old).to_owned()], ..Arguments::default() };
+    super::hosts::stop(&node.words())?;
+    // Agents write attributes while they stop.
+    let mut client = Client::connect()?;
+    client.catch_up()?;
+    let nodes = client.cib_and_name(Histories::LeftOut)?.0.config.nodes;
+    let entry = nodes.into_iter().find(|entry| entry.uname == old).unwrap_or_default();
+    let entry = Node { uname: new.into(), ..entry };
+    // From here on nobody else knows it, and this command may be ended at any moment.
+    out!("{}", by_hand(old, &join, &entry));
+    if let Err(error) = client.remove_node(old) {
+        remote::on(&host, &["cluster", "start"], "").map_err(Error::Refused)?;
+        return Err(Error::Refused(format!(
+            "{old} keeps its name, and was started again. Are there services that the cluster does not manage? ({error})"
+        )));
+    }
+    come_back(words, &host, &join, entry, report.keys.number + 1).map_err(|error| {
+        Error::Unsettled(format!(
+            "{old} was taken out, and is not back as {new}: {error}\nGo on by hand, with the commands above"
+        ))
+    })?;
+    out!("{old} is called {new}.");
+    Ok(())
+}
+
+fn names<'a>(words: &Words<'a>) -> Result<(&'a str, &'a str), Error> {
+    let &[old, new] = words.words() else {
+        return Err(Error::Usage("give the old name and the new one".to_owned()));
+    };
+    NodeName::from(new).check().map_err(|why| Error::Usage(why.to_string()))?;
+    Ok((old, new))
+}
+
+/// Whether it is a witness, if it can go and come back.
+fn may_leave(report: &StatusReport, old: &str, new: &str) -> Result<bool, Error> {
+    let find = |name: &str| report.nodes.iter().find(|node| node.name.as_str() == name);
+    let refused = |why: String| Err(Error::Refused(why));
+    let is_away = |state| matches!(state, NodeCondition::Offline | NodeCondition::Unclean);
+    if report.via.as_str() == old {
+        return refused(format!(
+            "{old} is this host, which leaves meanwhile: run this on another node"
+        ));
+    }
+    enroll::can_be_asked(report, &[old])?;
+    // Nobody is let in until all have the keys that the leaver does not know.
+    let away = report.nodes.iter().find(|node| is_away(node.state));
+    match (find(old), find(new), away) {
+        (None, ..) => refused(format!("there is no node '{old}'; 'rota status' lists them")),
+        (_, Some(_), _) => refused(format!("{new} is a node already")),
+        (_, _, Some(away)) => {
+            refused(format!("{} is away: start it first, or take it out", away.name))
+        }
+        (Some(node), None, None) => Ok(node.witness),
+    }
+}
+
+/// The commands that do the rest.
+fn by_hand(old: &str, join: &[String], entry: &Node) -> String {
+    let (new, join) = (&entry.uname, join.join(" "));
+    let said = said::again(entry).into_iter().filter(|line| !line.contains("cluster join"));
+    let said: String = said.map(|line| format!("{line}\n")).collect();
+    format!(
+        "Should this be broken off, go on by hand with what is not done yet:\n  rota cluster node remove {old}\n  rota \
+         cluster node rename-cib {old} {new}\n  rota cluster token\n  rota {join}  # there, with that line for '-'\n\
+         {said}  rota cluster start  # there"
+    )
+}
+
+/// The configuration with the new name.
+fn renamed(words: &Words<'_>, config: &Config) -> Result<Config, Error> {
+    let (old, new) = names(words)?;
+    let mut after = config.clone();
+    if mentions::names(config, new, old) {
+        // Unless it was done before.
+        return if mentions::names(config, old, new) { Err(is_taken(new)) } else { Ok(after) };
+    }
+    mentions::rename(&mut after, old, new);
+    plugs::keep(config, &mut after, old, new)?;
+    Ok(after)
+}
+
+/// The host would have the plugs and bans of another one.
+fn is_taken(new: &str) -> Error {
+    Error::Refused(format!(
+        "constraints, fencing levels or fence devices name {new} already, and mean another host by it. Nothing was \
+         changed; take it out of them first ('rota config' shows where)"
+    ))
+}
+
+fn say_what_is_left(words: &Words<'_>, config: &Config) -> Result<(), Error> {
+    let (old, new) = names(words)?;
+    let left = mentions::left(&renamed(words, config)?, old, new);
+    doubt(words, &format!("these may mean {old}, and are yours to change"), &left)
+}
+
+fn doubt(words: &Words<'_>, what: &str, which: &[String]) -> Result<(), Error> {
+    if which.is_empty() {
+        return Ok(());
+    }
+    if words.has("--force") {
+        eprintln!("warning: {what}: {}", which.join(", "));
+        return Ok(());
+    }
+    Err(Error::Doubted(format!(
+        "{what}: {}. Nothing was changed; to go on all the same, use --force",
+        which.join(", ")
+    )))
+}
+
+/// What the host is told. It is started later: rules may ask for its attributes.
+fn join_words(old: &str, new: &str, is_witness: bool) -> Result<Vec<String>, Error> {
+    let roster = directory(None).roster()?;
+    let links = roster.members.iter().filter(|member| member.name == old).flat_map(members::links);
+    let mut words =
+        ["cluster", "join", "-", "--anew", "--no-start", "--node", new].map(String::from).to_vec();
+    words.extend(links.flat_map(|(_, address)| ["--link".to_owned(), address.to_string()]));
+    words.extend(is_witness.then(|| "--witness".to_owned()));
+    Ok(words)
+}
+
+/// All that follows when the old node is gone; `entry` is what the configuration said of it.
+fn come_back(
+    words: &Words<'_>,
+    host: &Host<'_>,
+    join: &[String],
+    entry: Node,
+    keys_number: u64,
+) -> Result<(), Error> {
+    let (_, new) = names(words)?;
+    let mut client = Client::connect()?;
+    cib::push(&mut client, words, |now| Ok((renamed(words, &now.config)?, now)))?;
+    keys::wait_for(keys_number)?;
+    let join: Vec<&str> = join.iter().map(String::as_str).collect();
+    remote::on(host, &join, &client.token(super::TOKEN_VALID)?).map_err(Error::Refused)?;
+    cib::push(&mut client, words, |now| {
+        let mut config = now.config.clone();
+        for node in config.nodes.iter_mut().filter(|node| node.uname == new) {
+            *node = Node { id: node.id.clone(), ..entry.clone() };
+        }
+        Ok((config, now))
+    })?;
+    remote::on(host, &["cluster", "start"], "").map_err(Error::Refused)?;
+    hosts::until_online(&[new.to_owned()], hosts::JOIN_PATIENCE)
+}

@@ -1,0 +1,43 @@
+//! `rota cluster stop` where it was run before: whoever automates it runs it twice.
+
+use rota_settings::{Seen, marks};
+
+use super::hosts::{self, Meant};
+use super::{daemon, remote};
+use crate::args::Words;
+use crate::client::socket_path;
+use crate::error::Error;
+use crate::host::directory;
+
+/// Whether this host's daemon has ended, and nothing runs that it had begun. Of one that has died nobody knows that.
+pub(super) fn is_so_here() -> bool {
+    let socket = socket_path();
+    // It lies in the run directory.
+    socket.parent().is_some_and(marks::is_idle) && !daemon::runs_on(&socket)
+}
+
+/// Says so. Other hosts that are named say it of themselves: that nobody listens there proves nothing.
+///
+/// # Errors
+/// When one of them runs, for it takes a member to stop others; or when one cannot be asked.
+pub(super) fn say(words: &Words<'_>) -> Result<(), Error> {
+    let place = directory(None);
+    let is_about_others = !words.words().is_empty() || words.has("--all") && place.is_provisioned();
+    let others = if is_about_others {
+        let (own, known) = hosts::members(&place)?;
+        Meant::by(words, &own, &known)?.others
+    } else {
+        Vec::new()
+    };
+    let members = place.roster()?.members;
+    let mut others_known = members.iter().filter(|member| others.contains(&member.name));
+    if let Some(up) = others_known.find(|member| member.look() != Seen::Ended) {
+        return Err(Error::NoDaemon(format!(
+            "this host has left already, and cannot stop {}: run this there, or on a host that runs",
+            up.name
+        )));
+    }
+    out!("The daemon has left already.");
+    let asks = ["cluster", "stop"];
+    remote::report(&remote::everywhere(&others, &asks), &asks)
+}

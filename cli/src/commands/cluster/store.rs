@@ -1,0 +1,73 @@
+//! Commands on this host's Raft store. `rotad` carries them out, as only it can read a store.
+
+use std::process::{Command, ExitCode};
+
+use super::sibling;
+use crate::args;
+use crate::args::Words;
+use crate::error::Error;
+
+/// The commands of this module.
+pub const COMMANDS: &[args::Command] = &[
+    args::Command::with_code(
+        "cluster recover",
+        "[--yes] [--force] [--config DIR]",
+        "Rebuild the cluster from this node's disk after the majority is permanently lost",
+        recover,
+    ),
+    args::Command::with_code(
+        "cluster resync",
+        "[--config DIR]",
+        "Set this stopped node's diverged store aside, so that it copies the DC's state",
+        resync,
+    ),
+    args::Command::with_code(
+        "cluster export-store",
+        "STORE [--config DIR]",
+        "Print the CIB of a store that was set aside on this host",
+        export,
+    ),
+];
+
+/// `rota cluster recover`
+///
+/// # Errors
+/// When `rotad` cannot be run.
+pub fn recover(words: &Words<'_>) -> Result<ExitCode, Error> {
+    let flags = ["--yes", "--force"].into_iter().filter(|flag| words.has(flag));
+    rotad(words, ["recover"].into_iter().chain(flags))
+}
+
+/// `rota cluster resync`
+///
+/// # Errors
+/// When `rotad` cannot be run.
+pub fn resync(words: &Words<'_>) -> Result<ExitCode, Error> {
+    rotad(words, ["resync"])
+}
+
+/// `rota cluster export-store STORE`
+///
+/// # Errors
+/// When `rotad` cannot be run.
+pub fn export(words: &Words<'_>) -> Result<ExitCode, Error> {
+    let [store] = words.words() else {
+        return Err(Error::Usage(
+            "give the directory of one store, as 'rota status' names it".into(),
+        ));
+    };
+    rotad(words, ["export-store", "--", store])
+}
+
+fn rotad<'a>(
+    words: &Words<'_>,
+    args: impl IntoIterator<Item = &'a str>,
+) -> Result<ExitCode, Error> {
+    let directory = crate::host::directory(words.value("--config"));
+    let program = sibling("rotad");
+    let status =
+        Command::new(&program).arg("--config").arg(directory.path()).args(args).status().map_err(
+            |error| Error::File(format!("could not run {}: {error}", program.display())),
+        )?;
+    Ok(if status.success() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}

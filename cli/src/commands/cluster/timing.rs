@@ -1,0 +1,239 @@
+//! `rota cluster timing` and `cluster config update`: how long a silent node is waited for.
+
+use std::time::Duration;
+
+use rota_node::common::LinkMode;
+use rota_node::report::LinkReport;
+use rota_node::timing::LOST_AFTER_MAX;
+use rota_wire::admin::alter_request::What;
+use rota_wire::admin::{AgreedReply, NewTiming};
+
+use crate::args::Command;
+use crate::args::Words;
+use crate::client::Client;
+use crate::error::Error;
+
+/// The commands of this module.
+pub const COMMANDS: &[Command] = &[
+    Command::new(
+        "cluster timing",
+        "[TIME | default]",
+        "Show or set the failure detection time (200ms to 30s)",
+        run,
+    ),
+    Command::new(
+        "cluster config update",
+        "[transport link_mode=passive|active|rr] [totem token=MILLISECONDS]…",
+        "Set the link mode or the failure detection time\n\nAn empty value restores the \
+         default.",
+        update,
+    ),
+];
+
+const TOKEN_ALONE: &str = "one time is all there is here, and the others follow from it: rota cluster config \
+                           update totem token=MILLISECONDS";
+
+const MODES: &str = "give rota cluster config update transport link_mode=passive|active|rr";
+
+const SEALED: &str = "all that nodes say to each other is sealed, always in the same way, and nothing is \
+                      compressed. For new keys: rota cluster keys rotate";
+
+/// `rota cluster timing [TIME | default]`
+///
+/// # Errors
+/// When the time is none, or the cluster refuses it.
+pub fn run(words: &Words<'_>) -> Result<(), Error> {
+    let wanted = match words.words() {
+        [] => return advise(&mut Client::connect()?),
+        ["default"] => None,
+        [word] => Some(time(word)?),
+        _ => return Err(Error::Usage("rota cluster timing [TIME | default]".to_owned())),
+    };
+    change(wanted)
+}
+
+/// `rota cluster config update [transport link_mode=MODE] [totem token=MILLISECONDS]`
+///
+/// # Errors
+/// For all other options, with why; nothing is changed then.
+pub fn update(words: &Words<'_>) -> Result<(), Error> {
+    let Wanted { token, mode } = wanted(words.words())?;
+    // What the cluster may refuse comes first.
+    token.map_or(Ok(()), change)?;
+    mode.map_or(Ok(()), |mode| super::links::use_mode(&mut Client::connect()?, mode))
+}
+
+fn change(lost_after_ms: Option<u64>) -> Result<(), Error> {
+    let mut client = Client::connect()?;
+    client.alter(What::Timing(NewTiming { lost_after_ms }))?;
+    show(&mut client)
+}
+
+/// Milliseconds. A bare number is none: it would be seconds here, and milliseconds to who knows Corosync.
+fn time(word: &str) -> Result<u64, Error> {
+    let time = rota_cib::value::parse_duration(word).filter(|_| word.ends_with('s'));
+    let millis = time.and_then(|time| u64::try_from(time.as_millis()).ok());
+    millis.filter(|_| !word.contains('.')).ok_or_else(|| {
+        Error::Usage(format!(
+            "'{word}': give a whole number with its unit, as 1500ms or 5s; or 'default'"
+        ))
+    })
+}
+
+/// What the words of `pcs` want changed.
+#[derive(Debug, Default, PartialEq)]
+struct Wanted {
+    /// The detection time, or that there be none for all.
+    token: Option<Option<u64>>,
+    mode: Option<LinkMode>,
+}
+
+fn wanted(words: &[&str]) -> Result<Wanted, Error> {
+    let (mut section, mut wanted) = ("", Wanted::default());
+    for word in words {
+        let why = match (section, word.split_once('=')) {
+            (_, None) if matches!(*word, "totem" | "transport" | "crypto" | "compression") => {
+                section = word;
+                continue;
+            }
+            ("totem", Some(("token", ""))) => {
+                wanted.token = Some(None);
+                continue;
+            }
+            ("totem", Some(("token", value))) if value.parse::<u64>().is_ok() => {
+                wanted.token = Some(value.parse().ok());
+                continue;
+            }
+            ("totem", Some(("token", _))) => "give MILLISECONDS, without a unit",
+            ("transport", Some(("link_mode", name))) if LinkMode::named(name).is_some() => {
+                wanted.mode = LinkMode::named(name);
+                continue;
+            }
+            (_, Some(("link_mode", _))) => MODES,
+            ("transport", Some(_)) => super::links::NO_OPTIONS,
+            ("crypto" | "compression", Some(_)) => SEALED,
+            _ => TOKEN_ALONE,
+        };
+        return Err(Error::Usage(format!("{word}: {why}. Nothing was changed")));
+    }
+    if wanted == Wanted::default() {
+        return Err(Error::Usage(format!("{MODES}, or totem token=MILLISECONDS")));
+    }
+    Ok(wanted)
+}
+
+/// Says how long a silent node is waited for.
+///
+/// # Errors
+/// When the daemon does not answer.
+pub fn show(client: &mut Client) -> Result<(), Error> {
+    out!("{}", said(&client.agreed()?));
+    Ok(())
+}
+
+/// The same, and how near to it the members have come.
+fn advise(client: &mut Client) -> Result<(), Error> {
+    let agreed = client.agreed()?;
+    out!("{}", said(&agreed));
+    let links = client.status_with_all_links()?.links;
+    let measured = links.iter().filter_map(|link| Some((link.longest_silence_ms?, link)));
+    if let Some((longest, LinkReport { from, peer, .. })) = measured.max_by_key(|(ms, _)| *ms) {
+        let longest = Duration::from_millis(longest);
+        out!(
+            "The longest silence that a node came back from lately was {longest:?} ({peer}, as {from} heard it). {}",
+            hint(longest, lost_after(&agreed))
+        );
+    }
+    Ok(())
+}
+
+/// What follows from a silence: the next one may be twice as long.
+fn hint(longest: Duration, time: Duration) -> String {
+    let wanted = (longest * 2).min(LOST_AFTER_MAX);
+    if wanted <= time {
+        return "That leaves room.".to_owned();
+    }
+    format!(
+        "Unless somebody caused that, a healthy host may be fenced for the next one; to leave room: rota cluster \
+         timing {}ms",
+        wanted.as_millis().next_multiple_of(100)
+    )
+}
+
+fn lost_after(agreed: &AgreedReply) -> Duration {
+    Duration::from_millis(agreed.lost_after_ms.unwrap_or(agreed.own_lost_after_ms))
+}
+
+fn said(agreed: &AgreedReply) -> String {
+    let time = lost_after(agreed);
+    let whose = match agreed.lost_after_ms {
+        Some(_) => "on all nodes",
+        None => {
+            "as this host's settings have it; 'rota cluster timing TIME' gives all nodes another time"
+        }
+    };
+    let mut text = format!("A node counts as lost after {time:?} of silence, {whose}.");
+    if let Some(seconds) = agreed.watchdog_s.filter(|seconds| time.as_secs() >= (*seconds).into()) {
+        text += &format!(
+            "\nA host that is cut off is reset by its watchdog after {seconds} s all the same; a longer \
+             stonith-watchdog-timeout gives it more."
+        );
+    }
+    if !agreed.quorum {
+        text += "\nThere is no quorum here: the others may have agreed on something else.";
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn of_the_words_of_pcs_token_and_mode_are_taken_and_all_else_refused() {
+        let read = |line: &str| wanted(&line.split_whitespace().collect::<Vec<_>>());
+        for (line, token, mode) in [
+            ("totem token=5000", Some(Some(5_000)), None),
+            ("totem token=", Some(None), None),
+            ("transport link_mode=rr totem token=", Some(None), Some(LinkMode::RoundRobin)),
+            ("transport link_mode=", None, Some(LinkMode::Passive)),
+        ] {
+            assert_eq!(read(line).ok(), Some(Wanted { token, mode }), "{line}");
+        }
+        for (line, way) in [
+            ("totem token=5000 consensus=6000", "totem token="),
+            ("totem token=5s", "MILLISECONDS"),
+            ("token=5000", "totem token="),
+            ("totem", "totem token="),
+            ("totem token=5000 transport ip_version=ipv4", "link remove"),
+            ("transport link_mode=all", "passive|active|rr"),
+            ("totem link_mode=rr", "transport link_mode="),
+            ("crypto cipher=none", "keys rotate"),
+        ] {
+            assert!(read(line).is_err_and(|why| why.to_string().contains(way)), "{line}");
+        }
+    }
+
+    #[test]
+    fn more_is_advised_when_a_silence_took_over_half_of_the_time() {
+        let hint =
+            |longest, time| hint(Duration::from_millis(longest), Duration::from_millis(time));
+        assert_eq!([hint(200, 400), hint(25_000, 30_000)], ["That leaves room."; 2]);
+        assert!(hint(310, 400).ends_with("timing 700ms"));
+        assert!(hint(25_000, 400).ends_with("timing 30000ms"));
+    }
+
+    #[test]
+    fn a_time_has_its_unit() {
+        assert_eq!([time("1500ms").ok(), time("5s").ok()], [Some(1_500), Some(5_000)]);
+        assert!(["3000", "1.5s", "soon"].iter().all(|word| time(word).is_err()));
+    }
+
+    #[test]
+    fn a_watchdog_that_bites_sooner_is_told_of() {
+        let with = |lost_after_ms| {
+            said(&AgreedReply { lost_after_ms, watchdog_s: Some(4), ..AgreedReply::default() })
+        };
+        assert!(with(Some(5_000)).contains("watchdog") && !with(Some(3_000)).contains("watchdog"));
+    }
+}

@@ -1,0 +1,220 @@
+//! `rota status`: what the cluster looks like from here.
+
+mod narrow;
+pub mod views;
+mod watch;
+mod words;
+
+use std::fmt::Write;
+
+use rota_node::report::trouble::{self, Trouble};
+use rota_node::report::{ResourceReport, StatusReport};
+
+pub use words::{colour, counts, headline, of_node, of_resource};
+
+use crate::args::Words;
+use crate::client::Client;
+use crate::error::Error;
+
+/// All that is wrong, with times of this host's zone.
+pub fn troubles(report: &StatusReport) -> Vec<Trouble> {
+    trouble::of(report, crate::host::clock::zone())
+}
+
+/// Runs `rota status [NODE | RESOURCE | failures]`.
+///
+/// # Errors
+/// When the daemon cannot answer, and for a name that nothing has.
+pub fn run(words: &Words<'_>) -> Result<(), Error> {
+    let page = page(words)?;
+    match words.value("--output-format") {
+        None | Some("text") => crate::output::lines(&page, colour),
+        Some(_) => out_part!("{page}"),
+    }
+    Ok(())
+}
+
+/// What the command prints.
+///
+/// # Errors
+/// As [`run`].
+pub fn page(words: &Words<'_>) -> Result<String, Error> {
+    let mut client = Client::connect()?;
+    let what = match words.words() {
+        [] | ["status"] => None,
+        ["status", what] | [what] => Some(*what),
+        _ => return Err(Error::Usage("rota status [NODE | RESOURCE | failures]".to_owned())),
+    };
+    match words.value("--output-format").unwrap_or("text") {
+        "json" if what.is_none() => Ok(client.status_json()? + "\n"),
+        "text" => {
+            let mut report = seen(&mut client)?;
+            let whole = report.clone();
+            what.map_or(Ok(()), |what| narrow::narrow(&mut report, what))?;
+            if words.has("--hide-inactive") {
+                report.resources.retain(|resource| !resource.nodes.is_empty());
+            }
+            let links = if words.has("--full") { links(&report) } else { String::new() };
+            Ok(part_of(&whole, &report) + &links)
+        }
+        "json" => Err(Error::Usage("JSON has all of it: leave the name out".to_owned())),
+        other => Err(Error::Usage(format!("--output-format {other}: give text or json"))),
+    }
+}
+
+/// The state of the cluster, with the reasons why things do not run.
+///
+/// # Errors
+/// When the daemon cannot answer.
+pub fn seen(client: &mut Client) -> Result<StatusReport, Error> {
+    let mut report = client.status()?;
+    let wants_none = |one: &ResourceReport| one.role != "Stopped" && one.managed && !one.blocked;
+    if !report.quorum && !report.resources.iter().all(wants_none) {
+        work_out_reasons(&mut report, &client.cib()?);
+    }
+    Ok(report)
+}
+
+/// A daemon without a quorum gives none: they are worked out from its state.
+fn work_out_reasons(report: &mut StatusReport, cib: &rota_cib::Cib) {
+    let reasons = crate::transaction::verdict::reasons(cib, report);
+    for resource in report.resources.iter_mut().filter(|resource| resource.why.is_none()) {
+        let found = reasons.iter().find(|(id, _)| *id == resource.id);
+        resource.why = found.map(|(_, why)| why.into());
+    }
+}
+
+/// The report as people read it.
+pub fn text(report: &StatusReport) -> String {
+    part_of(report, report)
+}
+
+/// The same of a part; what is counted is the whole.
+fn part_of(whole: &StatusReport, part: &StatusReport) -> String {
+    let mut out = String::new();
+    // Writing into a String cannot fail.
+    let _ = write_text(&mut out, whole, part);
+    out
+}
+
+/// The networks and their datagrams as people read them.
+fn links(report: &StatusReport) -> String {
+    let mut out = String::from("\nLinks:\n");
+    for link in &report.links {
+        let used = if link.used { ", used" } else { "" };
+        #[expect(clippy::cast_precision_loss, reason = "for people")]
+        let trip = link
+            .round_trip_us
+            .map_or(String::from("unknown"), |micros| format!("{:.2} ms", micros as f64 / 1000.0));
+        let percent = |permille: u16| f64::from(permille) / 10.0;
+        out += &format!(
+            "  {:<16} link {}: {}{used}; round trip {trip}, lost {:.1} % here, {:.1} % there\n",
+            link.peer.as_str(),
+            link.link,
+            link.state,
+            percent(link.loss_here_permille),
+            percent(link.loss_there_permille),
+        );
+    }
+    let d = &report.datagrams;
+    out += &format!(
+        "  datagrams: {} sent, {} received; dropped: {} by size, {} by version, {} by address, \
+         {} by key, {} seen before, {} unreadable\n",
+        d.sent,
+        d.received,
+        d.rejected_size,
+        d.rejected_version,
+        d.rejected_address,
+        d.rejected_key,
+        d.rejected_replayed,
+        d.rejected_content,
+    );
+    out
+}
+
+fn write_text(out: &mut String, whole: &StatusReport, report: &StatusReport) -> std::fmt::Result {
+    writeln!(out, "{}\n{}", headline(whole), counts(whole))?;
+    write_troubles(out, report)?;
+    writeln!(out, "\nNodes:")?;
+    for node in &report.nodes {
+        writeln!(out, "  {:<16} {}", node.name.as_str(), of_node(node))?;
+    }
+    if whole.resources.is_empty() || !report.resources.is_empty() {
+        write_resources(out, report)?;
+    }
+    write_fencing(out, report)?;
+    if !report.pending.is_empty() {
+        writeln!(out, "\nGoing on:")?;
+        for going in &report.pending {
+            writeln!(out, "  {going}")?;
+        }
+    }
+    Ok(())
+}
+
+fn write_troubles(out: &mut String, report: &StatusReport) -> std::fmt::Result {
+    const SHOWN: usize = 20;
+    let troubles = troubles(report);
+    if troubles.is_empty() {
+        return Ok(());
+    }
+    writeln!(out, "\nNeeds attention:")?;
+    for trouble in troubles.iter().take(SHOWN) {
+        writeln!(out, "  ! {}", trouble.what)?;
+        if let Some(command) = &trouble.command {
+            writeln!(out, "      -> {command}")?;
+        }
+    }
+    match troubles.len().saturating_sub(SHOWN) {
+        0 => Ok(()),
+        more => writeln!(out, "  and {more} more: rota status failures"),
+    }
+}
+
+fn write_resources(out: &mut String, report: &StatusReport) -> std::fmt::Result {
+    writeln!(out, "\nResources:")?;
+    if report.resources.is_empty() {
+        writeln!(out, "  none; 'rota resource create' makes one")?;
+    }
+    let mut parents: &[rota_ids::Text] = &[];
+    for resource in &report.resources {
+        if resource.parents != parents {
+            for (depth, parent) in resource.parents.iter().enumerate() {
+                if parents.get(depth) != Some(parent) {
+                    writeln!(out, "  {:indent$}{parent}:", "", indent = depth * 2)?;
+                }
+            }
+            parents = &resource.parents;
+        }
+        let indent = resource.parents.len() * 2;
+        let width = 24usize.saturating_sub(indent);
+        writeln!(
+            out,
+            "  {:indent$}{:<width$} {:<28} {}",
+            "",
+            resource.id,
+            resource.agent,
+            of_resource(resource, &report.nodes)
+        )?;
+        if let Some(why) = &resource.why {
+            writeln!(out, "  {:indent$}  {why}", "")?;
+        }
+    }
+    Ok(())
+}
+
+fn write_fencing(out: &mut String, report: &StatusReport) -> std::fmt::Result {
+    const SHOWN: usize = 5;
+    if report.fencing_history.is_empty() && report.fencing_now.is_empty() {
+        return Ok(());
+    }
+    writeln!(out, "\nFencing:")?;
+    for now in &report.fencing_now {
+        writeln!(out, "  {}: {}", now.target, now.phase)?;
+    }
+    for past in report.fencing_history.iter().rev().take(SHOWN) {
+        let at = crate::host::clock::ctime(past.at.0);
+        writeln!(out, "  {at}  {}: {}", past.target, past.outcome)?;
+    }
+    Ok(())
+}

@@ -1,0 +1,83 @@
+//! `rota stonith confirm NODE`: somebody's word in the place of a proof. What its fence devices say is shown
+//! first.
+
+use std::collections::BTreeSet;
+
+use rota_fencing::Reply;
+use rota_fencing::reach::Look;
+use rota_node::report::{NodeCondition, StatusReport};
+
+use super::{PATIENCE, one_node};
+use crate::args::Words;
+use crate::client::Client;
+use crate::error::Error;
+
+/// What is to be typed: nobody types it by habit.
+const VERIFIED: &str = "--i-verified-it-is-off";
+
+/// `rota stonith confirm NODE --i-verified-it-is-off`; with `--force` nobody is asked, as scripts want it.
+///
+/// # Errors
+/// When it is refused.
+pub fn confirm(words: &Words<'_>) -> Result<(), Error> {
+    let node = one_node(words)?;
+    let mut client = Client::connect()?;
+    if !words.has("--force") {
+        let report = client.status()?;
+        let Some(node) = super::node_named(&report, node) else {
+            let why = format!("{node} is not a node; 'rota status nodes' lists them");
+            return Err(Error::Refused(why));
+        };
+        let looks = asked(&mut client, &report, node);
+        looks.iter().for_each(|look| out!("{}", line(look)));
+        if let Some(now) = report.fencing_now.iter().find(|now| now.target.as_str() == node) {
+            out!("its fencing: {}", now.phase);
+        }
+        if let Some(look) = looks.iter().find(|look| look.reply == Reply::On) {
+            return Err(Error::Refused(format!(
+                "{node} is on, says {}: switch it off first, or correct the device. If you stand before \
+                 it and know better: --force",
+                look.device
+            )));
+        }
+        if !words.has(VERIFIED) {
+            return Err(Error::Refused(format!(
+                "if {node} still runs, what is recovered elsewhere runs twice and data is lost. When \
+                 you have seen that it is off, and stays so, say it with: rota stonith confirm {node} \
+                 {VERIFIED}"
+            )));
+        }
+    }
+    client.fence(node, "confirm", PATIENCE)?;
+    out!("{node} counts as off by your word; what ran there is recovered.");
+    Ok(())
+}
+
+/// What its devices show of a node, asked from one node after the other until one knows.
+fn asked(client: &mut Client, report: &StatusReport, node: &str) -> Vec<Look> {
+    let is_about = |look: &Look| look.target.as_ref().is_some_and(|name| name.as_str() == node);
+    let known = client.try_devices("", &[]).map(|reach| reach.looks).unwrap_or_default();
+    let devices: BTreeSet<String> =
+        known.iter().filter(|look| is_about(look)).map(|look| look.device.to_string()).collect();
+    let devices: Vec<String> = devices.into_iter().collect();
+    let mut found = Vec::new();
+    for via in report.nodes.iter().filter(|node| node.state == NodeCondition::Online) {
+        // Whoever cannot be asked knows nothing; its fencing may be under way, and is shown.
+        let Ok(reach) = client.try_devices(via.name.as_str(), &devices) else { continue };
+        found = reach.looks;
+        found.retain(|look| is_about(look) && look.node == via.name);
+        if found.iter().any(Look::is_good) {
+            break;
+        }
+    }
+    found
+}
+
+fn line(look: &Look) -> String {
+    let Look { node, device, reply, .. } = look;
+    match reply {
+        Reply::On => format!("{device}, asked from {node}: the power is ON"),
+        Reply::Off => format!("{device}, asked from {node}: the power is off"),
+        other => format!("{device}, asked from {node}: {other}"),
+    }
+}

@@ -1,0 +1,33 @@
+//! Agents that are asked once each: a spec names the same ones again and again.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+use crate::agents::HostAgents;
+use crate::edit::{AgentInfo, AgentMetadata, AgentSpec};
+
+/// The agents of this host, with what they have said of themselves.
+#[derive(Default)]
+pub struct AskedOnce {
+    host: HostAgents,
+    said: RefCell<BTreeMap<AgentSpec, Option<AgentInfo>>>,
+}
+
+impl AgentMetadata for AskedOnce {
+    fn all(&self, class: &str) -> Vec<AgentSpec> {
+        self.host.all(class)
+    }
+
+    fn find(&self, agent: &str) -> Vec<AgentSpec> {
+        self.host.find(agent)
+    }
+
+    fn objection(&self, agent: &AgentSpec, parameters: &[(&str, &str)]) -> Option<String> {
+        self.host.objection(agent, parameters)
+    }
+
+    fn describe(&self, agent: &AgentSpec) -> Option<AgentInfo> {
+        let mut said = self.said.borrow_mut();
+        said.entry(agent.clone()).or_insert_with(|| self.host.describe(agent)).clone()
+    }
+}

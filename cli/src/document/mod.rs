@@ -1,0 +1,3 @@
+//! CIB documents as XML.
+
+pub mod patchset;

@@ -1,0 +1,138 @@
+//! Making the changes that a difference lists.
+
+use super::VERSION;
+use rota_tree::Element;
+use rota_tree::XPath;
+
+/// Why a difference was not applied. The document may hold a part of it then, and is thrown away.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Refused {
+    /// The document has been changed since.
+    #[error("the document is newer than what the patch was made for")]
+    Newer,
+    /// The document does not know yet what the patch was made for.
+    #[error("the document is older than what the patch was made for")]
+    Older,
+    /// It is none, or is written in the way of old releases.
+    #[error("a patch is a <diff format=\"2\">, as crm_diff writes it")]
+    Format,
+    /// Something that is to be made is there already.
+    #[error("there is a <{0}> of this id already")]
+    Exists(String),
+    /// Something that is to be changed is not there.
+    #[error("there is no {0}")]
+    NoSuch(String),
+}
+
+/// Applies a difference to the document that it was made for; one without versions, to any.
+///
+/// # Errors
+/// When it does not fit.
+pub fn apply(document: &mut Element, diff: &Element) -> Result<(), Refused> {
+    if diff.name != "diff" || diff.get("format") != Some("2") {
+        return Err(Refused::Format);
+    }
+    let made_for = diff.children.iter().find(|part| part.name == "version");
+    let made_for = made_for.and_then(|v| v.children.iter().find(|part| part.name == "source"));
+    if let Some(source) = made_for {
+        match version(document).cmp(&version(source)) {
+            std::cmp::Ordering::Less => return Err(Refused::Older),
+            std::cmp::Ordering::Equal => {}
+            std::cmp::Ordering::Greater => return Err(Refused::Newer),
+        }
+    }
+    diff.children.iter().filter(|part| part.name == "change").try_for_each(|c| one(document, c))
+}
+
+fn version(element: &Element) -> [u64; 3] {
+    VERSION.map(|part| element.get(part).and_then(|value| value.parse().ok()).unwrap_or(0))
+}
+
+fn one(document: &mut Element, change: &Element) -> Result<(), Refused> {
+    let path = change.get("path").ok_or(Refused::Format)?;
+    let missing = || Refused::NoSuch(path.to_owned());
+    let found = XPath::parse(path).map(|path| path.select(document)).unwrap_or_default();
+    let place = found.first();
+    let position = change.get("position").and_then(|at| at.parse::<usize>().ok());
+    match change.get("operation") {
+        // What is gone already need not go.
+        Some("delete") => {
+            if let Some((at, parent)) = place.and_then(|place| place.split_last()) {
+                document.at_mut(parent).ok_or_else(missing)?.children.remove(*at);
+            }
+        }
+        Some("create") => {
+            let parent = place.and_then(|place| document.at_mut(place)).ok_or_else(missing)?;
+            let new = change.children.first().ok_or(Refused::Format)?.clone();
+            let is_taken = |known: &Element| new.get("id").is_some() && known.is_same_as(&new);
+            if parent.children.iter().any(is_taken) {
+                return Err(Refused::Exists(new.name));
+            }
+            let at = position.unwrap_or(usize::MAX).min(parent.children.len());
+            parent.children.insert(at, new);
+        }
+        Some("move") => {
+            let (at, parent) = place.and_then(|place| place.split_last()).ok_or_else(missing)?;
+            let children = &mut document.at_mut(parent).ok_or_else(missing)?.children;
+            let moved = children.remove(*at);
+            children.insert(position.ok_or(Refused::Format)?.min(children.len()), moved);
+        }
+        Some("modify") => {
+            let target = place.and_then(|place| document.at_mut(place)).ok_or_else(missing)?;
+            modify(target, change);
+        }
+        Some(_) | None => return Err(Refused::Format),
+    }
+    Ok(())
+}
+
+fn modify(target: &mut Element, change: &Element) {
+    let lists = change.children.iter().filter(|part| part.name == "change-list");
+    for attribute in lists.flat_map(|list| &list.children) {
+        let Some(name) = attribute.get("name") else { continue };
+        match (attribute.get("operation"), attribute.get("value")) {
+            (Some("unset"), _) => target.attributes.retain(|(known, _)| known != name),
+            (_, value) => target.set(name, value.unwrap_or_default()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_document_that_it_was_made_for_takes_a_patch() {
+        let patch = "<diff format=\"2\"><version><source admin_epoch=\"0\" epoch=\"5\" \
+                     num_updates=\"2\"/></version><change operation=\"delete\" path=\"/cib/a\"/></diff>";
+        let patch = Element::parse(patch).unwrap();
+        for (version, expected) in [
+            ("epoch=\"5\" num_updates=\"2\"", Ok(())),
+            ("epoch=\"5\" num_updates=\"3\"", Err(Refused::Newer)),
+            ("epoch=\"4\" num_updates=\"9\"", Err(Refused::Older)),
+        ] {
+            let mut document = Element::parse(&format!("<cib {version}><a/></cib>")).unwrap();
+            assert_eq!(apply(&mut document, &patch), expected, "{version}");
+            assert_eq!(document.children.is_empty(), expected.is_ok());
+        }
+    }
+
+    #[test]
+    fn what_does_not_fit_is_refused() {
+        let mut document = Element::parse("<cib><a id=\"1\"/></cib>").unwrap();
+        for change in [
+            "<change operation=\"create\" path=\"/cib\"><a id=\"1\"/></change>",
+            "<change operation=\"create\" path=\"/cib/b\"><c/></change>",
+            "<change operation=\"create\" path=\"/cib/a\"/>",
+            "<change operation=\"move\" path=\"/cib/b\" position=\"1\"/>",
+            "<change operation=\"modify\" path=\"/cib/b\"/>",
+            "<change operation=\"turn\" path=\"/cib/a\"/>",
+            "<change operation=\"delete\"/>",
+        ] {
+            let diff = Element::parse(&format!("<diff format=\"2\">{change}</diff>")).unwrap();
+            assert!(apply(&mut document, &diff).is_err(), "{change}");
+        }
+        let old = Element::parse("<diff format=\"1\"/>").unwrap();
+        assert_eq!(apply(&mut document, &old), Err(Refused::Format));
+    }
+}

@@ -1,0 +1,161 @@
+//! What is known of agents: their names, parameters and operations.
+
+use rota_fencing_devices::Kind;
+
+use crate::error::UserError;
+
+/// A source of knowledge about agents.
+pub trait AgentMetadata {
+    /// All agents of a class, sorted.
+    fn all(&self, class: &str) -> Vec<AgentSpec>;
+
+    /// All agents of this bare name, such as `ocf:heartbeat:IPaddr2` for `IPaddr2`.
+    fn find(&self, agent: &str) -> Vec<AgentSpec>;
+
+    /// Has an agent look at parameters. What it says against them, if anything.
+    fn objection(&self, agent: &AgentSpec, parameters: &[(&str, &str)]) -> Option<String>;
+
+    /// What an agent says of itself; none if it is not installed here.
+    fn describe(&self, agent: &AgentSpec) -> Option<AgentInfo>;
+
+    /// Whether a file may be a program, as the agent of an alert has to.
+    fn is_program(&self, _path: &str) -> bool {
+        true
+    }
+}
+
+/// The full name of an agent.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct AgentSpec {
+    /// Class: ocf, systemd, lsb, service, stonith.
+    pub class: String,
+    /// Provider, of an OCF agent.
+    pub provider: Option<String>,
+    /// The agent's name.
+    pub agent: String,
+}
+
+impl std::fmt::Display for AgentSpec {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match &self.provider {
+            Some(provider) => write!(f, "{}:{provider}:{}", self.class, self.agent),
+            None => write!(f, "{}:{}", self.class, self.agent),
+        }
+    }
+}
+
+/// What an agent says of itself.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AgentInfo {
+    /// What it is for, in a few words.
+    pub summary: String,
+    /// The same at length.
+    pub description: String,
+    /// Its parameters.
+    pub parameters: Vec<Parameter>,
+    /// Its operations.
+    pub actions: Vec<Action>,
+    /// Whether a fence agent has to let nodes in when they join, as those of disks do.
+    pub unfences: bool,
+    /// Whether no host can count as off by the word of this fence agent.
+    pub is_blind: bool,
+    /// Where this host starts the service by itself at each boot: the command that ends that.
+    pub at_boot: Option<String>,
+}
+
+impl AgentInfo {
+    /// A warning of a service that each boot of a host would bring up beside the one that the cluster runs;
+    /// `clone` are the options of a clone around it.
+    pub fn doubled_at_boot(&self, agent: &AgentSpec, clone: Option<&[&str]>) -> Option<String> {
+        let command = self.at_boot.as_ref()?;
+        // It is to run on every host.
+        if clone.is_some_and(|words| !words.iter().any(|word| word.starts_with("clone-max="))) {
+            return None;
+        }
+        Some(format!(
+            "warning: this host starts '{agent}' at each boot, beside the one that the cluster runs, and \
+             then both are stopped; run this on each host: {command}"
+        ))
+    }
+}
+
+/// A parameter of an agent.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Parameter {
+    /// Its name.
+    pub name: String,
+    /// Whether it must be given.
+    pub required: bool,
+    /// Another parameter that says the same (an older or newer name).
+    pub same_as: Option<String>,
+    /// What counts if it is not given.
+    pub default: Option<String>,
+    /// What it is for.
+    pub meaning: String,
+    /// What values a fence agent takes; of others nobody looks at them.
+    pub kind: Option<Kind>,
+}
+
+/// An operation of an agent.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Action {
+    /// Its name.
+    pub name: String,
+    /// Its attributes as written: interval, timeout, role, depth, start-delay …
+    pub attributes: Vec<(String, String)>,
+}
+
+/// Classes that agents may have.
+const CLASSES: [&str; 7] = ["ocf", "systemd", "lsb", "service", "stonith", "nagios", "upstart"];
+
+/// The agent that `[class:[provider:]]agent` means.
+pub(super) fn parse(text: &str, agents: &dyn AgentMetadata) -> Result<AgentSpec, UserError> {
+    let spec = |class: &str, provider: Option<&str>, agent: &str| AgentSpec {
+        class: class.to_owned(),
+        provider: provider.map(str::to_owned),
+        agent: agent.to_owned(),
+    };
+    let bad = |advice: &str| UserError::refused(format!("'{text}' names no agent"), advice);
+    let (class, rest) = match text.split_once(':') {
+        Some((class, rest)) if !rest.is_empty() => (class, rest),
+        Some(_) => return Err(bad("write class:provider:agent, such as ocf:heartbeat:IPaddr2")),
+        None => return only_one(text, agents.find(text)),
+    };
+    if !CLASSES.contains(&class) {
+        let near =
+            rota_cib::near::nearest(class, CLASSES).map(|near| format!("did you mean '{near}'?"));
+        let advice = near.unwrap_or_else(|| format!("classes are {}", CLASSES.join(", ")));
+        return Err(UserError::refused(format!("there are no agents of class '{class}'"), advice));
+    }
+    match (class, rest.split_once(':')) {
+        ("ocf", Some((provider, agent))) if !provider.is_empty() && !agent.is_empty() => {
+            Ok(spec(class, Some(provider), agent))
+        }
+        ("ocf", _) => Err(bad("OCF agents have a provider: write ocf:PROVIDER:AGENT")),
+        // The instance of a template unit may have colons: getty@tty:1.
+        _ => Ok(spec(class, None, rest)),
+    }
+}
+
+fn only_one(name: &str, mut found: Vec<AgentSpec>) -> Result<AgentSpec, UserError> {
+    match (found.len(), found.pop()) {
+        (1, Some(agent)) => Ok(agent),
+        (_, None) if name.starts_with("fence_") => Err(UserError::refused(
+            format!("'{name}' is a fence agent"),
+            format!("write: rota stonith create ID {name} …"),
+        )),
+        (_, None) => Err(UserError::refused(
+            format!("no agent '{name}' is installed here"),
+            "write its full name (class:provider:agent) and use --force if it is installed elsewhere",
+        )),
+        (_, Some(last)) => {
+            found.push(last);
+            found.sort();
+            let names: Vec<String> = found.iter().map(ToString::to_string).collect();
+            Err(UserError::refused(
+                format!("there are several agents '{name}'"),
+                format!("write one of {}", names.join(", ")),
+            ))
+        }
+    }
+}

@@ -1,0 +1,269 @@
+//! `rota constraint …`
+
+mod colocation;
+mod json;
+mod location;
+mod order;
+mod set;
+mod show;
+mod ticket;
+
+pub(super) use show::all as show_all;
+
+use rota_cib::constraint::Constraint;
+use rota_cib::resource::Resource;
+
+use super::find;
+use super::verb::Verb;
+use super::work::Work;
+use crate::error::UserError;
+
+/// What `rota constraint` knows.
+pub(super) const VERBS: &[Verb] = &[
+    Verb::question(
+        "constraint [config|show|list]",
+        "[--all] [--full] [--output-format FORMAT]",
+        "Show all constraints",
+        show::all,
+    ),
+    Verb::question(
+        "constraint location [config|show|list]",
+        "[resources [RESOURCE…] | nodes [NODE…]] [--all] [--full] [--output-format FORMAT]",
+        "Show location constraints",
+        show::locations,
+    ),
+    Verb::edit(
+        "constraint location add",
+        "ID RESOURCE NODE [score=SCORE] [role=ROLE] [resource-discovery=always|never|exclusive]",
+        "Create a location constraint with a given id",
+        location::add_with_id,
+    ),
+    Verb::edit("constraint location delete|remove", "ID…", "Delete location constraints", delete),
+    Verb::edit(
+        "constraint location",
+        "RESOURCE prefers NODE[=SCORE]…\n\
+         RESOURCE avoids NODE[=SCORE]…\n\
+         RESOURCE rule [id=ID] [constraint-id=ID] [resource-discovery=always|never|exclusive] \
+         [role=ROLE] [score=SCORE | score-attribute=NAME] EXPRESSION…",
+        "Constrain where a resource runs\n\nRESOURCE is an id or regexp%PATTERN. An example of \
+         EXPRESSION: rack eq a and date gt 2030-01-01. Without parentheses, 'and' and 'or' \
+         apply from left to right.",
+        location::wish,
+    ),
+    Verb::question(
+        "constraint order [config|show|list]",
+        "[--full] [--output-format FORMAT]",
+        "Show order constraints",
+        show::orders,
+    ),
+    Verb::edit(
+        "constraint order set",
+        "RESOURCE… [NAME=VALUE…] [set …]… [setoptions NAME=VALUE…]",
+        "Order sets of resources",
+        order::sets,
+    ),
+    Verb::edit(
+        "constraint order delete|remove",
+        "RESOURCE…",
+        "Remove resources from all order constraints",
+        order::remove,
+    ),
+    Verb::edit(
+        "constraint order",
+        "[add] [ACTION] RESOURCE then [ACTION] RESOURCE [kind=KIND] [symmetrical=BOOL] \
+         [require-all=BOOL] [id=ID]",
+        "Order the actions of resources\n\nACTION is start, stop, promote or demote. KIND is \
+         Mandatory, Optional or Serialize.",
+        order::pair,
+    ),
+    Verb::question(
+        "constraint colocation [config|show|list]",
+        "[--full] [--output-format FORMAT]",
+        "Show colocation constraints",
+        show::colocations,
+    ),
+    Verb::edit(
+        "constraint colocation add",
+        "[ROLE] RESOURCE with [ROLE] RESOURCE [SCORE] [score=SCORE] [influence=BOOL] \
+         [node-attribute=NAME] [id=ID] [rsc-role=ROLE] [with-rsc-role=ROLE]",
+        "Keep two resources together, or with a negative score apart",
+        colocation::pair,
+    ),
+    Verb::edit(
+        "constraint colocation set",
+        "RESOURCE… [NAME=VALUE…] [set …]… [setoptions NAME=VALUE…]",
+        "Colocate sets of resources",
+        colocation::sets,
+    ),
+    Verb::edit(
+        "constraint colocation delete|remove",
+        "RESOURCE RESOURCE",
+        "Delete the colocation of two resources",
+        colocation::remove,
+    ),
+    Verb::question(
+        "constraint ticket [config|show|list]",
+        "[--full] [--output-format FORMAT]",
+        "Show ticket constraints",
+        show::tickets,
+    ),
+    Verb::edit(
+        "constraint ticket add",
+        "TICKET [ROLE] RESOURCE [loss-policy=POLICY] [id=ID]",
+        "Make a resource depend on a ticket\n\nPOLICY is stop, demote, fence or freeze.",
+        ticket::one,
+    ),
+    Verb::edit(
+        "constraint ticket set",
+        "RESOURCE… [NAME=VALUE…] [set …]… setoptions ticket=TICKET [loss-policy=POLICY]",
+        "Make sets of resources depend on a ticket",
+        ticket::sets,
+    ),
+    Verb::edit(
+        "constraint ticket delete|remove",
+        "TICKET RESOURCE",
+        "Delete a resource's dependency on a ticket",
+        ticket::remove,
+    ),
+    Verb::question(
+        "constraint ref",
+        "RESOURCE…",
+        "List the constraints that refer to resources",
+        show::referring,
+    ),
+    Verb::edit("constraint delete|remove", "ID…", "Delete constraints or rules by id", delete),
+    Verb::edit("constraint rule delete|remove", "ID…", "Delete rules by id", delete),
+];
+
+/// Deletes constraints, or rules of them, by id.
+fn delete(work: &mut Work<'_>, ids: &[&str]) -> Result<(), UserError> {
+    if ids.is_empty() {
+        return Err(UserError::Form);
+    }
+    for id in ids {
+        let before = work.config.constraints.clone();
+        work.config.constraints.retain_mut(|constraint| {
+            if constraint.id() == id {
+                return false;
+            }
+            let Constraint::Location(location) = constraint else { return true };
+            let had_rules = !location.rules.is_empty();
+            location.rules.retain(|rule| rule.id.as_deref() != Some(*id));
+            // A constraint whose last rule goes would have nothing to say.
+            !had_rules || !location.rules.is_empty()
+        });
+        if work.config.constraints == before {
+            let known = before.iter().map(|constraint| constraint.id().as_str());
+            return Err(UserError::not_found("constraint", id, known));
+        }
+    }
+    Ok(())
+}
+
+/// Deletes the constraints for which `is_meant` holds; there must be one.
+fn delete_where(
+    work: &mut Work<'_>,
+    what: &str,
+    is_meant: impl Fn(&Constraint) -> bool,
+) -> Result<(), UserError> {
+    let before = work.config.constraints.len();
+    work.config.constraints.retain(|constraint| !is_meant(constraint));
+    if work.config.constraints.len() == before {
+        return Err(UserError::refused(
+            format!("there is no {what}"),
+            "see what there is: rota constraint config --full",
+        ));
+    }
+    Ok(())
+}
+
+/// A resource or tag that a constraint may name: what is inside a clone or bundle is not.
+fn check_resource(work: &mut Work<'_>, id: &str) -> Result<(), UserError> {
+    if work.config.tags.iter().any(|tag| tag.id == id) {
+        return Ok(());
+    }
+    find::check(&work.config, id)?;
+    match work.config.resource_holding(id) {
+        Some(top @ (Resource::Clone(_) | Resource::Bundle(_))) if top.id() != id => {
+            let what = format!("'{id}' is inside '{0}', name '{0}' instead", top.id());
+            work.unless_forced(what)
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Adds a constraint unless there is one that says the same, but for its id.
+fn add(work: &mut Work<'_>, constraint: Constraint) -> Result<(), UserError> {
+    let same = |other: &&Constraint| {
+        let mut copy = (*other).clone();
+        set_id(&mut copy, constraint.id());
+        copy == constraint
+    };
+    if let Some(other) = work.config.constraints.iter().find(same) {
+        let what = format!("the constraint '{}' says the same already", other.id());
+        work.unless_forced(what)?;
+    } else if let Some(other) =
+        work.config.constraints.iter().find(|other| is_about_same(other, &constraint))
+    {
+        // Both would count, and the stricter one win.
+        let id = other.id();
+        let what =
+            format!("the constraint '{id}' is about the same already: rota constraint delete {id}");
+        work.unless_forced(what)?;
+    }
+    work.config.constraints.push(constraint);
+    Ok(())
+}
+
+/// Whether two plain constraints differ only in how much they want it.
+fn is_about_same(one: &Constraint, other: &Constraint) -> bool {
+    match (one, other) {
+        (Constraint::Colocation(a), Constraint::Colocation(b)) => {
+            a.rsc.is_some()
+                && (&a.rsc, a.rsc_role, &a.with_rsc, a.with_rsc_role)
+                    == (&b.rsc, b.rsc_role, &b.with_rsc, b.with_rsc_role)
+        }
+        (Constraint::Order(a), Constraint::Order(b)) => {
+            a.first.is_some()
+                && (&a.first, &a.first_action, &a.then, &a.then_action)
+                    == (&b.first, &b.first_action, &b.then, &b.then_action)
+        }
+        _ => false,
+    }
+}
+
+fn set_id(constraint: &mut Constraint, id: &rota_cib::Text) {
+    match constraint {
+        Constraint::Location(c) => c.id = id.clone(),
+        Constraint::Colocation(c) => c.id = id.clone(),
+        Constraint::Order(c) => c.id = id.clone(),
+        Constraint::Ticket(c) => c.id = id.clone(),
+    }
+}
+
+/// A score as written, or the reason why it is none.
+fn score(text: &str) -> Result<rota_cib::Score, UserError> {
+    rota_cib::value::parse_score(text).ok_or_else(|| {
+        UserError::refused(
+            format!("'{text}' is no score"),
+            "give a whole number, INFINITY or -INFINITY",
+        )
+    })
+}
+
+/// A role as written, or the reason why it is none.
+fn role(text: &str) -> Result<rota_cib::constraint::Role, UserError> {
+    rota_cib::constraint::Role::parse(text).ok_or_else(|| {
+        UserError::refused(
+            format!("'{text}' is no role"),
+            "give Started, Stopped, Promoted or Unpromoted",
+        )
+    })
+}
+
+/// A truth as written, or the reason why it is none.
+fn truth(name: &str, text: &str) -> Result<bool, UserError> {
+    rota_cib::value::parse_bool(text).ok_or_else(|| {
+        UserError::refused(format!("'{text}' is no value for '{name}'"), "give true or false")
+    })
+}

@@ -1,0 +1,118 @@
+//! Which failures are meant: the one reading for those who count them, forget them, and wait for what comes of it.
+
+use std::collections::BTreeSet;
+
+use rota_cib::change::OperationFilter;
+use rota_cib::status::OperationRecord;
+use rota_cib::value::parse_duration;
+use rota_cib::{Cib, Text};
+use rota_ids::leaf;
+
+use super::words;
+use crate::error::UserError;
+
+/// The failures that somebody means; all, where nothing is said.
+#[derive(Clone, Copy)]
+pub struct Meant<'a> {
+    /// What they are of, as it was named: a group or clone too.
+    pub resource: Option<&'a str>,
+    /// The name of the node where they were.
+    pub node: Option<&'a str>,
+    /// The operation, and its interval in milliseconds if only one is meant.
+    pub operation: Option<(&'a str, Option<u32>)>,
+}
+
+impl<'a> Meant<'a> {
+    /// `[RESOURCE] [node=NODE] [operation=OPERATION [interval=TIME]]`
+    ///
+    /// # Errors
+    /// When the words have another form. Whether the names exist is not looked at.
+    pub fn read(given: &[&'a str]) -> Result<Self, UserError> {
+        let (resource, options) = match given.split_first() {
+            // An instance is a member of its clone.
+            Some((resource, options)) if !resource.contains('=') => (Some(leaf(resource)), options),
+            _ => (None, given),
+        };
+        let mut options = words::pairs(options)?;
+        let node = words::take(&mut options, "node");
+        let name = words::take(&mut options, "operation");
+        let interval = words::take(&mut options, "interval");
+        if interval.is_some() && name.is_none() {
+            return Err(UserError::refused("'interval' needs 'operation'", "say which operation"));
+        }
+        let interval_ms = interval.map(milliseconds).transpose()?;
+        words::nothing_left(&options, &["node", "operation", "interval"])?;
+        Ok(Self { resource, node, operation: name.map(|name| (name, interval_ms)) })
+    }
+
+    /// Whether failures of an operation are meant, or those that were counted for none in particular.
+    pub fn takes(&self, operation: Option<(&str, u32)>) -> bool {
+        let Some((wanted, interval)) = self.operation else { return true };
+        operation.is_some_and(|(name, interval_ms)| {
+            name == wanted && interval.is_none_or(|wanted| wanted == interval_ms)
+        })
+    }
+
+    /// What a clean-up of them forgets.
+    pub fn filter(&self) -> OperationFilter {
+        self.operation.map_or(OperationFilter::Failed, |(name, interval_ms)| {
+            OperationFilter::FailuresOf { operation: name.into(), interval_ms }
+        })
+    }
+
+    /// The primitives that have failed where and in what is meant.
+    pub fn failed<'c>(&self, cib: &'c Cib) -> BTreeSet<&'c str> {
+        let is_meant =
+            |record: &OperationRecord| self.takes(Some((&record.operation, record.interval_ms)));
+        self.on_nodes(cib).filter(|(_, record)| is_meant(record)).map(|(id, _)| id).collect()
+    }
+
+    /// The warning for a clean-up of these primitives that takes none of their failures. Agents may have actions of
+    /// any name, so a misspelt one cannot be refused.
+    pub fn misses(&self, cib: &Cib, resources: &BTreeSet<Text>) -> Option<String> {
+        let (name, interval_ms) = self.operation?;
+        let is_theirs = |id: &str| resources.iter().any(|one| leaf(one) == id);
+        let theirs = self.on_nodes(cib).filter(|(id, _)| is_theirs(id));
+        let records: Vec<&OperationRecord> = theirs.map(|(_, record)| record).collect();
+        if records.is_empty() || self.failed(cib).into_iter().any(is_theirs) {
+            return None;
+        }
+        let said = |record: &OperationRecord| {
+            typed(&record.operation, Some(record.interval_ms).filter(|ms| *ms > 0))
+        };
+        let failed: BTreeSet<String> = records.into_iter().map(said).collect();
+        Some(format!(
+            "warning: no '{}' is on record as failed; what has failed stays: {}",
+            typed(name, interval_ms),
+            Vec::from_iter(failed).join(", ")
+        ))
+    }
+
+    /// The primitive and the operation of each failure on the nodes that are meant.
+    pub fn on_nodes<'c>(
+        &self,
+        cib: &'c Cib,
+    ) -> impl Iterator<Item = (&'c str, &'c OperationRecord)> {
+        let states = cib.status.nodes.iter();
+        let states = states.filter(|state| self.node.is_none_or(|node| state.uname == node));
+        states.flat_map(|state| &state.history).flat_map(|history| {
+            let failed = history.operations.iter().filter(|record| record.has_failed());
+            failed.map(|record| (leaf(&history.id), record))
+        })
+    }
+}
+
+/// An operation as it is typed behind `operation=`.
+fn typed(name: &str, interval_ms: Option<u32>) -> String {
+    match interval_ms {
+        None => name.to_owned(),
+        Some(ms) if ms % 1000 == 0 => format!("{name} interval={}s", ms / 1000),
+        Some(ms) => format!("{name} interval={ms}ms"),
+    }
+}
+
+fn milliseconds(text: &str) -> Result<u32, UserError> {
+    let time = parse_duration(text)
+        .ok_or_else(|| UserError::refused(format!("'{text}' is no length of time"), "write 10s"))?;
+    Ok(u32::try_from(time.as_millis()).unwrap_or(u32::MAX))
+}

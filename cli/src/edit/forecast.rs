@@ -1,0 +1,225 @@
+//! What would follow from a command: the plan for the configuration that it would leave.
+
+use std::collections::BTreeSet;
+
+use rota_cib::change::{Author, apply};
+use rota_cib::constraint::Role;
+use rota_cib::status::PENDING;
+use rota_cib::{Cib, Config, Text};
+use rota_ids::{NodeName, WallTime};
+use rota_node::report::Restraint;
+use rota_policy::{Plan, simulate};
+
+use super::find;
+use super::scores::MovedRole;
+use super::verb::Verb;
+use super::work::{Context, Outcome};
+use crate::args::Words;
+use crate::error::UserError;
+
+/// What is wanted of the plan, by the options of a command.
+pub(super) struct Forecast {
+    shows: bool,
+    is_brief: bool,
+    is_safe: bool,
+    is_strict: bool,
+}
+
+impl Forecast {
+    /// `--dry-run` and `--simulate` show, `--safe` refuses.
+    pub(super) fn of(verb: &Verb, words: &Words<'_>) -> Self {
+        let shows = ["--dry-run", "--simulate"].into_iter().filter(|name| words.has(name)).count();
+        Self {
+            shows: shows > 0,
+            is_brief: words.has("--brief"),
+            is_safe: words.has("--safe") || verb.syntax.name == "resource safe-disable",
+            is_strict: !words.has("--no-strict"),
+        }
+    }
+
+    /// Whether a plan is needed at all.
+    pub(super) fn is_any(&self) -> bool {
+        self.shows || self.is_safe
+    }
+
+    /// Shows what the outcome of a command would lead to instead of letting it happen, or refuses
+    /// it if others than the named resources would suffer.
+    pub(super) fn consider(
+        &self,
+        context: &Context<'_>,
+        outcome: Outcome,
+        named: &[&str],
+    ) -> Result<Outcome, UserError> {
+        let now = moment(context);
+        let after = after(context.cib, &outcome, now)?;
+        let plan = planned(context, &after);
+        let others = others(context, &plan, named, self.is_strict);
+        if self.is_safe && !others.is_empty() {
+            let others: Vec<&str> = others.iter().map(Text::as_str).collect();
+            return Err(UserError::refused(
+                format!("this would also touch {}", others.join(", ")),
+                "leave --safe out to do it all the same, or see with --simulate what would happen",
+            ));
+        }
+        if !self.shows {
+            return Ok(outcome);
+        }
+        let text = match self.is_brief {
+            true => others.iter().map(|id| format!("{id}\n")).collect(),
+            false => shown(&plan),
+        };
+        Ok(Outcome { text: outcome.text + &text, messages: outcome.messages, ..Outcome::default() })
+    }
+}
+
+/// What another configuration would lead to, for people.
+pub fn consequences(cib: &Cib, config: &Config, now: WallTime) -> String {
+    let options = Restraint::default().into_options(rota_settings::system_zone());
+    shown(&rota_policy::plan(&Cib { config: config.clone(), ..cib.clone() }, now, &options))
+}
+
+/// When a Cib is looked at: a stored one as of the time when it was stored.
+fn moment(context: &Context<'_>) -> WallTime {
+    context.cib.header.execution_date.map_or(context.now, WallTime)
+}
+
+/// The Cib after a command.
+fn after(cib: &Cib, outcome: &Outcome, now: WallTime) -> Result<Cib, UserError> {
+    let mut after = cib.clone();
+    for change in outcome.changes_for(cib, Author::default()) {
+        apply(&mut after, &change, now)
+            .map_err(|error| UserError::refused(error.to_string(), "nothing was done"))?;
+    }
+    Ok(after)
+}
+
+fn planned(context: &Context<'_>, cib: &Cib) -> Plan {
+    rota_policy::plan(&context.foreseen(cib), moment(context), &context.planning())
+}
+
+/// Resources that a plan touches and that nobody named; `strict` as for [`affected`].
+fn others(context: &Context<'_>, plan: &Plan, named: &[&str], strict: bool) -> BTreeSet<Text> {
+    let config = &context.cib.config;
+    let mut others = affected(plan, strict);
+    // What would happen anyway is nobody's fault.
+    let anyway = affected(&planned(context, context.cib), strict);
+    let meant = find::expand_tags(config, named).unwrap_or_default();
+    let meant: Vec<Text> = meant.iter().flat_map(|id| find::primitives_of(config, id)).collect();
+    others.retain(|id| !anyway.contains(id) && !meant.contains(id));
+    others
+}
+
+/// Who else would be stopped, started or moved with a resource under another configuration.
+pub(super) fn company(context: &Context<'_>, config: &Config, resource: &str) -> BTreeSet<Text> {
+    let cib = Cib { config: config.clone(), ..context.cib.clone() };
+    others(context, &planned(context, &cib), &[resource], true)
+}
+
+/// Resources that are stopped or demoted by a plan, and if `strict` also those that are moved or
+/// restarted.
+fn affected(plan: &Plan, strict: bool) -> BTreeSet<Text> {
+    let plain = |id: &Text| Text::from(id.split(':').next().unwrap_or_default());
+    let worse = plan.placements.iter().filter(|one| {
+        let stops = one.role != Role::Stopped && one.next_role == Role::Stopped;
+        stops || (one.role == Role::Promoted && one.next_role != Role::Promoted)
+    });
+    let touched = plan.explained.iter().filter(|action| {
+        strict && matches!(action.task.as_str(), "stop" | "start" | "promote" | "demote")
+    });
+    let worse = worse.map(|one| plain(&one.resource));
+    worse.chain(touched.filter_map(|action| action.resource.as_ref().map(plain))).collect()
+}
+
+/// A plan for people.
+fn shown(plan: &Plan) -> String {
+    if plan.summary.is_empty() {
+        return "Nothing would change where things run.\n".to_owned();
+    }
+    let lines = plan.summary.iter().map(|line| format!("  {line}\n"));
+    format!("What would change:\n{}", lines.collect::<String>())
+}
+
+/// Where a resource is, in the role that is meant.
+pub(super) fn places(context: &Context<'_>, resource: &str, role: Role) -> Vec<String> {
+    places_in(context.cib, moment(context), resource, role)
+}
+
+pub(super) fn places_in(cib: &Cib, now: WallTime, resource: &str, role: Role) -> Vec<String> {
+    let members = find::primitives_of(&cib.config, resource);
+    let running = rota_policy::running(cib, now, &rota_settings::system_zone());
+    let meant = running.iter().filter(|one| {
+        let id = one.id.split(':').next().unwrap_or_default();
+        members.iter().any(|member| member == id)
+            && (role != Role::Promoted || one.role == Role::Promoted)
+    });
+    let nodes: BTreeSet<&NodeName> = meant.flat_map(|one| &one.nodes).collect();
+    nodes.into_iter().map(ToString::to_string).collect()
+}
+
+/// What comes of a move whose constraints go afterwards.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Move {
+    /// It goes, and stays there.
+    Stays,
+    /// It does not go anywhere.
+    Nowhere(Option<String>),
+    /// Nobody takes the role: no agent offers that by itself.
+    Nobody,
+    /// It goes, and comes back.
+    ComesBack,
+}
+
+/// Carries a move out in simulation: once with `config`, and once more with what is `left` of it.
+pub(super) fn try_move(
+    context: &Context<'_>,
+    [config, left]: [&Config; 2],
+    id: &str,
+    role: Role,
+) -> Move {
+    let now = moment(context);
+    let before = places(context, id, role);
+    let mut cib = Cib { config: config.clone(), ..context.cib.clone() };
+    forget_what_is_under_way(&mut cib);
+    let plan = planned(context, &cib);
+    simulate::execute(&mut cib, &plan.graph, &Vec::new(), now);
+    let moved = places_in(&cib, now, id, role);
+    if moved.is_empty() && role == Role::Promoted && !before.is_empty() {
+        return Move::Nobody;
+    }
+    if moved == before || moved.is_empty() {
+        let members = find::primitives_of(config, id);
+        let why = plan.stuck.iter().find(|stuck| members.contains(&stuck.resource));
+        return Move::Nowhere(why.map(rota_policy::explain::Stuck::line));
+    }
+    if role == Role::Promoted {
+        MovedRole::of(context.cib, id).simulate(&mut cib, left, now);
+    } else {
+        cib.config.clone_from(left);
+    }
+    let plan = planned(context, &cib);
+    simulate::execute(&mut cib, &plan.graph, &Vec::new(), now);
+    if places_in(&cib, now, id, role) == moved { Move::Stays } else { Move::ComesBack }
+}
+
+/// No simulated step ends a pending record: a service that was starting seemed to be there for ever.
+fn forget_what_is_under_way(cib: &mut Cib) {
+    for history in cib.status.nodes.iter_mut().flat_map(|state| &mut state.history) {
+        history.operations.retain(|record| record.op_status != PENDING);
+    }
+}
+
+/// What keeps a resource off a node under a configuration, with the command that ends it.
+pub(super) fn kept_off(
+    context: &Context<'_>,
+    config: &Config,
+    id: &str,
+    node: &str,
+) -> Option<String> {
+    let cib = Cib { config: config.clone(), ..context.cib.clone() };
+    let why = rota_policy::explain::why(&cib, moment(context), context.planning(), id, Some(node))
+        .ok()?;
+    let places = why.subjects.iter().flat_map(|subject| &subject.nodes);
+    let fact = places.flat_map(|place| &place.facts).find(|fact| fact.decisive)?;
+    let command = fact.command.as_ref().map(|command| format!("   -> {command}"));
+    Some(format!("{}{}", fact.text, command.unwrap_or_default()))
+}

@@ -1,0 +1,92 @@
+//! Commands on the CIB, as functions without input or output.
+//!
+//! [`Request::run`] takes a CIB and agent metadata, and returns an [`Outcome`], which `transaction` commits to the
+//! cluster or a file. Each family declares its `VERBS` beside its handlers. Ids are generated as pcs generates them.
+
+mod acl;
+mod adopt;
+mod agents;
+mod alert;
+mod catalog;
+mod cmd;
+mod complete;
+mod constraint;
+mod counting;
+pub mod failed;
+mod find;
+mod forecast;
+pub mod forgetting;
+pub mod idle;
+mod json;
+mod lost;
+mod node;
+pub mod pointless;
+mod property;
+mod query;
+mod refs;
+mod relations;
+mod request;
+mod resource;
+mod rule;
+mod running;
+mod scores;
+mod sets;
+mod show;
+mod stonith;
+mod tag;
+mod verb;
+mod whole;
+mod words;
+mod work;
+
+pub use adopt::adopt;
+pub use agents::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
+pub use complete::candidates;
+pub use forecast::consequences;
+pub use verb::{Needs, Verb};
+
+pub use lost::objection as objection_for_lost_nodes;
+pub use request::Request;
+pub use rota_cib::secret::{VEIL, is_secret};
+pub use scores::MovedRole;
+pub use whole::unfenced;
+pub use work::{Context, Outcome, Restart, Wait};
+
+use std::time::Duration;
+
+use rota_cib::{Config, Text};
+
+use crate::error::UserError;
+
+/// What ids begin with of what keeps a resource stopped for a restart.
+pub const RESTART: &str = "cli-restart-";
+
+/// After how long ends what a waiting command holds up, should nobody be there any more to take it back. Whoever
+/// waits for longer puts the end off.
+pub const PASSING: Duration = Duration::from_secs(20 * 60);
+
+/// All commands.
+pub fn verbs() -> impl Iterator<Item = &'static Verb> + Clone {
+    let rows = [
+        query::VERBS,
+        whole::VERBS,
+        resource::VERBS,
+        constraint::VERBS,
+        stonith::VERBS,
+        node::VERBS,
+        property::VERBS,
+        tag::VERBS,
+        acl::VERBS,
+        alert::VERBS,
+    ];
+    rows.into_iter().flatten()
+}
+
+/// The primitives that a resource or a tag stands for.
+///
+/// # Errors
+/// When there is no such thing.
+pub fn members_of(config: &Config, name: &str) -> Result<Vec<Text>, UserError> {
+    let ids = find::expand_tags(config, &[name])?;
+    Ok(ids.iter().flat_map(|id| find::primitives_of(config, id)).collect())
+}

@@ -1,0 +1,91 @@
+//! Operations that do not do what they seem to ("Pacemaker Explained", "Operation Properties").
+
+use rota_cib::constraint::Role;
+use rota_cib::resource::{Operation, Primitive, Resource};
+use rota_cib::value::parse_duration;
+use rota_cib::{Config, Text};
+
+use crate::edit::sets::value;
+
+fn option<'o>(op: &'o Operation, name: &str) -> Option<&'o Text> {
+    let own = op.attributes.iter().find(|(known, _)| known == name);
+    own.map(|(_, set)| set).or_else(|| value(&op.meta, name))
+}
+
+fn role(op: &Operation) -> Option<Role> {
+    option(op, "role").and_then(|role| Role::parse(role))
+}
+
+/// What is amiss with one operation of a resource.
+pub(super) fn odd(resource: &str, op: &Operation) -> impl Iterator<Item = String> {
+    [interval(resource, op), start_delay(resource, op), on_fail(resource, op)].into_iter().flatten()
+}
+
+fn interval(resource: &str, op: &Operation) -> Option<String> {
+    op.is_void().then(|| {
+        format!(
+            "the {} of {resource} with interval={} has no effect, nor have its timeout and other options: it is \
+             never repeated; write it with interval=0s",
+            op.name, op.interval
+        )
+    })
+}
+
+fn start_delay(resource: &str, op: &Operation) -> Option<String> {
+    let delay = option(op, "start-delay")?;
+    (!op.recurs() && !parse_duration(delay)?.is_zero()).then(|| {
+        format!(
+            "'start-delay={delay}' has no effect on the {} of {resource}: only what is repeated waits for it",
+            op.name
+        )
+    })
+}
+
+fn on_fail(resource: &str, op: &Operation) -> Option<String> {
+    let is_of_promoted = op.name == "promote"
+        || op.name == "monitor" && op.recurs() && role(op) == Some(Role::Promoted);
+    let word = option(op, "on-fail")?;
+    let why = match word.as_str() {
+        "demote" if !is_of_promoted => "it is for promote, and for a monitor with role=Promoted",
+        "stop" | "standby" if op.name == "stop" => "what does not stop is fenced, or blocked",
+        "restart" if op.name == "stop" => {
+            return Some(format!(
+                "with 'on-fail=restart' a stop of {resource} that fails is tried again at once, without end; \
+                 'fence' or 'block' end that"
+            ));
+        }
+        _ => return None,
+    };
+    Some(format!("'on-fail={word}' has no effect on the {} of {resource}: {why}", op.name))
+}
+
+/// Roles in which a service is watched by none of its monitors: it would die, and be shown as running.
+pub(super) fn unwatched(config: &Config, top: &Resource) -> Vec<String> {
+    let is_promotable = match top {
+        Resource::Clone(clone) => config.is_promotable(clone),
+        Resource::Primitive(_) | Resource::Group(_) => false,
+        Resource::Bundle(_) => return Vec::new(),
+    };
+    let roles: &[Role] =
+        if is_promotable { &[Role::Promoted, Role::Unpromoted] } else { &[Role::Started] };
+    let all = top.primitives().iter().flat_map(|one| roles.iter().map(move |role| (one, *role)));
+    all.filter(|(one, role)| is_left_out(one, *role))
+        .map(|(one, role)| {
+            format!(
+                "no monitor of {0} runs while it is {1}, so its death would go unseen then: rota resource op add \
+                 {0} monitor interval=TIME role={1}",
+                one.id,
+                role.as_str()
+            )
+        })
+        .collect()
+}
+
+/// Who has no monitor at all wants none, and a template may bring more.
+fn is_left_out(primitive: &Primitive, wanted: Role) -> bool {
+    let ops = primitive.operations.ops.iter().filter(|op| op.name == "monitor" && op.recurs());
+    let mut roles = ops.map(role).filter(|role| *role != Some(Role::Stopped)).peekable();
+    primitive.template.is_none()
+        && roles.peek().is_some()
+        && !roles.any(|role| role.map_or(wanted != Role::Promoted, |role| role == wanted))
+}

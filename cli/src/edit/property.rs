@@ -1,0 +1,236 @@
+//! `rota property …`: options of the cluster.
+
+use rota_cib::Config;
+use rota_cib::change::Edit;
+use rota_cib::nvset::{NvPair, NvSet};
+use rota_cib::options::{CLUSTER, Known, find as find_option, suggest};
+use rota_node::watchdog;
+
+use super::lost::{is_about_fencing, objection};
+use super::sets::{remove_value, set_in_first, value};
+use super::verb::{Needs, Verb};
+use super::work::{Format, Work};
+use super::{cmd, idle, json, words};
+use crate::error::UserError;
+
+/// The set in which people's options stand.
+const SET: &str = "cib-bootstrap-options";
+
+/// What `rota property` knows.
+pub(super) const VERBS: &[Verb] = &[
+    Verb::edit(
+        "property set",
+        "NAME=VALUE…",
+        "Set cluster properties; an empty value removes one",
+        set,
+    )
+    .needing(Needs::Nothing),
+    Verb::edit("property unset", "NAME…", "Reset cluster properties to their defaults", unset),
+    Verb::question(
+        "property [config|show|list]",
+        "[NAME…] [--all | --defaults] [--output-format FORMAT]",
+        "Show cluster properties",
+        config,
+    ),
+    Verb::question(
+        "property defaults",
+        "[NAME…] [--full]",
+        "Show the defaults of cluster properties",
+        defaults,
+    ),
+    Verb::question(
+        "property describe",
+        "[NAME…] [--full] [--output-format FORMAT]",
+        "Describe cluster properties (text or json)",
+        describe,
+    ),
+];
+
+fn defaults(work: &mut Work<'_>, names: &[&str]) -> Result<(), UserError> {
+    work.does_anyway(&["--full"]);
+    table(work, names, |known| {
+        let default = if known.default.is_empty() { "<none>" } else { known.default };
+        format!("{}={default}", known.name)
+    })
+}
+
+fn describe(work: &mut Work<'_>, names: &[&str]) -> Result<(), UserError> {
+    work.does_anyway(&["--full"]);
+    if work.format(&[Format::Text, Format::Json])? == Format::Json {
+        let is_meant =
+            |known: &&Known| names.is_empty() || known.names().any(|name| names.contains(&name));
+        let one = |known: &Known| {
+            serde_json::json!({
+                "name": known.name,
+                "shortdesc": known.meaning,
+                "longdesc": known.meaning,
+                "type": known.kind.expected(),
+                "default": known.default,
+            })
+        };
+        let all: Vec<_> = CLUSTER.iter().filter(is_meant).map(one).collect();
+        work.json(&serde_json::json!({ "parameters": all }));
+        return Ok(());
+    }
+    table(work, names, |known| {
+        let expected = known.kind.expected();
+        format!(
+            "{}\n  Description: {}\n  Value: {expected}\n  Default: {}",
+            known.name, known.meaning, known.default
+        )
+    })
+}
+
+/// Takes the set out of the configuration; made if there is none.
+fn take_set(work: &mut Work<'_>) -> (usize, NvSet) {
+    let list = &mut work.config.properties;
+    match list.iter().position(|set| set.id.as_deref() == Some(SET)) {
+        Some(at) => (at, list.remove(at)),
+        None => (0, NvSet { id: Some(SET.into()), ..NvSet::default() }),
+    }
+}
+
+/// Asks for what depends on nothing that the configuration holds.
+pub(super) fn set(work: &mut Work<'_>, options: &[&str]) -> Result<(), UserError> {
+    if options.is_empty() {
+        return Err(UserError::Form);
+    }
+    let pairs = words::pairs(options)?;
+    for (name, value) in &pairs {
+        match find_option(CLUSTER, name) {
+            _ if value.is_empty() => {}
+            Some(known) if known.kind.accepts(value) => {}
+            Some(known) => work.unless_forced(format!(
+                "'{value}' is no value for '{name}', give {}",
+                known.kind.expected()
+            ))?,
+            None => work.unless_forced(unknown(name))?,
+        }
+    }
+    idle::remark(work, &pairs);
+    remark_on_watchdogs(work, &pairs);
+    if pairs.iter().any(|(name, _)| *name == "cluster-name") {
+        work.remark(
+            "warning: only rules and agents see that name; 'rota cluster rename NAME' renames the cluster"
+                .to_owned(),
+        );
+    }
+    if is_about_fencing(&pairs) {
+        let mut wanted = work.config.clone();
+        set_in_first(&mut wanted.properties, SET, &pairs, &mut work.ids());
+        if let Some(objection) = objection(work.context.cib, &wanted, work.context.now) {
+            work.unless_forced(objection)?;
+        }
+    }
+    let values = pairs.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
+    work.out.edits.push(Edit::SetProperties { set: SET.into(), values });
+    Ok(())
+}
+
+/// Whoever sets this option lets hosts reset themselves, and should know when.
+fn remark_on_watchdogs(work: &mut Work<'_>, pairs: &[(&str, &str)]) {
+    let set = pairs.iter().filter(|(name, _)| watchdog::OPTION.contains(name));
+    for wait in set.filter_map(|(_, value)| watchdog::wait_of(value)) {
+        work.remark(format!(
+            "each node arms its watchdog: one that runs services is reset {} s after it has lost the cluster, and \
+             they are recovered after {} s (never less than {}). 'rota status' shows whose is armed",
+            watchdog::timeout_for(wait),
+            wait.as_secs(),
+            watchdog::WAIT_MIN.as_secs(),
+        ));
+    }
+}
+
+/// What a command needs of the Cib: nothing, unless it ends the fencing of lost nodes.
+pub(super) fn needs(words: &[&str]) -> Needs {
+    let ends_fencing = words::pairs(words).is_ok_and(|pairs| is_about_fencing(&pairs));
+    if ends_fencing { Needs::Configuration } else { Needs::Nothing }
+}
+
+fn unknown(name: &str) -> String {
+    match suggest(CLUSTER, name) {
+        Some(near) => format!("there is no cluster property '{name}' (did you mean '{near}'?)"),
+        None => format!("there is no cluster property '{name}'"),
+    }
+}
+
+fn unset(work: &mut Work<'_>, names: &[&str]) -> Result<(), UserError> {
+    if names.is_empty() {
+        return Err(UserError::Form);
+    }
+    let (at, set) = take_set(work);
+    let mut sets = vec![set];
+    for name in names {
+        if !remove_value(&mut sets, name) {
+            let set_now = sets.iter().flat_map(|set| &set.pairs).filter_map(|p| p.name.as_deref());
+            let near = rota_cib::near::nearest(name, set_now);
+            let near = near.map(|near| format!(" (did you mean '{near}'?)")).unwrap_or_default();
+            work.unless_forced(format!("the property '{name}' is not set{near}"))?;
+        }
+    }
+    work.config.properties.splice(at..at, sets);
+    Ok(())
+}
+
+/// `rota property config [NAME…]`
+pub(super) fn config(work: &mut Work<'_>, names: &[&str]) -> Result<(), UserError> {
+    if work.has("--defaults") {
+        return table(work, names, |known| format!("{}={}", known.name, known.default));
+    }
+    let sets = work.config.properties.clone();
+    for name in names {
+        if value(&sets, name).is_none() && find_option(CLUSTER, name).is_none() {
+            let known = CLUSTER.iter().map(|known| known.name);
+            return Err(UserError::not_found("property", name, known));
+        }
+    }
+    let mut wanted = Config { properties: sets.clone(), ..Config::default() };
+    if !names.is_empty() {
+        let is_named = |pair: &NvPair| pair.name.as_deref().is_some_and(|n| names.contains(&n));
+        wanted.properties.iter_mut().for_each(|set| set.pairs.retain(is_named));
+        wanted.properties.retain(|set| !set.pairs.is_empty());
+    }
+    let all = |_: &Config| serde_json::json!({ "nvsets": json::sets(&wanted.properties) });
+    if work.for_programs(all, |_| cmd::properties(&wanted))? {
+        return Ok(());
+    }
+    for set in &sets {
+        work.line(format!("Cluster Properties: {}", set.id.as_deref().unwrap_or_default()));
+        let mut lines: Vec<String> = set
+            .pairs
+            .iter()
+            .filter_map(|pair| Some((pair.name.as_ref()?, pair.value.as_ref()?)))
+            .filter(|(name, _)| names.is_empty() || names.contains(&name.as_str()))
+            .map(|(name, value)| format!("  {name}={value}"))
+            .collect();
+        lines.sort_unstable();
+        lines.iter().for_each(|line| work.line(line));
+    }
+    if work.has("--all") {
+        for known in
+            CLUSTER.iter().filter(|known| !known.names().any(|n| value(&sets, n).is_some()))
+        {
+            work.line(format!("  {}={} (default)", known.name, known.default));
+        }
+    }
+    Ok(())
+}
+
+fn table(
+    work: &mut Work<'_>,
+    names: &[&str],
+    line: impl Fn(&Known) -> String,
+) -> Result<(), UserError> {
+    for name in names {
+        if find_option(CLUSTER, name).is_none() {
+            let known = CLUSTER.iter().map(|known| known.name);
+            return Err(UserError::not_found("property", name, known));
+        }
+    }
+    for known in CLUSTER {
+        if names.is_empty() || known.names().any(|name| names.contains(&name)) {
+            work.line(line(known));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,108 @@
+//! `rota resource clone`, `promotable` and `unclone`
+
+use rota_cib::resource::{AgentClass, CloneChild, Resource};
+
+use super::super::work::Work;
+use super::super::{find, refs};
+use super::create::wrap;
+use super::disabled;
+use crate::error::UserError;
+
+/// `rota resource clone ID [CLONE-ID] [meta] [NAME=VALUE…]`, or `promotable` instead of `clone`.
+pub(super) fn clone(
+    work: &mut Work<'_>,
+    words: &[&str],
+    promotable: bool,
+) -> Result<(), UserError> {
+    let Some((id, options)) = words.split_first() else {
+        return Err(UserError::Form);
+    };
+    find::check(&work.config, id)?;
+    let Some(at) = work.config.resources.iter().position(|r| r.id() == id) else {
+        return Err(inside(work, id));
+    };
+    let child = match &work.config.resources[at] {
+        Resource::Primitive(primitive) if primitive.class == Some(AgentClass::Stonith) => {
+            return Err(UserError::refused(
+                format!("'{id}' is a fence device"),
+                "every node can use it, wherever it is active: there is nothing to clone",
+            ));
+        }
+        Resource::Primitive(primitive) => CloneChild::Primitive((**primitive).clone()),
+        Resource::Group(group) => CloneChild::Group(group.clone()),
+        Resource::Clone(_) | Resource::Bundle(_) => {
+            return Err(UserError::refused(
+                format!("'{id}' is a clone or a bundle already"),
+                "change it with: rota resource meta",
+            ));
+        }
+    };
+    let mut ids = work.ids();
+    let options: Vec<&str> = match options {
+        ["meta", rest @ ..] => rest.to_vec(),
+        other => other.to_vec(),
+    };
+    let clone = wrap(work, child, promotable, &options, &mut ids)?;
+    let clone_id = clone.id.clone();
+    work.config.resources[at] = Resource::Clone(clone);
+    // What was said of the one is meant for all of them now.
+    refs::rename(&mut work.config, id, &clone_id);
+    Ok(())
+}
+
+/// What is a part of something is not cloned without it.
+fn inside(work: &Work<'_>, id: &str) -> UserError {
+    match work.config.resource_holding(id) {
+        Some(Resource::Group(group)) => {
+            let group = &group.id;
+            let advice = format!(
+                "clone the group: rota resource clone {group}; or take it out first: rota resource \
+                 group remove {group} {id}"
+            );
+            UserError::refused(format!("'{id}' is in the group '{group}'"), advice)
+        }
+        _ => UserError::refused(format!("'{id}' is in a clone"), "there is nothing to do"),
+    }
+}
+
+/// `rota resource unclone ID`: the clone's, or that of what it clones.
+pub(super) fn unclone(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
+    let [id] = words else { return Err(UserError::Form) };
+    find::check(&work.config, id)?;
+    let at = work.config.resources.iter().position(|r| r.ids().contains(id));
+    let Some((at, Resource::Clone(clone))) = at.map(|at| (at, &work.config.resources[at])) else {
+        return Err(UserError::refused(format!("'{id}' is no clone"), "there is nothing to do"));
+    };
+    let (clone_id, child) = (clone.id.clone(), clone.child.clone());
+    if let CloneChild::Group(group) = &child
+        && group.members.iter().any(|member| member.id == *id)
+    {
+        let group = &group.id;
+        return Err(UserError::refused(
+            format!("'{id}' is one of several in '{group}', which is cloned as a whole"),
+            format!("to end that: rota resource unclone {group}"),
+        ));
+    }
+    match &child {
+        CloneChild::Primitive(primitive) => disabled::keep(work, &primitive.id),
+        CloneChild::Group(group) => disabled::keep_group(work, &group.id),
+    }
+    // With that word in it.
+    let child = match &work.config.resources[at] {
+        Resource::Clone(clone) => clone.child.clone(),
+        Resource::Primitive(_) | Resource::Group(_) | Resource::Bundle(_) => child,
+    };
+    if work.context.local_node.is_some() {
+        work.remark("where several instances run all stop, and one starts anew: not always where one was promoted");
+    }
+    for remark in refs::demote(&mut work.config, &clone_id) {
+        work.remark(remark);
+    }
+    let (child_id, resource) = match child {
+        CloneChild::Primitive(p) => (p.id.clone(), Resource::from(p)),
+        CloneChild::Group(g) => (g.id.clone(), Resource::Group(g)),
+    };
+    work.config.resources[at] = resource;
+    refs::rename(&mut work.config, &clone_id, &child_id);
+    Ok(())
+}

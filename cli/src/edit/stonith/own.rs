@@ -1,0 +1,86 @@
+//! Parameters of a device that the fencer reads: for which hosts it is, and how patient to be.
+
+use rota_cib::near::nearest;
+use rota_fencing::{Device, TIMEOUT, Targets};
+use rota_ids::NodeName;
+
+use super::super::node::node_names;
+use super::super::work::Work;
+use crate::error::UserError;
+
+/// Refuses what the fencer would not understand. Nobody would notice until a node is lost.
+pub(in super::super) fn check_own(
+    work: &mut Work<'_>,
+    parameters: &[(&str, &str)],
+) -> Result<(), UserError> {
+    let is_own = |name: &str| name.starts_with("pcmk_") || name == TIMEOUT;
+    for (name, value) in parameters.iter().filter(|(name, value)| is_own(name) && !value.is_empty())
+    {
+        let (device, findings) = Device::from_params("".into(), "", [(*name, *value)]);
+        for finding in findings {
+            work.unless_forced(finding.to_string())?;
+        }
+        if let Targets::Static(hosts) = device.targets {
+            check_hosts(work, name, hosts.keys())?;
+        }
+    }
+    Ok(())
+}
+
+fn check_hosts<'a>(
+    work: &mut Work<'_>,
+    parameter: &str,
+    hosts: impl Iterator<Item = &'a NodeName>,
+) -> Result<(), UserError> {
+    let nodes = node_names(work);
+    let unknown = hosts.filter(|host| {
+        NodeName::resolve(host.as_str(), nodes.iter().map(String::as_str)).is_none()
+    });
+    for host in unknown.filter(|_| !nodes.is_empty()) {
+        let near = nearest(host.as_str(), nodes.iter().map(String::as_str));
+        match near.filter(|_| !is_one_more(host.as_str(), &nodes)) {
+            Some(near) => work.unless_forced(format!(
+                "{parameter}: '{host}' is no node of this cluster (did you mean '{near}'?)"
+            ))?,
+            // Its device may be made before it joins.
+            None => work
+                .remark(format!("warning: {parameter}: '{host}' is no node of this cluster yet")),
+        }
+    }
+    Ok(())
+}
+
+/// How far a new number may be from those that there are.
+const MORE: u32 = 7;
+
+/// Whether a host is called as one more of those that there are, `n4` beside `n1` to `n3`, and not as one of them
+/// written wrong.
+fn is_one_more(host: &str, nodes: &[String]) -> bool {
+    // What stands before and behind the number at the end of a name without its domain.
+    let parts = |name: &str| {
+        let (label, domain) = name.split_once('.').unwrap_or((name, ""));
+        let stem = label.trim_end_matches(|c: char| c.is_ascii_digit());
+        let number = label[stem.len()..].parse::<u32>().ok();
+        ([stem.to_owned(), domain.to_owned()], number)
+    };
+    let (row, number) = parts(host);
+    let in_row = nodes.iter().map(|node| parts(node)).filter(|(other, _)| *other == row);
+    let highest = in_row.filter_map(|(_, number)| number).max();
+    number.zip(highest).is_some_and(|(number, highest)| number <= highest.saturating_add(MORE))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_one_more;
+
+    #[test]
+    fn the_next_number_is_no_slip_of_the_fingers() {
+        let nodes = ["n1", "n2", "n3", "db-9.example.org"].map(str::to_owned);
+        for more in ["n4", "n10", "db-10.example.org"] {
+            assert!(is_one_more(more, &nodes), "{more}");
+        }
+        for slip in ["n33", "m1", "N1", "db-10", "dc-9.example.org", "n"] {
+            assert!(!is_one_more(slip, &nodes), "{slip}");
+        }
+    }
+}

@@ -1,0 +1,146 @@
+//! `rota config` and `rota cluster verify`: the whole configuration, as text and under test.
+
+use rota_cib::nvset::NvSet;
+use rota_cib::options::{CLUSTER, find};
+use rota_cib::validate::{Severity, validate};
+use rota_node::report::votes;
+
+use super::resource::{operation_defaults, resource_defaults};
+use super::sets::value;
+use super::verb::Verb;
+use super::work::{Format, Work};
+use super::{acl, alert, cmd, constraint, property, show, stonith, tag};
+use crate::error::UserError;
+
+/// What is about all of it.
+pub(super) const VERBS: &[Verb] = &[
+    Verb::question(
+        "config [show]",
+        "[--show-secrets] [--output-format FORMAT]",
+        "Show the whole configuration (text, json or cmd)",
+        config,
+    ),
+    Verb::question(
+        "cluster verify",
+        "[--full]",
+        "Check the configuration for errors, and with --full for warnings",
+        verify,
+    ),
+    Verb::question(
+        "quorum config",
+        "",
+        "Show the number of votes and the no-quorum policy",
+        quorum,
+    ),
+];
+
+/// A part of the configuration: its heading, and who shows it.
+type Part = (&'static str, fn(&mut Work<'_>, &[&str]) -> Result<(), UserError>);
+
+const PARTS: [Part; 11] = [
+    ("", nodes),
+    ("Resources:", show::resources),
+    ("Fence devices:", show::devices),
+    ("Fencing levels:", stonith::show_levels),
+    ("", constraint::show_all),
+    ("Resource defaults:", resource_defaults),
+    ("Operation defaults:", operation_defaults),
+    ("", property::config),
+    ("Tags:", tag::config),
+    ("", alerts),
+    ("ACLs:", acls),
+];
+
+/// What nodes were given, if anything: one in standby or maintenance shows here.
+fn nodes(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
+    let has = |sets: &[NvSet]| sets.iter().any(|set| !set.pairs.is_empty());
+    if work.config.nodes.iter().any(|node| has(&node.attributes)) {
+        show::node_attributes(work, None)?;
+    }
+    if work.config.nodes.iter().any(|node| has(&node.utilization)) {
+        show::node_utilization(work, None)?;
+    }
+    Ok(())
+}
+
+fn alerts(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
+    if work.config.alerts.is_empty() { Ok(()) } else { alert::config(work, &[]) }
+}
+
+fn acls(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
+    let acls = &work.config.acls;
+    if acls.roles.is_empty() && acls.subjects.is_empty() { Ok(()) } else { acl::config(work, &[]) }
+}
+
+fn config(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
+    if work.format(&[Format::Text, Format::Cmd])? == Format::Cmd {
+        let all = cmd::all(&work.config, work.has("--show-secrets"));
+        all.iter().for_each(|line| work.line(line));
+        return Ok(());
+    }
+    let names: Vec<&str> = work.config.nodes.iter().map(|node| node.uname.as_str()).collect();
+    let names = names.join(" ");
+    work.line(format!("Nodes:\n  {names}"));
+    for (heading, show) in PARTS {
+        let before = std::mem::take(&mut work.out.text);
+        show(work, &[])?;
+        let part = std::mem::replace(&mut work.out.text, before);
+        if part.is_empty() {
+            continue;
+        }
+        work.line("");
+        if !heading.is_empty() {
+            work.line(heading);
+        }
+        let indent = if heading.is_empty() { "" } else { "  " };
+        part.lines().for_each(|line| work.line(format!("{indent}{line}").trim_end()));
+    }
+    Ok(())
+}
+
+fn quorum(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
+    let count = work.config.nodes.len();
+    let policy = find(CLUSTER, "no-quorum-policy");
+    let default = policy.map(|known| known.default).unwrap_or_default();
+    let policy = value(&work.config.properties, "no-quorum-policy").map_or(default, |set| set);
+    let policy = policy.to_owned();
+    let (voters, majority) = (votes::voters(count), votes::majority(count));
+    work.line(format!("Nodes: {count}; {voters} vote, and {majority} of them decide"));
+    if voters == 2 {
+        work.line("One goes on alone when the other one has left, or is proven off");
+    }
+    work.line(format!("Without them: no-quorum-policy={policy}"));
+    Ok(())
+}
+
+fn verify(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
+    let (errors, odd): (Vec<_>, Vec<_>) =
+        validate(&work.config).into_iter().partition(|one| one.severity == Severity::Error);
+    let odd = odd.iter().map(ToString::to_string);
+    let zone = rota_settings::system_zone();
+    let odd = odd.chain(rota_node::fences::unmatched(&work.config, work.context.now, &zone));
+    let odd: Vec<String> = odd.chain(super::pointless::all(&work.config)).collect();
+    if let Some(warning) = unfenced(work.context.cib, work.context.now) {
+        work.remark(format!("warning: {warning}"));
+    }
+    if work.has("--full") {
+        odd.iter().for_each(|finding| work.remark(format!("warning: {finding}")));
+    } else if !odd.is_empty() {
+        work.remark(format!("{} warnings; --full shows them", odd.len()));
+    }
+    if errors.is_empty() {
+        return Ok(());
+    }
+    let errors: String = errors.iter().map(|finding| format!("\n  {finding}")).collect();
+    Err(UserError::refused(
+        format!("the configuration is wrong:{errors}\n"),
+        "mend that, then verify again",
+    ))
+}
+
+/// That there are services, and nothing that could fence. Pacemaker calls that an error, and starts nothing.
+pub fn unfenced(cib: &rota_cib::Cib, now: rota_ids::WallTime) -> Option<&'static str> {
+    let has_services = !cib.config.resources.is_empty();
+    (has_services && rota_policy::lacks_fencer(cib, now, &rota_settings::system_zone()))
+        .then_some(rota_node::report::NO_FENCER)
+}

@@ -1,0 +1,108 @@
+//! What goes wrong for people, and with which code.
+
+pub mod codes;
+mod command;
+
+use codes::Code;
+pub use command::UserError;
+
+/// An error with the code that belongs to it. The text says what to do.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// The command's words are wrong. Nothing was asked of the cluster.
+    #[error("{0}")]
+    Usage(String),
+    /// The cluster, or a rule of ours, refused. Nothing was changed.
+    #[error("{0}")]
+    Refused(String),
+    /// A command of the grammar cannot be carried out. Nothing was changed.
+    #[error(transparent)]
+    Command(#[from] UserError),
+    /// Only `--force` has it done. Nothing was changed.
+    #[error("{0}")]
+    Doubted(String),
+    /// Whoever asks may not. Nothing was changed.
+    #[error("{0}")]
+    Forbidden(String),
+    /// A file is no CIB. Nothing was changed.
+    #[error("{0}")]
+    Document(String),
+    /// What was asked for was worked out on a configuration that has changed since. Nothing was
+    /// changed; working it out again may help.
+    #[error("{0}")]
+    Stale(String),
+    /// This host has no quorum, and what was asked for is of use only while it has one. Nothing was changed.
+    #[error("{0}")]
+    Alone(String),
+    /// The change was made and the cluster has settled, but not as it was wanted.
+    #[error("{0}")]
+    Unsettled(String),
+    /// What was measured falls short of its target.
+    #[error("{0}")]
+    Missed(String),
+    /// The daemon cannot be reached.
+    #[error("{0}")]
+    NoDaemon(String),
+    /// Something was not finished in time. It may still be.
+    #[error("{0}")]
+    TimedOut(String),
+    /// A file cannot be used.
+    #[error("{0}")]
+    File(String),
+}
+
+impl Error {
+    /// What kind it is, for programs.
+    pub const fn code(&self) -> Code {
+        match self {
+            Self::Usage(_) => codes::USAGE,
+            Self::Command(error) => code_of(error),
+            Self::Refused(_) => codes::REFUSED,
+            Self::Doubted(_) => codes::DOUBTED,
+            Self::Forbidden(_) => codes::FORBIDDEN,
+            Self::Document(_) => codes::DOCUMENT,
+            Self::Stale(_) => codes::STALE,
+            Self::Unsettled(_) => codes::UNSETTLED,
+            Self::Missed(_) => codes::MISSED,
+            Self::Alone(_) => codes::NO_QUORUM,
+            Self::NoDaemon(_) => codes::NO_ANSWER,
+            Self::TimedOut(_) => codes::TIMED_OUT,
+            Self::File(_) => codes::FILE,
+        }
+    }
+}
+
+const fn code_of(error: &UserError) -> Code {
+    match error {
+        UserError::Form | UserError::Usage(_) | UserError::TooMany { .. } => codes::USAGE,
+        UserError::UnknownCommand { .. } => codes::UNKNOWN_COMMAND,
+        UserError::UnknownFlag { .. } => codes::UNKNOWN_OPTION,
+        UserError::NotHere { .. } => codes::NOT_HERE,
+        UserError::OnlyLive(_) => codes::ONLY_LIVE,
+        UserError::NotFound { .. } => codes::NOT_FOUND,
+        UserError::Taken(_) => codes::TAKEN,
+        UserError::Doubted(_) => codes::DOUBTED,
+        UserError::Refused { .. } => codes::REFUSED,
+        UserError::Invalid(_) => codes::INVALID,
+    }
+}
+
+impl From<rota_settings::Error> for Error {
+    fn from(error: rota_settings::Error) -> Self {
+        let source =
+            std::error::Error::source(&error).map(|s| format!(": {s}")).unwrap_or_default();
+        Self::File(format!("{error}{source}"))
+    }
+}
+
+impl Error {
+    /// An argument that should be a duration.
+    pub fn duration(text: &str) -> Self {
+        Self::Usage(format!("'{text}' is not a valid duration; write seconds, or 5min"))
+    }
+
+    /// A document that is no CIB: where, what is wrong, and what to do.
+    pub fn document(path: &str, error: &rota_cib::xml::Error) -> Self {
+        Self::Document(format!("{path}: {error}: {}", error.problem))
+    }
+}

@@ -1,0 +1,59 @@
+//! Times as the clocks of this host show them.
+
+use std::sync::LazyLock;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use rota_cib::date;
+use rota_cib::zone::Zone;
+use rota_ids::WallTime;
+
+use crate::error::Error;
+
+/// Read once: a list may have thousands of times.
+static ZONE: LazyLock<Zone> = LazyLock::new(rota_settings::system_zone);
+
+/// This host's zone.
+pub fn zone() -> &'static Zone {
+    &ZONE
+}
+
+/// A time as `ctime(3)` writes it.
+pub fn ctime(seconds: i64) -> String {
+    date::ctime(ZONE.local(seconds)).unwrap_or_default()
+}
+
+/// A time in milliseconds since 1970, to the millisecond.
+pub fn exact(at_ms: i64) -> String {
+    let text = date::iso(ZONE.local(at_ms.div_euclid(1_000))).unwrap_or_default();
+    format!("{}.{:03}", text.trim_end_matches('Z'), at_ms.rem_euclid(1_000))
+}
+
+/// The time by this host's clock.
+pub fn now() -> WallTime {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    WallTime(i64::try_from(since.as_secs()).unwrap_or(i64::MAX))
+}
+
+/// A time that people give: how long ago, or a date.
+pub fn since(text: &str) -> Result<i64, Error> {
+    let now = now().0;
+    // Timeouts are not written in days, so that only ISO 8601 has them: P30D, P2W.
+    let parse = rota_cib::value::parse_duration;
+    let ago = parse(text).or_else(|| parse(&format!("P{}", text.to_uppercase())));
+    let ago = ago.and_then(|ago| i64::try_from(ago.as_secs()).ok()).map(|ago| now - ago);
+    let zone = zone();
+    let moment = ago.or_else(|| rota_cib::date::parse(&padded(text), zone));
+    moment.map(|moment| moment.saturating_mul(1_000)).ok_or_else(|| {
+        Error::Usage(format!("'{text}' is no time; give how long ago (30min, 2h, 7d) or a date"))
+    })
+}
+
+/// People, and the examples of `crm_report`, write 2026-1-5 9:00.
+fn padded(text: &str) -> String {
+    let is_gap = |c: char| !c.is_ascii_digit();
+    let pad = |piece: &str| {
+        let is_short = piece.trim_end_matches(is_gap).len() == 1;
+        format!("{}{piece}", if is_short { "0" } else { "" })
+    };
+    text.split_inclusive(is_gap).map(pad).collect()
+}

@@ -1,0 +1,44 @@
+//! The local host: its clock, files and settings directory.
+
+pub mod clock;
+pub mod files;
+pub mod log;
+pub mod runtime;
+pub mod secrets;
+
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+
+use rota_settings::Directory;
+
+/// Where a host keeps what it knows of its cluster, unless `--config` or this variable names another
+/// place.
+const DIRECTORY: &str = "/etc/rota";
+
+/// See [`DIRECTORY`].
+pub const VARIABLE: &str = "ROTA_CONFIG";
+
+static CHOSEN: OnceLock<String> = OnceLock::new();
+
+/// Makes this process use `path` as if [`VARIABLE`] named it.
+pub fn choose_directory(path: String) {
+    CHOSEN.get_or_init(|| path);
+}
+
+/// The directory that replaces the default one for this process, if any.
+pub fn chosen_directory() -> Option<String> {
+    CHOSEN.get().cloned().or_else(|| std::env::var(VARIABLE).ok()).filter(|path| !path.is_empty())
+}
+
+/// The directory that a command is about: `--config DIR`, if it was given.
+pub fn directory(config: Option<&str>) -> Directory {
+    Directory::at(
+        config.map(str::to_owned).or_else(chosen_directory).unwrap_or_else(|| DIRECTORY.to_owned()),
+    )
+}
+
+/// Below another configuration directory everything else is kept beside it (sandbox, tests).
+pub fn beside(place: &Directory, usual: &str, name: &str) -> PathBuf {
+    let is_usual = place.path() == Path::new("/etc/rota");
+    if is_usual { usual.into() } else { place.path().join(name) }
+}

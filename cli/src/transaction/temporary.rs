@@ -1,0 +1,197 @@
+//! What stands only while a command waits: the constraints of a move, those of a restart, or a set of meta
+//! attributes. It ends by itself soon after a command that nobody could end in order, and its end is put off as
+//! long as somebody waits.
+
+use std::time::Instant;
+
+use rota_cib::change::{Author, Change, Configure, NewValue, diff};
+use rota_cib::constraint::Constraint;
+use rota_cib::nvset::NvSet;
+use rota_cib::resource::Resource;
+use rota_cib::rule::Condition;
+use rota_cib::{Cib, Config, Text, date};
+
+use crate::client::{Client, Histories};
+use crate::edit::{MovedRole, PASSING};
+use crate::error::Error;
+use crate::host::clock::now;
+use crate::transaction::ATTEMPTS;
+
+/// What stands only while a command waits, as it was put.
+pub struct Temporary {
+    constraints: Vec<Constraint>,
+    /// Sets of meta attributes.
+    sets: Vec<NvSet>,
+    /// When its end was put where it is.
+    since: Instant,
+    /// What stays where it went without them.
+    pub role: Option<MovedRole>,
+}
+
+impl Temporary {
+    /// What stands under these ids.
+    ///
+    /// # Errors
+    /// When the daemon cannot answer.
+    pub fn find(client: &mut Client, ids: &[String]) -> Result<Self, Error> {
+        let config = client.cib_and_name(Histories::LeftOut)?.0.config;
+        let is_ours = |id: &Text| ids.iter().any(|ours| ours == id.as_str());
+        let sets = config.all_primitives().flat_map(|primitive| &primitive.meta);
+        let sets = sets.filter(|set| set.id.as_ref().is_some_and(is_ours)).cloned().collect();
+        let constraints = config.constraints.iter().filter(|one| is_ours(one.id()));
+        let constraints = constraints.cloned().collect();
+        Ok(Self { constraints, sets, since: Instant::now(), role: None })
+    }
+
+    /// Puts its end off when half of its time is over. What the cluster does not take now it may take the next
+    /// time.
+    pub fn keep(&mut self, client: &mut Client) {
+        if self.since.elapsed() < PASSING / 2 {
+            return;
+        }
+        let seconds = i64::try_from(PASSING.as_secs()).unwrap_or(i64::MAX);
+        let Some(end) = date::iso(now().0.saturating_add(seconds)) else { return };
+        let later = self.until(&end);
+        let put_off = |config: &mut Config| {
+            for constraint in &mut config.constraints {
+                let at = self.constraints.iter().position(|ours| ours == constraint);
+                if let Some(at) = at {
+                    constraint.clone_from(&later.constraints[at]);
+                }
+            }
+            for set in sets_of(config) {
+                if let Some(at) = self.sets.iter().position(|ours| ours == set) {
+                    set.clone_from(&later.sets[at]);
+                }
+            }
+        };
+        if change(client, &put_off).is_ok() {
+            *self = later;
+        }
+    }
+
+    /// The same with another end.
+    fn until(&self, end: &str) -> Self {
+        let (mut constraints, mut sets) = (self.constraints.clone(), self.sets.clone());
+        let of_locations = constraints.iter_mut().filter_map(|constraint| match constraint {
+            Constraint::Location(location) => Some(&mut location.rules),
+            Constraint::Colocation(_) | Constraint::Order(_) | Constraint::Ticket(_) => None,
+        });
+        let of_sets = sets.iter_mut().filter_map(|set| set.rule.as_mut());
+        for rule in of_locations.flatten().chain(of_sets) {
+            for condition in &mut rule.conditions {
+                if let Condition::Date(date) = condition {
+                    date.end = Some(end.into());
+                }
+            }
+        }
+        Self { constraints, sets, since: Instant::now(), role: self.role.clone() }
+    }
+
+    /// Removes what is still there of it, whatever others change meanwhile. What somebody has put in the place of
+    /// ours is his.
+    ///
+    /// # Errors
+    /// When the cluster refuses it. It ends by itself.
+    pub fn remove(&self, client: &mut Client) -> Result<(), Error> {
+        if let Some(role) = &self.role {
+            let cib = client.cib()?;
+            for score in role.follow(&cib, now()) {
+                client.change(&score)?;
+                told(&cib, &score).inspect(|line| out!("{line}"));
+            }
+        }
+        self.take_back(client)
+    }
+
+    /// The same without a care where anything goes then.
+    ///
+    /// # Errors
+    /// As [`Self::remove`].
+    pub fn take_back(&self, client: &mut Client) -> Result<(), Error> {
+        change(client, &|config| {
+            config.constraints.retain(|constraint| !self.constraints.contains(constraint));
+            for primitive in config.resources.iter_mut().flat_map(Resource::primitives_mut) {
+                primitive.meta.retain(|set| !self.sets.contains(set));
+            }
+        })
+    }
+}
+
+/// What is said of a promotion score that is written in the agent's place.
+fn told(cib: &Cib, change: &Change) -> Option<String> {
+    let Change::SetAttribute(score) = change else { return None };
+    let NewValue::Set(value) = &score.value else { return None };
+    let node = &cib.status.nodes.iter().find(|state| state.id == score.node)?.uname;
+    Some(format!(
+        "So that the role stays, {} on {node} is now {value}. If the agent rates its instances anew, the role \
+         follows that; 'move-with-constraint' holds it.",
+        score.name
+    ))
+}
+
+/// The sets of meta attributes of all services.
+fn sets_of(config: &mut Config) -> impl Iterator<Item = &mut NvSet> {
+    let primitives = config.resources.iter_mut().flat_map(Resource::primitives_mut);
+    primitives.flat_map(|primitive| &mut primitive.meta)
+}
+
+/// Changes the cluster's configuration, anew as long as others are faster.
+fn change(client: &mut Client, with: &dyn Fn(&mut Config)) -> Result<(), Error> {
+    for attempt in 1..=ATTEMPTS {
+        // The connection may be to a daemon that has died since it was used last.
+        let mut read = || client.cib_and_name(Histories::LeftOut);
+        let (cib, _) = read().or_else(|_| read())?;
+        let mut changed = cib.config.clone();
+        with(&mut changed);
+        let edits = diff(&cib.config, &changed);
+        if edits.is_empty() {
+            return Ok(());
+        }
+        let author = Author { client: "rota".into(), ..Author::default() };
+        let base = Some(cib.header.version);
+        match client.change(&Change::Configure(Configure { base, edits, force: true, author })) {
+            Err(Error::Stale(_)) if attempt < ATTEMPTS => {}
+            done => return done.map(drop),
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use rota_cib::xml;
+
+    use super::*;
+
+    #[test]
+    fn what_stands_for_a_waiting_command_ends_later() {
+        let rule = |id: &str| {
+            format!(
+                "<rule id=\"{id}-rule\" score=\"INFINITY\"><date_expression id=\"{id}-date\" operation=\"lt\" \
+                 end=\"2024-05-01 12:20:00Z\"/></rule>"
+            )
+        };
+        let (away, stopped) = (rule("away"), rule("stopped"));
+        let text = format!(
+            "<cib validate-with=\"pacemaker-3.9\"><configuration><crm_config/><nodes/><resources>\
+             <primitive id=\"web\" class=\"ocf\" provider=\"heartbeat\" type=\"Dummy\">\
+             <meta_attributes id=\"stopped\">{stopped}</meta_attributes></primitive></resources><constraints>\
+             <rsc_location id=\"away\" rsc=\"web\">{away}</rsc_location></constraints></configuration></cib>"
+        );
+        let mut config = xml::read(text.as_bytes()).expect("a readable Cib").config;
+        let sets = sets_of(&mut config).map(|set| set.clone()).collect();
+        let standing = Temporary {
+            constraints: config.constraints.clone(),
+            sets,
+            since: Instant::now(),
+            role: None,
+        };
+        let later = standing.until("2024-05-01 12:40:00Z");
+        config.constraints = later.constraints;
+        sets_of(&mut config).zip(later.sets).for_each(|(set, later)| *set = later);
+        let written = xml::write_config(&config);
+        assert_eq!(written.matches("12:40:00Z").count(), 2, "{written}");
+        assert!(!written.contains("12:20:00Z"), "{written}");
+    }
+}

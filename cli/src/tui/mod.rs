@@ -1,0 +1,88 @@
+//! `rota monitor`: the cluster live in the terminal. It shows the same state as `rota status`, and its
+//! keys run the same commands that people type.
+//!
+//! [`screen`] is a value that events change, [`page`] makes lines of it, [`feed`] brings the events;
+//! here they meet the terminal.
+
+mod feed;
+mod look;
+mod page;
+mod screen;
+#[cfg(test)]
+mod tests;
+mod verbs;
+
+use std::io::IsTerminal;
+use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::time::{Duration, Instant};
+
+use ratatui::DefaultTerminal;
+use ratatui::text::Text;
+
+use crate::args::Command;
+use crate::error::Error;
+use look::Look;
+use page::{Size, page};
+use screen::{Effect, Event, Screen};
+
+/// The commands of this module.
+pub const COMMANDS: &[Command] =
+    &[Command::new("monitor", "", "Show the live status in an interactive terminal view", |_| {
+        run()
+    })];
+
+/// How often the screen is drawn where nothing comes in: the age of the state stands there.
+const TICK: Duration = Duration::from_secs(1);
+
+/// Shows the cluster until somebody leaves.
+///
+/// # Errors
+/// When there is no terminal.
+pub fn run() -> Result<(), Error> {
+    if !std::io::stdout().is_terminal() || !std::io::stdin().is_terminal() {
+        let text = "'rota monitor' wants a terminal; 'rota status' prints once, 'rota events --follow' \
+                    goes on";
+        return Err(Error::Usage(text.to_owned()));
+    }
+    // It also has a panic give the terminal back before it says what went wrong.
+    let terminal = ratatui::try_init();
+    let begun = terminal.map(|terminal| {
+        // It fails when the terminal is gone: then nobody is left who could be told.
+        drop(show(terminal));
+    });
+    drop(ratatui::try_restore());
+    begun.map_err(|error| Error::File(format!("the terminal cannot be used: {error}")))
+}
+
+fn show(mut terminal: DefaultTerminal) -> std::io::Result<()> {
+    let (into, events) = channel();
+    feed::begin(&into);
+    let (mut screen, look) = (Screen::new(), Look::wanted());
+    let mut seen = Instant::now();
+    let mut todo = Vec::new();
+    loop {
+        terminal.draw(|frame| {
+            let area = frame.area();
+            let size = Size { width: area.width.into(), height: area.height.into() };
+            frame.render_widget(Text::from(page(&screen, size, seen.elapsed(), look)), area);
+        })?;
+        let first = match events.recv_timeout(TICK) {
+            Ok(event) => event,
+            Err(RecvTimeoutError::Timeout) => Event::Redraw,
+            Err(RecvTimeoutError::Disconnected) => Event::Ended,
+        };
+        // All that came in meanwhile is drawn at once.
+        for event in [first].into_iter().chain(events.try_iter()) {
+            if matches!(event, Event::Seen(_)) {
+                seen = Instant::now();
+            }
+            screen.step(event, &mut todo);
+        }
+        for effect in todo.drain(..) {
+            match effect {
+                Effect::Run(words) => feed::run(words, &into),
+                Effect::Leave => return Ok(()),
+            }
+        }
+    }
+}

@@ -1,0 +1,292 @@
+//! What the live view shows and how keys change it, as a value: no terminal, no clock, no cluster.
+
+use std::collections::VecDeque;
+
+use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use rota_ids::Text;
+use rota_node::report::{NodeReport, ResourceReport, StatusReport};
+
+use super::verbs::{self, Verb};
+use crate::commands::status;
+
+/// How many events are kept: more than any terminal is high.
+const EVENTS_MAX: usize = 200;
+
+/// How far the keys for a page go.
+const PAGE: usize = 15;
+
+/// What comes in.
+pub enum Event {
+    /// A key was pressed.
+    Key(KeyEvent),
+    /// The state of the cluster.
+    Seen(Box<StatusReport>),
+    /// There is no state to be had, and why.
+    Silent(String),
+    /// Something happened: a line of the history.
+    Happened(String),
+    /// `rota WORDS…` has ended.
+    Answered {
+        /// What was run.
+        words: Vec<String>,
+        /// What it said.
+        text: String,
+        /// Whether its exit code was 0.
+        is_good: bool,
+    },
+    /// The terminal has another size, or time went by.
+    Redraw,
+    /// The terminal is gone, or somebody ends the program.
+    Ended,
+}
+
+/// What is to be done.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Effect {
+    /// Run `rota WORDS…` and hand in what it says.
+    Run(Vec<String>),
+    /// Give the terminal back.
+    Leave,
+}
+
+/// Which list the keys are about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum List {
+    /// The nodes.
+    Nodes,
+    /// The resources.
+    Resources,
+}
+
+/// What stands in front of the lists.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Front {
+    /// Nothing.
+    Lists,
+    /// The filter is being typed.
+    Filter,
+    /// The keys are explained.
+    Help,
+    /// A command: its plan comes first, and it is done when somebody says so.
+    Command {
+        /// What `rota` is given, without `--dry-run`.
+        words: Vec<String>,
+        /// How far it is.
+        stage: Stage,
+        /// How many lines of its text are above the screen.
+        above: usize,
+    },
+}
+
+/// How far a command is.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Stage {
+    /// Its plan is being made.
+    Planning,
+    /// What would follow; it waits for a word.
+    Planned(String),
+    /// It is being done.
+    Doing,
+    /// What came of it.
+    Done(String),
+}
+
+/// All that the live view knows.
+pub struct Screen {
+    /// The last state that was seen.
+    pub report: Option<StatusReport>,
+    /// Why there is no newer one.
+    pub silence: Option<String>,
+    /// What happened, the newest last.
+    pub events: VecDeque<String>,
+    /// The list that the keys are about.
+    pub list: List,
+    /// What stands in front.
+    pub front: Front,
+    /// Only what has this in its line is shown.
+    pub filter: String,
+    /// Whether only what needs attention is shown.
+    pub is_only_trouble: bool,
+    /// The node and the resource that are chosen.
+    chosen: [Option<Text>; 2],
+}
+
+impl Screen {
+    /// Nothing is known yet.
+    pub fn new() -> Self {
+        Self {
+            report: None,
+            silence: None,
+            events: VecDeque::new(),
+            list: List::Resources,
+            front: Front::Lists,
+            filter: String::new(),
+            is_only_trouble: false,
+            chosen: [None, None],
+        }
+    }
+
+    /// Takes one event in, and says what is to be done.
+    pub fn step(&mut self, event: Event, todo: &mut Vec<Effect>) {
+        match event {
+            Event::Key(key) => self.press(key, todo),
+            Event::Seen(report) => {
+                self.report = Some(*report);
+                self.silence = None;
+            }
+            Event::Silent(why) => self.silence = Some(why),
+            Event::Happened(line) => {
+                self.events.push_back(line);
+                let too_many = self.events.len().saturating_sub(EVENTS_MAX);
+                self.events.drain(..too_many);
+            }
+            Event::Answered { words, text, is_good } => self.answered(&words, text, is_good),
+            Event::Redraw => {}
+            Event::Ended => todo.push(Effect::Leave),
+        }
+    }
+
+    /// The nodes that are shown.
+    pub fn nodes(&self) -> Vec<&NodeReport> {
+        self.report.iter().flat_map(|report| &report.nodes).collect()
+    }
+
+    /// The resources that are shown.
+    pub fn resources(&self) -> Vec<&ResourceReport> {
+        let Some(report) = &self.report else { return Vec::new() };
+        let filter = self.filter.to_lowercase();
+        let fits = |one: &&ResourceReport| {
+            let line = || format!("{} {}", name_of(one), status::of_resource(one, &report.nodes));
+            (!self.is_only_trouble || one.health(&report.nodes).needs_attention())
+                && (filter.is_empty() || line().to_lowercase().contains(&filter))
+        };
+        report.resources.iter().filter(fits).collect()
+    }
+
+    /// The place of what is chosen in a list; the first, if that is not there.
+    pub fn place(&self, list: List) -> usize {
+        let chosen = self.chosen[list as usize].as_ref();
+        let ids = self.ids(list);
+        chosen.and_then(|chosen| ids.iter().position(|id| id == chosen)).unwrap_or(0)
+    }
+
+    fn ids(&self, list: List) -> Vec<Text> {
+        match list {
+            List::Nodes => self.nodes().iter().map(|node| node.name.as_str().into()).collect(),
+            List::Resources => self.resources().iter().map(|one| one.id.clone()).collect(),
+        }
+    }
+
+    fn choose(&mut self, place: impl FnOnce(usize, usize) -> usize) {
+        let ids = self.ids(self.list);
+        let last = ids.len().saturating_sub(1);
+        let place = place(self.place(self.list), last).min(last);
+        self.chosen[self.list as usize] = ids.into_iter().nth(place);
+    }
+
+    fn press(&mut self, key: KeyEvent, todo: &mut Vec<Effect>) {
+        if key.code == KeyCode::Char('c') && key.modifiers.contains(KeyModifiers::CONTROL) {
+            return todo.push(Effect::Leave);
+        }
+        match &mut self.front {
+            Front::Lists => self.press_in_lists(key.code, todo),
+            Front::Filter => self.press_in_filter(key.code),
+            Front::Help => self.front = Front::Lists,
+            Front::Command { words, stage, above } => match key.code {
+                KeyCode::Down | KeyCode::Char('j') => *above += 1,
+                KeyCode::Up | KeyCode::Char('k') => *above = above.saturating_sub(1),
+                KeyCode::Enter | KeyCode::Char('y') if matches!(stage, Stage::Planned(_)) => {
+                    todo.push(Effect::Run(words.clone()));
+                    (*stage, *above) = (Stage::Doing, 0);
+                }
+                // What is being done goes on; its end stands among the events.
+                KeyCode::Esc | KeyCode::Char('q' | 'n') => self.front = Front::Lists,
+                KeyCode::Enter if matches!(stage, Stage::Done(_)) => self.front = Front::Lists,
+                _ => {}
+            },
+        }
+    }
+
+    fn press_in_filter(&mut self, key: KeyCode) {
+        match key {
+            KeyCode::Char(letter) => self.filter.push(letter),
+            KeyCode::Backspace => drop(self.filter.pop()),
+            KeyCode::Enter => self.front = Front::Lists,
+            KeyCode::Esc => {
+                self.filter.clear();
+                self.front = Front::Lists;
+            }
+            _ => {}
+        }
+    }
+
+    fn press_in_lists(&mut self, key: KeyCode, todo: &mut Vec<Effect>) {
+        match key {
+            KeyCode::Char('q') => todo.push(Effect::Leave),
+            KeyCode::Esc => {
+                self.filter.clear();
+                self.is_only_trouble = false;
+            }
+            KeyCode::Char('?' | 'h') => self.front = Front::Help,
+            KeyCode::Char('/') => (self.front, self.list) = (Front::Filter, List::Resources),
+            KeyCode::Char('f') => self.is_only_trouble = !self.is_only_trouble,
+            KeyCode::Tab | KeyCode::BackTab => {
+                self.list = if self.list == List::Nodes { List::Resources } else { List::Nodes };
+            }
+            KeyCode::Down | KeyCode::Char('j') => self.choose(|at, _| at + 1),
+            KeyCode::Up | KeyCode::Char('k') => self.choose(|at, _| at.saturating_sub(1)),
+            KeyCode::PageDown | KeyCode::Char(' ') => self.choose(|at, _| at + PAGE),
+            KeyCode::PageUp => self.choose(|at, _| at.saturating_sub(PAGE)),
+            KeyCode::Home => self.choose(|_, _| 0),
+            KeyCode::End => self.choose(|_, last| last),
+            KeyCode::Char(letter) => {
+                if let Some(verb) = verbs::of(self.list).find(|verb| verb.key == letter) {
+                    self.ask(verb, todo);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Begins a command about what is chosen: with its plan, unless it only asks.
+    fn ask(&mut self, verb: &Verb, todo: &mut Vec<Effect>) {
+        let place = self.place(self.list);
+        let name = match self.list {
+            List::Nodes => self.nodes().get(place).map(|node| node.name.to_string()),
+            List::Resources => self.resources().get(place).map(|one| verb.object(one)),
+        };
+        let Some(name) = name else { return };
+        let words: Vec<String> = verb.words.split(' ').map(str::to_owned).chain([name]).collect();
+        let stage = if verb.changes { Stage::Planning } else { Stage::Doing };
+        todo.push(Effect::Run(if verb.changes { planned(&words) } else { words.clone() }));
+        self.front = Front::Command { words, stage, above: 0 };
+    }
+
+    fn answered(&mut self, ran: &[String], text: String, is_good: bool) {
+        if let Front::Command { words, stage, above } = &mut self.front {
+            let is_plan = *stage == Stage::Planning && planned(words) == ran;
+            if is_plan && is_good {
+                return *stage = Stage::Planned(text);
+            }
+            // A command that is refused has no plan.
+            if is_plan || (*stage == Stage::Doing && words == ran) {
+                return (*stage, *above) = (Stage::Done(text), 0);
+            }
+        }
+        // Nobody waits for it any more: a plan is of no interest then, a change is.
+        if !ran.iter().any(|word| word == verbs::DRY) {
+            let last = text.lines().next().unwrap_or("done").to_owned();
+            self.events.push_back(format!("rota {}: {last}", ran.join(" ")));
+        }
+    }
+}
+
+fn planned(words: &[String]) -> Vec<String> {
+    words.iter().cloned().chain([verbs::DRY.to_owned()]).collect()
+}
+
+/// A resource with what it is part of: `group/member`.
+pub fn name_of(resource: &ResourceReport) -> String {
+    let parents = resource.parents.iter().map(Text::as_str);
+    parents.chain([resource.id.as_str()]).collect::<Vec<_>>().join("/")
+}
