@@ -60,8 +60,7 @@ pub const KEYS_MAX: usize = 64;
 /// Records that may wait for the disk; more are left out of the history.
 pub const RECORDS_WAITING_MAX: usize = 4_096;
 
-/// The history on the disk, without sled's own: a failover takes some kilobytes, so that it holds some
-/// ten thousand of them.
+/// The history's directory, including sled's overhead. A failover takes a few kilobytes.
 pub const HISTORY_BYTES_MAX: u64 = 64 << 20;
 
 /// What is older goes: a year and a month, so that years can be compared.

@@ -1,5 +1,7 @@
 //! The history of this node: written by a thread of its own, which may stand still with its disk.
 
+mod compact;
+
 use std::fs::{File, OpenOptions};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
@@ -209,6 +211,14 @@ impl Writer {
     fn flush(&mut self) {
         (self.is_dirty, self.flushed) = (false, Instant::now());
         self.with(|archive| archive.flush());
+        let mut shared = self.archive.write().unwrap_or_else(PoisonError::into_inner);
+        if let Some(archive) = shared.take_if(|_| compact::is_due(&self.dir, HISTORY_BYTES_MAX)) {
+            let compacted =
+                compact::rewrite(archive, &self.dir, self.key.clone(), HISTORY_BYTES_MAX);
+            *shared = compacted
+                .inspect_err(|error| tracing::warn!(%error, "could not compact the history"))
+                .ok();
+        }
     }
 
     /// Records are in the order of their time, but for some seconds.
