@@ -141,6 +141,15 @@ impl Site {
         let lacks = |what: &str, instead: &str| {
             Err(Found::at(end.clone(), format!("[database] has no {what}"), instead))
         };
+        // The path is copied into DRBD's configuration.
+        let is_syntax = |c: char| c.is_control() || c.is_whitespace() || ";{}#\"".contains(c);
+        if let Some(device) = &self.database.device
+            && matches!(self.database.kind, Kind::Drbd)
+            && device.get_ref().contains(is_syntax)
+        {
+            let what = format!("{:?} is not a device path", device.get_ref());
+            return Err(Found::at(device.span(), what, "write a path such as /dev/disk/by-id/…"));
+        }
         match self.database.kind {
             Kind::Shared | Kind::Drbd if self.database.device.is_none() => {
                 lacks("device", "add 'device = \"/dev/disk/by-id/…\"': the disk with the data")
