@@ -23,7 +23,7 @@ pub mod transaction;
 
 mod compat;
 
-mod commands;
+pub mod commands;
 mod sandbox;
 mod tui;
 

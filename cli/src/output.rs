@@ -4,6 +4,8 @@
 use std::borrow::Cow;
 use std::fmt::Arguments;
 use std::io::{IsTerminal as _, Write as _};
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Prints a line.
 macro_rules! out {
@@ -16,14 +18,37 @@ macro_rules! out_part {
     ($($arg:tt)*) => { $crate::output::part(format_args!($($arg)*)) };
 }
 
+static IS_MUTED: AtomicBool = AtomicBool::new(false);
+
+/// Discards text output, or stops doing so. A tool that answers in XML must print nothing else.
+pub fn mute(is_muted: bool) {
+    IS_MUTED.store(is_muted, Ordering::Relaxed);
+}
+
+static WRITE_ERROR: OnceLock<std::io::Error> = OnceLock::new();
+
+/// Why the output is incomplete, if it is. `cibadmin -Q >FILE` must not succeed on a full disk.
+pub fn write_error() -> Option<&'static std::io::Error> {
+    WRITE_ERROR.get()
+}
+
+fn print(text: &str) {
+    if !IS_MUTED.load(Ordering::Relaxed)
+        && let Err(error) = std::io::stdout().write_all(text.as_bytes())
+        && error.kind() != std::io::ErrorKind::BrokenPipe
+    {
+        WRITE_ERROR.get_or_init(|| error);
+    }
+}
+
 /// See `out!`.
 pub fn line(text: Arguments<'_>) {
-    let _ = writeln!(std::io::stdout(), "{}", shown(&text.to_string()));
+    print(&shown(&format!("{text}\n")));
 }
 
 /// See `out_part!`.
 pub fn part(text: Arguments<'_>) {
-    let _ = write!(std::io::stdout(), "{}", shown(&text.to_string()));
+    print(&shown(&text.to_string()));
 }
 
 /// Shows a text from the top of the terminal, and nothing else: for what is shown again and again.
@@ -40,7 +65,7 @@ pub fn screen(text: &str, colour: fn(&str) -> Option<Colour>) -> std::io::Result
 /// Prints lines, each in its colour where a terminal shows them and nobody minds (`NO_COLOR`,
 /// <https://no-color.org>).
 pub fn lines(text: &str, colour: fn(&str) -> Option<Colour>) {
-    let _ = write!(std::io::stdout(), "{}", painted(&shown(text), colour));
+    print(&painted(&shown(text), colour));
 }
 
 /// What colours say here; the words say it, too.
@@ -77,7 +102,8 @@ fn in_colour(line: &str, colour: Option<Colour>) -> String {
     }
 }
 
-/// The text with its control characters written as escapes; lines and columns stay.
+/// Escapes control characters in JSON's notation, so that JSON keeps its value. XML and shell commands arrive
+/// escaped by their own writers.
 fn shown(text: &str) -> Cow<'_, str> {
     // Without an early end it looks at many bytes at once, and a view may have a million.
     let is_plain = |byte: u8| matches!(byte, b' '..=b'~' | b'\n' | b'\t');
@@ -88,7 +114,7 @@ fn shown(text: &str) -> Cow<'_, str> {
     let mut shown = String::with_capacity(text.len());
     for c in text.chars() {
         match Some(c).filter(is_odd) {
-            Some(odd) => shown.extend(odd.escape_unicode()),
+            Some(odd) => shown.push_str(&format!("\\u{:04x}", u32::from(odd))),
             None => shown.push(c),
         }
     }
@@ -100,6 +126,29 @@ pub fn say(text: &str) {
     if !text.is_empty() {
         out!("{}", text.trim_end());
     }
+}
+
+/// Prints a single value: verbatim for a script, escaped on a terminal.
+pub fn value(text: &str) {
+    let text = if std::io::stdout().is_terminal() { shown(text) } else { text.into() };
+    print(&format!("{text}\n"));
+}
+
+/// Quotes a word for a POSIX shell. Unlike `shlex`, it leaves `name=value` readable and emits no control character.
+pub fn quote(word: &str) -> String {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=,%@+#".contains(c);
+    if word.chars().all(is_plain) && !word.is_empty() && !word.starts_with('#') {
+        return word.to_owned();
+    }
+    let escaped = word.chars().map(|c| match c {
+        '\'' => r"'\''".to_owned(),
+        c if c.is_control() && !matches!(c, '\n' | '\t') => {
+            let octal: String = c.to_string().bytes().map(|byte| format!("\\{byte:03o}")).collect();
+            format!("'\"$(printf '{octal}')\"'")
+        }
+        c => c.to_string(),
+    });
+    format!("'{}'", escaped.collect::<String>())
 }
 
 #[cfg(test)]
@@ -115,6 +164,6 @@ mod tests {
     #[test]
     fn a_reason_cannot_steer_the_terminal() {
         let steered = "\u{1b}]0;gone\u{7}red\u{9b}2J\n\tok ä";
-        assert_eq!(shown(steered), "\\u{1b}]0;gone\\u{7}red\\u{9b}2J\n\tok ä");
+        assert_eq!(shown(steered), "\\u001b]0;gone\\u0007red\\u009b2J\n\tok ä");
     }
 }

@@ -5,6 +5,7 @@ mod apart;
 mod book;
 mod complete;
 mod counting;
+mod equivalence;
 mod everyday;
 mod excerpt;
 mod golden;
@@ -24,7 +25,7 @@ use rota_cli::edit::{Context, Needs, Outcome, Request};
 use rota_cli::error::UserError;
 
 /// Parses a command line as the program does, and evaluates it if it is a command on the CIB.
-fn run(args: &[String], context: &Context<'_>) -> Result<Outcome, UserError> {
+pub fn run(args: &[String], context: &Context<'_>) -> Result<Outcome, UserError> {
     match app::parse(args)? {
         Invocation::Help(text) => Ok(Outcome { text, ..Outcome::default() }),
         Invocation::Edit(request) => request.run(context),
@@ -41,7 +42,7 @@ fn about(args: &[String]) -> Option<Vec<String>> {
 }
 
 /// What a command knows that works on a file, with the agents that are known by heart.
-fn on_file(cib: &rota_cib::Cib) -> Context<'_> {
+pub fn on_file(cib: &rota_cib::Cib) -> Context<'_> {
     let (agents, now) = (&agents::ByHeart, rota_ids::WallTime(0));
     Context { cib, agents, local_node: None, now, restraint: None }
 }

@@ -164,7 +164,7 @@ fn what_agents_call_works_on_a_cluster() {
     assert_eq!(code, 0);
     assert!(text.contains("- partition with quorum\n"), "{text}");
     assert!(text.contains("  * Online: [ n1 ]\n"), "{text}");
-    check("stonith_admin --last 1 --as-node-id", 0, "0 events found\n");
+    check("stonith_admin --last 1 --as-node-id", 0, "Node 1 has never been fenced\n");
     check("stonith_admin --last 7 --as-node-id", 105, "");
 }
 

@@ -515,7 +515,7 @@ fn a_host_whose_name_nobody_knows_is_asked_at_its_address() {
     assert!(!done && said.contains("Could not resolve"), "{said}");
     // Founded without them, it could not be founded again.
     let (done, said) = run("cluster setup lab n1 addr=127.0.0.1:7 n2 addr=10.0.0.3 --node n1");
-    assert!(!done && said.contains("nothing was founded"), "{said}");
+    assert!(!done && said.contains("the cluster was not created"), "{said}");
     assert!(!at("etc/rotad.toml").exists());
     // As a node has it of the others.
     std::fs::create_dir(at("etc")).unwrap();

@@ -5,6 +5,7 @@ mod ailing;
 mod arguments;
 mod backup;
 mod deletion;
+mod equivalence;
 mod import;
 mod mistakes;
 mod node_names;
@@ -149,7 +150,7 @@ fn what_is_not_understood_is_not_done() {
         ("status nodez", "rota status nodes"),
         ("status wait 10 x", "'x'"),
         ("status query resource a is-state started", "resource 'a'"),
-        ("cluster cib scope=resource", "no part"),
+        ("cluster cib scope=resource", "not a valid scope"),
         ("cluster cib-push F scope=tags words", "cib-push FILE"),
         ("cluster setup c n1 n2", "not among n1, n2"),
         ("-f F stonith fence n1", "not a file"),
@@ -202,7 +203,7 @@ fn what_pcs_asks_a_cluster_is_answered() {
         ("status n1", "n1"),
         ("status failures", "has quorum"),
         ("help simulate", "rota simulate"),
-        ("help compat", "rota compat install"),
+        ("help compat", "install"),
         ("simulate --help", "crm_simulate"),
         ("wait --timeout=5", ""),
         ("node standby --all", ""),
@@ -210,7 +211,7 @@ fn what_pcs_asks_a_cluster_is_answered() {
         ("node unstandby", ""),
         ("cluster report all --config etc", "all.tar.gz"),
         ("help resource move", "rota resource move"),
-        ("resource --help", "rota resource create"),
+        ("resource --help", "Create a resource"),
     ] {
         let said = cluster.good(words);
         assert!(said.contains(answer), "rota {words}: {said}");

@@ -6,10 +6,13 @@
 mod commands;
 mod compat;
 mod compat_live;
+mod fuzz;
 mod hosts;
+mod inputs;
 mod layers;
 mod live;
 mod pcs;
+mod random;
 mod recipes;
 mod sandbox;
 mod starts;

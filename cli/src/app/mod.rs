@@ -65,7 +65,11 @@ pub fn parse(args: &[String]) -> Result<Invocation, UserError> {
 
 /// Runs the program under the name that it was called by.
 pub fn main() -> ExitCode {
-    run().unwrap_or_else(|error| {
+    let check_output = |code| match output::write_error() {
+        Some(error) => Err(Error::File(format!("standard output: {error}"))),
+        None => Ok(code),
+    };
+    run().and_then(check_output).unwrap_or_else(|error| {
         let code = error.code();
         eprintln!("rota: [{}] {error}", code.name);
         ExitCode::from(code.exit)

@@ -5,8 +5,10 @@ use std::time::{Duration, Instant};
 use rota_settings::reload::{Locks, START_TIMEOUT};
 use rota_wire::admin::AgreedRequest;
 use rota_wire::admin::admin_client::AdminClient;
+use tonic::metadata::MetadataValue;
+use tonic::service::interceptor::{InterceptedService, Interceptor};
 use tonic::transport::Channel;
-use tonic::{Response, Status};
+use tonic::{Request, Response, Status};
 
 use super::{Client, answer, is_cut_short};
 use crate::error::Error;
@@ -20,10 +22,32 @@ pub(super) const RETRIES_MAX: usize = 4;
 /// Lets the channel notice that its connection is closed.
 pub(super) const RETRY_DELAY: Duration = Duration::from_millis(20);
 
-type Admin = AdminClient<Channel>;
+pub(super) type Admin = AdminClient<InterceptedService<Channel, ActingUser>>;
 type Reply<T> = Result<Response<T>, Status>;
 
+/// Tells the daemon whose ACLs to apply.
+#[derive(Clone)]
+pub(super) struct ActingUser(pub Option<String>);
+
+impl Interceptor for ActingUser {
+    fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
+        if let Some(user) = &self.0 {
+            request.metadata_mut().insert_bin(
+                rota_access::ACTING_USER_KEY,
+                MetadataValue::from_bytes(user.as_bytes()),
+            );
+        }
+        Ok(request)
+    }
+}
+
 impl Client {
+    /// Limits how long a change may take to be committed. The daemon's own limit is 30 s.
+    pub fn set_write_timeout(&mut self, timeout: Option<Duration>) {
+        // `--wait=0` must still make the change.
+        self.write_timeout = timeout.filter(|timeout| !timeout.is_zero());
+    }
+
     /// Makes an idempotent call that the daemon answers from its own state.
     pub(super) fn read<T>(&self, call: impl AsyncFn(Admin) -> Reply<T>) -> Result<T, Error> {
         self.runtime.block_on(self.read_async(call))
@@ -42,8 +66,7 @@ impl Client {
             }
             if began.elapsed() >= START_TIMEOUT || !Locks::beside(&self.socket).is_reloading() {
                 return Err(Error::NoDaemon(format!(
-                    "the daemon has stood still for {} s: does the disk of its log answer? The kernel's log says \
-                     more ('journalctl -k')",
+                    "the daemon has stood still for {} s: the disk that holds its Raft log may be stalled. See the kernel log ('journalctl -k')",
                     READ_TIMEOUT.as_secs()
                 )));
             }
@@ -77,7 +100,17 @@ impl Client {
             {
                 return Err(answer(status));
             }
-            call(self.admin.clone()).await.map(Response::into_inner).map_err(answer)
+            let reply = tokio::time::timeout(
+                self.write_timeout.unwrap_or(Duration::MAX),
+                call(self.admin.clone()),
+            )
+            .await;
+            let late = "the change was not committed in time, and may still be made; \
+                        check the quorum with 'rota status'";
+            reply
+                .map_err(|_| Error::TimedOut(late.to_owned()))?
+                .map(Response::into_inner)
+                .map_err(answer)
         })
     }
 }

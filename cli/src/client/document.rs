@@ -81,7 +81,7 @@ impl Client {
         let request = PlanInputRequest { term, number };
         let reply = self.read(async |mut admin| admin.plan_input(request).await)?;
         let odd = |error: &dyn std::error::Error| {
-            Error::Refused(format!("the daemon's answer is odd: {error}"))
+            Error::Refused(format!("could not parse the daemon's reply: {error}"))
         };
         let cib = xml::read_known(&reply.xml).map_err(|error| odd(&error))?;
         Ok((cib, serde_json::from_str(&reply.restraint).map_err(|error| odd(&error))?))

@@ -41,7 +41,7 @@ impl Client {
             return Ok(());
         }
         let pending = if reply.pending.is_empty() {
-            "the DC knows what; this node does not".to_owned()
+            "this node has no details; run 'rota status' on the DC".to_owned()
         } else {
             reply.pending
         };

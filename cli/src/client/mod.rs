@@ -6,6 +6,7 @@ mod connect;
 mod document;
 mod history;
 mod idle;
+pub mod steps;
 mod tokens;
 
 use std::path::{Path, PathBuf};
@@ -25,7 +26,7 @@ use rota_wire::admin::{
     TryDevicesRequest,
 };
 use tokio::runtime::LocalRuntime;
-use tonic::transport::{Channel, Endpoint, Uri};
+use tonic::transport::{Endpoint, Uri};
 use tower::service_fn;
 
 use crate::error::Error;
@@ -61,8 +62,12 @@ pub enum Histories {
 /// A connection to the daemon; each call waits for its answer.
 pub struct Client {
     runtime: LocalRuntime,
-    admin: AdminClient<Channel>,
+    admin: calls::Admin,
     socket: PathBuf,
+    /// See [`Client::set_write_timeout`].
+    write_timeout: Option<Duration>,
+    /// The version that this command's first step produced; see [`steps`].
+    first_step: Option<Version>,
 }
 
 impl Client {
@@ -83,6 +88,10 @@ impl Client {
     /// # Errors
     /// As [`Client::connect`].
     pub fn connect_to(path: &Path) -> Result<Self, Error> {
+        if std::env::var_os("CIB_port").is_some_and(|port| !port.is_empty()) {
+            let why = "CIB_port selects a remote cluster, which is not supported; unset it and run the command on a node";
+            return Err(Error::Refused(why.to_owned()));
+        }
         let (socket, path) = (path.to_owned(), path.to_owned());
         let shown = path.display().to_string();
         let runtime = crate::host::runtime::here()
@@ -98,10 +107,11 @@ impl Client {
                 daemon.connect_with_connector(connector).await
             })
             .map_err(|error| no_daemon(&shown, &error))?;
-        let admin = AdminClient::new(channel)
-            .max_decoding_message_size(MESSAGE_MAX)
-            .max_encoding_message_size(MESSAGE_MAX);
-        Ok(Self { runtime, admin, socket })
+        let admin =
+            AdminClient::with_interceptor(channel, calls::ActingUser(crate::host::acting_user()))
+                .max_decoding_message_size(MESSAGE_MAX)
+                .max_encoding_message_size(MESSAGE_MAX);
+        Ok(Self { runtime, admin, socket, write_timeout: None, first_step: None })
     }
 
     /// What the cluster looks like from here.
@@ -213,7 +223,7 @@ impl Client {
         let call = self.repeat(async |mut admin| admin.try_devices(request.clone()).await);
         let reply = self.runtime.block_on(call).map_err(answer)?;
         serde_json::from_str(&reply.json)
-            .map_err(|error| Error::Refused(format!("the daemon's answer is odd: {error}")))
+            .map_err(|error| Error::Refused(format!("could not parse the daemon's reply: {error}")))
     }
 
     /// Asks the node to empty itself and leave.
@@ -255,7 +265,7 @@ impl Client {
 
 fn report(json: &str) -> Result<StatusReport, Error> {
     serde_json::from_str(json)
-        .map_err(|error| Error::Refused(format!("the daemon's answer is odd: {error}")))
+        .map_err(|error| Error::Refused(format!("could not parse the daemon's reply: {error}")))
 }
 
 fn version(reply: ChangeReply) -> Result<Version, Error> {
@@ -296,8 +306,7 @@ fn no_daemon(socket: &str, error: &(dyn std::error::Error + 'static)) -> Error {
         ));
     }
     Error::NoDaemon(format!(
-        "rotad does not answer at {socket} ({deepest}). Start it with 'rota cluster start', or \
-         look into its log"
+        "rotad does not answer at {socket} ({deepest}). Start it with 'rota cluster start', or check its log"
     ))
 }
 
@@ -310,13 +319,13 @@ fn answer(status: tonic::Status) -> Error {
     match status.code() {
         // Not a refusal: that promises that nothing was changed.
         _ if is_cut_short(&status) => Error::NoDaemon(format!(
-            "the daemon has gone before it answered ({}). What was asked for may have been done: see 'rota status'",
+            "the daemon has gone before it answered ({}). The request may have been applied: see 'rota status'",
             status.message()
         )),
         tonic::Code::Unavailable => Error::NoDaemon(status.message().to_owned()),
         tonic::Code::PermissionDenied => Error::Forbidden(status.message().to_owned()),
         tonic::Code::Unimplemented if status.message().is_empty() => Error::Refused(
-            "the daemon on this host is older than this program, and does not know that; start it anew"
+            "the daemon on this host is older than this program, and does not support the request; restart it"
                 .to_owned(),
         ),
         _ => Error::Refused(status.message().to_owned()),

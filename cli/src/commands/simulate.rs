@@ -78,7 +78,7 @@ fn run(args: &[String]) -> Option<Result<(), Error>> {
             return Some(Err(Error::Usage(message)));
         }
         Some(None) => {
-            let message = "--output-format wants a value: text, json or dot".to_owned();
+            let message = "--output-format needs a value: text, json or dot".to_owned();
             return Some(Err(Error::Usage(message)));
         }
     };

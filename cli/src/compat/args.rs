@@ -1,6 +1,8 @@
 //! Options as the real tools take them: bundled letters, `--name=value`, values that begin with
 //! a dash, optional values.
 
+use std::time::Duration;
+
 use super::fail::{Failure, USAGE};
 
 /// What follows an option.
@@ -12,6 +14,8 @@ pub enum Takes {
     Value,
     /// A value, unless the next word is an option.
     Perhaps,
+    /// The real tool has the option, and Rota refuses it for this reason.
+    Refused(&'static str),
 }
 
 /// An option: its key, the letters that mean it, the long names that mean it, what follows it.
@@ -54,6 +58,7 @@ impl Args {
                 let spec = by_long(specs, name)
                     .ok_or_else(|| usage(tool, format!("Unknown option --{name}")))?;
                 let value = match (value, spec.3) {
+                    (_, Takes::Refused(why)) => return Err(unsupported(tool, spec, why)),
                     (None, Takes::Value) => Some(
                         rest.next()
                             .cloned()
@@ -71,6 +76,7 @@ impl Args {
                     let behind = &letters[index + letter.len_utf8()..];
                     let value = match spec.3 {
                         Takes::Nothing => None,
+                        Takes::Refused(why) => return Err(unsupported(tool, spec, why)),
                         Takes::Value | Takes::Perhaps if !behind.is_empty() => {
                             at = "".char_indices();
                             Some(behind.strip_prefix('=').unwrap_or(behind).to_owned())
@@ -125,18 +131,14 @@ impl Args {
         matches!(self.last_of(&["output-as"]), Some((_, Some("xml"))))
     }
 
-    /// For what is written as text only: whoever reads another format must not get text.
-    ///
-    /// # Errors
-    /// When another format is asked for.
-    pub fn only_text(&self, tool: &str) -> Result<(), Failure> {
-        match self.last_of(&["output-as"]) {
-            None | Some((_, Some("text"))) => Ok(()),
-            Some((_, format)) => {
-                let format = format.unwrap_or_default();
-                Err(usage(tool, format!("--output-as={format}: this is written as text only")))
-            }
-        }
+    /// The value of an option that is a duration.
+    pub fn duration(&self, key: &str) -> Result<Option<Duration>, Failure> {
+        let parse = |text| {
+            rota_cib::value::parse_duration(text).ok_or_else(|| {
+                Failure::new(USAGE, format!("--{key}: '{text}' is not a valid duration"))
+            })
+        };
+        self.value(key).map(parse).transpose()
     }
 
     /// The last option given of some, with its value.
@@ -156,7 +158,7 @@ pub fn help(tool: &str, specs: &[Spec]) -> String {
     );
     for (key, letters, names, takes) in specs.iter().chain(COMMON) {
         let value = match takes {
-            Takes::Nothing => "",
+            Takes::Nothing | Takes::Refused(_) => "",
             Takes::Value => "=VALUE",
             Takes::Perhaps => "=[VALUE]",
         };
@@ -164,17 +166,26 @@ pub fn help(tool: &str, specs: &[Spec]) -> String {
         let letters = letters.chars().filter(is_its).map(|letter| format!("-{letter}"));
         let names = names.iter().map(|name| format!("--{name}{value}"));
         let all: Vec<String> = letters.chain(names).collect();
-        text.push_str(&format!("  {}\n", all.join(", ")));
+        let note = match takes {
+            Takes::Refused(why) => format!("  (not supported: {why})"),
+            _ => String::new(),
+        };
+        text.push_str(&format!("  {}{note}\n", all.join(", ")));
     }
     text
 }
 
 fn by_long(specs: &[Spec], name: &str) -> Option<Spec> {
+    let name = if name.starts_with("help-") { "help" } else { name };
     specs.iter().chain(COMMON).find(|spec| spec.2.contains(&name)).copied()
 }
 
 fn by_letter(specs: &[Spec], letter: char) -> Option<Spec> {
     specs.iter().chain(COMMON).find(|spec| spec.1.contains(letter)).copied()
+}
+
+fn unsupported(tool: &str, spec: Spec, why: &str) -> Failure {
+    usage(tool, format!("--{} is not supported: {why}", spec.0))
 }
 
 fn usage(tool: &str, what: String) -> Failure {

@@ -33,6 +33,7 @@ pub const SPECS: &[Spec] = &[
     ("quiet", "q", &["quiet"], Nothing),
     ("output-as", "", &["output-as"], Value),
     ("output-to", "", &["output-to"], Value),
+    ("text-fancy", "", &["text-fancy"], Nothing),
 ];
 
 const COMMANDS: &[&str] = &["update", "update-both", "update-delay", "query", "delete", "refresh"];
@@ -42,7 +43,7 @@ const TOOL: &str = "attrd_updater";
 /// Runs the tool.
 pub fn run(words: &[String]) -> Outcome {
     let args = Args::parse(TOOL, words, SPECS)?;
-    args.only_text(TOOL)?;
+
     match args.value("lifetime") {
         None | Some("reboot" | "status" | "forever" | "nodes") => {}
         Some(other) => {
@@ -165,6 +166,10 @@ fn query(cib: &Cib, kept: &PrivateReply, name: &Text, node: Option<&Text>) -> Ou
     known.extend(private.map(|private| (private.node.as_str(), private.value.as_str())));
     known.retain(|host, _| node.is_none_or(|node| node.as_str() == *host));
     for (host, value) in &known {
+        super::result::add(rota_tree::element(
+            "attribute",
+            &[("name", name), ("value", value), ("host", host)],
+        ));
         out!("name=\"{name}\" host=\"{host}\" value=\"{value}\"");
     }
     if !known.is_empty() {

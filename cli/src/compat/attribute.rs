@@ -3,7 +3,7 @@
 
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Configure, Edit, Item, Lifetime, NewValue, Place,
-    xml_id,
+    apply, diff, xml_id,
 };
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::{Cib, Text};
@@ -198,7 +198,10 @@ pub fn set(
             };
             let by_id = first.filter(|_| filter.id.is_some()).and_then(|(set, _)| set.id.clone());
             change.set = by_id.or(change.set.take()).or_else(|| new_set(cib, scope, &change));
-            Change::SetAttribute(change)
+            match filter.id.as_ref().filter(|_| first.is_none() && !scope.is_transient()) {
+                Some(id) => with_id(cib, change, id)?,
+                None => Change::SetAttribute(change),
+            }
         }
         Scope::Properties | Scope::ResourceDefaults | Scope::OperationDefaults => {
             match option_change(cib, scope, filter, &name, value) {
@@ -224,6 +227,29 @@ fn new_set(cib: &Cib, scope: &Scope, change: &AttributeChange) -> Option<Text> {
             Some(change.free_set(cib, &usual).unwrap_or(usual))
         }
     }
+}
+
+/// Creates a permanent node attribute under a chosen id, which [`AttributeChange`] cannot express.
+fn with_id(cib: &Cib, change: AttributeChange, id: &Text) -> Result<Change, Failure> {
+    let mut after = cib.clone();
+    let applied =
+        apply(&mut after, &Change::SetAttribute(change.clone()), crate::host::clock::now());
+    applied.map_err(|refused| Failure::new(super::fail::CONFIG, refused.to_string()))?;
+    for node in after.config.nodes.iter_mut().filter(|node| node.id == change.node) {
+        let sets = if change.kind == AttributeKind::Plain {
+            &mut node.attributes
+        } else {
+            &mut node.utilization
+        };
+        let pairs = sets.iter_mut().flat_map(|set| &mut set.pairs);
+        pairs
+            .filter(|pair| pair.name.as_ref() == Some(&change.name))
+            .for_each(|pair| pair.id = Some(id.clone()));
+    }
+    Ok(Change::Configure(Configure {
+        edits: diff(&cib.config, &after.config),
+        ..Configure::default()
+    }))
 }
 
 fn option_change(
@@ -261,7 +287,10 @@ fn option_change(
         }
         (Some(at), NewValue::Set(value)) => set.pairs[at].value = Some(value.clone()),
         (None, NewValue::Set(value)) => set.pairs.push(NvPair {
-            id: Some(xml_id(&[set.id.as_deref().unwrap_or_default(), name])),
+            id: filter
+                .id
+                .clone()
+                .or_else(|| Some(xml_id(&[set.id.as_deref().unwrap_or_default(), name]))),
             name: Some(name.clone()),
             value: Some(value.clone()),
             ..NvPair::default()

@@ -2,6 +2,7 @@
 
 use rota_cib::change::{AttributeKind, Lifetime, NewValue};
 use rota_cib::nvset::NvPair;
+use rota_cib::pattern::Pattern;
 
 use super::args::{Args, Spec, Takes::Nothing, Takes::Perhaps, Takes::Value};
 use super::attribute::{self, Filter, Scope, but_agents_go_on, known_node, promotion_name};
@@ -29,6 +30,8 @@ pub const SPECS: &[Spec] = &[
     ("force", "!", &["inhibit-policy-engine"], Nothing),
     ("output-as", "", &["output-as"], Value),
     ("output-to", "", &["output-to"], Value),
+    ("text-fancy", "", &["text-fancy"], Nothing),
+    ("pattern", "P", &["pattern"], Value),
 ];
 
 /// Its options.
@@ -64,15 +67,6 @@ struct Asked<'a> {
     filter: Filter,
     default: Option<&'a str>,
     quiet: bool,
-    /// The words of the call, if it is answered in XML.
-    xml: Option<&'a [String]>,
-}
-
-impl Asked<'_> {
-    /// The end of a change: XML says that it went well.
-    fn done(&self) -> Outcome {
-        self.xml.map_or(Ok(()), |words| result::end(result::begin(TOOL, words), 0, ""))
-    }
 }
 
 /// Runs `crm_attribute`.
@@ -103,8 +97,8 @@ pub fn run(words: &[String]) -> Outcome {
         id: args.value("id").map(Into::into),
     };
     let (default, quiet) = (args.value("default"), args.has("quiet"));
-    let xml = args.wants_xml().then_some(words);
-    execute(&mut source, &Asked { scope, filter, default, quiet, xml }, &args)
+
+    execute(&mut source, &Asked { scope, filter, default, quiet }, &args)
 }
 
 /// Runs `crm_master`: a promotion score, set by an agent for its own resource.
@@ -120,9 +114,10 @@ pub fn master(words: &[String]) -> Outcome {
     // Without a word on its life a promotion score is part of the configuration.
     let lifetime = lifetime(args.value("lifetime").unwrap_or("forever"))?;
     let scope = Scope::Node { node, lifetime, kind: AttributeKind::Plain };
-    let filter = Filter::named(promotion_name(&resource));
+    let filter =
+        Filter { id: args.value("id").map(Into::into), ..Filter::named(promotion_name(&resource)) };
     let (default, quiet) = (args.value("default"), args.has("quiet"));
-    execute(&mut source, &Asked { scope, filter, default, quiet, xml: None }, &args)
+    execute(&mut source, &Asked { scope, filter, default, quiet }, &args)
 }
 
 /// Runs `crm_standby`.
@@ -140,40 +135,56 @@ pub fn standby(words: &[String]) -> Outcome {
         lifetime = Lifetime::UntilReboot;
     }
     let (scope, default, quiet) = (scope(lifetime), Some("off"), args.has("quiet"));
-    execute(&mut source, &Asked { scope, filter, default, quiet, xml: None }, &args)
+    execute(&mut source, &Asked { scope, filter, default, quiet }, &args)
 }
 
+/// `--type` and `--lifetime` are two names for one option.
 fn scope(args: &Args, is_promotion: bool, source: &mut Source) -> Result<Scope, Failure> {
-    let given_type = args.value("type");
-    let given_life = args.value("lifetime");
-    match given_type {
+    let lifetime = match args.last_of(&["type", "lifetime"]).and_then(|(_, section)| section) {
         Some("crm_config") => return Ok(Scope::Properties),
         Some("rsc_defaults") => return Ok(Scope::ResourceDefaults),
         Some("op_defaults") => return Ok(Scope::OperationDefaults),
-        Some("nodes" | "status" | "tickets") | None => {}
-        Some(other) => {
-            return Err(Failure::new(USAGE, format!("{TOOL}: Unknown value for --type: {other}")));
+        Some("tickets") => {
+            return Err(Failure::new(
+                USAGE,
+                format!("{TOOL}: --type tickets is not supported; use crm_ticket"),
+            ));
         }
-    }
-    let is_node = args.has("node")
-        || given_life.is_some()
-        || given_type.is_some()
-        || is_promotion
-        || args.has("utilization");
-    if !is_node {
-        return Ok(Scope::Properties);
-    }
-    let lifetime = match (given_life, given_type) {
-        // The type says it more exactly than the lifetime.
-        (_, Some("status" | "tickets")) => Lifetime::UntilReboot,
-        (None, Some(_)) => Lifetime::Forever,
-        (Some(word), _) => lifetime(word)?,
-        (None, None) if is_promotion => Lifetime::UntilReboot,
-        (None, None) => Lifetime::Forever,
+        Some(word) => lifetime(word)?,
+        None if is_promotion => Lifetime::UntilReboot,
+        None if args.has("node") || args.has("utilization") => Lifetime::Forever,
+        None => return Ok(Scope::Properties),
     };
     let kind =
         if args.has("utilization") { AttributeKind::Utilization } else { AttributeKind::Plain };
     Ok(Scope::Node { node: source.node_or_local(args.value("node"))?, lifetime, kind })
+}
+
+/// `--pattern`: the command applies to every attribute whose name matches.
+fn execute_matching(
+    source: &mut Source,
+    cib: &rota_cib::Cib,
+    asked: &Asked<'_>,
+    args: &Args,
+    pattern: &str,
+) -> Outcome {
+    let pattern = Pattern::new(pattern)
+        .map_err(|error| Failure::new(USAGE, format!("{TOOL}: --pattern: {error}")))?;
+    let mut found = attribute::find(cib, &asked.scope, &asked.filter);
+    found.retain(|pair| pair.name.as_ref().is_some_and(|name| pattern.find(name).is_some()));
+    if !args.has("update") && !args.has("delete") {
+        return query(&found, asked);
+    }
+    if !asked.scope.is_transient() {
+        return Err(Failure::new(
+            USAGE,
+            format!("{TOOL}: --pattern changes only attributes with --lifetime reboot"),
+        ));
+    }
+    found.iter().try_for_each(|pair| {
+        let filter = Filter { name: pair.name.clone(), ..asked.filter.clone() };
+        execute(source, &Asked { filter, ..asked.clone() }, args)
+    })
 }
 
 /// How long an attribute lasts, in the words that `--lifetime` takes.
@@ -190,12 +201,25 @@ pub fn lifetime(word: &str) -> Result<Lifetime, Failure> {
 
 fn execute(source: &mut Source, asked: &Asked<'_>, args: &Args) -> Outcome {
     let cib = source.cib_without_history()?;
+    let version = format!("{}-{}", super::VERSION, super::BUILD);
     let mut asked = asked.clone();
+    // Pacemaker's DC writes this property, and agents read it.
+    if asked.filter.name.as_deref() == Some("dc-version")
+        && !asked.scope.is_node()
+        && source.client().is_some()
+    {
+        asked.default = Some(&version);
+    }
     if let Scope::Node { node, .. } = &mut asked.scope {
         known_node(TOOL, &cib, node)?;
         *node = known_name(&cib, node);
     }
     let asked = &asked;
+    if let Some((_, Some(pattern))) =
+        args.last_of(&["pattern"]).filter(|_| asked.filter.name.is_none())
+    {
+        return execute_matching(source, &cib, asked, args, pattern);
+    }
     match args.last_of(&["query", "update", "delete"]) {
         Some(("update", Some(value))) => {
             let name = asked.filter.name.as_deref().unwrap_or_default();
@@ -205,7 +229,7 @@ fn execute(source: &mut Source, asked: &Asked<'_>, args: &Args) -> Outcome {
             let value = attribute::new_value(name, value);
             let done = attribute::set(TOOL, source, &cib, &asked.scope, &asked.filter, &value);
             but_agents_go_on(TOOL, done)?;
-            asked.done()
+            Ok(())
         }
         // Nobody means all of them.
         Some(("delete", _)) if asked.filter.name.is_none() && asked.filter.id.is_none() => {
@@ -219,11 +243,11 @@ fn execute(source: &mut Source, asked: &Asked<'_>, args: &Args) -> Outcome {
 fn delete(source: &mut Source, cib: &rota_cib::Cib, asked: &Asked<'_>) -> Outcome {
     let found = attribute::find(cib, &asked.scope, &asked.filter);
     if found.is_empty() {
-        return asked.done();
+        return Ok(());
     }
     attribute::set(TOOL, source, cib, &asked.scope, &asked.filter, &NewValue::Unset)?;
     let is_silent = asked.scope.is_transient() && source.client().is_some();
-    if !is_silent && asked.xml.is_none() {
+    if !is_silent {
         let what = if asked.scope.is_node() { "attribute" } else { "option" };
         for pair in found {
             out!(
@@ -234,7 +258,7 @@ fn delete(source: &mut Source, cib: &rota_cib::Cib, asked: &Asked<'_>) -> Outcom
             );
         }
     }
-    asked.done()
+    Ok(())
 }
 
 fn query(found: &[&NvPair], asked: &Asked<'_>) -> Outcome {
@@ -251,21 +275,17 @@ fn query(found: &[&NvPair], asked: &Asked<'_>) -> Outcome {
         let words = format!("{TOOL}: Error performing operation: No such device or address");
         return Err(Failure::new(NO_SUCH, words));
     }
-    if let Some(words) = asked.xml {
-        let mut root = result::begin(TOOL, words);
-        root.children.extend(pairs.iter().map(|(name, value)| {
-            let known = [("name", *name), ("value", *value), ("scope", section)];
-            element(
-                "attribute",
-                &known.into_iter().chain(id.map(|id| ("id", id))).collect::<Vec<_>>(),
-            )
-        }));
-        return result::end(root, 0, "");
+    for (name, value) in &pairs {
+        let known = [("name", *name), ("value", *value), ("scope", section)];
+        result::add(element(
+            "attribute",
+            &Vec::from_iter(known.into_iter().chain(id.map(|id| ("id", id)))),
+        ));
     }
     let id = id.map_or_else(|| "  ".to_owned(), |id| format!(" id={id} "));
     for (name, value) in pairs {
         if asked.quiet {
-            out!("{value}");
+            crate::output::value(value);
         } else {
             out!("scope={section}{id}name={name} value={value}");
         }

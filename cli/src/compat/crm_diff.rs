@@ -1,7 +1,5 @@
 //! `crm_diff`: what leads from one CIB to another, and that applied.
 
-use std::io::Read;
-
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::fail::{DATA, ERROR, Failure, Outcome};
 use crate::document::patchset::{Refused, Versions, apply, between};
@@ -26,6 +24,12 @@ const OLD: u8 = 103;
 /// Runs the tool: 0 for equal documents and applied patches, 1 for a difference.
 pub fn run(words: &[String]) -> Outcome {
     let args = Args::parse("crm_diff", words, SPECS)?;
+    if args.has("cib") && args.has("no-version") {
+        return Err(Failure::new(
+            super::fail::USAGE,
+            "crm_diff: --cib and --no-version exclude each other",
+        ));
+    }
     let mut original = read(args.value("original"), args.value("original-text"), "first")?;
     let other = args.value("patch").or_else(|| args.value("new"));
     let other = read(other, args.value("new-text"), "second")?;
@@ -55,13 +59,9 @@ fn read(path: Option<&str>, text: Option<&str>, which: &str) -> Result<Element, 
     };
     let text = match (path, text) {
         (_, Some(text)) => text.to_owned(),
-        (Some("-"), _) => {
-            let mut text = String::new();
-            std::io::stdin().read_to_string(&mut text).map_err(|error| wrong(error.to_string()))?;
-            text
-        }
+
         (Some(path), _) => {
-            std::fs::read_to_string(path).map_err(|error| wrong(format!("{path}: {error}")))?
+            crate::host::input::xml(path).map_err(|error| wrong(format!("{path}: {error}")))?
         }
         (None, None) => return Err(wrong("none was given; see --help".to_owned())),
     };

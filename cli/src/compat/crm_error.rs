@@ -1,6 +1,10 @@
 //! `crm_error`: what an exit code means.
 
-use super::args::{Args, Spec, Takes::Nothing};
+use std::collections::BTreeMap;
+
+use rota_tree::element;
+
+use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::fail::{CODES, Failure, Outcome, USAGE, meaning};
 
 /// Its options.
@@ -9,40 +13,79 @@ pub const SPECS: &[Spec] = &[
     ("list", "l", &["list"], Nothing),
     ("exit", "X", &["exit"], Nothing),
     ("rc", "r", &["rc"], Nothing),
+    ("output-as", "", &["output-as"], Value),
+    ("output-to", "", &["output-to"], Value),
+    ("text-fancy", "", &["text-fancy"], Nothing),
 ];
 
-/// Runs the tool: codes of the system, or with `-X` exit codes.
+/// Pacemaker's return codes from -1001 downwards, and its legacy codes from 201 upwards.
+const RETURN_CODES: &str = "error unknown_format bad_nvpair already node_unknown multiple cib_corrupt \
+    cib_save cib_backup cib_modified diff_resync diff_failed old_data transform_failed \
+    schema_unchanged schema_validation no_quorum ipc_unauthorized ipc_unresponsive ipc_pid_only \
+    op_unsatisfied undetermined before_range within_range after_range no_output no_input underflow \
+    dot_error graph_error invalid_transition unpack_error duplicate_id";
+const LEGACY_CODES: &str = "generic no_quorum schema_validation transform_failed old_data diff_failed \
+    diff_resync cib_modified cib_backup cib_save schema_unchanged cib_corrupt multiple node_unknown \
+    already bad_nvpair unknown_format";
+
+/// Runs the tool.
 pub fn run(words: &[String]) -> Outcome {
     let args = Args::parse("crm_error", words, SPECS)?;
-    if args.has("list") {
-        for (code, name, meaning) in CODES {
-            if args.has("name") {
-                out!("{code:>5}: {name:<27} {meaning}");
-            } else {
-                out!("{code:>5}: {meaning}");
-            }
-        }
-        return Ok(());
-    }
-    for word in &args.words {
-        let number: i32 = word
-            .parse()
-            .map_err(|_| Failure::new(USAGE, format!("crm_error: '{word}' is no number")))?;
-        let (name, text) = if args.has("exit") {
-            let code = u8::try_from(number).unwrap_or(u8::MAX);
-            let name = CODES.iter().find(|(known, ..)| *known == code).map(|(_, name, _)| *name);
-            (name.unwrap_or("CRM_EX_UNKNOWN").to_owned(), meaning(code).to_owned())
-        } else {
-            let errno = nix::errno::Errno::from_raw(number.abs());
-            (format!("{errno:?}"), system_text(number.abs()))
+    let (known, is_list) = (table(&args), args.has("list") || args.words.is_empty());
+    let parse = |word: &String| {
+        word.parse()
+            .map_err(|_| Failure::new(USAGE, format!("crm_error: '{word}' is not a number")))
+    };
+    let numbers: Vec<i32> = if is_list {
+        known.keys().copied().collect()
+    } else {
+        args.words.iter().map(parse).collect::<Result<_, _>>()?
+    };
+    for number in numbers {
+        let found = known
+            .get(&number)
+            .or_else(|| known.get(&number.saturating_abs()).filter(|_| !args.has("exit")));
+        let (name, text) = match found {
+            Some(found) => found.clone(),
+            None if args.has("exit") => ("CRM_EX_UNKNOWN".to_owned(), meaning(u8::MAX).to_owned()),
+            None => ("Unknown".to_owned(), system_text(number)),
         };
+        let mut shown = element("result-code", &[("code", &number.to_string())]);
         if args.has("name") {
-            out!("{name} - {text}");
-        } else {
-            out!("{text}");
+            shown.set("name", &name);
+        }
+        shown.set("description", &text);
+        super::result::add(shown);
+        match (is_list, args.has("name")) {
+            (true, true) => out!("{number:>5}: {name:<27} {text}"),
+            (true, false) => out!("{number:>5}: {text}"),
+            (false, true) => out!("{name} - {text}"),
+            (false, false) => out!("{text}"),
         }
     }
     Ok(())
+}
+
+/// Names and descriptions of the selected kind of code.
+fn table(args: &Args) -> BTreeMap<i32, (String, String)> {
+    if args.has("exit") {
+        return CODES
+            .iter()
+            .map(|&(code, name, text)| (code.into(), (name.into(), text.into())))
+            .collect();
+    }
+    let (ok, prefix, names, first, step) = if args.has("rc") {
+        ("pcmk_rc_ok", "pcmk_rc", RETURN_CODES, -1001, -1)
+    } else {
+        ("pcmk_ok", "pcmk_err", LEGACY_CODES, 201, 1)
+    };
+    let own = (0..).zip(names.split(' ')).map(|(at, name)| {
+        (first + step * at, (format!("{prefix}_{name}"), name.replace('_', " ")))
+    });
+    let system = (1..=133).map(|number| {
+        (number, (format!("{:?}", nix::errno::Errno::from_raw(number)), system_text(number)))
+    });
+    own.chain(system).chain([(0, (ok.to_owned(), system_text(0)))]).collect()
 }
 
 /// The system's words for an error number.

@@ -1,7 +1,5 @@
 //! `crm_rule`: whether a rule is in effect.
 
-use std::io::Read;
-
 use rota_cib::Cib;
 use rota_cib::evaluate::RuleContext;
 use rota_cib::index::Index;
@@ -9,7 +7,7 @@ use rota_cib::rule::{Condition, Rule};
 use rota_ids::WallTime;
 
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
-use super::fail::{Failure, NO_SUCH, Outcome, USAGE};
+use super::fail::{DATA, Failure, NO_SUCH, Outcome, USAGE};
 use super::source::{Source, read};
 use crate::host::clock::now;
 use rota_tree::element;
@@ -21,6 +19,8 @@ pub const SPECS: &[Spec] = &[
     ("date", "d", &["date"], Value),
     ("xml-text", "X", &["xml-text"], Value),
     ("output-as", "", &["output-as"], Value),
+    ("text-fancy", "", &["text-fancy"], Nothing),
+    ("output-to", "", &["output-to"], Value),
 ];
 
 const UNKNOWN: u8 = 3;
@@ -40,7 +40,7 @@ pub fn run(words: &[String]) -> Outcome {
         None => now(),
         Some(text) => {
             let date = rota_cib::date::parse(text, &rota_settings::system_zone());
-            let wrong = || Failure::new(USAGE, format!("crm_rule: '{text}' is no date"));
+            let wrong = || Failure::new(DATA, format!("crm_rule: '{text}' is not a valid date"));
             WallTime(date.ok_or_else(wrong)?)
         }
     };
@@ -68,16 +68,13 @@ pub fn run(words: &[String]) -> Outcome {
 }
 
 fn input(args: &Args) -> Result<Cib, Failure> {
-    match args.value("xml-text") {
-        None => Source::open()?.cib_without_history(),
-        Some("-") => {
-            let mut text = String::new();
-            let failed = |error| Failure::new(66, format!("crm_rule: standard input: {error}"));
-            std::io::stdin().read_to_string(&mut text).map_err(failed)?;
-            read(&text)
-        }
-        Some(text) => read(text),
-    }
+    let text = match args.value("xml-text") {
+        None => return Source::open()?.cib_without_history(),
+        Some("-") => crate::host::input::xml("-")
+            .map_err(|error| Failure::new(DATA, format!("crm_rule: standard input: {error}")))?,
+        Some(text) => text.to_owned(),
+    };
+    read(&text).map_err(|failure| Failure::new(DATA, failure.words))
 }
 
 /// Whether a rule has a condition about the time, also in rules inside.

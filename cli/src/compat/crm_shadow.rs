@@ -4,8 +4,8 @@ use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
-use super::cibadmin::{EMPTY, commit, document};
+use super::args::{Args, Spec, Takes::Nothing, Takes::Refused, Takes::Value};
+use super::cibadmin::{commit, document, empty};
 use super::fail::{ERROR, Failure, NO_SUCH, Outcome, USAGE};
 use super::source::{Source, shadow, shadow_file};
 use crate::document::patchset::{Versions, apply, between};
@@ -27,6 +27,8 @@ pub const SPECS: &[Spec] = &[
     ("switch", "s", &["switch"], Value),
     ("force", "f", &["force"], Nothing),
     ("batch", "b", &["batch"], Nothing),
+    ("all", "a", &["all"], Refused("the status comes from probes and cannot be uploaded")),
+    ("validate-with", "v", &["validate-with"], Value),
 ];
 
 const COMMANDS: &[&str] = &[
@@ -89,7 +91,7 @@ fn asked(command: &str, active: &str) -> Outcome {
 
 fn named(command: &str, name: &str, args: &Args) -> Outcome {
     if name.is_empty() || name.contains('/') {
-        let words = format!("crm_shadow: '{name}' is no name for a shadow copy");
+        let words = format!("crm_shadow: '{name}' is not a valid name for a shadow copy");
         return Err(Failure::new(USAGE, words));
     }
     let (path, force) = (shadow_file(name), args.has("force"));
@@ -102,7 +104,8 @@ fn named(command: &str, name: &str, args: &Args) -> Outcome {
                 );
                 return Err(Failure::new(CANNOT_CREATE, words));
             }
-            let text = if command == "create" { current()? } else { EMPTY.to_owned() };
+            let text =
+                if command == "create" { current()? } else { empty(args.value("validate-with"))? };
             make(name, &text, args)
         }
         "reset" => {
@@ -149,7 +152,7 @@ fn origin(name: &str) -> PathBuf {
 }
 
 fn read(path: &PathBuf, name: &str) -> Result<Element, Failure> {
-    let text = std::fs::read_to_string(path).map_err(|error| {
+    let text = crate::host::input::xml(path).map_err(|error| {
         let why = error.to_string();
         let why = why.split(" (os error").next().unwrap_or_default();
         Failure::new(NO_SUCH, format!("Could not access shadow instance '{name}': {why}"))
@@ -198,7 +201,15 @@ fn upload(name: &str) -> Outcome {
     let mut cluster = Source::active()?;
     let old = document(&mut cluster)?;
     let mut new = old.clone();
-    if let Some(changes) = between(&read(&origin(name), name)?, &copy, Versions::LeftOut) {
+    let without_status = |mut cib: Element| {
+        cib.children.retain(|part| part.name != "status");
+        cib
+    };
+    if let Some(changes) = between(
+        &without_status(read(&origin(name), name)?),
+        &without_status(copy.clone()),
+        Versions::LeftOut,
+    ) {
         apply(&mut new, &changes).map_err(|refused| {
             let words = format!(
                 "Could not commit shadow instance '{name}' to the CIB: the cluster has changed \

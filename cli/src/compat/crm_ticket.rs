@@ -34,6 +34,9 @@ pub const SPECS: &[Spec] = &[
     ("force", "f", &["force"], Nothing),
     ("ticket", "t", &["ticket"], Value),
     ("quiet", "Q", &["quiet"], Nothing),
+    // A ticket's attributes are in no set, so the real tool ignores these, too.
+    ("set-name", "n", &["set-name"], Value),
+    ("nvpair", "i", &["nvpair"], Value),
 ];
 
 /// What asks. It wins over what changes.
@@ -199,7 +202,7 @@ fn get(ticket: Option<&TicketState>, name: &str, default: Option<&str>) -> Outco
     });
     match value.or_else(|| default.map(Into::into)) {
         Some(value) => {
-            out!("{value}");
+            crate::output::value(&value);
             Ok(())
         }
         None => Err(Failure::silent(NO_SUCH)),

@@ -1,7 +1,5 @@
 //! `crm_verify`: whether a configuration is valid.
 
-use std::io::Read;
-
 use rota_cib::validate::{Problem, Severity, spoiling, validate};
 use rota_cib::value::lenient_score;
 
@@ -9,9 +7,11 @@ use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::fail::{CONFIG, ERROR, Failure, Outcome, USAGE};
 use super::result;
 use super::source::{Source, read};
+use crate::document::schema;
 use crate::edit::unfenced;
 use crate::host::clock::now;
 use crate::host::files::write_private;
+use crate::host::input;
 
 /// Its options.
 pub const SPECS: &[Spec] = &[
@@ -23,6 +23,7 @@ pub const SPECS: &[Spec] = &[
     ("quiet", "Qq", &["quiet"], Nothing),
     ("output-as", "", &["output-as"], Value),
     ("output-to", "", &["output-to"], Value),
+    ("text-fancy", "", &["text-fancy"], Nothing),
 ];
 
 /// Whether a value was written of which nothing comes: whoever asks before a change wants to hear it. Numbers
@@ -31,21 +32,25 @@ fn means_nothing(problem: &Problem) -> bool {
     matches!(problem, Problem::BadValue { value, .. } if lenient_score(value).is_none())
 }
 
+const NOT_A_CIB: u8 = 76;
+
 /// Runs the tool.
 pub fn run(words: &[String]) -> Outcome {
     let args = Args::parse("crm_verify", words, SPECS)?;
     let text = if let Some(path) = args.value("xml-file") {
-        std::fs::read_to_string(path).map_err(|_| {
-            Failure::new(ERROR, format!("crm_verify: Couldn't parse input file: {path}"))
+        input::xml(path).map_err(|error| {
+            let why = if error.kind() == std::io::ErrorKind::NotFound {
+                String::new()
+            } else {
+                format!(": {error}")
+            };
+            Failure::new(ERROR, format!("crm_verify: Couldn't parse input file: {path}{why}"))
         })?
     } else if let Some(text) = args.value("xml-text") {
         text.to_owned()
     } else if args.has("xml-pipe") {
-        let mut text = String::new();
-        std::io::stdin()
-            .read_to_string(&mut text)
-            .map_err(|_| Failure::new(ERROR, "crm_verify: Couldn't parse input from STDIN."))?;
-        text
+        input::xml("-")
+            .map_err(|error| Failure::new(ERROR, format!("crm_verify: standard input: {error}")))?
     } else if args.has("live") {
         Source::open()?.text()?
     } else {
@@ -57,8 +62,13 @@ pub fn run(words: &[String]) -> Outcome {
         write_private(path, text.as_bytes())
             .map_err(|error| Failure::new(73, format!("crm_verify: {path}: {error}")))?;
     }
-    let cib = read(&text)?;
-    let mut errors = 0;
+    let root = rota_tree::Element::parse(&text).unwrap_or_default();
+    let cib = read(&text).map_err(|failure| {
+        Failure::new(if root.name == "cib" { CONFIG } else { NOT_A_CIB }, failure.words)
+    })?;
+    let violations = schema::violations(&root);
+    violations.iter().for_each(|violation| eprintln!("error: {violation}"));
+    let mut errors = violations.len();
     let spoiling = spoiling(&cib.config);
     for finding in validate(&cib.config) {
         let is_error = finding.severity == Severity::Error

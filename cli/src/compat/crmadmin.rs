@@ -1,8 +1,11 @@
 //! `crmadmin`: who decides, and whether a node's controller answers.
 
+use rota_tree::element;
+
 use super::args::{Args, Spec, Takes::Nothing, Takes::Perhaps, Takes::Value};
 use super::crm_node::is_member;
 use super::fail::{Failure, NO_SUCH, Outcome, TIMEOUT, USAGE};
+use super::result;
 use super::source::Source;
 
 /// Its options.
@@ -17,18 +20,24 @@ pub const SPECS: &[Spec] = &[
     ("quiet", "q", &["quiet"], Nothing),
     ("output-as", "", &["output-as"], Value),
     ("output-to", "", &["output-to"], Value),
+    ("text-fancy", "", &["text-fancy"], Nothing),
 ];
 
 /// Runs the tool.
 pub fn run(words: &[String]) -> Outcome {
     let args = Args::parse("crmadmin", words, SPECS)?;
-    args.only_text("crmadmin")?;
+
     match args.last_of(&["status", "pacemakerd", "dc", "nodes"]) {
         Some(("status", node)) => status(node.unwrap_or_default(), args.has("quiet")),
         Some(("dc", _)) => dc(args.has("quiet")),
-        Some(("nodes", kind)) => nodes(kind.unwrap_or("all"), args.has("bash-export")),
+        Some(("nodes", kind)) => nodes(kind.unwrap_or("all"), &args),
         Some(_) => {
             Source::cluster()?;
+            let at = super::crm_mon::iso(crate::host::clock::now().0);
+            result::add(element(
+                "pacemakerd",
+                &[("sys_from", "pacemakerd"), ("state", "running"), ("last_updated", &at)],
+            ));
             out!("Status of pacemakerd: 'Pacemaker is running'");
             Ok(())
         }
@@ -51,6 +60,7 @@ fn status(node: &str, quiet: bool) -> Outcome {
         (true, false) => "S_TRANSITION_ENGINE",
         (false, _) => "S_NOT_DC",
     };
+    result::add(element("crmd", &[("node_name", node), ("state", state), ("result", "ok")]));
     if quiet {
         out!("{state}");
     } else {
@@ -61,6 +71,7 @@ fn status(node: &str, quiet: bool) -> Outcome {
 
 fn dc(quiet: bool) -> Outcome {
     let Some(report) = Source::cluster()?.report()? else { return Ok(()) };
+    result::add(element("dc", &[("node_name", report.dc.as_ref().map_or("", |dc| dc.as_str()))]));
     match report.dc {
         Some(dc) if quiet => out!("{dc}"),
         Some(dc) => out!("Designated Controller is: {dc}"),
@@ -69,7 +80,8 @@ fn dc(quiet: bool) -> Outcome {
     Ok(())
 }
 
-fn nodes(kind: &str, bash: bool) -> Outcome {
+fn nodes(kind: &str, args: &Args) -> Outcome {
+    let mut list = element("nodes", &[]);
     let cib = Source::open()?.cib_without_history()?;
     for node in &cib.config.nodes {
         let word = match node.kind {
@@ -79,11 +91,19 @@ fn nodes(kind: &str, bash: bool) -> Outcome {
         if kind != "all" && !kind.split(',').any(|wanted| wanted == word) {
             continue;
         }
-        if bash {
+        list.children
+            .push(element("node", &[("type", word), ("name", &node.uname), ("id", &node.id)]));
+        if args.has("quiet") {
+            out!("{}", node.uname);
+        } else if args.has("bash-export") {
             out!("export {}={}", node.uname, node.id);
         } else {
             out!("{word} node: {} ({})", node.uname, node.id);
         }
     }
+    if list.children.is_empty() && !args.has("quiet") {
+        out!("No nodes configured");
+    }
+    result::add(list);
     Ok(())
 }

@@ -4,6 +4,8 @@ use crate::error::Error;
 
 /// Something went wrong that no other code tells of.
 pub const ERROR: u8 = 1;
+/// ACLs forbid it.
+pub const DENIED: u8 = 4;
 /// The words of the command are wrong.
 pub const USAGE: u8 = 64;
 /// The data given cannot be read.
@@ -107,7 +109,7 @@ pub type Outcome = Result<(), Failure>;
 
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
-        let code = error.code().exit;
+        let code = if matches!(error, Error::Forbidden(_)) { DENIED } else { error.code().exit };
         Self { is_stale: matches!(error, Error::Stale(_)), ..Self::new(code, error.to_string()) }
     }
 }

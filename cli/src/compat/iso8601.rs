@@ -1,7 +1,6 @@
 //! `iso8601`: dates, durations and periods, read and written.
 
 use rota_cib::date;
-use rota_cib::value::parse_duration;
 
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::fail::{ERROR, Failure, Outcome};
@@ -16,6 +15,9 @@ pub const SPECS: &[Spec] = &[
     ("expected", "E", &["expected"], Value),
     ("epoch", "S", &["epoch"], Nothing),
     ("local", "L", &["local"], Nothing),
+    ("seconds", "s", &["seconds"], Nothing),
+    ("ordinal", "O", &["ordinal"], Nothing),
+    ("week", "W", &["week"], Nothing),
 ];
 
 /// The exit code for what cannot be read.
@@ -42,20 +44,18 @@ pub fn run(words: &[String]) -> Outcome {
         Failure::new(INVALID, format!("iso8601: Invalid {what} specified: {text}"))
     };
     let mut last = None;
-    let mut say = |title: &str, moment: i64| {
-        let shown = shown(moment, &args);
+    let mut say = |title: &str, moment: Moment, is_local: bool| {
+        let shown = shown(moment, is_local, &args);
         out!("{title}: {shown}");
         last = Some(shown);
     };
-    if args.has("now") {
-        say("Current date/time", now().0);
-    }
-    let begin = match args.value("date") {
+    let is_local = args.has("local");
+    let begin = match args.value("date").or(args.has("now").then_some("now")) {
         // Of a period its beginning.
         Some(text) => {
             let first = text.split('/').next().unwrap_or_default();
             let moment = moment(first).ok_or_else(|| invalid("date/time", text))?;
-            say(if first == "now" { "Current date/time" } else { "Date" }, moment);
+            say(if first == "now" { "Current date/time" } else { "Date" }, moment, is_local);
             Some(moment)
         }
         None => None,
@@ -63,22 +63,49 @@ pub fn run(words: &[String]) -> Outcome {
     if let Some(text) = args.value("duration") {
         let parts = parts(text).ok_or_else(|| invalid("duration", text))?;
         out!("Duration: {}", duration(&parts));
-        if let Some(end) = begin.and_then(|begin| date::add(begin, &parts)) {
-            say("Duration ends at", end);
+        if let Some(end) = begin.and_then(|begin| begin.plus(&parts)) {
+            say("Duration ends at", end, true);
         }
     }
     if let Some(text) = args.value("period") {
         let (begin, end) = period(text).ok_or_else(|| invalid("interval", text))?;
-        out!("Period: {} to {}", shown(begin, &args), shown(end, &args));
+        out!("Period: {} to {}", shown(begin, is_local, &args), shown(end, is_local, &args));
     }
     match args.value("expected") {
-        Some(expected) if last.as_deref() != Some(expected) => Err(Failure::silent(ERROR)),
+        Some(expected) if last.is_some_and(|last| last != expected) => Err(Failure::silent(ERROR)),
         Some(_) | None => Ok(()),
     }
 }
 
-/// What a date means, a time of today, or a word for one.
-fn moment(text: &str) -> Option<i64> {
+/// A point in time, with the UTC offset that it was written in. Both are in seconds.
+#[derive(Clone, Copy)]
+struct Moment {
+    at: i64,
+    offset: i64,
+}
+
+impl Moment {
+    /// Months are added on the local calendar.
+    fn plus(self, parts: &Parts) -> Option<Self> {
+        Some(Self { at: date::add(self.at + self.offset, parts)? - self.offset, ..self })
+    }
+}
+
+fn moment(text: &str) -> Option<Moment> {
+    let at = seconds(text)?;
+    let suffix = text.rfind(['+', '-', 'Z']).filter(|at| text[..*at].contains([':', 'T', ' ']));
+    let written = suffix.and_then(|from| {
+        date::parse(&format!("1970-01-01T00:00:00{}", &text[from..]), &rota_cib::zone::UTC)
+    });
+    Some(Moment {
+        at,
+        offset: written
+            .map_or_else(|| crate::host::clock::zone().offset_at(at).into(), |epoch| -epoch),
+    })
+}
+
+/// Parses a date, a time of today, `now` or `epoch`.
+fn seconds(text: &str) -> Option<i64> {
     let zone = rota_settings::system_zone();
     match text {
         "now" => Some(now().0),
@@ -92,34 +119,43 @@ fn moment(text: &str) -> Option<i64> {
 }
 
 /// Beginning and end of a period, one of which may be given by how far it is from the other.
-fn period(text: &str) -> Option<(i64, i64)> {
+fn period(text: &str) -> Option<(Moment, Moment)> {
     let (first, second) = text.split_once('/')?;
     if let Some(before) = parts(first) {
         let end = moment(second)?;
-        let back = before.into_iter().map(|(unit, number)| (unit, format!("-{number}").into()));
-        return Some((date::add(end, &back.collect::<Parts>())?, end));
+        let back = before
+            .into_iter()
+            .map(|(unit, number)| (unit, format!("-{number}").replace("--", "").into()));
+        return Some((end.plus(&back.collect::<Parts>())?, end));
     }
     let begin = moment(first)?;
-    let end = parts(second).map_or_else(|| moment(second), |parts| date::add(begin, &parts));
+    let end = parts(second).map_or_else(|| moment(second), |parts| begin.plus(&parts));
     Some((begin, end?))
 }
 
-fn shown(moment: i64, args: &Args) -> String {
+fn shown(Moment { at, offset }: Moment, is_local: bool, args: &Args) -> String {
+    const YEAR_1_TO_EPOCH: i64 = 62_135_596_800;
+    if args.has("seconds") {
+        return (at + YEAR_1_TO_EPOCH).to_string();
+    }
     if args.has("epoch") {
-        return moment.to_string();
+        return at.to_string();
     }
-    if !args.has("local") {
-        return date::iso(moment).unwrap_or_default();
-    }
-    let zone = rota_settings::system_zone();
-    let offset = zone.offset_at(moment);
-    let local = date::iso(zone.local(moment)).unwrap_or_default();
+    let offset = if is_local { offset } else { 0 };
+    let format = match args.last_of(&["week", "ordinal"]) {
+        Some(("week", _)) => "%G-W%V-%u %T",
+        Some(_) => "%Y-%j %T",
+        None => "%F %T",
+    };
+    let text = jiff::Timestamp::from_second(at + offset)
+        .map(|time| time.strftime(format).to_string())
+        .unwrap_or_default();
+    let (sign, minutes) = (if offset < 0 { '-' } else { '+' }, offset.abs() / 60);
     if offset == 0 {
-        return local;
+        format!("{text}Z")
+    } else {
+        format!("{text} {sign}{:02}:{:02}", minutes / 60, minutes % 60)
     }
-    let sign = if offset < 0 { '-' } else { '+' };
-    let minutes = offset.abs() / 60;
-    format!("{} {sign}{:02}:{:02}", local.trim_end_matches('Z'), minutes / 60, minutes % 60)
 }
 
 /// Longer numbers are no length of time.
@@ -127,7 +163,6 @@ const DIGITS_MAX: usize = 9;
 
 /// The parts of `P1DT2H`, as [`date::add`] takes them; none if it is no duration.
 pub fn parts(text: &str) -> Option<Parts> {
-    parse_duration(text)?;
     let mut rest = text.strip_prefix('P')?;
     let mut parts = Parts::new();
     let mut is_time = false;
@@ -136,23 +171,25 @@ pub fn parts(text: &str) -> Option<Parts> {
             (rest, is_time) = (time, true);
             continue;
         }
-        let at =
-            rest.find(|c: char| !c.is_ascii_digit()).filter(|at| (1..=DIGITS_MAX).contains(at))?;
+        let at = rest
+            .find(|c: char| !c.is_ascii_digit() && c != '-')
+            .filter(|at| (1..=DIGITS_MAX).contains(at))?;
         let (number, behind) = rest.split_at(at);
+        number.parse::<i32>().ok()?;
         let letter = behind.chars().next()?;
         let unit = UNITS.iter().find(|(time, known, _)| *time == is_time && *known == letter)?;
         parts.push((unit.2.into(), number.into()));
         rest = &behind[letter.len_utf8()..];
     }
-    Some(parts)
+    (!parts.is_empty()).then_some(parts)
 }
 
 fn duration(parts: &Parts) -> String {
     let number = |wanted: &str| {
         let found = parts.iter().find(|(unit, _)| unit == wanted);
-        found.and_then(|(_, number)| number.parse::<u64>().ok()).unwrap_or(0)
+        found.and_then(|(_, number)| number.parse::<i64>().ok()).unwrap_or(0)
     };
-    let counted = |count: u64, width: usize, unit: &str| match count {
+    let counted = |count: i64, width: usize, unit: &str| match count {
         0 => String::new(),
         1 => format!("{count:width$} {unit} "),
         _ => format!("{count:width$} {unit}s "),
@@ -163,11 +200,12 @@ fn duration(parts: &Parts) -> String {
     let mut text = counted(number("years"), 4, "year");
     text.push_str(&counted(number("months"), 2, "month"));
     text.push_str(&counted(days, 2, "day"));
-    if all > 0 {
+    if all != 0 {
         text.push_str(&format!("{all} seconds"));
     }
+    let all = all.abs();
     if all >= 60 {
-        let each = [(hours, "hour"), (minutes, "minute"), (seconds, "second")];
+        let each = [(all / 3600, "hour"), (all / 60 % 60, "minute"), (all % 60, "second")];
         let each = each.map(|(count, unit)| counted(count, 0, unit));
         text.push_str(&format!(" ({})", each.concat().trim_end()));
     }

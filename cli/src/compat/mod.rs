@@ -116,21 +116,13 @@ impl Tool {
         }
         // A page that is written again and again is `crm_mon`'s own affair.
         let framed = parsed.filter(|_| name != "crm_mon");
-        let is_xml = framed.as_ref().is_some_and(args::Args::wants_xml);
-        if let Some(Err(failure)) = framed.map(|parsed| result::redirect(name, &parsed)) {
-            eprintln!("{}", failure.words);
-            return ExitCode::from(failure.code);
+        if let Some(Err(failure)) = framed.map(|parsed| result::prepare(name, &parsed)) {
+            return exit_code(Err(failure));
         }
         // Whoever is overtaken by somebody else's change works it out again on the result.
         let mut attempts = (1..ATTEMPTS).map(|_| run(args));
         let done = attempts.find(|done| !matches!(done, Err(failure) if failure.is_stale));
-        match done.unwrap_or_else(|| run(args)) {
-            Ok(()) => ExitCode::SUCCESS,
-            Err(failure) => {
-                result::explain(name, args, &failure, is_xml);
-                ExitCode::from(failure.code)
-            }
-        }
+        exit_code(result::finish(name, args, done.unwrap_or_else(|| run(args))))
     }
 }
 
@@ -156,7 +148,7 @@ pub fn resource_list(inactive: bool, only: Only<'_>) -> Result<String, String> {
     let view = source::Source::cluster().and_then(|mut source| source.view());
     let wanted = crm_mon::Wanted { inactive, ..crm_mon::Wanted::resources() };
     let list = |mut view: View| {
-        only.narrow(&mut view);
+        only.narrow(&mut view, false);
         crm_mon::text::list(&view, &wanted, true)
     };
     view.map(list).map_err(|failure| failure.words)
@@ -202,7 +194,9 @@ fn exit_code(outcome: Outcome) -> ExitCode {
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => {
-            eprintln!("{}", failure.words);
+            if !failure.words.is_empty() {
+                eprintln!("{}", failure.words);
+            }
             ExitCode::from(failure.code)
         }
     }

@@ -1,11 +1,19 @@
 //! The frame of answers in XML (`--output-as=xml`), the same for all tools.
 
+use std::cell::RefCell;
+
 use super::args::Args;
-use super::fail::{Failure, Outcome, UNWRITABLE, meaning};
+use super::fail::{ERROR, Failure, Outcome, UNWRITABLE, meaning};
+use crate::output;
 use rota_tree::{Element, element};
 
 /// The version of the schema that the answers follow.
 pub const API: &str = "2.25";
+
+thread_local! {
+    /// The elements of an XML answer that is not printed yet.
+    static PENDING: RefCell<Option<Vec<Element>>> = const { RefCell::new(None) };
+}
 
 /// An answer to a tool's call, without its end.
 pub fn begin(tool: &str, words: &[String]) -> Element {
@@ -29,7 +37,7 @@ pub fn close(answer: &mut Element, code: u8, why: &str) {
 ///
 /// # Errors
 /// When it cannot be written.
-pub fn redirect(tool: &str, args: &Args) -> Outcome {
+fn redirect(tool: &str, args: &Args) -> Outcome {
     let path = args.last_of(&["output-to"]).and_then(|(_, path)| path);
     let Some(path) = path.filter(|path| *path != "-") else { return Ok(()) };
     let opened = std::fs::File::create(path);
@@ -37,18 +45,54 @@ pub fn redirect(tool: &str, args: &Args) -> Outcome {
     sent.map_err(|error| Failure::new(UNWRITABLE, format!("{tool}: {path}: {error}")))
 }
 
-/// How a tool that has failed says so: on standard error, or in the frame where XML is read.
-pub fn explain(tool: &str, args: &[String], failure: &Failure, as_xml: bool) {
-    if failure.words.is_empty() {
-        return;
+/// Prepares the output that `--output-as` and `--output-to` ask for.
+pub fn prepare(tool: &str, args: &Args) -> Outcome {
+    let format = args.last_of(&["output-as"]).and_then(|(_, format)| format).unwrap_or("text");
+    if !["text", "default", "xml", "none"].contains(&format) {
+        return Err(Failure::new(
+            ERROR,
+            format!("{tool}: unknown output format '{format}'; use text or xml"),
+        ));
     }
-    if !as_xml {
-        eprintln!("{}", failure.words);
-        return;
+    redirect(tool, args)?;
+    output::mute(matches!(format, "xml" | "none"));
+    PENDING.set(args.wants_xml().then(Vec::new));
+    Ok(())
+}
+
+/// Adds an element to the answer, if that is in XML.
+pub fn add(part: Element) {
+    PENDING.with_borrow_mut(|pending| {
+        if let Some(parts) = pending {
+            parts.push(part);
+        }
+    });
+}
+
+/// Answers with a list: one line per name, or `list` with one `item` per name.
+pub fn names<S: AsRef<str>>(mut list: Element, item: &Element, names: &[S]) {
+    if list.name == "list" {
+        list.set("count", &names.len().to_string());
     }
-    let mut answer = begin(tool, args);
-    close(&mut answer, failure.code, &failure.words);
-    out!("{}", answer.text().trim_end());
+    for name in names.iter().map(AsRef::as_ref) {
+        out!("{name}");
+        list.children.push(Element { text: name.to_owned(), ..item.clone() });
+    }
+    add(list);
+}
+
+/// Answers with an agent's metadata.
+pub fn metadata(text: &str) {
+    out!("{}", text.trim_end());
+    add(Element { text: text.to_owned(), ..element("metadata", &[]) });
+}
+
+/// Prints the XML answer if one is pending. A failure's message becomes part of it.
+pub fn finish(tool: &str, args: &[String], outcome: Outcome) -> Outcome {
+    let Some(children) = PENDING.take() else { return outcome };
+    let (code, why) =
+        outcome.err().map(|failure| (failure.code, failure.words)).unwrap_or_default();
+    end(Element { children, ..begin(tool, args) }, code, &why)
 }
 
 /// Prints an answer, and ends with a code.
@@ -56,6 +100,8 @@ pub fn explain(tool: &str, args: &[String], failure: &Failure, as_xml: bool) {
 /// # Errors
 /// With a code that is not 0, and without further words.
 pub fn end(mut answer: Element, code: u8, why: &str) -> Outcome {
+    PENDING.take();
+    output::mute(false);
     close(&mut answer, code, why);
     out!("{}", answer.text().trim_end());
     if code == 0 { Ok(()) } else { Err(Failure::silent(code)) }

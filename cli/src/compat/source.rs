@@ -1,6 +1,7 @@
 //! Where a tool looks and what it changes: the cluster, or a file named by `CIB_file`.
 
-use std::path::PathBuf;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
 
 use rota_cib::change::{Change, Configure, Refused, apply, doubled};
 use rota_cib::{Cib, Text, Version, xml};
@@ -8,10 +9,11 @@ use rota_node::report::StatusReport;
 
 use super::fail::{CONFIG, DATA, DISCONNECTED, Failure};
 use crate::client::{Client, Histories, socket_path};
-use crate::document::patchset::{self, Versions};
+use crate::document::acl;
+use crate::document::edited;
 use crate::host::clock::now;
+use crate::host::input;
 use crate::view::View;
-use rota_tree::Element;
 
 /// The cluster, or a file that stands for it.
 #[expect(clippy::large_enum_variant, reason = "there is one in a process")]
@@ -89,18 +91,13 @@ impl Source {
         Ok(Self::Cluster { client, seen: None, light: None })
     }
 
-    /// The document as it stands.
-    ///
-    /// # Errors
-    /// When it cannot be had.
+    /// The document, as far as the acting user may read it.
     pub fn text(&mut self) -> Result<String, Failure> {
-        let bytes = match self {
-            Self::File { path } => std::fs::read(&*path).map_err(|error| {
-                Failure::new(DISCONNECTED, format!("{}: {error}", path.display()))
-            })?,
-            Self::Cluster { client, .. } => client.cib_xml()?,
-        };
-        String::from_utf8(bytes).map_err(|_| Failure::new(DATA, "the CIB is not UTF-8"))
+        match self {
+            Self::File { path } => Ok(acl::readable(stored(path)?)?),
+            Self::Cluster { client, .. } => String::from_utf8(client.cib_xml()?)
+                .map_err(|_| Failure::new(DATA, "the CIB is not UTF-8")),
+        }
     }
 
     /// The Cib.
@@ -230,6 +227,10 @@ impl Source {
     /// When it cannot be written. On a cluster nothing is written.
     pub fn save(&mut self, text: &str) -> Result<(), Failure> {
         let Self::File { path } = self else { return Ok(()) };
+        if path == Path::new("-") {
+            return Err(Failure::new(74, "a CIB from standard input cannot be changed"));
+        }
+        let text = acl::writable(&stored(path)?, text.to_owned())?;
         std::fs::write(&*path, text)
             .map_err(|error| Failure::new(74, format!("{}: {error}", path.display())))
     }
@@ -252,20 +253,15 @@ impl Source {
     }
 }
 
-/// The text of a changed Cib with everything else as somebody wrote it: only what differs from
-/// `before`, the old Cib in our own words, is changed in the old `text`.
-fn edited(text: &str, before: &str, cib: &Cib) -> String {
-    let after = xml::write(cib);
-    let patched = || {
-        let (old, new) = (Element::parse(before).ok()?, Element::parse(&after).ok()?);
-        let mut document = Element::parse(text).ok()?;
-        if let Some(diff) = patchset::between(&old, &new, Versions::Told) {
-            patchset::apply(&mut document, &diff).ok()?;
-        }
-        let patched = document.text();
-        (read(&patched).ok()? == read(&after).ok()?).then_some(patched)
-    };
-    patched().unwrap_or(after)
+fn stored(path: &Path) -> Result<String, Failure> {
+    input::xml(path).map_err(|error| {
+        let code = match error.kind() {
+            ErrorKind::NotFound => super::fail::NO_SUCH,
+            ErrorKind::InvalidData | ErrorKind::Other => DATA,
+            _ => DISCONNECTED,
+        };
+        Failure::new(code, format!("{}: {error}", path.display()))
+    })
 }
 
 /// Reads a document.

@@ -1,3 +1,28 @@
-//! CIB documents as XML.
+//! CIB documents: files, patches, and the checks that XML input gets.
 
+pub mod acl;
+pub mod difference;
+pub mod limits;
 pub mod patchset;
+pub mod schema;
+
+use patchset::Versions;
+use rota_cib::{Cib, xml};
+use rota_tree::Element;
+
+/// The text of a changed Cib with everything else as somebody wrote it: only what differs from
+/// `before`, the old Cib in our own words, is changed in the old `text`.
+pub fn edited(text: &str, before: &str, cib: &Cib) -> String {
+    let after = xml::write(cib);
+    let patched = || {
+        let (old, new) = (Element::parse(before).ok()?, Element::parse(&after).ok()?);
+        let mut document = Element::parse(text).ok()?;
+        if let Some(diff) = patchset::between(&old, &new, Versions::Told) {
+            patchset::apply(&mut document, &diff).ok()?;
+        }
+        let patched = document.text();
+        (xml::read(patched.as_bytes()).ok()? == xml::read(after.as_bytes()).ok()?)
+            .then_some(patched)
+    };
+    patched().unwrap_or(after)
+}

@@ -108,14 +108,14 @@ fn permit(work: &mut Work<'_>, id: &str, words: &[&str]) -> Result<(), UserError
     for [kind, scope, what] in triples {
         if !matches!(*kind, "read" | "write" | "deny") {
             return Err(UserError::refused(
-                format!("'{kind}' is no permission"),
+                format!("'{kind}' is not a valid permission"),
                 "give read, write or deny",
             ));
         }
         let scope = match *scope {
             "xpath" if XPath::parse(what).is_none() => {
                 return Err(UserError::refused(
-                    format!("'{what}' is no XPath"),
+                    format!("'{what}' is not a valid XPath"),
                     "write something like /cib or //nvpair[@name='target-role']",
                 ));
             }
@@ -131,7 +131,7 @@ fn permit(work: &mut Work<'_>, id: &str, words: &[&str]) -> Result<(), UserError
             }
             other => {
                 return Err(UserError::refused(
-                    format!("'{other}' is no scope"),
+                    format!("'{other}' is not a valid scope"),
                     "give xpath or id",
                 ));
             }

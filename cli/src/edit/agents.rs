@@ -119,7 +119,14 @@ pub(super) fn parse(text: &str, agents: &dyn AgentMetadata) -> Result<AgentSpec,
     let (class, rest) = match text.split_once(':') {
         Some((class, rest)) if !rest.is_empty() => (class, rest),
         Some(_) => return Err(bad("write class:provider:agent, such as ocf:heartbeat:IPaddr2")),
-        None => return only_one(text, agents.find(text)),
+        None => {
+            let mut found = agents.find(text);
+            if found.is_empty() {
+                found = agents.all("ocf");
+                found.retain(|known| known.agent.eq_ignore_ascii_case(text));
+            }
+            return only_one(text, found);
+        }
     };
     if !CLASSES.contains(&class) {
         let near =

@@ -84,12 +84,11 @@ impl<'a> Given<'a> {
             match META.iter().find(|(known, _)| known == name) {
                 Some((_, kind)) if value.is_empty() || kind.accepts(value) => {}
                 Some((_, kind)) => work.unless_forced(format!(
-                    "'{value}' is no value for '{name}', give {}",
+                    "'{value}' is not a valid value for '{name}', give {}",
                     kind.expected()
                 ))?,
                 None => work.unless_forced(format!(
-                    "nobody looks at '{name}' in meta; known are timeout, timestamp-format, enabled \
-                     (what the program takes stands behind 'options')"
+                    "unknown meta attribute '{name}'; use timeout, timestamp-format or enabled (the agent's parameters go after 'options')"
                 ))?,
             }
         }
@@ -109,12 +108,12 @@ impl<'a> Given<'a> {
 fn check_path(work: &mut Work<'_>, path: &str) -> Result<(), UserError> {
     if path.starts_with('/') {
         if work.context.local_node.is_some() && !work.context.agents.is_program(path) {
-            work.remark(format!("warning: {path} is no program on this host; each node needs it to tell of what happens there"));
+            work.remark(format!("warning: {path} is not an executable on this host; every node needs it to send alerts"));
         }
         return Ok(());
     }
     Err(UserError::refused(
-        format!("'{path}' is no path from '/'"),
+        format!("'{path}' is not an absolute path"),
         "name the program as it is found on every node: path=/usr/local/bin/…",
     ))
     .or_else(|error: UserError| if work.forced() { Ok(()) } else { Err(error) })
@@ -342,7 +341,7 @@ fn details(
     }
 }
 
-fn as_json(alert: &Alert) -> Value {
+pub(super) fn as_json(alert: &Alert) -> Value {
     let recipients: Vec<Value> = alert
         .recipients
         .iter()

@@ -16,6 +16,7 @@ use rota_cib::{Config, Text};
 
 use super::is_secret;
 use super::rule::{Allowed, parse};
+use crate::output::quote;
 
 /// The commands that make resources: services first, then what is around them. Without `secrets`
 /// each password is a variable that the shell must be given.
@@ -36,6 +37,7 @@ pub(super) fn resources<'c>(
                 let words = ["resource", "clone", child, &clone.id].map(str::to_owned).to_vec();
                 lines.push(line([words, after("meta", pairs(&clone.meta))].concat()));
                 lines.extend(conditional(&clone.id, &[&clone.meta]));
+                lines.extend(description(&clone.id, &clone.description));
                 lines.extend(no_parameters(&clone.id, &clone.parameters));
             }
             Resource::Bundle(bundle) => {
@@ -53,14 +55,7 @@ fn line(words: Vec<String>) -> String {
 }
 
 fn quoted(words: &[String]) -> String {
-    let quoted = words.iter().map(|word| {
-        let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=,%@+#".contains(c);
-        match word.chars().all(is_plain) && !word.is_empty() {
-            true => word.clone(),
-            false => format!("'{}'", word.replace('\'', r"'\''")),
-        }
-    });
-    quoted.collect::<Vec<_>>().join(" ")
+    words.iter().map(|word| quote(word)).collect::<Vec<_>>().join(" ")
 }
 
 /// `password="${ID_password:?}"`: a shell without that variable refuses the line.
@@ -68,12 +63,21 @@ fn variable(id: &str, name: &str) -> String {
     let odd = |c: char| !c.is_ascii_alphanumeric();
     // Names of variables do not begin with digits.
     let begin = if id.starts_with(|c: char| c.is_ascii_digit()) { "_" } else { "" };
-    format!(" {name}=\"${{{begin}{}_{}:?}}\"", id.replace(odd, "_"), name.replace(odd, "_"))
+    format!(
+        " {}=\"${{{begin}{}_{}:?}}\"",
+        quote(name),
+        id.replace(odd, "_"),
+        name.replace(odd, "_")
+    )
 }
 
 /// What stands in the configuration, and in no command.
 fn not_written(id: &str, what: &str) -> String {
-    format!("# not written: {id}: {what}; no command makes that, take its XML")
+    format!("# not written: {id}: {what}; no command makes that, take its XML").replace('\n', " ")
+}
+
+fn description(id: &str, text: &Option<Text>) -> Option<String> {
+    text.as_ref().map(|_| not_written(id, "its description"))
 }
 
 /// Whether values of a set always count, and stand in it.
@@ -149,6 +153,7 @@ fn primitive(one: &Primitive, secrets: bool) -> Vec<String> {
     let blank = if rest.is_empty() { "" } else { " " };
     let begin = line([begin.map(str::to_owned).to_vec(), open].concat());
     let mut lines = vec![format!("{begin}{hidden}{blank}{}", quoted(&rest))];
+    lines.extend(description(&one.id, &one.description));
     let utilization = pairs(&one.utilization);
     if !utilization.is_empty() {
         let begin = ["resource", "utilization", &one.id].map(str::to_owned).to_vec();
@@ -182,6 +187,7 @@ fn group(group: &Group) -> Vec<String> {
         lines.push(line([begin, meta].concat()));
     }
     lines.extend(conditional(&group.id, &[&group.meta]));
+    lines.extend(description(&group.id, &group.description));
     lines.extend(no_parameters(&group.id, &group.parameters));
     lines
 }

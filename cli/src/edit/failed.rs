@@ -113,6 +113,6 @@ fn typed(name: &str, interval_ms: Option<u32>) -> String {
 
 fn milliseconds(text: &str) -> Result<u32, UserError> {
     let time = parse_duration(text)
-        .ok_or_else(|| UserError::refused(format!("'{text}' is no length of time"), "write 10s"))?;
+        .ok_or_else(|| UserError::refused(format!("'{text}' is not a valid time"), "write 10s"))?;
     Ok(u32::try_from(time.as_millis()).unwrap_or(u32::MAX))
 }

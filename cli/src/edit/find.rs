@@ -136,3 +136,14 @@ pub(super) fn primitives_of(config: &Config, id: &str) -> Vec<Text> {
     let primitives = top.primitives().iter().map(|p| p.id.clone());
     primitives.filter(|primitive| is_whole || primitive == id).collect()
 }
+
+/// Whether a primitive is a fence device, by its own class or that of its template.
+pub(super) fn is_device(config: &Config, primitive: &Primitive) -> bool {
+    let template = config
+        .templates
+        .iter()
+        .filter(|template| primitive.template.as_ref() == Some(&template.id));
+    template
+        .chain([primitive])
+        .any(|one| one.class == Some(rota_cib::resource::AgentClass::Stonith))
+}

@@ -58,7 +58,7 @@ impl Forecast {
             let others: Vec<&str> = others.iter().map(Text::as_str).collect();
             return Err(UserError::refused(
                 format!("this would also touch {}", others.join(", ")),
-                "leave --safe out to do it all the same, or see with --simulate what would happen",
+                "leave --safe out to do it anyway, or see with --simulate what would happen",
             ));
         }
         if !self.shows {

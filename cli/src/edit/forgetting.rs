@@ -42,7 +42,7 @@ impl<'c> Lost<'c> {
 
     /// Why a node is left out.
     pub fn why(node: &str) -> String {
-        format!("{node} is lost and not proven off: what is known of its services stays")
+        format!("{node} is lost and not proven off: its resource history is kept")
     }
 
     /// What ends that.

@@ -10,7 +10,7 @@ pub const IDLE: [(&str, &str); 14] = [
     ("cluster-delay", "an action has its own timeout, wherever it runs"),
     ("dc-deadtime", "who leads is agreed on within a second"),
     ("election-timeout", "who leads is agreed on within a second"),
-    ("enable-startup-probes", "a node that joins is always asked what it runs"),
+    ("enable-startup-probes", "a joining node is always probed"),
     ("interval-origin", "an operation is repeated from when it was first due"),
     ("join-finalization-timeout", "joining is a change of the log"),
     ("join-integration-timeout", "joining is a change of the log"),
@@ -34,6 +34,11 @@ pub(super) fn remark(work: &mut Work<'_>, given: &[(&str, &str)]) {
 
 /// What counts in the place of an option, if it has no effect.
 pub(super) fn instead(name: &str, value: &str) -> Option<&'static str> {
+    if name == "startup-fencing" && parse_bool(value) == Some(false) {
+        return Some(
+            "a node that has joined and is absent without a clean shutdown is always fenced",
+        );
+    }
     // What is done in any case may be asked for.
     let is_so =
         value.is_empty() || (name == "enable-startup-probes" && parse_bool(value) == Some(true));

@@ -47,7 +47,7 @@ fn group(group: &Group) -> Value {
     })
 }
 
-fn primitive(one: &Primitive) -> Value {
+pub(super) fn primitive(one: &Primitive) -> Value {
     let operations: Vec<Value> = one.operations.ops.iter().map(operation).collect();
     json!({
         "id": one.id,

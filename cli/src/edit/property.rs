@@ -1,5 +1,7 @@
 //! `rota property …`: options of the cluster.
 
+use std::collections::BTreeMap;
+
 use rota_cib::Config;
 use rota_cib::change::Edit;
 use rota_cib::nvset::{NvPair, NvSet};
@@ -81,15 +83,6 @@ fn describe(work: &mut Work<'_>, names: &[&str]) -> Result<(), UserError> {
     })
 }
 
-/// Takes the set out of the configuration; made if there is none.
-fn take_set(work: &mut Work<'_>) -> (usize, NvSet) {
-    let list = &mut work.config.properties;
-    match list.iter().position(|set| set.id.as_deref() == Some(SET)) {
-        Some(at) => (at, list.remove(at)),
-        None => (0, NvSet { id: Some(SET.into()), ..NvSet::default() }),
-    }
-}
-
 /// Asks for what depends on nothing that the configuration holds.
 pub(super) fn set(work: &mut Work<'_>, options: &[&str]) -> Result<(), UserError> {
     if options.is_empty() {
@@ -101,7 +94,7 @@ pub(super) fn set(work: &mut Work<'_>, options: &[&str]) -> Result<(), UserError
             _ if value.is_empty() => {}
             Some(known) if known.kind.accepts(value) => {}
             Some(known) => work.unless_forced(format!(
-                "'{value}' is no value for '{name}', give {}",
+                "'{value}' is not a valid value for '{name}', give {}",
                 known.kind.expected()
             ))?,
             None => work.unless_forced(unknown(name))?,
@@ -122,6 +115,18 @@ pub(super) fn set(work: &mut Work<'_>, options: &[&str]) -> Result<(), UserError
             work.unless_forced(objection)?;
         }
     }
+    // An empty value removes the property, and it may be in any set.
+    let holds = |set: &NvSet| {
+        set.id.as_deref() != Some(SET)
+            && pairs.iter().any(|(name, value)| value.is_empty() && set.get(name).is_some())
+    };
+    for id in
+        work.config.properties.iter().filter(|set| holds(set)).filter_map(|set| set.id.clone())
+    {
+        let removed = pairs.iter().filter(|(_, value)| value.is_empty());
+        let values = removed.map(|(name, _)| ((*name).into(), "".into())).collect();
+        work.out.edits.push(Edit::SetProperties { set: id, values });
+    }
     let values = pairs.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
     work.out.edits.push(Edit::SetProperties { set: SET.into(), values });
     Ok(())
@@ -141,10 +146,14 @@ fn remark_on_watchdogs(work: &mut Work<'_>, pairs: &[(&str, &str)]) {
     }
 }
 
-/// What a command needs of the Cib: nothing, unless it ends the fencing of lost nodes.
+/// What a command needs of the Cib: nothing, unless it removes a property or ends the fencing of lost nodes.
 pub(super) fn needs(words: &[&str]) -> Needs {
     let ends_fencing = words::pairs(words).is_ok_and(|pairs| is_about_fencing(&pairs));
-    if ends_fencing { Needs::Configuration } else { Needs::Nothing }
+    if ends_fencing || words.iter().any(|word| word.ends_with('=')) {
+        Needs::Configuration
+    } else {
+        Needs::Nothing
+    }
 }
 
 fn unknown(name: &str) -> String {
@@ -154,27 +163,35 @@ fn unknown(name: &str) -> String {
     }
 }
 
+/// Removes a property from every set, under all its names. Returns whether it was set.
+fn remove(sets: &mut [NvSet], name: &str) -> bool {
+    let names = find_option(CLUSTER, name).into_iter().flat_map(Known::names);
+    names.filter(|alias| remove_value(sets, alias)).count() > 0 || remove_value(sets, name)
+}
+
 fn unset(work: &mut Work<'_>, names: &[&str]) -> Result<(), UserError> {
     if names.is_empty() {
         return Err(UserError::Form);
     }
-    let (at, set) = take_set(work);
-    let mut sets = vec![set];
+    let mut sets = work.config.properties.clone();
     for name in names {
-        if !remove_value(&mut sets, name) {
+        if !remove(&mut sets, name) {
             let set_now = sets.iter().flat_map(|set| &set.pairs).filter_map(|p| p.name.as_deref());
             let near = rota_cib::near::nearest(name, set_now);
             let near = near.map(|near| format!(" (did you mean '{near}'?)")).unwrap_or_default();
             work.unless_forced(format!("the property '{name}' is not set{near}"))?;
         }
     }
-    work.config.properties.splice(at..at, sets);
+    work.config.properties = sets;
     Ok(())
 }
 
 /// `rota property config [NAME…]`
 pub(super) fn config(work: &mut Work<'_>, names: &[&str]) -> Result<(), UserError> {
     if work.has("--defaults") {
+        if work.words.is_pcs() {
+            return as_pcs(work, &[]);
+        }
         return table(work, names, |known| format!("{}={}", known.name, known.default));
     }
     let sets = work.config.properties.clone();
@@ -193,6 +210,9 @@ pub(super) fn config(work: &mut Work<'_>, names: &[&str]) -> Result<(), UserErro
     let all = |_: &Config| serde_json::json!({ "nvsets": json::sets(&wanted.properties) });
     if work.for_programs(all, |_| cmd::properties(&wanted))? {
         return Ok(());
+    }
+    if work.words.is_pcs() {
+        return as_pcs(work, &wanted.properties);
     }
     for set in &sets {
         work.line(format!("Cluster Properties: {}", set.id.as_deref().unwrap_or_default()));
@@ -213,6 +233,20 @@ pub(super) fn config(work: &mut Work<'_>, names: &[&str]) -> Result<(), UserErro
             work.line(format!("  {}={} (default)", known.name, known.default));
         }
     }
+    Ok(())
+}
+
+/// The layout of pcs 0.11.5.
+fn as_pcs(work: &mut Work<'_>, sets: &[NvSet]) -> Result<(), UserError> {
+    let defaults = CLUSTER.iter().filter(|_| work.has("--all") || work.has("--defaults"));
+    let mut values: BTreeMap<&str, &str> =
+        defaults.map(|known| (known.name, known.default)).collect();
+    let (first, others): (Vec<_>, Vec<_>) =
+        sets.iter().partition(|set| set.id.as_deref() == Some(SET));
+    let pairs = others.into_iter().chain(first).flat_map(|set| &set.pairs);
+    values.extend(pairs.filter_map(|pair| pair.name.as_deref().zip(pair.value.as_deref())));
+    work.line("Cluster Properties:");
+    values.iter().for_each(|(name, value)| work.line(format!(" {name}: {value}")));
     Ok(())
 }
 

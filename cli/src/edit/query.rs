@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use rota_cib::constraint::Role;
-use rota_cib::resource::{AgentClass, Resource};
+use rota_cib::resource::Resource;
 use rota_cib::{Config, Text};
 use rota_ids::WallTime;
 use rota_policy::picture::{self, Instance};
@@ -38,7 +38,7 @@ pub(super) fn resource(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserEr
         work.context.local_node.is_some() && work.context.cib.header.have_quorum == Some(false);
     if is_stale && matches!(*question, "is-state" | "get-nodes") {
         work.remark(
-            "warning: there is no quorum here: this is what was known last, and may be over",
+            "warning: there is no quorum here: this is the last known state, and may be stale",
         );
     }
     let parents = find::parents(&work.config, id);
@@ -51,7 +51,7 @@ pub(super) fn resource(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserEr
         ("is-stonith", []) => work
             .config
             .all_primitives()
-            .any(|one| one.id == *id && one.class == Some(AgentClass::Stonith)),
+            .any(|one| one.id == *id && find::is_device(&work.config, one)),
         ("is-type", [kind, features @ ..]) => is_type(&work.config, id, kind, features)?,
         ("is-in-group", [] | [_]) => is_in("group"),
         ("is-in-clone", [] | [_]) => is_in("clone"),
@@ -84,7 +84,7 @@ fn type_of(config: &Config, id: &str) -> &'static str {
 fn is_type(config: &Config, id: &str, kind: &str, features: &[&str]) -> Result<bool, UserError> {
     if !["primitive", "group", "clone", "bundle"].contains(&kind) {
         let advice = "give primitive, group, clone or bundle";
-        return Err(UserError::refused(format!("'{kind}' is no type of resources"), advice));
+        return Err(UserError::refused(format!("'{kind}' is not a valid resource type"), advice));
     }
     let meta = match config.resource_holding(id) {
         Some(Resource::Clone(clone)) if clone.id == id => clone.meta.as_slice(),
@@ -172,7 +172,10 @@ fn quantified(word: &str, mut each: impl Iterator<Item = bool>) -> Result<bool, 
         "all" => Ok(each.all(|one| one)),
         "any" => Ok(each.any(|one| one)),
         "none" => Ok(!each.any(|one| one)),
-        _ => Err(UserError::refused(format!("'{word}' is no number"), "give all, any or none")),
+        _ => Err(UserError::refused(
+            format!("'{word}' is not a valid number"),
+            "give all, any or none",
+        )),
     }
 }
 

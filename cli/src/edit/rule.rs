@@ -7,7 +7,7 @@
 //!           | date-spec NAME=VALUE… | resource [CLASS]:[PROVIDER]:[AGENT] | op NAME [interval=TIME]
 //!           | expression and|or expression | ( expression )
 //! ```
-//! `and` binds closer than `or`.
+//! As in pcs, `and` and `or` have equal precedence and apply from left to right.
 
 use rota_cib::Text;
 use rota_cib::date;
@@ -43,6 +43,24 @@ enum Tree {
     Any(Vec<Tree>),
 }
 
+impl Tree {
+    fn depth(&self) -> usize {
+        match self {
+            Self::All(parts) | Self::Any(parts) => {
+                1 + parts.iter().map(Self::depth).max().unwrap_or(0)
+            }
+            _ => 0,
+        }
+    }
+}
+
+fn too_deep() -> UserError {
+    UserError::refused(
+        format!("the rule exceeds the limit of {DEPTH_MAX} nested levels"),
+        "use fewer brackets",
+    )
+}
+
 /// Reads an expression; the rule and its conditions get ids that begin with `base`.
 pub(super) fn parse(
     words: &[&str],
@@ -56,11 +74,12 @@ pub(super) fn parse(
         words => words.to_vec(),
     };
     let tokens = tokens(&words);
-    let mut reader = Reader { tokens: &tokens, at: 0, allowed };
-    let tree = reader.any()?;
+    let mut reader = Reader { tokens: &tokens, at: 0, depth: 0, allowed };
+    let tree = reader.expression()?;
     if let Some(word) = reader.peek() {
         return Err(refused(word, "join expressions by 'and' or 'or'"));
     }
+
     let id = ids.fresh(base);
     Ok(rule(tree, id, ids))
 }
@@ -87,10 +106,12 @@ fn refused(word: &str, advice: &str) -> UserError {
 struct Reader<'t, 'a> {
     tokens: &'t [&'a str],
     at: usize,
+    /// Open parentheses.
+    depth: usize,
     allowed: Allowed,
 }
 
-/// Brackets in brackets end here.
+/// The limit for nested expressions.
 const DEPTH_MAX: usize = 32;
 
 impl<'a> Reader<'_, 'a> {
@@ -112,31 +133,31 @@ impl<'a> Reader<'_, 'a> {
         is_there
     }
 
-    fn any(&mut self) -> Result<Tree, UserError> {
-        let mut parts = vec![self.all()?];
-        while self.accept("or") {
-            parts.push(self.all()?);
+    fn expression(&mut self) -> Result<Tree, UserError> {
+        let mut tree = self.single()?;
+        while let Some(operator @ ("and" | "or")) = self.peek() {
+            let mut parts = vec![tree];
+            while self.accept(operator) {
+                parts.push(self.single()?);
+            }
+            tree = if operator == "and" { Tree::All(parts) } else { Tree::Any(parts) };
+            if tree.depth() > DEPTH_MAX {
+                return Err(too_deep());
+            }
         }
-        Ok(one_or(parts, Tree::Any))
-    }
-
-    fn all(&mut self) -> Result<Tree, UserError> {
-        let mut parts = vec![self.single()?];
-        while self.accept("and") {
-            parts.push(self.single()?);
-        }
-        Ok(one_or(parts, Tree::All))
+        Ok(tree)
     }
 
     fn single(&mut self) -> Result<Tree, UserError> {
         let word = self.next("an expression")?;
         match word {
             "(" => {
-                let open = self.tokens[..self.at].iter().filter(|token| **token == "(").count();
-                if open > DEPTH_MAX {
-                    return Err(refused("(", "use fewer brackets"));
+                self.depth += 1;
+                if self.depth > DEPTH_MAX {
+                    return Err(too_deep());
                 }
-                let inner = self.any()?;
+                let inner = self.expression()?;
+                self.depth -= 1;
                 match self.next("')'")? {
                     ")" => Ok(inner),
                     other => {
@@ -209,10 +230,13 @@ impl<'a> Reader<'_, 'a> {
     }
 
     fn options(&mut self, known: &[&str]) -> Result<Vec<(Text, Text)>, UserError> {
-        let mut options = Vec::new();
+        let mut options: Vec<(Text, Text)> = Vec::new();
         while let Some((name, value)) = self.peek().and_then(|word| word.split_once('=')) {
             if !known.contains(&name) {
                 return Err(refused(name, &format!("known ones are {}", known.join(", "))));
+            }
+            if options.iter().any(|(given, _)| given == name) {
+                return Err(refused(name, "give it once"));
             }
             options.push((Text::from(name), Text::from(value)));
             self.at += 1;
@@ -257,16 +281,6 @@ const SPEC_NAMES: [&str; 11] = [
 const DURATION_NAMES: [&str; 7] =
     ["years", "months", "weeks", "days", "hours", "minutes", "seconds"];
 
-fn one_or(mut parts: Vec<Tree>, many: impl Fn(Vec<Tree>) -> Tree) -> Tree {
-    match (parts.len(), parts.pop()) {
-        (1, Some(only)) => only,
-        (_, last) => {
-            parts.extend(last);
-            many(parts)
-        }
-    }
-}
-
 fn test(
     attribute: &str,
     operation: Comparison,
@@ -308,7 +322,8 @@ fn condition(tree: Tree, rule_id: &str, ids: &mut Ids) -> Condition {
     match tree {
         Tree::All(_) | Tree::Any(_) => {
             let id = ids.fresh(&format!("{rule_id}-rule"));
-            Condition::Rule(rule(tree, id, ids))
+            // Pacemaker's schema requires a score on every rule.
+            Condition::Rule(Rule { score: Some(rota_cib::Score::ZERO), ..rule(tree, id, ids) })
         }
         Tree::Test(test) => Condition::Attribute(AttributeTest {
             id: ids.fresh(&format!("{rule_id}-expr")),

@@ -16,20 +16,22 @@ use rota_cib::rule_words::to_words;
 /// `rota resource config [RESOURCE…]`
 pub(super) fn resources(work: &mut Work<'_>, ids: &[&str]) -> Result<(), UserError> {
     ids.iter().try_for_each(|id| find::check(&work.config, id))?;
+    let stored = &work.context.cib.config;
     config(work, ids, |resource| match ids.is_empty() {
-        true => !is_device(resource),
+        true => !is_device(stored, resource),
         false => ids.iter().any(|id| resource.ids().contains(id)),
     })
 }
 
-fn is_device(resource: &Resource) -> bool {
-    matches!(resource, Resource::Primitive(p) if p.class == Some(AgentClass::Stonith))
+fn is_device(config: &Config, resource: &Resource) -> bool {
+    matches!(resource, Resource::Primitive(p) if find::is_device(config, p))
 }
 
 /// `rota stonith config [DEVICE…]`
 pub(super) fn devices(work: &mut Work<'_>, ids: &[&str]) -> Result<(), UserError> {
+    let stored = &work.context.cib.config;
     config(work, ids, |resource| {
-        is_device(resource) && (ids.is_empty() || ids.contains(&resource.id().as_str()))
+        is_device(stored, resource) && (ids.is_empty() || ids.contains(&resource.id().as_str()))
     })
 }
 

@@ -1,15 +1,22 @@
 //! `rota config` and `rota cluster verify`: the whole configuration, as text and under test.
 
+use std::collections::BTreeMap;
+
+use rota_cib::Config;
+use rota_cib::acl::AclRole;
 use rota_cib::nvset::NvSet;
 use rota_cib::options::{CLUSTER, find};
 use rota_cib::validate::{Severity, validate};
 use rota_node::report::votes;
+use serde_json::{Value, json};
 
 use super::resource::{operation_defaults, resource_defaults};
 use super::sets::value;
 use super::verb::Verb;
-use super::work::{Format, Work};
-use super::{acl, alert, cmd, constraint, property, show, stonith, tag};
+use super::work::Work;
+use super::{acl, alert, cmd, constraint, json, property, show, stonith, tag};
+use crate::document::difference::hide_secrets;
+use crate::document::schema;
 use crate::error::UserError;
 
 /// What is about all of it.
@@ -73,9 +80,8 @@ fn acls(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
 }
 
 fn config(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
-    if work.format(&[Format::Text, Format::Cmd])? == Format::Cmd {
-        let all = cmd::all(&work.config, work.has("--show-secrets"));
-        all.iter().for_each(|line| work.line(line));
+    let secrets = work.has("--show-secrets");
+    if work.for_programs(|config| as_json(config, secrets), |config| cmd::all(config, secrets))? {
         return Ok(());
     }
     let names: Vec<&str> = work.config.nodes.iter().map(|node| node.uname.as_str()).collect();
@@ -96,6 +102,42 @@ fn config(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
         part.lines().for_each(|line| work.line(format!("{indent}{line}").trim_end()));
     }
     Ok(())
+}
+
+/// Each part has the format of its own `config` command.
+fn as_json(config: &Config, secrets: bool) -> Value {
+    let role = |role: &AclRole| {
+        let permissions =
+            role.permissions.iter().map(|pairs| BTreeMap::from_iter(pairs.iter().cloned()));
+        json!({ "id": role.id, "description": role.description, "permissions": Vec::from_iter(permissions) })
+    };
+    let subjects = |is_group: bool| -> Value {
+        let found = config.acls.subjects.iter().filter(|subject| subject.is_group == is_group);
+        found
+            .map(
+                |subject| json!({ "id": subject.id, "name": subject.name, "roles": subject.roles }),
+            )
+            .collect()
+    };
+    let mut all = json!({
+        "nodes": json::nodes(config)["nodes"],
+        "properties": json::sets(&config.properties),
+        "resource_defaults": json::sets(&config.rsc_defaults),
+        "operation_defaults": json::sets(&config.op_defaults),
+        "templates": Value::from_iter(config.templates.iter().map(json::primitive)),
+        "resources": json::resources(config.resources.iter()),
+        "constraints": constraint::json::constraints(config.constraints.iter()),
+        "fencing_levels": json::levels(config),
+        "tags": json::tags(config)["tags"],
+        "alerts": Value::from_iter(config.alerts.iter().map(alert::as_json)),
+        "acl_roles": Value::from_iter(config.acls.roles.iter().map(role)),
+        "acl_users": subjects(false),
+        "acl_groups": subjects(true),
+    });
+    if !secrets {
+        hide_secrets(&mut all);
+    }
+    all
 }
 
 fn quorum(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
@@ -128,13 +170,15 @@ fn verify(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
     } else if !odd.is_empty() {
         work.remark(format!("{} warnings; --full shows them", odd.len()));
     }
+    let violations = schema::violations(&schema::tree(&work.config));
+    let errors: Vec<String> = errors.iter().map(ToString::to_string).chain(violations).collect();
     if errors.is_empty() {
         return Ok(());
     }
     let errors: String = errors.iter().map(|finding| format!("\n  {finding}")).collect();
     Err(UserError::refused(
         format!("the configuration is wrong:{errors}\n"),
-        "mend that, then verify again",
+        "fix that, then verify again",
     ))
 }
 

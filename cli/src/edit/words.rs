@@ -19,7 +19,7 @@ pub(super) type Pairs<'a> = Vec<(&'a str, &'a str)>;
 pub(super) fn pair(word: &str) -> Result<(&str, &str), UserError> {
     match word.split_once('=') {
         Some(("", _)) | None => Err(UserError::refused(
-            format!("'{word}' is no option"),
+            format!("'{word}' is not a valid option"),
             "write options as name=value, without blanks around '='",
         )),
         Some(pair) => Ok(pair),

@@ -15,6 +15,7 @@ use super::agents::AgentMetadata;
 use super::pointless;
 use super::scores::MovedRole;
 use crate::args::Words;
+use crate::document::limits;
 use crate::error::UserError;
 
 /// What a command may know.
@@ -243,6 +244,7 @@ impl<'a> Work<'a> {
         if self.config == self.context.cib.config {
             return Ok(self.out);
         }
+        limits::check(&self.context.cib.config, &self.config)?;
         let mut found = errors(&self.config);
         if !found.is_empty() && !self.forced() {
             let before = errors(&self.context.cib.config);
@@ -269,7 +271,7 @@ impl<'a> Work<'a> {
         match rota_cib::value::parse_duration(text) {
             Some(time) => Ok(Some(Wait::Seconds(time.as_secs()))),
             None => Err(UserError::refused(
-                format!("'{text}' is no length of time"),
+                format!("'{text}' is not a valid time"),
                 "write --wait, --wait=30 or --wait=2min",
             )),
         }

@@ -1,5 +1,4 @@
-//! The codes of what goes wrong. Words of messages may change; these stay, so that scripts and runbooks can name
-//! them. `rota help errors` and `docs/errors.md` are made of this table.
+//! Stable error codes. `rota help errors` and `docs/errors.md` are generated from this table.
 
 /// A kind of error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -11,16 +10,16 @@ pub struct Code {
     /// What has happened.
     meaning: &'static str,
     /// What to do, where the message does not say it better.
-    way_out: &'static str,
+    remedy: &'static str,
 }
 
 /// Makes a constant of each row, and the list of all: none can be left out of the book.
 macro_rules! codes {
-    ($($constant:ident = $name:literal, $exit:literal, $meaning:literal, $way_out:literal;)*) => {
+    ($($constant:ident = $name:literal, $exit:literal, $meaning:literal, $remedy:literal;)*) => {
         $(
             #[doc = $meaning]
             pub const $constant: Code =
-                Code { name: $name, exit: $exit, meaning: $meaning, way_out: $way_out };
+                Code { name: $name, exit: $exit, meaning: $meaning, remedy: $remedy };
         )*
         const ALL: &[Code] = &[$($constant),*];
     };
@@ -28,68 +27,68 @@ macro_rules! codes {
 
 codes! {
     USAGE = "usage", 64,
-        "The words do not make the command, or there is one that it would not look at.",
-        "'rota help AREA COMMAND' shows its forms.";
+        "The arguments are not valid for the command.",
+        "'rota help COMMAND' shows the usage.";
     UNKNOWN_COMMAND = "unknown-command", 64,
         "There is no such command.",
-        "The message names the nearest; 'rota help' lists all.";
+        "'rota help' lists the commands.";
     UNKNOWN_OPTION = "unknown-option", 64,
         "The command has no such option.",
-        "The message names the nearest, or all that it has.";
+        "'rota help COMMAND' lists its options.";
     NOT_HERE = "not-here", 1,
-        "A command of pcs or crmsh that has another name here, or is not there.",
-        "The message says what to type instead.";
+        "The pcs or crmsh command is unsupported or has another name.",
+        "The message gives the alternative.";
     ONLY_LIVE = "only-live", 1,
-        "The command asks a running cluster, and was given a file.",
+        "The command needs a running cluster, but a file was given.",
         "Run it on a node, without -f and CIB_file.";
     NOT_FOUND = "not-found", 1,
-        "No resource, node, constraint or other thing has that name.",
-        "'rota config' shows what there is.";
+        "No object has that name.",
+        "'rota config' shows the configuration.";
     TAKEN = "taken", 1,
-        "Something has that id already.",
-        "Choose another one, or delete that first.";
+        "The id is already in use.",
+        "Choose another id, or delete the existing object.";
     DOUBTED = "doubted", 1,
-        "It can be done, and looks like a mistake or is dangerous.",
-        "Mend what the message names; if it is meant, repeat it with --force.";
+        "The change is dangerous or looks like a mistake.",
+        "Fix the reported problem, or repeat the command with --force.";
     INVALID = "invalid", 1,
-        "The configuration would have errors; each is listed with its id.",
-        "Mend them; 'rota cluster verify' lists those that are there already.";
+        "The change would make the configuration invalid.",
+        "Fix the listed errors; 'rota cluster verify' shows existing ones.";
     DOCUMENT = "document", 1,
-        "A file is no CIB.",
+        "The file is not a valid CIB.",
         "The message names the line and the element.";
     STALE = "stale", 1,
-        "Others have changed the configuration since it was read.",
-        "Read it again and repeat the change, or push with diff-against=ORIGINAL.";
+        "The configuration has changed since it was read.",
+        "Export it again and repeat the change, or push with diff-against=ORIGINAL.";
     FORBIDDEN = "forbidden", 1,
-        "Your roles, or your account, do not allow it.",
-        "'rota acl' shows the roles; root may do all.";
+        "Your account or ACL roles do not permit the command.",
+        "'rota acl' shows the roles.";
     REFUSED = "refused", 1,
-        "Any other refusal, by a rule of the command or by the cluster.",
-        "The message says why, and what to do.";
+        "The command was refused for another reason.",
+        "The message gives the reason.";
     UNSETTLED = "unsettled", 1,
-        "The change was made, and the cluster has not come to what was wanted.",
-        "'rota resource why ID' says what holds it; 'rota history undo' takes the change back.";
+        "The change was committed, but the cluster did not reach the requested state.",
+        "'rota resource why ID' explains it; 'rota history undo' reverts the change.";
     MISSED = "missed", 1,
-        "A service was away for longer than the target of availability allows.",
-        "'rota availability ID' lists its outages with their causes.";
+        "Availability is below the target.",
+        "'rota availability ID' lists the outages and their causes.";
     FILE = "file", 74,
-        "A file cannot be read or written, or a program cannot be run.",
-        "The message has its name and the reason of the system.";
+        "A file could not be read or written, or a program could not be run.",
+        "The message has the path and the system error.";
     NO_ANSWER = "no-answer", 102,
-        "The daemon of this host does not answer, or the cluster does not agree in time. A change may still be made.",
-        "'rota cluster start' starts it; 'rota status' says whether there is a quorum.";
+        "rotad did not answer, or the change was not committed in time. It may still be.",
+        "'rota cluster start' starts rotad; 'rota status' shows the quorum.";
     NO_QUORUM = "no-quorum", 106,
-        "This host has no quorum, and what was asked for is of use only with one.",
-        "Start the nodes that are missing; 'rota quorum status' counts the votes.";
+        "The command needs quorum, and this node has none.",
+        "Start the missing nodes; 'rota quorum status' shows the votes.";
     TIMED_OUT = "timed-out", 124,
-        "It was not finished in the time given, and may still be.",
-        "'rota status' shows what is going on; 'rota wait' waits for it.";
+        "The command timed out. Its work may still complete.",
+        "'rota status' shows the pending actions; 'rota wait' waits for them.";
 }
 
 /// All codes, for a terminal.
 pub fn help() -> String {
-    let entry = |Code { name, exit, meaning, way_out }: &Code| {
-        format!("[{name}], exit code {exit}\n    {meaning}\n    {way_out}\n")
+    let entry = |Code { name, exit, meaning, remedy }: &Code| {
+        format!("[{name}], exit code {exit}\n    {meaning}\n    {remedy}\n")
     };
     ALL.iter().map(entry).collect()
 }
@@ -101,21 +100,21 @@ mod tests {
     const HEAD: &str = "\
 # Errors
 
-<!-- Made of cli/src/codes.rs; ROTA_BLESS=1 cargo test writes it anew. -->
+<!-- Generated from cli/src/error/codes.rs. ROTA_BLESS=1 cargo test rewrites it. -->
 
-What `rota` refuses it tells on standard error as `rota: [CODE] what is wrong; what to do`. The words may change, the
-codes stay. `rota help errors` shows this table. The [compatible tools](compatibility.md#tools-that-programs-call) have
-Pacemaker's words and exit codes instead.
+`rota` reports errors on standard error as `rota: [CODE] message`. Messages may change; codes are stable.
+`rota help errors` prints this table. The [compatibility tools](compatibility.md#tools-that-programs-call) use
+Pacemaker's messages and exit codes instead.
 
-| code | exit code | what has happened | the way out |
+| Code | Exit code | Meaning | What to do |
 |---|---|---|---|
 ";
 
     #[test]
     fn the_book_has_every_code() {
-        let row = |Code { name, exit, meaning, way_out }: &Code| {
+        let row = |Code { name, exit, meaning, remedy }: &Code| {
             // What is quoted is a command.
-            format!("| `{name}` | {exit} | {meaning} | {} |\n", way_out.replace('\'', "`"))
+            format!("| `{name}` | {exit} | {meaning} | {} |\n", remedy.replace('\'', "`"))
         };
         let page = HEAD.to_owned() + &ALL.iter().map(row).collect::<String>();
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/errors.md");

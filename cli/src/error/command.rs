@@ -1,4 +1,4 @@
-//! What people are told when a command cannot be carried out. Nothing has changed in any case.
+//! Errors in a command line or an edit. None of them leaves a change behind.
 
 use rota_cib::near::nearest;
 use rota_cib::validate::Finding;
@@ -6,14 +6,14 @@ use rota_cib::validate::Finding;
 /// A command that cannot be carried out, and what to do instead.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum UserError {
-    /// The words do not make the command; [`super::run`] says which forms it has.
-    #[error("the words do not make this command; see its help")]
+    /// The arguments match no form of the command. The caller adds the usage.
+    #[error("invalid arguments; see the command's help")]
     Form,
     /// The same, with the forms that it has.
     #[error("usage:{}", forms(.0))]
     Usage(String),
-    /// A word that the command would not look at.
-    #[error("nobody would look at '{word}' here; usage:{}", forms(.form))]
+    /// An argument too many.
+    #[error("unexpected argument '{word}'; usage:{}", forms(.form))]
     TooMany {
         /// The word.
         word: String,
@@ -71,7 +71,7 @@ pub enum UserError {
     )]
     OnlyLive(String),
     /// What only `--force` allows.
-    #[error("{0}; use --force to do it all the same")]
+    #[error("{0}; use --force to do it anyway")]
     Doubted(String),
     /// Anything else: what is wrong, and what to do.
     #[error("{what}; {advice}")]
@@ -82,7 +82,7 @@ pub enum UserError {
         advice: String,
     },
     /// The result would be an invalid configuration.
-    #[error("the configuration would become invalid:{}\nuse --force to do it all the same",
+    #[error("the configuration would become invalid:{}\nuse --force to do it anyway",
             findings_text(.0))]
     Invalid(Vec<Finding>),
 }
@@ -163,7 +163,7 @@ fn unknown_command_text(
     let known = known.join(", ");
     let area = if area.is_empty() { "rota".to_owned() } else { format!("rota {area}") };
     match (given, near) {
-        ("", _) => format!("{area}: say what to do; one of {known}"),
+        ("", _) => format!("{area}: a command is required; one of {known}"),
         (given, Some(near)) => format!("{area}: unknown command '{given}'; did you mean '{near}'?"),
         (given, None) => format!("{area}: unknown command '{given}'; one of {known}"),
     }

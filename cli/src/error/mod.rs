@@ -1,4 +1,4 @@
-//! What goes wrong for people, and with which code.
+//! Errors and their stable codes.
 
 pub mod codes;
 mod command;
@@ -99,6 +99,12 @@ impl Error {
     /// An argument that should be a duration.
     pub fn duration(text: &str) -> Self {
         Self::Usage(format!("'{text}' is not a valid duration; write seconds, or 5min"))
+    }
+
+    /// A file that could not be read. Wrongly encoded content makes it an invalid document.
+    pub fn unreadable(path: &str, error: &std::io::Error) -> Self {
+        let is_content = error.kind() == std::io::ErrorKind::InvalidData;
+        (if is_content { Self::Document } else { Self::File })(format!("{path}: {error}"))
     }
 
     /// A document that is no CIB: where, what is wrong, and what to do.

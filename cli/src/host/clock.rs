@@ -44,7 +44,9 @@ pub fn since(text: &str) -> Result<i64, Error> {
     let zone = zone();
     let moment = ago.or_else(|| rota_cib::date::parse(&padded(text), zone));
     moment.map(|moment| moment.saturating_mul(1_000)).ok_or_else(|| {
-        Error::Usage(format!("'{text}' is no time; give how long ago (30min, 2h, 7d) or a date"))
+        Error::Usage(format!(
+            "'{text}' is not a valid time; give how long ago (30min, 2h, 7d) or a date"
+        ))
     })
 }
 

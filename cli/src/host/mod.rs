@@ -2,6 +2,7 @@
 
 pub mod clock;
 pub mod files;
+pub mod input;
 pub mod log;
 pub mod runtime;
 pub mod secrets;
@@ -41,4 +42,19 @@ pub fn directory(config: Option<&str>) -> Directory {
 pub fn beside(place: &Directory, usual: &str, name: &str) -> PathBuf {
     let is_usual = place.path() == Path::new("/etc/rota");
     if is_usual { usual.into() } else { place.path().join(name) }
+}
+
+static USER: OnceLock<String> = OnceLock::new();
+
+/// Overrides `CIB_user` for this process.
+pub fn act_as(user: &str) {
+    USER.get_or_init(|| user.to_owned());
+}
+
+/// The user on whose behalf a privileged caller acts.
+pub fn acting_user() -> Option<String> {
+    USER.get()
+        .cloned()
+        .or_else(|| Some(std::env::var_os("CIB_user")?.to_string_lossy().into_owned()))
+        .filter(|name| !name.is_empty())
 }

@@ -1,12 +1,13 @@
 //! Passwords of fence devices and services: from the terminal, standard input or a file. In an
 //! argument every user of the host can read them while the command runs, and the shell keeps them.
 
-use std::io::IsTerminal as _;
+use std::io::{BufRead as _, IsTerminal as _, Read as _};
 
 use ratatui::crossterm::event::{self, Event, KeyCode, KeyModifiers};
 use ratatui::crossterm::terminal::{disable_raw_mode, enable_raw_mode};
 use rota_cib::secret::is_secret;
 
+use super::input;
 use crate::error::Error;
 
 /// The end of a name whose value is the path of a file with a password in it.
@@ -17,36 +18,93 @@ const FILE: &str = "_file";
 /// # Errors
 /// When there is none to be had.
 pub fn take_in(args: &mut [String]) -> Result<(), Error> {
-    replace(args, |name| match std::io::stdin().is_terminal() {
-        true => typed(name),
-        false => line(&mut std::io::stdin().lock()),
-    })?;
-    Ok(())
+    replace(args, |name| Ok(Secret::from_user(name)?.text))
 }
 
-/// A passphrase: the first line of a file or of standard input, or what somebody types; twice if it `is_new`.
-///
-/// # Errors
-/// When there is none, or two different ones were typed.
-pub fn passphrase(file: Option<&str>, is_new: bool) -> Result<String, Error> {
-    let is_typed = file.is_none() && std::io::stdin().is_terminal();
-    let found = match file {
-        Some(path) => {
-            std::fs::File::open(path).and_then(|file| line(&mut std::io::BufReader::new(file)))
-        }
-        None if is_typed => typed("passphrase"),
-        None => line(&mut std::io::stdin().lock()),
-    };
-    let found =
-        found.map_err(|error| Error::File(format!("{}: {error}", file.unwrap_or("passphrase"))))?;
-    if found.is_empty() {
-        let why = "no passphrase was given: type one, or name a file with --passphrase-file";
-        return Err(Error::Usage(why.to_owned()));
+/// The first line of a file or of standard input, or what the user typed.
+#[derive(Default)]
+pub struct Secret {
+    /// The secret.
+    pub text: String,
+    /// How earlier releases read the same input, if differently: with a byte order mark, and up to the first `\n`.
+    pub legacy: Option<String>,
+    has_more_lines: bool,
+}
+
+impl Secret {
+    fn parse(bytes: &[u8]) -> std::io::Result<Self> {
+        let first = bytes.split(|byte| *byte == b'\n').next().unwrap_or_default();
+        // Later lines may be in any encoding.
+        let all = input::lines(bytes).or_else(|_| input::lines(first))?;
+        let (text, rest) = all.split_once('\n').unwrap_or((&all, ""));
+        let legacy = String::from_utf8_lossy(first).trim_end_matches('\r').to_owned();
+        Ok(Self {
+            text: text.to_owned(),
+            legacy: (legacy != text).then_some(legacy),
+            has_more_lines: !rest.trim().is_empty(),
+        })
     }
-    if is_typed && is_new && typed("once more").ok().as_ref() != Some(&found) {
+
+    fn from_file(path: &str) -> Result<Self, Error> {
+        let secret = input::small(path)
+            .and_then(|bytes| Self::parse(&bytes))
+            .map_err(|error| Error::File(format!("{path}: {error}")))?;
+        if secret.has_more_lines {
+            eprintln!("warning: only the first line of {path} is used");
+        }
+        Ok(secret)
+    }
+
+    fn from_user(name: &str) -> std::io::Result<Self> {
+        if std::io::stdin().is_terminal() {
+            return Ok(Self { text: typed(name)?, ..Self::default() });
+        }
+        let (mut line, mut stdin) = (Vec::new(), std::io::stdin().lock().take(1 << 20));
+        stdin.read_until(b'\n', &mut line)?;
+        if stdin.limit() == 0 {
+            return Err(std::io::Error::other("the line exceeds the limit of 1 MiB"));
+        }
+        Self::parse(&line)
+    }
+}
+
+/// The passphrase of an existing backup.
+pub fn passphrase(file: Option<&str>) -> Result<Secret, Error> {
+    let secret = match file {
+        Some(path) => Secret::from_file(path)?,
+        None => Secret::from_user("passphrase")
+            .map_err(|error| Error::File(format!("passphrase: {error}")))?,
+    };
+    if secret.text.is_empty() && secret.legacy.is_none() {
+        return Err(no_passphrase());
+    }
+    Ok(secret)
+}
+
+fn no_passphrase() -> Error {
+    Error::Usage(
+        "no passphrase was given: type one, or name a file with --passphrase-file".to_owned(),
+    )
+}
+
+/// The passphrase for a new backup. A terminal prompts twice.
+pub fn new_passphrase(file: Option<&str>) -> Result<String, Error> {
+    let Secret { text, has_more_lines, .. } = passphrase(file)?;
+    if text.is_empty() {
+        return Err(no_passphrase());
+    }
+    if has_more_lines && text.starts_with('#') || text.starts_with("-----BEGIN") {
+        let why =
+            "the first line is a comment or a PEM header; put the passphrase alone in the file";
+        return Err(Error::Refused(why.to_owned()));
+    }
+    if file.is_none()
+        && std::io::stdin().is_terminal()
+        && typed("once more").ok().as_ref() != Some(&text)
+    {
         return Err(Error::Refused("the two passphrases differ; nothing was written".to_owned()));
     }
-    Ok(found)
+    Ok(text)
 }
 
 fn replace(
@@ -57,11 +115,7 @@ fn replace(
         let Some((name, value)) = arg.split_once('=') else { continue };
         let file = name.strip_suffix(FILE).filter(|name| is_secret(name) && name.contains("passw"));
         let (name, found) = match file {
-            Some(name) => {
-                let opened = std::fs::File::open(value);
-                let found = opened.and_then(|file| line(&mut std::io::BufReader::new(file)));
-                (name, found.map_err(|error| Error::File(format!("{value}: {error}")))?)
-            }
+            Some(name) => (name, Secret::from_file(value)?.text),
             None if value == "-" && is_secret(name) => {
                 let found =
                     ask(name).map_err(|error| Error::Refused(format!("{name}: {error}")))?;
@@ -75,13 +129,6 @@ fn replace(
         *arg = format!("{name}={found}");
     }
     Ok(())
-}
-
-/// The next line, without its end.
-fn line(from: &mut impl std::io::BufRead) -> std::io::Result<String> {
-    let mut line = String::new();
-    from.read_line(&mut line)?;
-    Ok(line.trim_end_matches(['\n', '\r']).to_owned())
 }
 
 /// What somebody types, which the terminal does not show.
@@ -133,6 +180,12 @@ mod tests {
         replace(&mut args, |name| Ok(format!("typed for {name}"))).expect("there are two");
         let wanted = ["ip=-", "password=typed for password", "passwd=from a file "];
         assert_eq!(args[4..], words(&wanted));
+    }
+
+    #[test]
+    fn a_byte_order_mark_is_dropped_but_old_backups_can_still_be_opened() {
+        let secret = super::Secret::parse("\u{feff}word\r\n".as_bytes()).unwrap();
+        assert_eq!((&*secret.text, secret.legacy.as_deref()), ("word", Some("\u{feff}word")));
     }
 
     #[test]

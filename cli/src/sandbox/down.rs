@@ -23,7 +23,10 @@ pub fn down() -> Result<(), Error> {
     // Only what `up` made is deleted: the variable may name a directory by mistake.
     if !dir.join("network").exists() && fs::read_dir(&dir).is_ok_and(|mut all| all.next().is_some())
     {
-        return Err(Error::Refused(format!("{} is no sandbox; it stays", dir.display())));
+        return Err(Error::Refused(format!(
+            "{} is not a sandbox, and was not removed",
+            dir.display()
+        )));
     }
     fs::remove_dir_all(&dir).map_err(|error| file("deleting", &dir, &error))?;
     out!("The sandbox in {} is gone.", dir.display());

@@ -116,7 +116,7 @@ impl Place {
     /// The sandbox that is there.
     ///
     /// # Errors
-    /// When there is none, or its directory belongs to somebody else.
+    /// When there is none, or its directory belongs to another user.
     pub fn existing() -> Result<Self, Error> {
         let dir = Self::directory();
         let none = || Error::Refused("no sandbox is up: 'rota sandbox' starts one".to_owned());
@@ -280,7 +280,7 @@ pub fn check_ours(dir: &Path) -> Result<bool, Error> {
     match fs::symlink_metadata(dir) {
         Ok(found) if found.is_dir() && found.uid() == nix::unistd::geteuid().as_raw() => Ok(true),
         Ok(_) => Err(Error::Refused(format!(
-            "{} belongs to somebody else: set {VARIABLE} to a directory that does not exist yet",
+            "{} belongs to another user: set {VARIABLE} to a directory that does not exist yet",
             dir.display()
         ))),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(false),

@@ -35,6 +35,9 @@ impl From<Unmerged> for Error {
 /// # Errors
 /// When both changed the same item in different ways.
 pub fn merge(original: &Config, mine: &Config, current: &Cib) -> Result<Config, Unmerged> {
+    if *original == current.config {
+        return Ok(mine.clone());
+    }
     let (mut original, mut mine) = (original.clone(), mine.clone());
     // Properties that have nothing to do with each other stand in one set.
     let properties = sets(&original.properties, &mine.properties, &current.config.properties)?;

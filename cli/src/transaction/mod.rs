@@ -1,5 +1,6 @@
 //! Commits the outcome of a command to the cluster or a file, and waits for its effects.
 
+mod file;
 pub mod merge;
 mod restart;
 mod retry;
@@ -7,12 +8,12 @@ mod temporary;
 pub mod verdict;
 mod wait;
 
-use std::path::Path;
 use std::process::ExitCode;
 use std::time::Duration;
 
+pub use file::CibFile;
+use rota_cib::Cib;
 use rota_cib::change::{Author, Change, Configure, Edit, Place, diff};
-use rota_cib::{Cib, xml};
 use rota_node::report::Restraint;
 
 use crate::agents::HostAgents;
@@ -22,7 +23,6 @@ use crate::edit::{Context, Needs, Outcome, Request, Wait};
 use crate::error::Error;
 use crate::error::UserError;
 use crate::host::clock::now;
-use crate::host::files::write_whole;
 
 /// How often a command is worked out anew when somebody else changed the configuration meanwhile.
 pub const ATTEMPTS: usize = 20;
@@ -52,7 +52,10 @@ fn on_cluster(request: &Request) -> Result<Outcome, Error> {
     // Most commands are worked out without histories: old failures would pass for theirs.
     let waits = request.arguments.words().has("--wait");
     let whole = if waits { Some(client.cib()?) } else { None };
+    // An invalid duration is reported when the command is evaluated.
+    client.set_write_timeout(request.arguments.words().wait().unwrap_or_default());
     let (outcome, before) = commit(&mut client, request)?;
+
     let before = whole.filter(|_| request.needs() != Needs::Histories).unwrap_or(before);
     finish(&mut client, &outcome, request, &before)?;
     Ok(outcome)
@@ -81,9 +84,11 @@ pub fn commit(client: &mut Client, request: &Request) -> Result<(Outcome, Cib), 
             earlier_messages = outcome.messages;
             continue;
         }
-        let author = Author { client: "rota".into(), ..Author::default() };
-        let mut refused = None;
-        let mut changes = outcome.changes_for(&cib, author);
+        if !outcome.remove_when_settled.is_empty() {
+            // Committed after a timeout, temporary constraints would stay until they expire.
+            client.set_write_timeout(None);
+        }
+        let mut changes = outcome.changes_for(&cib, Author::default());
         // The first of them is what was worked out on a version.
         if let Some(wanted) = outcome.config.as_ref().filter(|_| attempt == ATTEMPTS)
             && let Some(attributes) = retry::as_attributes(&cib, wanted)
@@ -93,13 +98,7 @@ pub fn commit(client: &mut Client, request: &Request) -> Result<(Outcome, Cib), 
         if changes.is_empty() && request.is_change() {
             changes.push(nothing_since(&cib));
         }
-        for change in changes {
-            if let Err(error) = client.change(&change) {
-                refused = Some(error);
-                break;
-            }
-        }
-        match refused {
+        match changes.into_iter().try_for_each(|change| client.step(change)).err() {
             None => return Ok((outcome, cib)),
             // Compare-and-swap: somebody was faster.
             Some(Error::Stale(_)) if attempt < ATTEMPTS => {}
@@ -206,27 +205,14 @@ pub fn wait_if_asked(client: &mut Client, words: &Words<'_>) -> Result<(), Error
 }
 
 fn on_file(path: &str, request: &Request) -> Result<Outcome, Error> {
-    let explain = |error: std::io::Error| Error::File(format!("{path}: {error}"));
-    let text = std::fs::read(path).map_err(explain)?;
-    let mut cib = xml::read(&text).map_err(|error| Error::document(path, &error))?;
-    let outcome = evaluate(request, &cib, None)?;
+    let file = CibFile::open(path)?;
+    let outcome = evaluate(request, &file.cib, None)?;
     if !outcome.remove_when_settled.is_empty() {
         // Nothing moves in a file, and the constraints would stay.
         return Err(UserError::OnlyLive(request.line().join(" ")).into());
     }
-    let author = Author { client: "rota".into(), ..Author::default() };
-    let changes = outcome.changes_for(&cib, author);
-    let header = cib.header.clone();
-    for change in &changes {
-        rota_cib::change::apply(&mut cib, change, now())
-            .map_err(|refused| Error::Refused(refused.to_string()))?;
-    }
-    // The file goes on saying which configuration it was read from: `cib-push` looks at that.
-    cib.header = header;
-    // A question leaves the file as it is.
-    if !changes.is_empty() {
-        write_whole(Path::new(path), &xml::write(&cib)).map_err(explain)?;
-    }
+    let changes = outcome.changes_for(&file.cib, Author::default());
+    file.commit(&changes)?;
     for message in &outcome.messages {
         eprintln!("{message}");
     }

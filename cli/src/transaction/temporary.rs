@@ -124,8 +124,7 @@ fn told(cib: &Cib, change: &Change) -> Option<String> {
     let NewValue::Set(value) = &score.value else { return None };
     let node = &cib.status.nodes.iter().find(|state| state.id == score.node)?.uname;
     Some(format!(
-        "So that the role stays, {} on {node} is now {value}. If the agent rates its instances anew, the role \
-         follows that; 'move-with-constraint' holds it.",
+        "So that the role stays, {} on {node} is now {value}. If the agent changes its promotion scores, the role follows them; 'move-with-constraint' holds it.",
         score.name
     ))
 }
@@ -148,11 +147,16 @@ fn change(client: &mut Client, with: &dyn Fn(&mut Config)) -> Result<(), Error> 
         if edits.is_empty() {
             return Ok(());
         }
-        let author = Author { client: "rota".into(), ..Author::default() };
+
         let base = Some(cib.header.version);
-        match client.change(&Change::Configure(Configure { base, edits, force: true, author })) {
+        match client.step(Change::Configure(Configure {
+            base,
+            edits,
+            force: true,
+            author: Author::default(),
+        })) {
             Err(Error::Stale(_)) if attempt < ATTEMPTS => {}
-            done => return done.map(drop),
+            done => return done,
         }
     }
     Ok(())

@@ -92,7 +92,7 @@ fn emptied(view: &View, words: &[&str], own: &str, fenced: &[Text]) -> Result<Ve
     let mut services = view.instances().filter(|one| !one.agent.starts_with("stonith:"));
     let left = services.find_map(|one| {
         let node = one.nodes.iter().find(|node| is_meant(node))?;
-        let why = if one.managed { "" } else { ": nobody manages it there" };
+        let why = if one.managed { "" } else { ": it is unmanaged there" };
         Some(format!("{node} still runs {}{why}   -> rota status {}", one.full_id, one.id))
     });
     let hosts: BTreeSet<&Text> = fenced.iter().filter(|host| is_meant(host)).collect();
@@ -157,7 +157,7 @@ impl Asked<'_> {
                         format!("   -> rota status {}", one.id)
                     }
                     _ if one.is_active() && !one.managed => {
-                        format!(": nobody manages it there   -> rota resource why {}", one.id)
+                        format!(": it is unmanaged there   -> rota resource why {}", one.id)
                     }
                     Some((_, why)) => format!(": {why}"),
                     None => String::new(),
@@ -380,7 +380,7 @@ mod tests {
         let reasons = [("web".into(), "it is disabled".to_owned())];
         let asked = Asked { verb: "disable", words: &["web"], before: &view };
         let told = asked.judge(&view, &reasons).unwrap_err();
-        assert!(told.contains("nobody manages it there") && !told.contains("disabled"), "{told}");
+        assert!(told.contains("it is unmanaged there") && !told.contains("disabled"), "{told}");
     }
 
     #[test]
@@ -451,7 +451,7 @@ mod tests {
         let mut runs = view("Started", 0);
         change(&mut runs, |web| web.managed = false);
         let told = judge("delete web --wait", &runs).unwrap_err();
-        assert!(told.starts_with("web still runs on n1: nobody manages it"), "{told}");
+        assert!(told.starts_with("web still runs on n1: it is unmanaged"), "{told}");
     }
 
     #[test]
@@ -462,7 +462,7 @@ mod tests {
         assert!(!left(&now, &["n2", "--wait=60"]));
         change(&mut now, |web| web.managed = false);
         let told = emptied(&now, &["n1"], "n2", &[]).unwrap_err();
-        assert!(told.starts_with("n1 still runs web: nobody manages it there"), "{told}");
+        assert!(told.starts_with("n1 still runs web: it is unmanaged there"), "{told}");
         change(&mut now, |web| web.nodes.clear());
         assert!(!left(&now, &["--all"]));
     }

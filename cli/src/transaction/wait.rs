@@ -144,9 +144,14 @@ pub fn stop_first(
              deletes it as it is"
         )));
     }
-    let author = Author { client: "rota".into(), ..Author::default() };
+
     let (base, edits) = (Some(cib.header.version), diff(&cib.config, stopped));
-    match client.change(&Change::Configure(Configure { base, edits, force: true, author })) {
+    match client.step(Change::Configure(Configure {
+        base,
+        edits,
+        force: true,
+        author: Author::default(),
+    })) {
         Err(Error::Stale(_)) => return Ok(true),
         done => done?,
     };
@@ -168,8 +173,8 @@ pub fn stop_first(
     }
     let why = ended.err().map_or_else(|| "it still runs".to_owned(), |error| error.to_string());
     Err(Error::Unsettled(format!(
-        "{why}. So it is disabled and tied to nothing else, and still configured: mend that and delete it again, or \
-         with --force as it is (--dry-run shows whether that has a node fenced); 'rota history' has what it was"
+        "{why}. So it is disabled and tied to nothing else, and still configured: fix that and delete it again, or \
+         with --force as it is (--dry-run shows whether that has a node fenced); 'rota history undo' restores it"
     )))
 }
 

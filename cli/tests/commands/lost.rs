@@ -92,7 +92,7 @@ fn forgotten(state: &str, class: &str, did: (&str, u8), words: &str) -> Result<S
 
 #[test]
 fn what_a_lost_node_ran_is_not_forgotten() {
-    let kept = "1; warning: n2 is lost and not proven off: what is known of its services stays";
+    let kept = "1; warning: n2 is lost and not proven off: its resource history is kept";
     for (state, class, did, words, expected) in [
         (LOST, "lsb", ("start", 0), "resource refresh web", kept),
         (LOST, "lsb", ("start", 0), "resource refresh", kept),

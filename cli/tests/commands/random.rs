@@ -8,6 +8,7 @@ use rota_cib::{Cib, xml};
 use rota_cli::edit::Context;
 
 use super::run;
+use crate::random::Random;
 
 /// Beginnings of commands; random words follow.
 const BEGINNINGS: [&str; 81] = [
@@ -170,27 +171,13 @@ const WORDS: [&str; 72] = [
     "stonith-enabled=false",
 ];
 
-struct Random(u64);
-
-impl Random {
-    fn below(&mut self, limit: usize) -> usize {
-        // xorshift64*
-        self.0 ^= self.0 >> 12;
-        self.0 ^= self.0 << 25;
-        self.0 ^= self.0 >> 27;
-        let number = self.0.wrapping_mul(0x2545_f491_4f6c_dd1d) >> 33;
-        usize::try_from(number).unwrap_or(0) % limit
+fn command(random: &mut Random) -> Vec<String> {
+    let mut words: Vec<String> = random.pick(&BEGINNINGS).split(' ').map(str::to_owned).collect();
+    // Few words: most longer commands would be refused.
+    for _ in 0..random.below(3) + random.below(3) {
+        words.push(random.pick(&WORDS).to_owned());
     }
-
-    fn command(&mut self) -> Vec<String> {
-        let beginning = BEGINNINGS[self.below(BEGINNINGS.len())].split(' ');
-        let mut words: Vec<String> = beginning.map(str::to_owned).collect();
-        // Few words: most longer commands would be refused.
-        for _ in 0..self.below(3) + self.below(3) {
-            words.push(WORDS[self.below(WORDS.len())].to_owned());
-        }
-        words
-    }
+    words
 }
 
 fn base() -> Cib {
@@ -212,9 +199,9 @@ fn base() -> Cib {
 fn random_commands_leave_a_valid_configuration() {
     let mut accepted = 0;
     for seed in 1..=200_u64 {
-        let (mut cib, mut random) = (base(), Random(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15)));
+        let (mut cib, mut random) = (base(), Random::new(seed - 1));
         for _ in 0..150 {
-            let words = random.command();
+            let words = command(&mut random);
             let context = Context { local_node: Some("n1"), ..super::on_file(&cib) };
             let result = catch_unwind(AssertUnwindSafe(|| run(&words, &context)));
             let Ok(result) = result else { panic!("seed {seed}: {words:?} panicked") };

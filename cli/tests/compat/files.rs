@@ -130,7 +130,9 @@ fn whoever_asks_for_help_changes_nothing() {
         .current_dir(directory.path())
         .output()
         .unwrap();
-    assert!(!install.status.success() && !directory.path().join("--help").exists());
+    assert!(
+        install.stdout.starts_with(b"Create links") && !directory.path().join("--help").exists()
+    );
 }
 
 /// `cibadmin -D -o constraints -x FILE`, the file being a section as `-Q` gives it.
@@ -167,8 +169,11 @@ fn a_meta_attribute_is_changed_where_it_counts_and_of_nobody_else() {
     let changed = |line: &str| {
         let shown = run(&words(&format!("crm_resource -m {line}")), &[], &cib, false);
         assert!(shown.ends_with("rc=0\n"), "{line}: {shown}");
-        let set =
-            shown.lines().find_map(|line| line.split_once("ed '").or(line.split_once("Set '")));
+        // Members with their own value are reported first.
+        let set = shown
+            .lines()
+            .rev()
+            .find_map(|line| line.split_once("ed '").or(line.split_once("Set '")));
         let id = set.and_then(|(_, rest)| rest.split_once('\'')).map(|(id, _)| id.to_owned());
         (id.unwrap(), shown.contains("Performing "))
     };

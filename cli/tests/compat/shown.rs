@@ -167,5 +167,8 @@ fn answers_go_where_they_are_sent_and_are_what_was_asked_for() {
     let said = std::fs::read_to_string(said).unwrap();
     assert_eq!(said, "resource vip is running on: alpha\n");
     let shown = run(&words("crm_resource -L --output-as=xml"), &[], &cib, false);
-    assert!(shown.contains("written as text only") && shown.ends_with("rc=64\n"), "{shown}");
+    assert!(
+        shown.contains("<resources>") && !shown.contains("Full List") && shown.ends_with("rc=0\n"),
+        "{shown}"
+    );
 }

@@ -53,3 +53,22 @@ fn no_device_takes_its_password_from_where_others_can_read_it() {
     std::fs::write(cluster.path("lent.xml"), document).unwrap();
     cluster.bad("cluster cib-push lent.xml --force", "f takes its password from where others");
 }
+
+#[test]
+fn the_acls_of_the_named_user_apply_to_root() {
+    let Some(cluster) = Cluster::start() else { return };
+    for line in
+        ["acl role create reading read xpath /cib", "acl user create reader reading", "acl enable"]
+    {
+        cluster.good(line);
+    }
+    for (user, command, code) in [
+        ("reader", "-Q", 0),
+        ("stranger", "-Q", 4),
+        ("reader", "-D -A //acl_target", 4),
+        ("hacluster", "-D -A //acl_target", 0),
+    ] {
+        let (found, said) = cluster.run(&format!("compat cibadmin -U {user} {command}"));
+        assert_eq!(found, code, "{user} {command}: {said}");
+    }
+}

@@ -71,7 +71,7 @@ fn an_alert_that_tells_nobody_is_told_of_until_it_works() {
     std::fs::set_permissions(cluster.path(""), Permissions::from_mode(0o755)).unwrap();
     let agent = cluster.path("alert");
     let said = cluster.good(&format!("alert create id=ear path={}", agent.display()));
-    assert!(said.contains("is no program on this host"), "{said}");
+    assert!(said.contains("is not an executable on this host"), "{said}");
     cluster.good("resource create web ocf:test:None --force");
     until_status(&cluster, "alert ear has told nobody when it was last called on n1", true);
     rota_test_programs::write_program(&agent, "#!/bin/sh\n");

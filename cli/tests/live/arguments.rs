@@ -42,3 +42,19 @@ fn every_cluster_command_takes_the_configuration_directory() {
     assert!(stop.env_remove("ROTA_SOCKET").status().unwrap().success());
     assert_ne!(cluster.run("status").0, 0);
 }
+
+#[test]
+fn init_and_join_can_be_repeated_with_if_needed() {
+    let Some(cluster) = Cluster::start() else { return };
+    let join = cluster.good("cluster token").replace("rota cluster", "cluster");
+    for command in ["cluster init", &join] {
+        cluster.bad(&format!("{command} --node n1 --config etc"), "already");
+        assert!(
+            cluster
+                .good(&format!("{command} --node n1 --config etc --if-needed"))
+                .contains("Unchanged")
+        );
+        cluster.bad(&format!("{command} --node n2 --config etc --if-needed"), "another node name");
+    }
+    cluster.bad("cluster init shop --node n1 --config etc --if-needed", "another cluster");
+}

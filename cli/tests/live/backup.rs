@@ -80,3 +80,10 @@ fn slow_a_backup_tells_nothing_without_its_passphrase_and_makes_another_cluster_
     assert!(links.contains(&port.to_string()) && links.contains("token: 3000"), "{links}");
     assert!(links.contains("link_mode: active") && again.contains("link_mode=active"), "{links}");
 }
+
+#[test]
+fn a_comment_is_not_taken_for_the_passphrase() {
+    let Some(cluster) = Cluster::start() else { return };
+    std::fs::write(cluster.path("pass"), "# backup\nsecret\n").unwrap();
+    cluster.bad("config backup b --config etc --passphrase-file pass", "comment");
+}

@@ -43,7 +43,7 @@ fn an_import_says_what_does_not_hold_and_lets_nothing_run_twice() {
     let import = "cluster import --cib old.xml";
     let write = |text: String| std::fs::write(cluster.path("old.xml"), text).unwrap();
     write(pacemakers("n2", true));
-    cluster.bad(import, "web runs on n2, which is no node here");
+    cluster.bad(import, "web runs on n2, which is not a cluster node");
     write(pacemakers("n1", false));
     cluster.bad(import, "maintenance-mode=true");
     cluster.good(&format!("{import} --dry-run"));
@@ -83,4 +83,33 @@ fn cluster_glue_plugins_that_cannot_fence_are_named() {
         "{said}"
     );
     cluster.good("stonith create c external/ipmi hostname=n1 ipaddr=127.0.0.1 --disabled");
+}
+
+#[test]
+fn tickets_and_transient_attributes_are_imported_once() {
+    let Some(cluster) = Cluster::start() else { return };
+    let state = "<transient_attributes id='t'><instance_attributes id='i'><nvpair id='a' name='site' value='east'/>\
+        <nvpair id='b' name='shutdown' value='5'/></instance_attributes></transient_attributes></node_state>\
+        <tickets><ticket_state id='main' granted='true'/></tickets>";
+    std::fs::write(cluster.path("old.xml"), pacemakers("n1", true).replace("</node_state>", state))
+        .unwrap();
+    assert!(cluster.good("cluster import --cib old.xml").contains("no automatic failover"));
+    assert_eq!(cluster.good("compat crm_attribute -t reboot -n site -G -q"), "east\n");
+    cluster.bad("compat crm_attribute -t reboot -n shutdown -G", "No such");
+    assert!(cluster.good("compat crm_ticket -l").contains("main\tgranted"));
+    cluster.good("compat crm_ticket -r -f -t main");
+    cluster.good("cluster import --cib old.xml");
+    assert!(cluster.good("compat crm_ticket -l").contains("main\trevoked"));
+}
+
+#[test]
+fn a_pushed_document_is_checked_against_the_schema() {
+    let Some(cluster) = Cluster::start() else { return };
+    let location = "<constraints><rsc_location id='l' rsc-pattern='x' node='n1' score='1' role='Boss'/></constraints>";
+    std::fs::write(
+        cluster.path("c.xml"),
+        cluster.good("cluster cib").replace("<constraints/>", location),
+    )
+    .unwrap();
+    cluster.bad("cluster cib-push c.xml", "Boss");
 }

@@ -18,13 +18,13 @@ crm_mon -1 | usage | rota compat crm_mon -1
 resource create x | usage | rota resource create ID
 resource unclone a b | usage | rota resource unclone ID
 resource cleanup --node n1 | refused | write node=
-resource cleanup --all | refused | without a resource
+resource cleanup --all | refused | omit the resource
 resource failcount show a n1 | refused | write node=n1
 status -1 | usage | rota compat crm_mon -1
 history --since 1h --since 2h | refused | give it once
 cluster report r --from garbage | usage | 2h
 status nonsense | refused | rota
-man resource | usage | rota help AREA
+man resource | usage | usage: rota man
 resource disable g11 | not-found | did you mean 'g1'
 node standby n11 | not-found | did you mean 'n1'
 constraint location a prefers m1 | not-found | n1

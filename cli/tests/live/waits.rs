@@ -23,7 +23,7 @@ fn a_restart_that_is_not_waited_for_bans_nothing() {
     assert!(cluster.good("resource status d").contains("Started n1"));
 
     cluster.good("property set maintenance-mode=true");
-    cluster.bad("resource restart d", "nobody manages 'd'");
+    cluster.bad("resource restart d", "'d' is unmanaged");
     cluster.good("property set maintenance-mode=false");
     cluster.good("history d");
 

@@ -18,8 +18,11 @@ pub use change::Forbidden;
 use marks::{Marks, Permission};
 pub use whole::keep_hidden_members;
 
+/// The gRPC metadata key by which root names the user whose ACLs are to apply (`CIB_user`).
+pub const ACTING_USER_KEY: &str = "rota-user-bin";
+
 /// Users whom no rule binds.
-const FREE: [&str; 2] = ["root", "hacluster"];
+pub const UNRESTRICTED_USERS: [&str; 2] = ["root", "hacluster"];
 
 /// What the roles of somebody say.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -47,7 +50,7 @@ impl Rights {
     /// The rights of a user with these groups; none if no rule binds them: rules are not enforced, or
     /// they are root or `hacluster`.
     pub fn of(config: &Config, user: &str, groups: &[String]) -> Option<Self> {
-        if FREE.contains(&user) || !are_enforced(config) {
+        if UNRESTRICTED_USERS.contains(&user) || !are_enforced(config) {
             return None;
         }
         let is_meant = |subject: &&AclSubject| {

@@ -27,7 +27,12 @@ impl Marks {
         let mut marks: BTreeMap<Vec<usize>, Permission> = BTreeMap::new();
         for rule in &rights.0 {
             let paths = match &rule.target {
-                Target::XPath(xpath) => xpath.select(document),
+                Target::XPath(xpath) => match xpath.try_select(document) {
+                    Ok(paths) => paths,
+                    // Fail closed: without marks, everything is denied.
+                    Err(_) if rule.permission == Permission::Deny => return Self(BTreeMap::new()),
+                    Err(_) => continue,
+                },
                 Target::Id(id) => all(document, &|one| one.get("id") == Some(id)),
                 Target::Kind { name, attribute } => all(document, &|one| {
                     let has = |attribute: &String| one.get(attribute).is_some();

@@ -6,4 +6,4 @@ mod tree;
 mod xpath;
 
 pub use tree::{Element, element, escape};
-pub use xpath::XPath;
+pub use xpath::{XPath, XPathError};

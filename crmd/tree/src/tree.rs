@@ -172,6 +172,9 @@ pub fn escape(out: &mut String, value: &str) {
             '\n' => out.push_str("&#10;"),
             '\r' => out.push_str("&#13;"),
             '\t' => out.push_str("&#9;"),
+            // XML 1.0 cannot represent these at all.
+            '\0'..='\u{1f}' => out.push(char::REPLACEMENT_CHARACTER),
+            '\u{7f}'..='\u{9f}' => out.push_str(&format!("&#{};", u32::from(c))),
             _ => out.push(c),
         }
     }

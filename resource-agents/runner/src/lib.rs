@@ -23,6 +23,7 @@ mod orphan;
 mod outcome;
 mod output;
 mod queue;
+mod redact;
 mod request;
 mod runner;
 mod stuck;

@@ -21,6 +21,7 @@ use crate::keeper::read_result;
 use crate::limits::{ORPHAN_POLL, OUTPUT_BYTES};
 use crate::outcome::Outcome;
 use crate::queue::{Queues, Turn};
+use crate::redact::Secrets;
 use crate::request::{Action, Agent, OpId};
 
 /// What the journal knows when the daemon comes back.
@@ -65,6 +66,7 @@ pub struct InFlight {
     result: PathBuf,
     pub(crate) keeper: Pid,
     streams: Streams,
+    secrets: Secrets,
     turn: Turn,
 }
 
@@ -94,6 +96,7 @@ impl InFlight {
             result: journal.result_path(begun.op),
             keeper,
             streams: streams_of(keeper),
+            secrets: Secrets::of_process(keeper),
             turn: queues.occupy(&begun.resource, begun.op)?,
         })
     }
@@ -108,7 +111,7 @@ impl InFlight {
         let stuck = left_hanging(&end, self.keeper).await;
         let (stdout, stderr) = self.streams.finish();
         let ran = boot_clock().saturating_sub(self.begun.begun);
-        (self.begun, Ended { end, stdout, stderr, ran, stuck }, self.turn)
+        (self.begun, self.secrets.redact(Ended { end, stdout, stderr, ran, stuck }), self.turn)
     }
 }
 

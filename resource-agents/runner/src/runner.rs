@@ -19,6 +19,7 @@ use crate::metadata::{Cache, Metadata, MetadataError};
 use crate::orphan::{InFlight, Recovered, RecoveredOutcome, boot_clock, keepers};
 use crate::outcome::{OcfCode, Outcome, Status};
 use crate::queue::{Queues, Turn};
+use crate::redact::Secrets;
 use crate::request::{Action, Agent, Class, OpId, Request};
 use crate::stuck::Stuck;
 use crate::systemd;
@@ -261,7 +262,8 @@ impl Runner {
         if let Some(result) = &result {
             below_keeper(&self.0.config, request, &mut invocation, result);
         }
-        let mut ended = child::run(invocation, request.timeout, turn.stop()).await;
+        let secrets = Secrets::of(request.params.iter().map(|(name, value)| (&**name, &**value)));
+        let mut ended = secrets.redact(child::run(invocation, request.timeout, turn.stop()).await);
         if let Some(result) = &result {
             ended.end = true_end(result, ended.end);
         }

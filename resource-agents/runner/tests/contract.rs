@@ -402,3 +402,20 @@ async fn agents_that_are_installed_are_listed() {
     let names: Vec<_> = world.runner().installed_agents().iter().map(ToString::to_string).collect();
     assert_eq!(names, ["ocf:test:a", "ocf:test:b"]);
 }
+
+#[tokio::test]
+async fn secrets_that_an_agent_echoes_are_redacted() {
+    let world = World::new();
+    world.agent(
+        "talk",
+        "echo $OCF_RESKEY_options; echo ocf-exit-reason:bad $OCF_RESKEY_passwd >&2; exit 1",
+    );
+    let mut asked = request("ocf:test:talk", "r", Action::Start);
+    asked.params.insert("passwd".into(), "swordfish".into());
+    asked.params.insert("options".into(), "user=admin,password=sesame".into());
+    let outcome = world.runner().run(asked).await;
+    assert_eq!(
+        [outcome.exit_reason, outcome.stdout],
+        ["bad ********", "user=admin,password=********\n"]
+    );
+}

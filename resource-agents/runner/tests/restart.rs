@@ -14,7 +14,7 @@ const ACTION: &str = "ROTA_TEST_ACTION";
 const SLOW: &str = "echo $$ > agent
     while [ ! -e go ]; do sleep 0.02; done
     echo still talking; echo still talking >&2
-    echo ocf-exit-reason:because >&2; touch done; exit 3";
+    echo ocf-exit-reason:because $OCF_RESKEY_password >&2; touch done; exit 3";
 
 /// Not a test of its own: the daemon of the other tests, which is killed in the middle of this.
 #[tokio::test]
@@ -33,6 +33,7 @@ async fn daemon() {
     let action = std::env::var(ACTION).unwrap().parse().unwrap();
     let mut slow = request("ocf:test:slow", "web", action);
     slow.op = OpId(7);
+    slow.params.insert("password".into(), "swordfish".into());
     slow.note = "order 7".into();
     let millis = std::env::var(TIMEOUT).unwrap().parse().unwrap();
     slow.timeout = Duration::from_millis(millis);
@@ -107,7 +108,7 @@ async fn a_running_agent_is_adopted_and_its_result_known() {
     };
     let (outcome, stop) = tokio::join!(adopted, stop);
     assert_eq!((&outcome.status, outcome.code), (&Status::Done, OcfCode::Unimplemented));
-    assert_eq!(outcome.exit_reason, "because");
+    assert_eq!(outcome.exit_reason, "because ********");
     assert_eq!(outcome.stdout, "still talking\n");
     assert_eq!(stop.code, OcfCode::Ok);
     // Known until it is reported, and not longer.

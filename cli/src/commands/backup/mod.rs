@@ -21,6 +21,7 @@ use crate::commands::cib;
 use crate::commands::cluster::members;
 use crate::error::Error;
 use crate::host::directory;
+use crate::host::input;
 use crate::host::secrets;
 use seal::Sealed;
 
@@ -71,11 +72,11 @@ pub fn write(words: &Words<'_>) -> Result<(), Error> {
         return Err(Error::Doubted(format!("{path} is there already; --force replaces it")));
     }
     let backup = gather(words)?;
-    let passphrase = secrets::passphrase(words.value("--passphrase-file"), true)?;
+    let passphrase = secrets::new_passphrase(words.value("--passphrase-file"))?;
     let content = serde_json::to_vec(&backup).map_err(|error| of_file(path, &error))?;
     let sealed = seal::seal(content, &passphrase).map_err(|error| of_file(path, &error))?;
     keep(Path::new(path), &sealed).map_err(|error| of_file(path, &error))?;
-    out!("{path} holds cluster {}. Without the passphrase nobody can read it.", backup.cluster);
+    out!("{path} holds cluster {}. It cannot be read without the passphrase.", backup.cluster);
     Ok(())
 }
 
@@ -102,7 +103,7 @@ fn gather(words: &Words<'_>) -> Result<Backup, Error> {
         lost_after_ms: client.agreed()?.lost_after_ms,
         link_priorities: client.agreed()?.link_priorities.into_iter().collect(),
         link_mode: client.agreed()?.link_mode,
-        settings: String::from_utf8_lossy(&cib::read(&file)?).into_owned(),
+        settings: input::text(&file).map_err(|error| of_file(&file, &error))?,
         cib: String::from_utf8_lossy(&cib).into_owned(),
         cluster: settings.cluster,
         node: settings.node,
@@ -135,10 +136,13 @@ pub fn restore(words: &Words<'_>) -> Result<(), Error> {
     let [path] = words.words() else {
         return Err(Error::Usage("rota config restore FILE".to_owned()));
     };
-    let file = cib::read(path)?;
+    let file = input::bytes(path).map_err(|error| of_file(path, &error))?;
     let sealed = Sealed::of(&file).map_err(|error| of_file(path, &error))?;
-    let passphrase = secrets::passphrase(words.value("--passphrase-file"), false)?;
-    let content = sealed.open(&passphrase).map_err(|error| of_file(path, &error))?;
+    let passphrase = secrets::passphrase(words.value("--passphrase-file"))?;
+    let opened = sealed
+        .open(&passphrase.text)
+        .or_else(|error| passphrase.legacy.map_or(Err(error), |legacy| sealed.open(&legacy)));
+    let content = opened.map_err(|error| of_file(path, &error))?;
     let backup: Backup = serde_json::from_slice(&content).map_err(|error| of_file(path, &error))?;
     let wanted = cib::parse(path, backup.cib.as_bytes())?;
     let founding = members::command(&backup.cluster, &backup.roster, &backup.witnesses);
@@ -153,7 +157,7 @@ pub fn restore(words: &Words<'_>) -> Result<(), Error> {
         for (link, priority) in &backup.link_priorities {
             out!("Link {link} has priority {priority}.");
         }
-        out!("\nThis founds it anew:\n{founding}\nrota config restore {path}");
+        out!("\nTo recreate the cluster:\n{founding}\nrota config restore {path}");
         out!("\nrotad.toml of {}, which is not put back:\n{}", backup.node, backup.settings);
         return Ok(());
     }

@@ -19,7 +19,7 @@ const ROUNDS: NonZeroU32 = NonZeroU32::new(600_000).expect("not zero");
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     /// It does not begin as one.
-    #[error("it is no backup of Rota; a CIB is put back with 'rota cluster cib-push'")]
+    #[error("it is not a Rota backup; restore a CIB with 'rota cluster cib-push'")]
     OtherKind,
     /// It is one of another format.
     #[error("a newer Rota has written it: install that one")]
@@ -28,7 +28,7 @@ pub enum Error {
     #[error("the passphrase is wrong, or the file is damaged")]
     Shut,
     /// The system failed.
-    #[error("there are no random numbers to seal it with")]
+    #[error("encryption failed: no random numbers are available")]
     NoKey,
 }
 

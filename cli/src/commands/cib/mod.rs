@@ -13,9 +13,11 @@ use crate::args::Command;
 use crate::args::Words;
 use crate::client::{Client, Histories};
 use crate::commands::cib::scope::Scope;
+use crate::document::{limits, schema};
 use crate::edit::{VEIL, objection_for_lost_nodes, pointless};
 use crate::error::Error;
 use crate::host::files::write_private;
+use crate::host::input;
 use crate::transaction::merge::merge;
 use rota_tree::Element;
 
@@ -67,7 +69,7 @@ pub fn query(words: &Words<'_>) -> Result<(), Error> {
     };
     if holds_veils(&text) {
         eprintln!(
-            "passwords of fence devices are not in it, only marks in their places: for a backup ask as root"
+            "passwords of fence devices are not in it, only placeholders: make backups as root"
         );
     }
     match path {
@@ -129,17 +131,9 @@ pub fn replace(words: &Words<'_>) -> Result<(), Error> {
     crate::transaction::wait_if_asked(&mut client, words)
 }
 
-/// What a file holds; `-` is standard input.
-///
-/// # Errors
-/// When it cannot be read.
+/// An XML file's content as UTF-8. `-` is standard input.
 pub fn read(path: &str) -> Result<Vec<u8>, Error> {
-    let mut text = Vec::new();
-    let read = match path {
-        "-" => std::io::stdin().read_to_end(&mut text),
-        path => std::fs::File::open(path).and_then(|mut file| file.read_to_end(&mut text)),
-    };
-    read.map(|_| text).map_err(|error| Error::File(format!("{path}: {error}")))
+    input::xml(path).map(String::into_bytes).map_err(|error| Error::unreadable(path, &error))
 }
 
 /// The Cib in the text of a file.
@@ -169,6 +163,7 @@ pub fn push(
     words: &Words<'_>,
     work_out: impl for<'c> Fn(&'c Cib) -> Result<(Config, &'c Cib), Error>,
 ) -> Result<(), Error> {
+    client.set_write_timeout(words.wait()?);
     // The document may have been read at a node that is ahead of this one.
     client.catch_up()?;
     for attempt in 1..=ATTEMPTS {
@@ -176,6 +171,10 @@ pub fn push(
         let (config, base) = work_out(&now)?;
         keeps_something(&config, &now.config, words.has("--force"))?;
         keeps_fencing(&now, &config, words.has("--force"))?;
+        limits::check(&now.config, &config)?;
+        if !words.has("--force") {
+            schema::check(&now.config, &config)?;
+        }
         let left_out = strangers(&config, &now.config);
         let warnings = pointless::new_in(&config, &now.config);
         let asked = ReplaceConfig {
@@ -192,9 +191,7 @@ pub fn push(
                 warnings.iter().for_each(|warning| eprintln!("{warning}"));
                 if let Some(names) = left_out {
                     eprintln!(
-                        "no nodes of this cluster: {names}. What the document says of them (attributes, \
-                         utilization) is left out, and services that ask for it start there only when it \
-                         is there: let them join, then push the document again with --force"
+                        "no nodes of this cluster: {names}. Their attributes and utilization were skipped, which may keep resources from starting there. Join the nodes, then push the document again with --force"
                     );
                 }
                 return Ok(());
@@ -223,9 +220,7 @@ fn strangers(wanted: &Config, now: &Config) -> Option<String> {
 /// When it would, and nobody said `--force`.
 pub fn keeps_fencing(now: &Cib, wanted: &Config, force: bool) -> Result<(), Error> {
     match objection_for_lost_nodes(now, wanted, crate::host::clock::now()) {
-        Some(why) if !force => {
-            Err(Error::Doubted(format!("{why}. To do it all the same, use --force")))
-        }
+        Some(why) if !force => Err(Error::Doubted(format!("{why}. To do it anyway, use --force"))),
         _ => Ok(()),
     }
 }
@@ -307,7 +302,7 @@ fn stale(path: &str, held: Option<&str>, now: &Cib, advice: &str) -> Error {
     let held = held.map_or_else(|| "of no known version".to_owned(), |held| format!("of {held}"));
     Error::Stale(format!(
         "{path} is {held}, the cluster's configuration of {}: what others changed since would be \
-         lost. Nothing was changed; {advice}. To replace everything all the same, use --force",
+         lost. Nothing was changed; {advice}. To replace everything anyway, use --force",
         as_of(now)
     ))
 }

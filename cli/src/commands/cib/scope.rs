@@ -46,7 +46,10 @@ impl Scope {
         let name = word.strip_prefix("scope=").filter(|_| !config);
         let known = NAMES.into_iter().find(|known| name == Some(known));
         known.map(|known| Some(Self(known))).ok_or_else(|| {
-            Error::Usage(format!("'{word}' is no part: give scope= one of {}", NAMES.join(", ")))
+            Error::Usage(format!(
+                "'{word}' is not a valid scope: give scope= one of {}",
+                NAMES.join(", ")
+            ))
         })
     }
 

@@ -47,7 +47,7 @@ pub(super) fn until_ended(members: &[Member], patience: Duration) -> Result<(), 
     }
     let still: Vec<&str> = waits.iter().map(|(member, _)| member.name.as_str()).collect();
     let parts = [
-        (still, "not empty yet; 'rota status' there says what is left"),
+        (still, "resources are still running; see 'rota status' on that node"),
         (lost, "out of reach from here: whether everything has stopped there is not known"),
     ];
     let parts = parts.iter().filter(|(names, _)| !names.is_empty());
@@ -83,7 +83,9 @@ mod tests {
         let links = vec![door.local_addr().expect("its address")];
         let member = Member { node_id: NodeId(2), name: "n2".to_owned(), links };
         let told = until_ended(std::slice::from_ref(&member), Duration::ZERO);
-        assert!(matches!(told, Err(Error::TimedOut(why)) if why.starts_with("n2: not empty")));
+        assert!(
+            matches!(told, Err(Error::TimedOut(why)) if why.starts_with("n2: resources are still"))
+        );
         drop(door);
         assert!(until_ended(&[member], Duration::from_secs(60)).is_ok());
     }

@@ -73,7 +73,7 @@ pub(super) fn start(place: &Directory) -> Result<(), Error> {
         std::thread::sleep(Duration::from_millis(20));
     }
     Err(Error::NoDaemon(format!(
-        "the daemon does not come up; its log {} says why",
+        "the daemon failed to start; see its log {}",
         log::path(place).display()
     )))
 }

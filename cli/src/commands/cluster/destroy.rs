@@ -102,7 +102,7 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
         Some(what) if !is_forced => {
             return Err(Error::Refused(format!(
                 "the daemon has died here, and what it had begun may run on: {what}. Nobody would ever stop it. \
-                 'rota cluster start', then 'rota cluster stop' does. To forget it all the same: --force"
+                 'rota cluster start', then 'rota cluster stop' does. To forget it anyway: --force"
             )));
         }
         Some(what) => out!("This may run on here, and is yours to stop: {what}"),
@@ -263,7 +263,7 @@ fn parts(dir: &Path, names: &[&str]) -> Result<(), Error> {
     }
     match std::fs::remove_dir(dir) {
         Ok(()) => out!("{} is gone.", dir.display()),
-        Err(_) => out!("{}: what was Rota's is gone, the rest stays.", dir.display()),
+        Err(_) => out!("{}: removed Rota's files and kept the others.", dir.display()),
     }
     Ok(())
 }

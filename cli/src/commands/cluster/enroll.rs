@@ -167,7 +167,7 @@ fn check_reach(newcomers: &[&Newcomer<'_>]) -> Result<(), Error> {
         return Ok(());
     }
     Err(Error::Refused(format!(
-        "nothing was founded, since 'rota' cannot be run by ssh on each of them:{failed}\nWhere that is \
+        "the cluster was not created, because running 'rota' over ssh failed:{failed}\nWhere that is \
          not possible, run 'rota cluster init' here, and on the others the line that it prints"
     )))
 }
@@ -199,7 +199,7 @@ fn afterwards(words: &Words<'_>, names: &[String]) -> Result<(), Error> {
 pub fn trust(words: &Words<'_>) -> Result<(), Error> {
     let named = without_account(words.words());
     if named.len() < words.words().len() {
-        eprintln!("there are no accounts here: what counts is whether ssh gets to the hosts");
+        eprintln!("Rota has no accounts, and only needs ssh access to the hosts");
     }
     let named: Vec<Host<'_>> = newcomers(&named)?.iter().map(Newcomer::host).collect();
     let version = ["--version"];
@@ -246,7 +246,7 @@ fn bring_in(host: &Newcomer<'_>, is_witness: bool) -> Result<(), Error> {
     join.extend(is_witness.then_some("--witness"));
     let said = remote::on(&host.host(), &join, &line).map_err(|why| {
         Error::Refused(format!(
-            "{} has not joined: {why}\nHosts are asked by ssh; where that is not possible, run \
+            "{} has not joined: {why}\nRota reaches hosts over ssh. Without ssh, run \
              'rota cluster token' here and type there what it prints. TCP and UDP port {DEFAULT_PORT} \
              must be open between the hosts",
             host.name
@@ -292,7 +292,9 @@ pub fn remove(words: &Words<'_>) -> Result<(), Error> {
     for host in &leaving {
         if let Err(why) = remote::on(host, &["cluster", "destroy", "--yes"], "") {
             let (node, why) = (host.name, why.lines().next().unwrap_or_default());
-            out!("{node} still knows the cluster ({why}): run there 'rota cluster destroy'");
+            out!(
+                "{node} still has the cluster's state ({why}): on that host, run 'rota cluster destroy'"
+            );
         }
     }
     keys::wait_for(keys_number)?;
@@ -319,7 +321,7 @@ pub(super) fn can_be_asked(report: &StatusReport, named: &[&str]) -> Result<(), 
     // It would leave with that running, and could not be taken out.
     if let Some((one, node)) = super::unmanaged::on(report, |node| named.contains(&node)).first() {
         return Err(Error::Refused(format!(
-            "{} runs on {node}, and nobody would stop it: it is not managed there, or blocked. Nothing was \
+            "{} runs on {node}, and would not be stopped: it is unmanaged or blocked. Nothing was \
              done; 'rota resource why {}' says more",
             one.id,
             rota_ids::leaf(&one.id)
@@ -327,7 +329,7 @@ pub(super) fn can_be_asked(report: &StatusReport, named: &[&str]) -> Result<(), 
     }
     match named.iter().find(waits) {
         Some(name) => Err(Error::Refused(format!(
-            "{name} runs and is no member yet: run 'rota cluster stop' there first, then this again"
+            "{name} is running but is not a member yet: run 'rota cluster stop' there, then retry"
         ))),
         None => Ok(()),
     }

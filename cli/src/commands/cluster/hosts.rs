@@ -95,7 +95,7 @@ fn request_timeout(words: &Words<'_>) -> Result<Option<Duration>, Error> {
 
 fn time(text: &str) -> Result<Duration, Error> {
     rota_cib::value::parse_duration(text)
-        .ok_or_else(|| Error::Usage(format!("'{text}' is no time; give seconds, or 5min")))
+        .ok_or_else(|| Error::Usage(format!("'{text}' is not a valid time; give seconds, or 5min")))
 }
 
 /// Waits until nodes are members, if `--wait` asks for it.
@@ -186,7 +186,7 @@ pub fn stop(words: &Words<'_>) -> Result<(), Error> {
     });
     if let Some(shot) = shot {
         return Err(Error::Refused(format!(
-            "{} did not get empty and was fenced: {}. It may boot and come back; 'rota status' says what \
+            "{} failed to stop its resources and was fenced: {}. It may boot and come back; 'rota status' says what \
              did not stop",
             shot.target, shot.outcome
         )));
@@ -299,7 +299,7 @@ fn keeps_quorum(
     }
     Err(Error::Refused(format!(
         "{stay} of {voters} nodes would be left, which is no majority: they would stop all resources. \
-         Nothing was done. To stop the whole cluster use --all, to do it all the same --force{}",
+         Nothing was done. To stop the whole cluster use --all, to do it anyway --force{}",
         besides(leaving)
     )))
 }
@@ -317,9 +317,7 @@ pub(super) fn can_remove(
     }
     let names = removed.join(", ");
     Err(Error::Refused(format!(
-        "without {names} {stay} of {voters} votes would be left, which is no majority: nobody could be taken \
-         out, and all resources would stop. Nothing was done. Take out those that are lost first, then the \
-         others one after the other{}",
+        "without {names} {stay} of {voters} votes would be left, which is no majority: no node could be removed, and all resources would stop. Nothing was done. Remove the lost nodes first, then the others one at a time{}",
         besides(leaving)
     )))
 }
@@ -379,7 +377,7 @@ mod tests {
         assert_eq!(asked(&[Online, Online], &["n2"]), Ok(()), "the other one goes on");
         let why =
             asked(&[Online, Online, Offline], &["n2"]).expect_err("one of three is no majority");
-        assert!(why.contains("those that are lost first"), "{why}");
+        assert!(why.contains("the lost nodes first"), "{why}");
     }
 
     #[test]

@@ -1,6 +1,8 @@
 //! `rota cluster import`: a Pacemaker cluster's configuration becomes this one's.
 
-mod corosync;
+pub mod corosync;
+mod protection;
+mod state;
 
 use std::collections::BTreeSet;
 
@@ -35,8 +37,9 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
         ));
     };
     let theirs = cib::parse(path, &cib::read(path)?)?;
-    let corosync =
-        words.value("--corosync").map(corosync::Conf::read).transpose()?.unwrap_or_default();
+    let conf = words.value("--corosync").map(|path| corosync::Conf::read(path, &theirs.config));
+    let corosync = conf.transpose()?.unwrap_or_default();
+    let state = state::State::of(&theirs, is_in_maintenance(&theirs.config));
     let (config, remarks) = adopt(&theirs.config, &HostAgents::default());
     let unmatched = rota_node::fences::unmatched(
         &config,
@@ -44,7 +47,12 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
         &rota_settings::system_zone(),
     );
     let unmatched = unmatched.iter().map(|warning| format!("warning: {warning}"));
-    for remark in remarks.into_iter().chain(unmatched).chain(corosync.not_honoured()) {
+    let remarks = remarks.into_iter().chain(unmatched).chain(protection::losses(&config));
+    for remark in remarks
+        .chain(corosync.remarks.iter().cloned())
+        .chain(corosync.not_honoured())
+        .chain(state.describe())
+    {
         out!("{remark}");
     }
     let size = format!(
@@ -54,7 +62,7 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
     );
     if words.has("--dry-run") {
         corosync.founding().iter().for_each(|line| out!("{line}"));
-        out!("{size} would come over. Nothing was changed.");
+        out!("{size} would be imported. Nothing was changed.");
         return Ok(());
     }
     let mut client = Client::connect()?;
@@ -66,13 +74,26 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
             corosync.joining(name)
         );
     }
-    cib::push(&mut client, words, |now| match objection(&theirs, &config, &now.config) {
+    let check = |now: &Cib| match objection(&theirs, &config, &now.config) {
         Some(why) if !words.has("--force") => {
             Err(Error::Refused(format!("{why}. Nothing was changed")))
         }
-        _ => Ok((config.clone(), now)),
-    })?;
-    out!("{size} have come over.");
+        _ => Ok(()),
+    };
+    // Agents read their attributes in the first probe, so the state must be there before the resources.
+    words.wait()?;
+    check(&ours)?;
+    let undo = state.restore(&mut client, &ours)?;
+    if let Err(error) =
+        cib::push(&mut client, words, |now| check(now).map(|()| (config.clone(), now)))
+    {
+        // After a timeout the configuration may still be committed, and then needs the state.
+        if !matches!(error, Error::NoDaemon(_) | Error::TimedOut(_)) {
+            undo.iter().try_for_each(|change| client.change(change).map(drop))?;
+        }
+        return Err(error);
+    }
+    out!("{size} were imported.");
     if is_in_maintenance(&config) {
         out!("Nothing is touched yet. Next: rota property unset maintenance-mode --dry-run");
     }
@@ -96,7 +117,7 @@ fn objection(theirs: &Cib, kept: &Config, ours: &Config) -> Option<String> {
     for one in &running {
         if let Some(host) = one.nodes.iter().find(|host| !is_node(ours, host.as_str())) {
             return Some(format!(
-                "{} runs on {host}, which is no node here: nobody would find it, and it would be started a second \
+                "{} runs on {host}, which is not a cluster node: no probe would find it, and it would be started a second \
                  time. Let {host} join first; if the service has been stopped since, use --force",
                 one.id
             ));
@@ -116,6 +137,5 @@ fn is_node(config: &Config, name: &str) -> bool {
 }
 
 fn is_in_maintenance(config: &Config) -> bool {
-    let said = config.properties.iter().find_map(|set| set.get("maintenance-mode"));
-    said.and_then(|word| parse_bool(word)) == Some(true)
+    parse_bool(&protection::property(config, "maintenance-mode")) == Some(true)
 }

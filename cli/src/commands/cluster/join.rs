@@ -37,7 +37,8 @@ pub const COMMANDS: &[args::Command] = &[args::Command::new(
 pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
     let place = &crate::host::directory(options.value("--config"));
     let former = options.has("--anew").then(|| Former::of(place)).transpose()?.flatten();
-    if former.is_none() {
+    let is_repeat = former.is_none() && options.has("--if-needed") && place.is_provisioned();
+    if former.is_none() && !is_repeat {
         refuse_second_cluster(place)?;
     }
     let word = options.words().last().copied().ok_or_else(|| {
@@ -46,9 +47,16 @@ pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
     if word != "-" {
         return Err(take_by_standard_input(word));
     }
-    let line: JoinLine = std::io::read_to_string(std::io::stdin())
+    let line: JoinLine = crate::host::input::text("-")
         .map_err(|error| Error::File(format!("standard input: {error}")))?
         .parse()?;
+    if is_repeat {
+        return super::keep_membership(
+            place,
+            options,
+            place.authority()?.certificate.contains(line.ca_certificate.trim()),
+        );
+    }
     let node = node_name(options.value("--node"))?;
     let links = match &former {
         Some(former) if options.values("--link").is_empty() => former.links(),
@@ -85,8 +93,7 @@ pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
     out!("This host is node {} of cluster {}.", settings.node, settings.cluster);
     if request.witness && !reply.witness {
         return Err(Error::Refused(format!(
-            "it was let in by an older Rota, which knows no witnesses, and was not started. Have it run nothing \
-             first ('rota node standby {}' on a member), or take it out, upgrade, and join again",
+            "the node joined through an older Rota without witness support, and was not started. Put it in standby first ('rota node standby {}' on a member), or take it out, upgrade, and join again",
             settings.node
         )));
     }

@@ -67,8 +67,7 @@ fn say_who_is_away(keys: &KeysReport) {
     }
     let names: Vec<&str> = keys.waits_for.iter().map(|name| name.as_str()).collect();
     out!(
-        "The new keys wait for {}: until then the old ones are good, too. It goes on by itself when the \
-         node is back ('rota status' shows it); if it is gone for good, 'rota cluster node remove' it.",
+        "The new keys wait for {}: until then the old keys stay valid. The rotation resumes when the node rejoins ('rota status' shows it); if it is gone for good, 'rota cluster node remove' it.",
         names.join(", ")
     );
 }

@@ -157,9 +157,9 @@ fn change(change: LinkChange) -> Result<(), Error> {
 }
 
 fn number(word: &str) -> Result<u32, Error> {
-    word.parse::<u8>()
-        .map(u32::from)
-        .map_err(|_| Error::Usage(format!("'{word}' is no number of a link; 'rota cluster link'")))
+    word.parse::<u8>().map(u32::from).map_err(|_| {
+        Error::Usage(format!("'{word}' is not a valid number of a link; 'rota cluster link'"))
+    })
 }
 
 fn addresses(words: &[&str]) -> Result<std::collections::HashMap<String, String>, Error> {

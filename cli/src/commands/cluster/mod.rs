@@ -60,6 +60,13 @@ const STOP_PATIENCE: Duration = Duration::from_secs(20 * 60);
 fn init(options: &Words<'_>) -> Result<(), Error> {
     let place = &crate::host::directory(options.value("--config"));
     let name = options.value("--name").or(options.words().first().copied());
+    if options.has("--if-needed") && place.is_provisioned() {
+        return keep_membership(
+            place,
+            options,
+            place.settings()?.cluster == name.unwrap_or("rota"),
+        );
+    }
     found(
         place,
         name.unwrap_or("rota"),
@@ -78,6 +85,29 @@ fn init(options: &Words<'_>) -> Result<(), Error> {
          votes and runs no services; there, add --witness to the line."
     );
     Ok(())
+}
+
+/// `--if-needed` on a host that is a member: succeeds only if it is the requested node of the requested cluster.
+fn keep_membership(
+    place: &Directory,
+    options: &Words<'_>,
+    is_same_cluster: bool,
+) -> Result<(), Error> {
+    let Settings { cluster, node, links: present, .. } = place.settings()?;
+    let given = options.values("--link");
+    let has_links = given.is_empty() || links(&given)?.iter().all(|link| present.contains(link));
+    let checks = [
+        ("cluster", is_same_cluster),
+        ("node name", node == node_name(options.value("--node"))?),
+        ("link", has_links),
+    ];
+    if let Some((what, _)) = checks.iter().find(|(_, is_same)| !is_same) {
+        return Err(Error::Refused(format!(
+            "this host is already node {node} of cluster {cluster}, and the command names another {what}"
+        )));
+    }
+    out!("Unchanged: this host is already node {node} of cluster {cluster}.");
+    if options.has("--no-start") { Ok(()) } else { start(place) }
 }
 
 /// Makes this host the first node of a new cluster.
@@ -156,7 +186,7 @@ fn stop(patience: Duration) -> Result<(), Error> {
         }
         std::thread::sleep(Duration::from_millis(50));
     }
-    Err(Error::TimedOut("the node is not empty yet; 'rota status' says what is left".to_owned()))
+    Err(Error::TimedOut("resources are still running on the node; see 'rota status'".to_owned()))
 }
 
 /// The log counts as well: with it the daemon would go on in the cluster of before, and start its services.
@@ -259,7 +289,7 @@ fn run_dir(place: &Directory) -> PathBuf {
 /// The directory of links to this program under the names that agents call, when it was made.
 fn tools_dir() -> Option<PathBuf> {
     let dir = sibling("tools");
-    dir.is_dir().then_some(dir)
+    (dir.is_absolute() && dir.is_dir()).then_some(dir)
 }
 
 /// A program of ours: beside this one, or wherever PATH has it.

@@ -30,7 +30,7 @@ pub(super) fn left_by_daemon(run: &Path) -> Option<String> {
         Err(error) if error.kind() == ErrorKind::NotFound => return None,
         read => read.ok().and_then(|bytes| rmp_serde::from_slice::<Memory>(&bytes).ok()),
     };
-    let unknown = || "services that nobody remembers".to_owned();
+    let unknown = || "services missing from the configuration".to_owned();
     let Some(Memory { running, is_in_doubt }) = memory else { return Some(unknown()) };
     let names: BTreeSet<&str> = running.keys().map(|name| leaf(name)).collect();
     match names.is_empty() {
@@ -59,7 +59,7 @@ mod tests {
         write("memory", &rmp_serde::to_vec_named(&running).expect("bytes"));
         assert_eq!(left_by_daemon(run.path()).as_deref(), Some("db, vip"));
         write("memory", b"?");
-        assert!(left_by_daemon(run.path()).is_some_and(|what| what.contains("nobody remembers")));
+        assert!(left_by_daemon(run.path()).is_some_and(|what| what.contains("missing from")));
         write("left", b"");
         assert_eq!(left_by_daemon(run.path()), None, "it has left in order");
     }

@@ -158,7 +158,6 @@ pub fn report(answers: &[Answer], words: &[&str]) -> Result<(), Error> {
     }
     let words = words.join(" ");
     Err(Error::Refused(format!(
-        "not done everywhere:{failed}\nOther hosts are asked by ssh; where that is not possible, type \
-         there: rota {words}"
+        "not done everywhere:{failed}\nRota reaches other hosts over ssh. Without ssh, run this on each: rota {words}"
     )))
 }

@@ -51,7 +51,7 @@ pub fn cluster(words: &Words<'_>) -> Result<(), Error> {
     let mut client = Client::connect()?;
     let (cib, _) = client.cib_and_name(Histories::LeftOut)?;
     let asking = ["#cluster-name", "#site-name"].map(|word| mentions::holders(&cib.config, word));
-    doubt(words, "these rules may ask for the cluster's name", &asking.concat())?;
+    doubt(words, "these rules may depend on the cluster's name", &asking.concat())?;
     client.alter(What::Name((*name).to_owned()))?;
     out!("The cluster is called {name}.");
     Ok(())
@@ -108,7 +108,7 @@ pub fn node(words: &Words<'_>) -> Result<(), Error> {
         .and_then(|help| help.contains("--anew").then_some(()).ok_or("its Rota is older".into()))
         .map_err(|why| {
             Error::Refused(format!(
-                "nothing was changed, since {old} cannot be asked by ssh to join anew: {why}"
+                "nothing was changed, since {old} cannot be reached over ssh to rejoin: {why}"
             ))
         })?;
     let join = join_words(old, new, is_witness)?;
@@ -175,7 +175,7 @@ fn by_hand(old: &str, join: &[String], entry: &Node) -> String {
     let said = said::again(entry).into_iter().filter(|line| !line.contains("cluster join"));
     let said: String = said.map(|line| format!("{line}\n")).collect();
     format!(
-        "Should this be broken off, go on by hand with what is not done yet:\n  rota cluster node remove {old}\n  rota \
+        "If this is interrupted, run the remaining steps by hand:\n  rota cluster node remove {old}\n  rota \
          cluster node rename-cib {old} {new}\n  rota cluster token\n  rota {join}  # there, with that line for '-'\n\
          {said}  rota cluster start  # there"
     )
@@ -217,7 +217,7 @@ fn doubt(words: &Words<'_>, what: &str, which: &[String]) -> Result<(), Error> {
         return Ok(());
     }
     Err(Error::Doubted(format!(
-        "{what}: {}. Nothing was changed; to go on all the same, use --force",
+        "{what}: {}. Nothing was changed; to continue anyway, use --force",
         which.join(", ")
     )))
 }

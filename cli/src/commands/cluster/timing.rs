@@ -140,7 +140,7 @@ fn advise(client: &mut Client) -> Result<(), Error> {
     if let Some((longest, LinkReport { from, peer, .. })) = measured.max_by_key(|(ms, _)| *ms) {
         let longest = Duration::from_millis(longest);
         out!(
-            "The longest silence that a node came back from lately was {longest:?} ({peer}, as {from} heard it). {}",
+            "The longest recent heartbeat gap was {longest:?} ({peer}, measured by {from}). {}",
             hint(longest, lost_after(&agreed))
         );
     }
@@ -154,7 +154,7 @@ fn hint(longest: Duration, time: Duration) -> String {
         return "That leaves room.".to_owned();
     }
     format!(
-        "Unless somebody caused that, a healthy host may be fenced for the next one; to leave room: rota cluster \
+        "Unless that was deliberate, a healthy host may be fenced for the next one; to leave room: rota cluster \
          timing {}ms",
         wanted.as_millis().next_multiple_of(100)
     )
@@ -175,8 +175,7 @@ fn said(agreed: &AgreedReply) -> String {
     let mut text = format!("A node counts as lost after {time:?} of silence, {whose}.");
     if let Some(seconds) = agreed.watchdog_s.filter(|seconds| time.as_secs() >= (*seconds).into()) {
         text += &format!(
-            "\nA host that is cut off is reset by its watchdog after {seconds} s all the same; a longer \
-             stonith-watchdog-timeout gives it more."
+            "\nA host that is cut off is reset by its watchdog after {seconds} s regardless; raise stonith-watchdog-timeout to extend that."
         );
     }
     if !agreed.quorum {

@@ -1,4 +1,4 @@
-//! What a node that leaves does not stop, since nobody manages it there.
+//! What a node that leaves does not stop, since it is unmanaged there.
 
 use rota_ids::NodeName;
 use rota_node::report::{NodeCondition, ResourceReport, StatusReport};

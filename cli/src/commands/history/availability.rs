@@ -97,9 +97,9 @@ fn account(
 fn percent(text: &str) -> Result<f64, Error> {
     let number = text.trim_end_matches('%').parse::<f64>().ok();
     let number = number.filter(|number| (0.0..=100.0).contains(number));
-    number
-        .map(|number| number / 100.0)
-        .ok_or_else(|| Error::Usage(format!("'{text}' is no percentage; write --target 99.95")))
+    number.map(|number| number / 100.0).ok_or_else(|| {
+        Error::Usage(format!("'{text}' is not a valid percentage; write --target 99.95"))
+    })
 }
 
 fn show(name: &str, account: &Account, target: Option<f64>) {

@@ -1,7 +1,7 @@
 //! `rota history`, `rota events`: what this node keeps of the past.
 
 pub mod availability;
-pub mod difference;
+mod steps;
 pub mod undo;
 
 use std::ops::ControlFlow;
@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use crate::args::Command;
 use crate::args::Words;
 use crate::client::{Client, Histories, Remembered};
+use crate::document::difference;
 use crate::error::Error;
 use crate::host::clock::exact;
 use crate::host::clock::since;
@@ -83,7 +84,8 @@ fn names(text: &str, word: &str) -> bool {
 
 fn limit(words: &Words<'_>) -> Result<usize, Error> {
     let Some(text) = words.value("--limit") else { return Ok(SHOWN) };
-    text.parse().map_err(|_| Error::Usage(format!("'{text}' is no number; write --limit 20")))
+    text.parse()
+        .map_err(|_| Error::Usage(format!("'{text}' is not a valid number; write --limit 20")))
 }
 
 /// Writes one record; programs get a JSON object a line.
@@ -128,7 +130,7 @@ fn is_json(words: &Words<'_>) -> Result<bool, Error> {
 pub fn list(words: &Words<'_>) -> Result<(), Error> {
     let (mut filter, limit, as_json) = (Filter::of(words)?, limit(words)?, is_json(words)?);
     filter.words = filter.words.strip_prefix(&["list"]).unwrap_or(filter.words);
-    let mut found = read(&mut Client::connect()?, Place::default())?;
+    let mut found = steps::fold(read(&mut Client::connect()?, Place::default())?);
     found.retain(|(_, record)| filter.takes(record));
     let left_out = found.len().saturating_sub(limit);
     if left_out > 0 && !as_json {
@@ -169,7 +171,9 @@ fn read(client: &mut Client, from: Place) -> Result<Vec<(Place, Record)>, Error>
 
 fn place(text: &str) -> Result<Place, Error> {
     text.parse().map_err(|_| {
-        Error::Usage(format!("'{text}' is no number of the history; 'rota history' shows them"))
+        Error::Usage(format!(
+            "'{text}' is not a valid number of the history; 'rota history' shows them"
+        ))
     })
 }
 
@@ -182,13 +186,12 @@ pub fn show(words: &Words<'_>) -> Result<(), Error> {
         return Err(Error::Usage("rota history show NUMBER".to_owned()));
     };
     let wanted = place(number)?;
-    let mut found = None;
-    let mut client = Client::connect()?;
-    client.history(Remembered { from: wanted, ..Remembered::default() }, |place, record| {
-        found = Some((place, record));
-        ControlFlow::Break(())
-    })?;
-    let Some((place, record)) = found.filter(|(place, _)| *place == wanted) else {
+    let records = read(&mut Client::connect()?, Place::default())?;
+    // `rota events` also shows the numbers of single steps.
+    let step = records.iter().find(|(place, _)| *place == wanted).cloned();
+    let Some((place, record)) =
+        steps::fold(records).into_iter().find(|(place, _)| *place == wanted).or(step)
+    else {
         return Err(Error::Refused(format!("this node's history has no {number}")));
     };
     print(place, &record, false);

@@ -9,11 +9,13 @@ use rota_cib::{Cib, Config, Text};
 use rota_eyes::history::{Configured, Place, What};
 use rota_ids::WallTime;
 
-use super::{difference, place, read};
+use super::steps::command_of;
+use super::{place, read};
 use crate::args::Command;
 use crate::args::Words;
 use crate::client::{Client, Histories};
 use crate::commands::cib::keeps_fencing;
+use crate::document::difference;
 use crate::edit::consequences;
 use crate::error::Error;
 use crate::transaction::merge::{Unmerged, merge};
@@ -26,49 +28,97 @@ pub const COMMANDS: &[Command] = &[Command::new(
     undo,
 )];
 
-/// The way from the present configuration back to a record.
-struct Way {
-    /// The configuration as it was after the record.
+/// A change with the configurations around it.
+struct Step {
+    change: Configured,
+    before: Config,
     after: Config,
-    /// The change that the record is about, if it is one.
-    change: Option<Box<Configured>>,
-    /// Those that came later.
-    later: Vec<Configured>,
 }
 
 /// The configuration as it was after a record.
-///
-/// # Errors
-/// When the history does not reach back to there without a gap.
 pub fn after(client: &mut Client, wanted: Place, now: &Cib) -> Result<Config, Error> {
-    back_to(client, wanted, now).map(|way| way.after)
+    let mut later = changes(client, wanted, wanted)?;
+    later.retain(|(place, _)| *place > wanted);
+    rewind(now, &later, |_| false).map(|(config, _)| config)
 }
 
-fn back_to(client: &mut Client, wanted: Place, now: &Cib) -> Result<Way, Error> {
-    let mut later = Vec::new();
-    let version = now.header.version;
-    let (mut config, mut at) = (now.config.clone(), (version.admin_epoch, version.epoch));
-    let records = read(client, wanted)?;
-    if records.is_empty() {
+/// The configuration changes since `from`, provided that the history has reached `wanted`.
+fn changes(
+    client: &mut Client,
+    from: Place,
+    wanted: Place,
+) -> Result<Vec<(Place, Configured)>, Error> {
+    let records = read(client, from)?;
+    if records.last().is_none_or(|(last, _)| *last < wanted) {
         return Err(Error::Refused(format!("this node's history has no {wanted} yet")));
     }
-    for (place, record) in records.into_iter().rev() {
-        let What::Configured(change) = record.what else { continue };
+    let changes = records.into_iter().filter_map(|(place, record)| match record.what {
+        What::Configured(change) => Some((place, *change)),
+        _ => None,
+    });
+    Ok(changes.collect())
+}
+
+/// The configuration before all of `changes`, and the selected ones, newest first.
+fn rewind(
+    now: &Cib,
+    changes: &[(Place, Configured)],
+    is_selected: impl Fn(&Configured) -> bool,
+) -> Result<(Config, Vec<Step>), Error> {
+    let version = now.header.version;
+    let (mut config, mut at, mut steps) =
+        (now.config.clone(), (version.admin_epoch, version.epoch), Vec::new());
+    for (_, change) in changes.iter().rev() {
         if change.to != at {
+            let ((a, b), (c, d)) = (change.to, at);
             return Err(Error::Refused(format!(
-                "the history of this node has a gap: it knows version {}.{} and next {}.{}; ask \
-                 another node",
-                change.to.0, change.to.1, at.0, at.1
+                "this node's history has a gap between versions {a}.{b} and {c}.{d}; ask another node"
             )));
         }
-        if place == wanted {
-            return Ok(Way { after: config, change: Some(change), later });
-        }
-        config = edited(config, &change.back)?;
-        at = change.from;
-        later.push(*change);
+        let after = is_selected(change).then(|| config.clone());
+        (config, at) = (edited(config, &change.back)?, change.from);
+        steps.extend(after.map(|after| Step {
+            change: change.clone(),
+            before: config.clone(),
+            after,
+        }));
     }
-    Ok(Way { after: config, change: None, later })
+    Ok((config, steps))
+}
+
+/// The current configuration without any step of the command that `number` belongs to.
+fn reverted(client: &mut Client, number: Place, now: &Cib) -> Result<Config, Error> {
+    let all = changes(client, Place::default(), number)?;
+    let Some((_, named)) = all.iter().find(|(place, _)| *place == number) else {
+        return Err(Error::Refused(format!(
+            "{number} is no change of the configuration of resources and nodes; 'rota history --changes' lists them. \
+             Timing, links and names, which it lists as well, are set again with 'rota cluster'"
+        )));
+    };
+    let command = command_of(named);
+    let Some(first) =
+        all.iter().rposition(|(place, change)| *place <= number && change.to == command.0)
+    else {
+        return Err(Error::Refused(format!(
+            "this node's history lacks the first step of {number}; ask another node"
+        )));
+    };
+    let (_, steps) = rewind(now, &all[first..], |change| command_of(change) == command)?;
+    let mut cib = now.clone();
+    for Step { change, before, after } in steps {
+        let later = all[first..].iter().filter(|(_, other)| other.to > change.to);
+        needs_no_hidden_password(&change, &Vec::from_iter(later.map(|(_, other)| other.clone())))?;
+        cib.config = merge(&after, &before, &cib).map_err(|error| {
+            Error::Refused(match error {
+                Unmerged::Both(ids) => format!(
+                    "{number} cannot be undone alone: later changes also affect {ids}. \
+                     Revert those first, newest first; 'rota history --changes' lists them"
+                ),
+                Unmerged::Refused(why) => format!("{number} cannot be undone: {why}"),
+            })
+        })?;
+    }
+    Ok(cib.config)
 }
 
 fn edited(config: Config, edits: &[rota_cib::change::Edit]) -> Result<Config, Error> {
@@ -90,24 +140,10 @@ pub fn undo(words: &Words<'_>) -> Result<(), Error> {
     let wanted = place(number)?;
     let mut client = Client::connect()?;
     let (now, _) = client.cib_and_name(Histories::Wanted)?;
-    let Way { after, change, later } = back_to(&mut client, wanted, &now)?;
-    let Some(change) = change else {
-        return Err(Error::Refused(format!(
-            "{number} is no change of the configuration of resources and nodes; 'rota history --changes' lists them. \
-             Timing, links and names, which it lists as well, are set again with 'rota cluster'"
-        )));
-    };
-    needs_no_hidden_password(&change, &later)?;
-    let before = edited(after.clone(), &change.back)?;
-    let config = merge(&after, &before, &now).map_err(|error| match error {
-        Unmerged::Both(ids) => Error::Refused(format!(
-            "{number} cannot be taken back alone: later changes are about {ids}, too. Take those back first, the \
-             newest first; 'rota history --changes' lists them"
-        )),
-        Unmerged::Refused(why) => Error::Refused(format!("{number} cannot be taken back: {why}")),
-    })?;
+    client.set_write_timeout(words.wait()?);
+    let config = reverted(&mut client, wanted, &now)?;
     if config == now.config {
-        out!("Nothing of {number} is left to take back.");
+        out!("Nothing of {number} is left to undo.");
         return Ok(());
     }
     keeps_members(&now.config, &config)?;
@@ -119,7 +155,7 @@ pub fn undo(words: &Words<'_>) -> Result<(), Error> {
     }
     keeps_fencing(&now, &config, words.has("--force"))?;
     if !(words.has("--yes") || is_wanted()?) {
-        return Ok(());
+        return Err(Error::Refused("cancelled; nothing was changed".to_owned()));
     }
     let asked = Configure {
         base: Some(now.header.version),
@@ -131,12 +167,8 @@ pub fn undo(words: &Words<'_>) -> Result<(), Error> {
         },
     };
     client.change(&Change::Configure(asked))?;
-    out!("{number} is taken back.");
-    if config.all_primitives().count() > now.config.all_primitives().count() {
-        out!(
-            "What was stopped before it was deleted is back disabled: 'rota resource enable ID' starts it."
-        );
-    }
+    out!("{number} was undone.");
+
     crate::transaction::wait_if_asked(&mut client, words)
 }
 
@@ -148,7 +180,7 @@ fn needs_no_hidden_password(change: &Configured, later: &[Configured]) -> Result
     }
     let devices: Vec<&str> = devices.iter().map(Text::as_str).collect();
     Err(Error::Refused(format!(
-        "the password of {} was another one before, and only root sees it: ask as root",
+        "the password of {} was changed, and only root can read the old one: run this as root",
         devices.join(", ")
     )))
 }

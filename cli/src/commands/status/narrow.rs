@@ -44,7 +44,7 @@ pub fn narrow(report: &mut StatusReport, what: &str) -> Result<(), Error> {
 fn unknown(report: &StatusReport, what: &str) -> Error {
     if what.starts_with('-') {
         return Error::Usage(format!(
-            "'{what}' is no option here; 'rota status' looks once, and crm_mon's are had by: rota compat crm_mon {what}"
+            "'{what}' is not a valid option here; 'rota status' prints the status once. For crm_mon's options, use: rota compat crm_mon {what}"
         ));
     }
     let parts = ["resources", "nodes", "cluster", "quorum", "xml", "wait", "query", FAILURES];

@@ -16,9 +16,11 @@ const EVERY: Duration = Duration::from_secs(2);
 pub fn run(words: &Words<'_>) -> Result<(), Error> {
     let every = match words.value("--watch") {
         None => EVERY,
-        Some(text) => rota_cib::value::parse_duration(text)
-            .filter(|every| !every.is_zero())
-            .ok_or_else(|| Error::Usage(format!("'{text}' is no time; write 5, or 1min")))?,
+        Some(text) => {
+            rota_cib::value::parse_duration(text).filter(|every| !every.is_zero()).ok_or_else(
+                || Error::Usage(format!("'{text}' is not a valid time; write 5, or 1min")),
+            )?
+        }
     };
     loop {
         let text =

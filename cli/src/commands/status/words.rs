@@ -43,7 +43,7 @@ pub fn of_node(node: &NodeReport) -> String {
         NodeCondition::Online => "online",
         NodeCondition::Standby => "standby",
         NodeCondition::Maintenance => "maintenance",
-        NodeCondition::Pending => "heard, not yet a member",
+        NodeCondition::Pending => "connected, not yet a member",
         NodeCondition::Unclean => "UNCLEAN",
         NodeCondition::Offline => "offline",
     };

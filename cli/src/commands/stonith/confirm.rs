@@ -35,15 +35,13 @@ pub fn confirm(words: &Words<'_>) -> Result<(), Error> {
         }
         if let Some(look) = looks.iter().find(|look| look.reply == Reply::On) {
             return Err(Error::Refused(format!(
-                "{node} is on, says {}: switch it off first, or correct the device. If you stand before \
-                 it and know better: --force",
+                "{node} is on, says {}: switch it off first, or correct the device. If you have verified that it is off, use --force",
                 look.device
             )));
         }
         if !words.has(VERIFIED) {
             return Err(Error::Refused(format!(
-                "if {node} still runs, what is recovered elsewhere runs twice and data is lost. When \
-                 you have seen that it is off, and stays so, say it with: rota stonith confirm {node} \
+                "if {node} still runs, what is recovered elsewhere runs twice and data is lost. After verifying that it is off and stays off, run: rota stonith confirm {node} \
                  {VERIFIED}"
             )));
         }

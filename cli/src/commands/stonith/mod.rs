@@ -77,12 +77,15 @@ pub fn fence(words: &Words<'_>) -> Result<(), Error> {
     };
     let patience = match words.value("--timeout") {
         None => PATIENCE,
-        Some(text) => rota_cib::value::parse_duration(text)
-            .ok_or_else(|| Error::Usage(format!("'{text}' is no time; give seconds, or 5min")))?,
+        Some(text) => rota_cib::value::parse_duration(text).ok_or_else(|| {
+            Error::Usage(format!("'{text}' is not a valid time; give seconds, or 5min"))
+        })?,
     };
     let done = Client::connect()?.fence(node, action, patience)?;
     match action {
-        "cancel" => out!("{node}: taken back. What a device was told already it may yet do."),
+        "cancel" => out!(
+            "{node}: fencing cancelled. A request already sent to a device may still complete."
+        ),
         _ => out!("{node}: {done}"),
     }
     Ok(())

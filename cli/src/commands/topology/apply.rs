@@ -1,24 +1,22 @@
 //! `--apply`: the commands are carried out on an empty configuration, and what comes of them is put
 //! into the cluster's, as one change. So it can be done again and again.
 
-use std::path::Path;
-
 use rota_cib::change::{
     Author, Change, Configure, Edit, Item, List, Place, apply as apply_change, diff,
 };
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::{AgentClass, Group, Primitive, Resource};
-use rota_cib::{Cib, Config, Text, xml};
+use rota_cib::{Cib, Config, Text};
 use rota_topology::{Cluster, Plan};
 
 use super::agents::AskedOnce;
 use crate::args::Words;
 use crate::client::{Client, Histories};
-use crate::commands::history::difference;
+use crate::document::difference;
 use crate::edit::{Context, Request};
 use crate::error::Error;
 use crate::host::clock::now;
-use crate::host::files::write_whole;
+use crate::transaction::CibFile;
 
 /// The options that plans set. All others are people's: nothing that somebody disabled is started because a
 /// spec is applied.
@@ -57,17 +55,9 @@ pub fn apply(plan: &Plan, options: &Words<'_>, file: Option<&str>) -> Result<(),
         }
         return Ok(());
     };
-    let wrong = |error: std::io::Error| Error::File(format!("{file}: {error}"));
-    let text = std::fs::read(file).map_err(wrong)?;
-    let mut cib = xml::read(&text).map_err(|error| Error::document(file, &error))?;
-    if let Some(change) = changes(plan, options, &cib)? {
-        // The file goes on saying which configuration it was read from: `cib-push` looks at that.
-        let header = cib.header.clone();
-        change_to(&mut cib, &change)?;
-        cib.header = header;
-        write_whole(Path::new(file), &xml::write(&cib)).map_err(wrong)?;
-    }
-    Ok(())
+    let file = CibFile::open(file)?;
+    let change = changes(plan, options, &file.cib)?;
+    file.commit(change.as_slice())
 }
 
 /// Says what changes, and gives the change if there is any and it is wanted.
@@ -122,7 +112,7 @@ fn own<'p>(plan: &'p Plan, cib: &Cib) -> Result<&'p Cluster, Error> {
         let known =
             plan.clusters.iter().map(|one| format!("{}: {}", one.name, one.members.join(" ")));
         Error::Refused(format!(
-            "this cluster has the members {}, and the spec wants {}. Let the missing hosts join \
+            "this cluster has the members {}, but the spec lists {}. Let the missing hosts join \
              ('rota cluster token'), or correct the spec",
             here.join(" "),
             known.collect::<Vec<_>>().join("; ")

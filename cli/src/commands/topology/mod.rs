@@ -45,12 +45,12 @@ fn usage(wrong: &str) -> Error {
 
 fn named(name: &str) -> Result<Topology, Error> {
     let found = Topology::ALL.into_iter().find(|topology| topology.name() == name);
-    found.ok_or_else(|| usage(&format!("'{name}' is no topology")))
+    found.ok_or_else(|| usage(&format!("'{name}' is not a valid topology")))
 }
 
 fn generate(topology: Topology, options: &Words<'_>, file: Option<&str>) -> Result<(), Error> {
     let path = options.value("--spec").ok_or_else(|| usage("--spec FILE is missing"))?;
-    let spec = std::fs::read_to_string(path).map_err(|e| Error::File(format!("{path}: {e}")))?;
+    let spec = crate::host::input::text(path).map_err(|e| Error::File(format!("{path}: {e}")))?;
     let plan = rota_topology::generate(topology, &spec)
         .map_err(|mistake| Error::Refused(format!("{path}:{}: {mistake}", mistake.line)))?;
     if let Some(directory) = options.value("--output") {

@@ -24,6 +24,8 @@ pub enum Refused {
     NoSuch,
     /// There is one like it already.
     Exists(Element),
+    /// The expression is invalid or exceeds a limit.
+    XPath(rota_tree::XPathError),
     /// The command lacks something.
     Usage(&'static str),
     /// It is a patch that does not fit.
@@ -40,8 +42,10 @@ impl Asked<'_> {
     /// The elements that the expression selects; none without an expression.
     fn selected(&self, root: &Element) -> Result<Option<Vec<Vec<usize>>>, Refused> {
         let Some(expression) = self.xpath else { return Ok(None) };
-        let wrong = Refused::Usage("cibadmin: --xpath: the expression is not understood");
-        Ok(Some(XPath::parse(expression).ok_or(wrong)?.select(root)))
+        XPath::try_parse(expression)
+            .and_then(|xpath| xpath.try_select(root))
+            .map(Some)
+            .map_err(Refused::XPath)
     }
 
     /// Whether the XML given is a whole section, or more.
@@ -151,12 +155,16 @@ fn merge(target: &mut Element, given: &Element) {
     }
 }
 
-/// Attributes get the values given; `NAME++` counts up.
+/// Attributes get the values given; `NAME++` and `NAME+=N` count up.
 fn merge_attributes(target: &mut Element, given: &Element) {
     for (name, value) in &given.attributes {
-        let counted = value.strip_suffix("++").filter(|counted| counted == name).and_then(|_| {
-            let old: u64 = target.get(name).unwrap_or("0").parse().ok()?;
-            Some(old.saturating_add(1).to_string())
+        let step = value.strip_prefix(name.as_str()).and_then(|rest| match rest {
+            "++" => Some(1),
+            rest => rest.strip_prefix("+=")?.parse::<i64>().ok(),
+        });
+        let counted = step.map(|step| {
+            let old = target.get(name).and_then(|old| old.parse::<i64>().ok());
+            old.unwrap_or(0).saturating_add(step).to_string()
         });
         target.set(name, counted.as_deref().unwrap_or(value));
     }

@@ -1,21 +1,18 @@
 //! `cibadmin`: the configuration as XML, asked and changed piece by piece.
 
+mod commit;
 mod edit;
 
-use std::io::Read;
-use std::sync::OnceLock;
+pub use commit::commit;
 
-use rota_cib::Version;
-use rota_cib::change::{Author, Change, Configure, ReplaceConfig, diff};
-use rota_ids::Text;
-
-use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
+use super::args::{Args, Spec, Takes::Nothing, Takes::Refused, Takes::Value};
 use super::fail::{CONFIG, DATA, ERROR, EXISTS, Failure, NO_SUCH, Outcome, UNSAFE, USAGE};
-use super::source::{Source, read, read_known};
+use super::source::{Source, read};
 use crate::document::patchset;
-use crate::host::clock::now;
-use rota_tree::XPath;
+use crate::document::schema;
+use crate::host;
 use rota_tree::{Element, element};
+use rota_tree::{XPath, XPathError};
 
 /// Its options.
 pub const SPECS: &[Spec] = &[
@@ -44,7 +41,17 @@ pub const SPECS: &[Spec] = &[
     ("timeout", "t", &["timeout"], Value),
     ("node", "N", &["node"], Value),
     ("user", "U", &["user"], Value),
+    ("md5-sum", "5", &["md5-sum"], Refused(NO_DIGEST)),
+    ("md5-sum-versioned", "6", &["md5-sum-versioned"], Refused(NO_DIGEST)),
+    (
+        "show-access",
+        "S",
+        &["show-access"],
+        Refused("--query --user NAME shows what a user may read"),
+    ),
 ];
+
+const NO_DIGEST: &str = "Rota keeps no digests of the CIB; compare documents with crm_diff";
 
 const COMMANDS: &[&str] = &[
     "query",
@@ -89,17 +96,22 @@ pub fn run(words: &[String]) -> Outcome {
     // Some commands win over others, whatever their order.
     let command = ["upgrade", "erase"].into_iter().find(|command| args.has(command));
     let command = command.or_else(|| args.last_of(COMMANDS).map(|(command, _)| command));
+    if let Some(word) = args.words.get(usize::from(command == Some("empty"))) {
+        return Err(Failure::new(USAGE, format!("cibadmin: unexpected argument '{word}'")));
+    }
+    if let Some(user) = args.value("user") {
+        host::act_as(user);
+    }
     match command {
         None => Err(Failure::new(USAGE, "cibadmin: give one of -Q -C -M -R -D -u -B -a")),
         Some("empty") => {
-            out!("{}", EMPTY.trim_end());
+            out!("{}", empty(args.words.first().map(String::as_str))?.trim_end());
             Ok(())
         }
         Some("upgrade" | "erase" | "delete-all") if !args.has("force") => {
             Err(Failure::new(UNSAFE, UNSAFE_WORDS))
         }
-        // Documents are upgraded when they are read; changes raise the version by themselves.
-        Some("upgrade" | "bump") => Source::open().map(|_| ()),
+        Some(command @ ("upgrade" | "bump")) => rewrite(command),
         Some("query") => query(&args),
         Some("erase") => erase(),
         Some(command) => change(command, &args),
@@ -117,6 +129,44 @@ pub const EMPTY: &str = r#"<cib crm_feature_set="3.16.1" validate-with="pacemake
   <status/>
 </cib>
 "#;
+
+/// An empty CIB, by default of the newest schema.
+pub fn empty(schema: Option<&str>) -> Result<String, Failure> {
+    match schema.unwrap_or(SCHEMA_NAME) {
+        name if schema::is_schema(name) => Ok(EMPTY.replace(SCHEMA_NAME, name)),
+        name => Err(Failure::new(USAGE, format!("unknown schema '{name}'"))),
+    }
+}
+
+const SCHEMA_NAME: &str = "pacemaker-3.9";
+
+/// `--upgrade` and `--bump`. A cluster's CIB is always upgraded, and only changes raise its version.
+fn rewrite(command: &str) -> Outcome {
+    let mut source = Source::open()?;
+    if source.client().is_some() {
+        return Ok(());
+    }
+    let mut root = document(&mut source)?;
+    // The reader converts the old syntax.
+    let mut cib = read(&root.text())?;
+    if command == "upgrade" {
+        let minor = cib
+            .header
+            .validate_with
+            .strip_prefix("pacemaker-3.")
+            .and_then(|minor| minor.parse::<u8>().ok());
+        if minor.is_none_or(|minor| minor >= 9) {
+            return Ok(());
+        }
+        cib.header.validate_with = SCHEMA_NAME.into();
+        cib.header.version.admin_epoch += 1;
+        root =
+            Element::parse(&rota_cib::xml::write(&cib)).map_err(|why| Failure::new(DATA, why))?;
+    }
+    root.set("epoch", &(cib.header.version.epoch + 1).to_string());
+    root.set("num_updates", "0");
+    source.save(&root.text())
+}
 
 /// How a call failed, in the words of the real tool.
 fn call_failed(source: &mut Source, call: &str, code: u8, why: &str) -> Failure {
@@ -165,7 +215,12 @@ fn query(args: &Args) -> Outcome {
     let root = document(&mut source)?;
     let found = match args.value("xpath") {
         Some(expression) => {
-            XPath::parse(expression).map(|xpath| xpath.select(&root)).unwrap_or_default()
+            match XPath::try_parse(expression).and_then(|xpath| xpath.try_select(&root)) {
+                Ok(found) => found,
+                // As the real tool.
+                Err(XPathError::Syntax) => Vec::new(),
+                Err(limit) => return Err(Failure::new(USAGE, format!("cibadmin: {limit}"))),
+            }
         }
         None => section(&root, args.value("scope")).into_iter().collect(),
     };
@@ -207,27 +262,18 @@ fn node_path(root: &Element, path: &[usize]) -> String {
 
 /// The XML that a command is given, if any.
 fn input(args: &Args) -> Result<Option<Element>, Failure> {
-    let io = |error: std::io::Error| Failure::new(66, format!("cibadmin: {error}"));
+    let io = |error: std::io::Error| Failure::new(CONFIG, format!("cibadmin: {error}"));
     let text = if let Some(text) = args.value("xml-text") {
         text.to_owned()
     } else if let Some(path) = args.value("xml-file") {
-        std::fs::read_to_string(path).map_err(io)?
+        host::input::xml(path).map_err(io)?
     } else if args.has("xml-pipe") {
-        // The tool may be run again when it is overtaken; the pipe can be read once.
-        static PIPE: OnceLock<String> = OnceLock::new();
-        match PIPE.get() {
-            Some(text) => text.clone(),
-            None => {
-                let mut text = String::new();
-                std::io::stdin().read_to_string(&mut text).map_err(io)?;
-                PIPE.get_or_init(|| text).clone()
-            }
-        }
+        host::input::xml("-").map_err(io)?
     } else {
         return Ok(None);
     };
     let element = Element::parse(&text)
-        .map_err(|why| Failure::new(DATA, format!("Couldn't parse input: {why}")))?;
+        .map_err(|why| Failure::new(CONFIG, format!("Couldn't parse input: {why}")))?;
     Ok(Some(element))
 }
 
@@ -237,6 +283,9 @@ fn change(command: &str, args: &Args) -> Outcome {
         return Err(Failure::new(USAGE, "Please supply XML to process with -X, -x or -p"));
     }
     let mut source = Source::open()?;
+    if let Some(client) = source.client() {
+        client.set_write_timeout(args.duration("timeout")?);
+    }
     let old = document(&mut source)?;
     let mut new = old.clone();
     let call = if command == "delete-all" { "delete" } else { command };
@@ -256,6 +305,9 @@ fn change(command: &str, args: &Args) -> Outcome {
     match done {
         Ok(()) => {}
         Err(edit::Refused::NoSuch) => return Err(no_such(&mut source, call)),
+        Err(edit::Refused::XPath(why)) => {
+            return Err(Failure::new(USAGE, format!("cibadmin: {why}")));
+        }
         Err(edit::Refused::Usage(why)) => return Err(Failure::new(USAGE, why)),
         Err(edit::Refused::Patch(why)) => return Err(unpatched(&mut source, &why)),
         Err(edit::Refused::Exists(object)) => {
@@ -295,6 +347,8 @@ fn erase() -> Outcome {
                 place.clone_from(kept);
             }
         }
+    } else {
+        new.set("admin_epoch", &(read(&old.text())?.header.version.admin_epoch + 1).to_string());
     }
     commit(&mut source, "erase", &old, new)
 }
@@ -312,84 +366,4 @@ fn unpatched(source: &mut Source, why: &patchset::Refused) -> Failure {
     };
     let failed = call_failed(source, "apply_diff", code, words);
     Failure::new(code, format!("cibadmin: {why}\n{}", failed.words))
-}
-
-/// Makes the edited document the cluster's, or the file's. `call` names what is done.
-///
-/// # Errors
-/// When it is not valid, or somebody else has changed the document meanwhile.
-pub fn commit(source: &mut Source, call: &str, old: &Element, mut new: Element) -> Outcome {
-    const SCHEMA: &str = "Update does not conform to the configured schema";
-    let before = read_known(&old.text())?;
-    // Where ids stand twice already, whoever mends one of them is not kept from it by the others.
-    let after = read(&new.text()).or_else(|why| match read(&old.text()) {
-        Ok(_) => Err(why),
-        Err(_) => read_known(&new.text()),
-    });
-    let after = match after {
-        Ok(after) => after,
-        Err(why) => {
-            let failed = call_failed(source, call, CONFIG, SCHEMA);
-            return Err(Failure::new(CONFIG, format!("{}\n{}", why.words, failed.words)));
-        }
-    };
-    if after.header.version < before.header.version {
-        return Err(call_failed(source, call, OLD, OLDER));
-    }
-    let is_same_config = after.config == before.config;
-    if source.client().is_none() {
-        let mut checked = before.clone();
-        let config = Box::new(after.config.clone());
-        let asked = ReplaceConfig { config, ..ReplaceConfig::default() };
-        rota_cib::change::apply(&mut checked, &Change::ReplaceConfig(asked), now()).map_err(
-            |refused| {
-                let failed = call_failed(source, call, CONFIG, SCHEMA);
-                Failure::new(CONFIG, format!("{refused}\n{}", failed.words))
-            },
-        )?;
-        let version = after.header.version;
-        if is_same_config {
-            new.set("num_updates", &(version.num_updates + 1).to_string());
-        } else {
-            new.set("epoch", &(version.epoch + 1).to_string());
-            new.set("num_updates", "0");
-        }
-        return source.save(&new.text());
-    }
-    if after.header.version.admin_epoch > before.header.version.admin_epoch {
-        source.change(&Change::RaiseAdminEpoch(after.header.version.admin_epoch))?;
-    }
-    if is_same_config {
-        // A whole document may carry another status; what runs where is found out, not written.
-        return if after.status == before.status || call == "replace" {
-            let is_raised = after.header.version.admin_epoch > before.header.version.admin_epoch;
-            if is_raised { Ok(()) } else { source.is_so_already(&before) }
-        } else {
-            let why = "the status of a live cluster is found out, not written; see crm_attribute \
-                       and crm_resource --cleanup";
-            Err(call_failed(source, call, ERROR, why))
-        };
-    }
-    let edits = diff(&before.config, &after.config);
-    let author =
-        Author { origin: source.node_or_local(None)?, client: "cibadmin".into(), user: user() };
-    // A raised admin epoch has begun a new count.
-    let admin_epoch = after.header.version.admin_epoch;
-    let is_raised = admin_epoch > before.header.version.admin_epoch;
-    let raised = Version { admin_epoch, ..Version::default() };
-    let base = Some(if is_raised { raised } else { before.header.version });
-    let asked = Configure { base, edits, author, force: false };
-    source.change(&Change::Configure(asked)).map_err(|refused| match refused.code {
-        ERROR if !refused.is_stale => {
-            let failed = call_failed(source, call, CONFIG, SCHEMA);
-            Failure::new(CONFIG, format!("{}\n{}", refused.words, failed.words))
-        }
-        _ => refused,
-    })
-}
-
-/// The name of the user who asks.
-fn user() -> Text {
-    let user = nix::unistd::User::from_uid(nix::unistd::getuid()).ok().flatten();
-    user.map(|user| user.name).unwrap_or_default().into()
 }

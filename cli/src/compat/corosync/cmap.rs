@@ -6,6 +6,7 @@ use super::super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::super::crm_node::is_member;
 use super::super::fail::{ERROR, Failure, Outcome};
 use super::report;
+use crate::client::{Client, socket_path};
 
 /// The options of `corosync-cmapctl`.
 pub const KEYS: &[Spec] = &[("binary", "b", &[], Nothing), ("get", "g", &[], Value)];
@@ -29,14 +30,17 @@ fn keys(report: &StatusReport) -> Vec<(String, &'static str, String)> {
         let status = if is_member(node) { "joined" } else { "left" };
         keys.push((format!("runtime.members.{}.status", node.id), "str", status.to_owned()));
     }
-    keys.sort();
     keys
 }
 
 /// Runs `corosync-cmapctl`: all keys, those that begin with a word, or one.
 pub fn cmapctl(words: &[String]) -> Outcome {
     let args = Args::parse("corosync-cmapctl", words, KEYS)?;
-    let keys = keys(&report()?);
+    let mut keys = keys(&report()?);
+    let agreed = Client::connect_to(&socket_path())?.agreed()?;
+    let token = agreed.lost_after_ms.unwrap_or(agreed.own_lost_after_ms);
+    keys.push(("runtime.config.totem.token".to_owned(), "u32", token.to_string()));
+    keys.sort();
     let wanted = |name: &str| match args.value("get") {
         Some(key) => key == name,
         None => args.words.is_empty() || args.words.iter().any(|word| name.starts_with(word)),

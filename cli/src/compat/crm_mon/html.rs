@@ -2,8 +2,17 @@
 
 use super::super::args::Args;
 
-const HEAD: &str = "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<title>Cluster Status</title>\n\
-                    <meta charset=\"utf-8\">\n";
+fn head(args: &Args) -> String {
+    let header = if args.has("html-cgi") { "Content-Type: text/html\n\n" } else { "" };
+    let title = escaped(args.value("html-title").unwrap_or("Cluster Status"));
+    let link = |uri| {
+        format!("<link rel=\"stylesheet\" href=\"{}\">\n", escaped(uri).replace('"', "&quot;"))
+    };
+    let link = args.value("html-stylesheet").map(link).unwrap_or_default();
+    format!(
+        "{header}<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<title>{title}</title>\n<meta charset=\"utf-8\">\n{link}"
+    )
+}
 
 const STYLE: &str = "<style>.good { color: green }\n.bad { color: red; font-weight: bold }\n\
                      .aside { color: blue }</style>\n</head>\n<body>\n";
@@ -21,7 +30,7 @@ fn escaped(text: &str) -> String {
 
 /// The page for a text; it asks for itself again if it is written again.
 pub fn write(text: &str, args: &Args) -> String {
-    let mut out = HEAD.to_owned();
+    let mut out = head(args);
     let interval = args.value("interval").and_then(rota_cib::value::parse_duration);
     if let Some(interval) = interval {
         let seconds = interval.as_secs().max(1);

@@ -9,7 +9,7 @@ mod simple;
 pub mod text;
 pub mod xml;
 
-use super::args::{Args, Spec, Takes::Nothing, Takes::Perhaps, Takes::Value};
+use super::args::{Args, Spec, Takes::Nothing, Takes::Perhaps, Takes::Refused, Takes::Value};
 use super::fail::{DISCONNECTED, Failure, Outcome, USAGE};
 use super::result;
 use super::source::Source;
@@ -51,6 +51,11 @@ pub const SPECS: &[Spec] = &[
     ("no-curses", "N", &["disable-ncurses"], Nothing),
     ("quiet", "Q", &["quiet"], Nothing),
     ("fancy", "", &["text-fancy"], Nothing),
+    ("html-cgi", "", &["html-cgi"], Nothing),
+    ("html-stylesheet", "", &["html-stylesheet"], Value),
+    ("html-title", "", &["html-title"], Value),
+    ("web-cgi", "w", &["web-cgi"], Refused("use --output-as=html --html-cgi")),
+    ("watch-fencing", "W", &["watch-fencing"], Refused("configure an alert for fencing events")),
 ];
 
 /// What the caller wants to see.
@@ -103,13 +108,13 @@ pub struct Only<'a> {
 
 impl Only<'_> {
     /// Leaves that in the view.
-    pub fn narrow(self, view: &mut View) {
-        if let Some(name) = self.resource {
+    pub fn narrow(self, view: &mut View, keeps_stopped: bool) {
+        if let Some(name) = self.resource.filter(|name| *name != "*") {
             narrow::to_resource(view, name);
         }
-        if let Some(name) = self.node {
+        if let Some(name) = self.node.filter(|name| *name != "*") {
             let name = crate::view::known_name(&view.cib, name);
-            narrow::to_node(view, &name);
+            narrow::to_node(view, &name, keeps_stopped);
         }
     }
 }
@@ -118,6 +123,7 @@ impl Only<'_> {
 pub fn run(words: &[String]) -> Outcome {
     let args = Args::parse("crm_mon", words, SPECS)?;
     let format = Format::of(&args)?;
+    args.duration("interval")?;
     let wanted = Wanted::of(&args, format)?;
     if args.has("daemonize") {
         return repeat::begin_daemon(&args, words);
@@ -148,7 +154,7 @@ fn shown(
         Err(failure) => return Err(failure),
     };
     narrow::to_bans(&mut view, args);
-    Only { resource: args.value("resource"), node: args.value("node") }.narrow(&mut view);
+    Only { resource: args.value("resource"), node: args.value("node") }.narrow(&mut view, true);
     let shown = match format {
         Format::Text => (text::write(&view, wanted), 0),
         Format::Html => (html::write(&text::write(&view, wanted), args), 0),

@@ -1,6 +1,7 @@
 //! `--resource` and `--node`: only what concerns them. The counts stay those of the whole cluster.
 
 use rota_cib::Text;
+use rota_cib::constraint::Constraint;
 use rota_ids::leaf;
 use rota_policy::picture::{Instance, Shown};
 
@@ -61,6 +62,13 @@ pub fn to_resource(view: &mut View, word: &str) {
             }
         }
     });
+    let tops: Vec<&Text> = view.picture.resources.iter().map(Shown::id).collect();
+    view.cib.config.constraints.retain(|constraint| match constraint {
+        Constraint::Location(location) => {
+            location.rsc.as_ref().is_some_and(|id| is_meant(id) || tops.contains(&id))
+        }
+        _ => true,
+    });
     let left: Vec<Text> = view.instances().map(|one| one.id.clone()).collect();
     for state in &mut view.cib.status.nodes {
         state.history.retain(|known| left.iter().any(|id| id == leaf(&known.id)));
@@ -68,12 +76,23 @@ pub fn to_resource(view: &mut View, word: &str) {
 }
 
 /// Leaves one node, and what is active there.
-pub fn to_node(view: &mut View, word: &str) {
-    let names = meant(view, word);
+pub fn to_node(view: &mut View, word: &str, keeps_stopped: bool) {
+    // A tag refers to nodes by id.
+    let name_of = |id: Text| {
+        view.picture
+            .nodes
+            .iter()
+            .find(|node| node.id == id && id != word)
+            .map_or(id.clone(), |node| node.name.clone())
+    };
+    let names: Vec<Text> = meant(view, word).into_iter().map(name_of).collect();
     view.picture.nodes.retain(|node| names.contains(&node.name));
     view.cib.status.nodes.retain(|state| names.contains(&state.uname));
     let here = |one: &Instance| one.nodes.iter().any(|node| names.contains(node));
     view.picture.resources.retain_mut(|shown| {
+        if keeps_stopped && !shown.instances().into_iter().any(Instance::is_active) {
+            return true;
+        }
         match shown {
             Shown::Primitive(_) | Shown::Bundle(_) => {}
             Shown::Group(group) => group.members.retain(|one| here(one)),

@@ -6,8 +6,6 @@ use std::os::unix::process::CommandExt;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use rota_cib::value::parse_duration;
-
 use super::super::args::Args;
 use super::super::fail::{ERROR, Failure, Outcome, USAGE};
 use super::super::source::Source;
@@ -72,7 +70,7 @@ fn without_daemonize(words: &[String]) -> Vec<String> {
 
 /// Shows the state until it is ended. What cannot be had at one time may be there at the next.
 pub fn run(args: &Args, show: &dyn Fn() -> Result<(String, u8), Failure>) -> Outcome {
-    let interval = args.value("interval").and_then(parse_duration).unwrap_or(INTERVAL);
+    let interval = args.duration("interval")?.unwrap_or(INTERVAL);
     let mut seen = None;
     loop {
         let text = show().map_or_else(|failure| failure.words, |(text, _)| text);

@@ -76,6 +76,12 @@ impl Sections {
                 "tickets" => &["tickets"],
                 "bans" => &["bans"],
                 "fence-history" => {
+                    if !matches!(value, None | Some("0" | "1" | "2" | "3")) {
+                        return Err(Failure::new(
+                            USAGE,
+                            "crm_mon: --fence-history must be 0, 1, 2 or 3",
+                        ));
+                    }
                     self.fencing(value.unwrap_or("2"));
                     continue;
                 }
@@ -86,6 +92,10 @@ impl Sections {
                 "include" | "exclude" => {
                     for word in value.unwrap_or_default().split(',') {
                         self.word(word, key == "include")?;
+                        // In text, "all" leaves the options out; they must be named.
+                        if word == "all" && !args.wants_xml() && !args.has("as-xml") {
+                            self.change(&["options"], false);
+                        }
                     }
                     continue;
                 }

@@ -2,7 +2,10 @@
 
 use std::path::Path;
 
+use rota_tree::element;
+
 use super::super::fail::{ERROR, Failure, NO_SUCH, Outcome};
+use super::super::result;
 use super::super::stonith_admin::devices;
 
 pub use crate::agents::ocf_root;
@@ -14,13 +17,18 @@ fn ocf(provider: &str) -> Vec<String> {
 
 /// `--list-standards`.
 pub fn standards() -> Outcome {
-    ["lsb", "ocf", "service", "systemd", "stonith"].iter().for_each(|name| out!("{name}"));
+    let standards = ["lsb", "ocf", "service", "systemd", "stonith"];
+    result::names(element("list", &[("name", "standards")]), &element("item", &[]), &standards);
     Ok(())
 }
 
 /// `--list-ocf-providers`.
 pub fn providers() -> Outcome {
-    ocf("").iter().for_each(|name| out!("{name}"));
+    result::names(
+        element("providers", &[("standard", "ocf")]),
+        &element("provider", &[]),
+        &ocf(""),
+    );
     Ok(())
 }
 
@@ -28,7 +36,7 @@ pub fn providers() -> Outcome {
 pub fn alternatives(agent: &str) -> Outcome {
     let has = |provider: &String| ocf(provider).iter().any(|known| known == agent);
     let found: Vec<String> = ocf("").into_iter().filter(has).collect();
-    found.iter().for_each(|name| out!("{name}"));
+    result::names(element("providers", &[("for", agent)]), &element("provider", &[]), &found);
     if found.is_empty() { Err(Failure::silent(NO_SUCH)) } else { Ok(()) }
 }
 
@@ -49,7 +57,11 @@ pub fn list(spec: &str) -> Outcome {
     };
     found.sort();
     found.dedup();
-    found.iter().for_each(|name| out!("{name}"));
+    let mut list = element("agents", &[("standard", class)]);
+    if let Some(provider) = provider {
+        list.set("provider", provider);
+    }
+    result::names(list, &element("agent", &[]), &found);
     if found.is_empty() {
         let provider = provider.map(|name| format!(" and provider '{name}'")).unwrap_or_default();
         let words = format!(

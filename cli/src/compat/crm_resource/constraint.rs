@@ -17,7 +17,9 @@ use crate::view::{Instance, View, meant};
 /// The end of a `--lifetime`; none for constraints that last until they are cleared.
 fn until(args: &Args) -> Result<Option<Text>, Failure> {
     let Some(text) = args.value("lifetime") else { return Ok(None) };
-    let end = iso8601::parts(text).and_then(|parts| date::add(now().0, &parts));
+    let end = iso8601::parts(text)
+        .filter(|_| !text.contains('-'))
+        .and_then(|parts| date::add(now().0, &parts));
     let end = end.and_then(date::iso).ok_or_else(|| {
         let words = format!(
             "Invalid duration specified: {text}\nPlease refer to \
@@ -67,6 +69,11 @@ pub fn place(source: &mut Source, view: &View, id: &str, args: &Args, ban: bool)
     if ban {
         return keep_away(source, id, node, role, until(args)?, args);
     }
+    let is_promotable = meant(view, id).iter().any(|one| one.promotable);
+    if role == Role::Promoted && !is_promotable {
+        out!("Ignoring --promoted option: {id} is not promotable");
+    }
+    let role = if is_promotable { role } else { Role::Started };
     let (places, is_forced) = (places(view, id, role), args.has("force"));
     if places == [node] && !is_forced {
         let words = format!("{TOOL}: Error performing operation: Requested item already exists");
@@ -191,13 +198,9 @@ fn is_over(location: &Location) -> bool {
 
 /// `--clear`: what `--move` and `--ban` left, of one resource or all, for one node or all; of these
 /// perhaps only what is over.
-pub fn clear(
-    source: &mut Source,
-    cib: &Cib,
-    id: Option<&str>,
-    node: Option<&str>,
-    only_expired: bool,
-) -> Outcome {
+pub fn clear(source: &mut Source, cib: &Cib, args: &Args) -> Outcome {
+    let (id, node, only_expired) =
+        (args.value("resource"), args.value("node"), args.has("expired"));
     let mut gone: Vec<Text> = Vec::new();
     for constraint in &cib.config.constraints {
         let Constraint::Location(one) = constraint else { continue };
@@ -207,7 +210,9 @@ pub fn clear(
                 || ["cli-ban-", RESTART]
                     .iter()
                     .any(|begin| one.id.starts_with(&format!("{begin}{resource}-on-"))));
-        let is_there = node.is_none() || node_of(one).map(Text::as_str) == node;
+        let is_there = node.is_none()
+            || node_of(one).map(Text::as_str) == node
+            || (args.has("force") && one.id.starts_with("cli-prefer-"));
         if is_ours && is_there && (!only_expired || is_over(one)) {
             gone.push(one.id.clone());
         }

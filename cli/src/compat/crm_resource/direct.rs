@@ -66,7 +66,7 @@ pub fn run(command: &str, args: &Args, words: &[String]) -> Outcome {
             class: args.value("class").unwrap_or("ocf").to_owned(),
             provider: args.value("provider").unwrap_or_default().to_owned(),
             agent: agent.to_owned(),
-            params: BTreeMap::new(),
+            params: inherited(),
             timeout: None,
         },
         (None, None) => {
@@ -82,6 +82,14 @@ pub fn run(command: &str, args: &Args, words: &[String]) -> Outcome {
     let xml = (args.value("output-as") == Some("xml")).then_some(words);
     let ended = execute(&subject, *action, args, xml.is_none())?;
     report(command, &subject, &ended, xml)
+}
+
+/// The parameters that the caller exported as `OCF_RESKEY_*`.
+fn inherited() -> BTreeMap<rota_cib::Text, rota_cib::Text> {
+    let pairs = std::env::vars_os().filter_map(|(name, value)| {
+        Some((name.to_str()?.strip_prefix("OCF_RESKEY_")?.into(), value.to_str()?.into()))
+    });
+    pairs.collect()
 }
 
 fn unimplemented(why: &str) -> Failure {
@@ -124,7 +132,7 @@ fn execute(
         return Err(unimplemented(&words));
     }
     let agent = Agent::new(Class::Ocf, &subject.provider, &subject.agent).map_err(|_| unknown())?;
-    let given = args.value("timeout").and_then(rota_cib::value::parse_duration);
+    let given = args.duration("timeout")?;
     let timeout = given.or(subject.timeout).unwrap_or(TIMEOUT);
     let mut params = subject.params.clone();
     if let Some(level) = args.value("force-check").or_else(|| args.value("validate")) {

@@ -6,7 +6,7 @@ use rota_ids::leaf;
 use rota_policy::simulate;
 
 use super::super::args::Args;
-use super::super::fail::{ERROR, Failure, NO_SUCH, Outcome, USAGE};
+use super::super::fail::{DISCONNECTED, ERROR, Failure, NO_SUCH, Outcome, USAGE};
 use super::super::source::Source;
 use super::TOOL;
 use crate::host::clock::now;
@@ -18,7 +18,10 @@ pub fn run(source: &mut Source, cib: &Cib, id: &str, args: &Args) -> Outcome {
         Failure::new(USAGE, format!("{TOOL}: Please specify a node name with --node"))
     })?;
     if source.client().is_none() {
-        return Err(Failure::new(ERROR, format!("{TOOL}: a file runs nothing that could fail")));
+        return Err(Failure::new(
+            DISCONNECTED,
+            format!("{TOOL}: a file runs nothing that could fail"),
+        ));
     }
     let view = source.view()?;
     let found = meant(&view, id).into_iter().find(|one| one.nodes.iter().any(|n| n == node));

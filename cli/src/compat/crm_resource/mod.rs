@@ -9,6 +9,7 @@ mod failure;
 mod forget;
 mod option;
 mod query;
+mod relations;
 mod restart;
 mod subject;
 mod why;
@@ -16,11 +17,11 @@ mod why;
 use std::time::Duration;
 
 use rota_cib::resource::{CloneChild, Resource};
-use rota_cib::value::parse_duration;
 use rota_cib::{Cib, Text};
 use rota_ids::leaf;
 
 use super::args::{Args, Spec, Takes::Nothing, Takes::Perhaps, Takes::Value};
+use super::cibadmin;
 use super::fail::{CONFIG, Failure, NO_SUCH, Outcome, USAGE};
 use super::source::Source;
 use crate::view::known_name;
@@ -30,7 +31,8 @@ use crate::view::{View, meant};
 pub const SPECS: &[Spec] = &[
     ("list", "L", &["list"], Nothing),
     ("list-raw", "l", &["list-raw"], Nothing),
-    ("operations", "Oo", &["list-operations", "list-all-operations"], Nothing),
+    ("operations", "O", &["list-operations"], Nothing),
+    ("all-operations", "o", &["list-all-operations"], Nothing),
     ("query-xml", "q", &["query-xml"], Nothing),
     ("query-xml-raw", "w", &["query-xml-raw"], Nothing),
     ("metadata", "", &["show-metadata"], Value),
@@ -40,7 +42,9 @@ pub const SPECS: &[Spec] = &[
     ("alternatives", "", &["list-ocf-alternatives"], Value),
     ("get", "g", &["get-parameter"], Value),
     ("locate", "W", &["locate"], Nothing),
-    ("constraints", "aA", &["constraints", "stack"], Nothing),
+    ("constraints", "a", &["constraints"], Nothing),
+    ("stack", "A", &["stack"], Nothing),
+    ("remove", "D", &["delete"], Nothing),
     ("cleanup", "C", &["cleanup"], Nothing),
     ("refresh", "R", &["refresh", "reprobe"], Nothing),
     ("set", "p", &["set-parameter"], Value),
@@ -82,6 +86,7 @@ pub const SPECS: &[Spec] = &[
     ("provider", "", &["provider"], Value),
     ("agent", "", &["agent"], Value),
     ("option", "", &["option"], Value),
+    ("text-fancy", "", &["text-fancy"], Nothing),
 ];
 
 const COMMANDS: &[&str] = &[
@@ -94,6 +99,9 @@ const COMMANDS: &[&str] = &[
     "get",
     "locate",
     "constraints",
+    "stack",
+    "remove",
+    "all-operations",
     "cleanup",
     "refresh",
     "set",
@@ -128,8 +136,16 @@ pub fn run(words: &[String]) -> Outcome {
     let args = Args::parse(TOOL, words, SPECS)?;
     let (command, parameter) = args.last_of(COMMANDS).unwrap_or(("list", None));
     let parameter = parameter.unwrap_or_default();
-    if !direct::is_it(command) && !["locate", "get", "why", "digests"].contains(&command) {
-        args.only_text(TOOL)?;
+    if args.has("expired") && command != "clear" {
+        return Err(Failure::new(USAGE, format!("{TOOL}: --expired needs --clear")));
+    }
+    if let Some((key, _)) =
+        args.last_of(&["class", "provider", "agent"]).filter(|_| !direct::is_it(command))
+    {
+        return Err(Failure::new(
+            USAGE,
+            format!("{TOOL}: --{key} needs --validate or a --force-* command"),
+        ));
     }
     // Without its -r `--cleanup vip` would be about everything.
     let stray = args.words.first().filter(|_| !direct::is_it(command) && command != "digests");
@@ -156,7 +172,7 @@ fn of_cluster(command: &str, parameter: &str, args: &Args, words: &[String]) -> 
         "wait" => wait(&mut source, args),
         "list" => query::list(&source.view()?),
         "list-raw" => query::list_raw(&source.view()?),
-        "operations" => {
+        "operations" | "all-operations" => {
             let view = source.view()?;
             node_exists(&view, args)?;
             query::operations(&view, args)
@@ -170,8 +186,7 @@ fn of_cluster(command: &str, parameter: &str, args: &Args, words: &[String]) -> 
         "clear" if args.has("expired") => {
             let view = source.view()?;
             exists(&view, args)?;
-            let (id, node) = (args.value("resource"), args.value("node"));
-            constraint::clear(&mut source, &view.cib, id, node, true)
+            constraint::clear(&mut source, &view.cib, args)
         }
         _ => of_resource(&mut source, command, parameter, args, words),
     }
@@ -194,9 +209,10 @@ fn of_resource(
         "locate" => query::locate(&source.view()?, id, args, words),
         "query-xml" | "query-xml-raw" => {
             let view = source.view()?;
-            query::xml(&view, &source.text()?, id)
+            query::xml(&view, &source.text()?, id, command == "query-xml")
         }
-        "constraints" => query::constraints(&cib, id),
+        "constraints" | "stack" => relations::show(&cib, id, args),
+        "remove" => remove(source, id, args),
         "get" => option::get(&cib, id, parameter, args, words),
         "set" => {
             // An empty one is a variable of a script that has none.
@@ -206,9 +222,9 @@ fn of_resource(
                     format!("{TOOL}: You need to supply a value with the -v option"),
                 )
             })?;
-            option::set(source, &cib, id, parameter, value, args)
+            option::change(source, &cib, id, parameter, Some(value), args)
         }
-        "delete" => option::delete(source, &cib, id, parameter, args),
+        "delete" => option::change(source, &cib, id, parameter, None, args),
         "restart" => restart::run(source, &cib, id, args),
         "fail" => failure::run(source, &cib, id, args),
         "digests" => digests::run(&cib, id, args, words),
@@ -216,7 +232,7 @@ fn of_resource(
             let view = source.view()?;
             node_exists(&view, args)?;
             if command == "clear" {
-                return constraint::clear(source, &view.cib, Some(id), args.value("node"), false);
+                return constraint::clear(source, &view.cib, args);
             }
             constraint::place(source, &view, id, args, command == "ban")
         }
@@ -278,11 +294,35 @@ fn cloned(holding: &Resource) -> Option<(&Text, &Text)> {
 }
 
 fn wait(source: &mut Source, args: &Args) -> Outcome {
-    let patience = args.value("timeout").and_then(parse_duration).unwrap_or(PATIENCE);
+    let patience = args.duration("timeout")?.unwrap_or(PATIENCE);
     match source.client() {
         Some(client) => Ok(client.wait_idle(patience)?),
-        None => Ok(()),
+        None => Err(Failure::new(
+            super::fail::TIMEOUT,
+            format!("{TOOL}: --wait needs a cluster; nothing happens in a file"),
+        )),
     }
+}
+
+/// `--delete`: removes the element and nothing else, so references to it make it fail.
+fn remove(source: &mut Source, id: &str, args: &Args) -> Outcome {
+    let old = cibadmin::document(source)?;
+    let mut new = old.clone();
+    let path = old.find(&|element| {
+        Some(element.name.as_str()) == args.value("type") && element.get("id") == Some(id)
+    });
+    let found = path
+        .as_deref()
+        .and_then(<[_]>::split_last)
+        .and_then(|(at, parent)| Some((new.at_mut(parent)?, at)));
+    let (parent, at) = found.ok_or_else(|| {
+        Failure::new(
+            NO_SUCH,
+            format!("{TOOL}: give the element name of '{id}' with -t, such as primitive"),
+        )
+    })?;
+    parent.children.remove(*at);
+    cibadmin::commit(source, "delete", &old, new)
 }
 
 /// A change that the real tool would call an invalid configuration.

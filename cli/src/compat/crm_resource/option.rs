@@ -1,11 +1,11 @@
 //! Parameters, meta attributes and utilization of resources.
 
-use rota_cib::change::{Change, Configure, Edit, Item, Place};
+use rota_cib::change::{Change, Configure, diff};
 use rota_cib::evaluate::{AgentName, RuleContext, resolve};
 use rota_cib::index::Index;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::{CloneChild, Primitive, Resource};
-use rota_cib::{Cib, Text};
+use rota_cib::{Cib, Score, Text};
 use rota_ids::leaf;
 
 use super::super::args::Args;
@@ -13,7 +13,9 @@ use super::super::attribute::several;
 use super::super::fail::{Failure, Outcome};
 use super::super::result;
 use super::super::source::Source;
+use super::relations::{Side, colocated};
 use super::{TOOL, cloned, find, invalid};
+use crate::document::limits;
 use crate::host::clock::now;
 use rota_tree::{Element, element};
 
@@ -164,68 +166,107 @@ pub fn get(cib: &Cib, id: &str, name: &str, args: &Args, words: &[String]) -> Ou
         return result::end(root, 0, "");
     }
     match value {
-        Some(value) => out!("{value}"),
+        Some(value) => crate::output::value(&value),
         None => eprintln!("{missing}"),
     }
     Ok(())
 }
 
-/// Whose option is changed.
-#[derive(Clone, Copy)]
-enum Whose {
-    /// That of the resource that was named.
-    Its,
-    /// That of the clone around it.
-    Around,
-    /// That of what the clone is of, whose own value counts.
-    Inside,
-}
-
-impl Whose {
-    /// Says so, where it is another one's than was named.
-    fn tell(self, doing: &str, name: &str, target: &str, id: &str) {
-        match self {
-            Self::Its => {}
-            Self::Around => {
-                out!("Performing {doing} of '{name}' on '{target}', the parent of '{id}'")
-            }
-            Self::Inside => out!(
-                "Performing {doing} of '{name}' on '{target}', whose own value counts, and not on '{id}'"
-            ),
+/// The resources to change. A meta attribute must also change where a member's own value would override it.
+fn targets(holding: &Resource, id: &str, name: &str, args: &Args) -> Vec<Text> {
+    if !args.has("meta") || args.has("force") {
+        return vec![id.into()];
+    }
+    let mut copy = holding.clone();
+    let mut has_own = |id: &str| {
+        sets(&mut copy, id, Kind::Meta)
+            .is_some_and(|sets| sets.iter().any(|set| holds(set, name, args)))
+    };
+    let target: Text = match cloned(holding) {
+        Some((clone, child)) if clone == id || child == id => {
+            if has_own(child) { child } else { clone }.clone()
         }
-    }
+        _ => id.into(),
+    };
+    let group = holding.group().filter(|group| group.id == target);
+    let members = group.iter().flat_map(|group| &group.members).map(|member| member.id.clone());
+    members.filter(|id| has_own(id)).chain([target]).collect()
 }
 
-/// Which resource's meta attribute is changed: a clone's, rather than that of what it clones, unless that
-/// has a value of its own.
-fn target(cib: &Cib, id: &str, name: &str, kind: Kind, args: &Args) -> (Text, Whose) {
-    let id = leaf(id);
-    let asks_for_meta = kind == Kind::Meta && !args.has("force");
-    let holding = cib.config.resource_holding(id).filter(|_| asks_for_meta);
-    let Some((clone, child)) = holding.and_then(cloned) else { return (id.into(), Whose::Its) };
-    let mut copy = holding.cloned();
-    let own = copy.as_mut().and_then(|copy| sets(copy, child, kind));
-    let has_own = own.is_some_and(|sets| sets.iter().any(|set| holds(set, name, args)));
-    match has_own {
-        true if clone == id => (child.clone(), Whose::Inside),
-        false if child == id => (clone.clone(), Whose::Around),
-        _ => (id.into(), Whose::Its),
+/// The resource, and with `--recursive` all that are colocated with it, directly or not.
+fn with_dependents<'c>(cib: &'c Cib, id: &'c str, args: &Args) -> Vec<&'c str> {
+    let (mut ids, mut next) = (vec![id], 0);
+    while args.has("recursive") && args.has("meta") && next < ids.len() {
+        for (other, colocation) in colocated(&cib.config, ids[next], Side::Dependents) {
+            if colocation.score > Some(Score::ZERO) && !ids.contains(&other) {
+                ids.push(other);
+            }
+        }
+        next += 1;
     }
+    ids
 }
 
-/// `--set-parameter`.
-pub fn set(
+/// `--set-parameter`, or without a value `--delete-parameter`. All resources change in one commit.
+pub fn change(
     source: &mut Source,
     cib: &Cib,
     id: &str,
     name: &str,
-    value: &str,
+    value: Option<&str>,
     args: &Args,
 ) -> Outcome {
+    let (mut config, mut lines) = (cib.config.clone(), Vec::new());
+    let ids = if value.is_some() { with_dependents(cib, leaf(id), args) } else { vec![leaf(id)] };
+    for id in ids {
+        let holding = find(cib, id)?;
+        let resource = config
+            .resources
+            .iter_mut()
+            .find(|resource| resource.id() == holding.id())
+            .ok_or_else(invalid)?;
+        for target in targets(holding, id, name, args) {
+            let (verb, done) = match (sets(resource, &target, Kind::of(args)), value) {
+                (Some(all), Some(value)) => ("update", set(all, &target, name, value, args)?),
+                (Some(all), None) => {
+                    let Some((set, pair)) = place(all, name, args)? else { continue };
+                    let pair_id = all[set].pairs.remove(pair).id.unwrap_or_default();
+                    ("deletion", format!("Deleted '{target}' option: id={pair_id} name={name}"))
+                }
+                (None, Some(_)) => return Err(invalid()),
+                (None, None) => continue,
+            };
+            match cloned(holding).filter(|_| target != id) {
+                Some((clone, _)) if *clone == target => lines.push(format!(
+                    "Performing {verb} of '{name}' on '{target}', the parent of '{id}'"
+                )),
+                Some((_, child)) if *child == target => lines.push(format!(
+                    "Performing {verb} of '{name}' on '{target}', whose own value counts, \
+                     and not on '{id}'"
+                )),
+                _ => {}
+            }
+            lines.push(done);
+        }
+    }
+    limits::check(&cib.config, &config).map_err(crate::error::Error::from)?;
+    match diff(&cib.config, &config) {
+        edits if edits.is_empty() => source.is_so_already(cib)?,
+        edits => source.change(&Change::Configure(Configure { edits, ..Configure::default() }))?,
+    }
+    lines.iter().filter(|_| !args.has("quiet")).for_each(|line| out!("{line}"));
+    Ok(())
+}
+
+/// Returns the line that reports it.
+fn set(
+    all: &mut Vec<NvSet>,
+    target: &str,
+    name: &str,
+    value: &str,
+    args: &Args,
+) -> Result<String, Failure> {
     let kind = Kind::of(args);
-    let (target, whose) = target(cib, id, name, kind, args);
-    let mut resource = find(cib, &target)?.clone();
-    let all = sets(&mut resource, &target, kind).ok_or_else(invalid)?;
     let mut new_set = None;
     let pair_id = match place(all, name, args)? {
         Some((set, pair)) => {
@@ -252,32 +293,6 @@ pub fn set(
             pair_id
         }
     };
-    put(source, resource)?;
-    if args.has("quiet") {
-        return Ok(());
-    }
-    whose.tell("update", name, &target, id);
     let set = new_set.map(|set| format!(" set={set}")).unwrap_or_default();
-    out!("Set '{target}' option: id={pair_id}{set} name={name} value={value}");
-    Ok(())
-}
-
-/// `--delete-parameter`.
-pub fn delete(source: &mut Source, cib: &Cib, id: &str, name: &str, args: &Args) -> Outcome {
-    let kind = Kind::of(args);
-    let (target, whose) = target(cib, id, name, kind, args);
-    let mut resource = find(cib, &target)?.clone();
-    let Some(all) = sets(&mut resource, &target, kind) else { return source.is_so_already(cib) };
-    let Some((set, pair)) = place(all, name, args)? else { return source.is_so_already(cib) };
-    let pair_id = all[set].pairs.remove(pair).id;
-    put(source, resource)?;
-    whose.tell("deletion", name, &target, id);
-    out!("Deleted '{target}' option: id={} name={name}", pair_id.unwrap_or_default());
-    Ok(())
-}
-
-fn put(source: &mut Source, resource: Resource) -> Result<(), Failure> {
-    let item = Box::new(Item::Resource(resource));
-    let edits = vec![Edit::Put { item, place: Place::Same }];
-    source.change(&Change::Configure(Configure { edits, ..Configure::default() }))
+    Ok(format!("Set '{target}' option: id={pair_id}{set} name={name} value={value}"))
 }

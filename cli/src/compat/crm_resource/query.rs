@@ -2,14 +2,13 @@
 
 use std::process::Command;
 
-use rota_cib::Cib;
-use rota_cib::constraint::{Constraint, Role};
+use rota_cib::constraint::Role;
 use rota_ids::leaf;
 
 use super::super::args::Args;
 use rota_policy::picture::text::{Show, instance};
 
-use super::super::crm_mon::{Wanted, history, text};
+use super::super::crm_mon::{Wanted, history, text, xml};
 use super::super::fail::{ERROR, Failure, NO_SUCH, Outcome};
 use super::super::result;
 use super::super::stonith_admin::devices;
@@ -24,6 +23,7 @@ use rota_tree::{Element, element};
 /// `--list`.
 pub fn list(view: &View) -> Outcome {
     let lines = text::list(view, &Wanted::resources(), false);
+    xml::resources(view, &Wanted::resources()).into_iter().for_each(result::add);
     out!("Full List of Resources:");
     out!("{}", if lines.is_empty() { "  * No resources" } else { lines.trim_end() });
     Ok(())
@@ -31,7 +31,12 @@ pub fn list(view: &View) -> Outcome {
 
 /// `--list-raw`.
 pub fn list_raw(view: &View) -> Outcome {
-    view.instances().for_each(|one| out!("{}", one.full_id));
+    let ids = Vec::from_iter(view.instances().map(|one| &one.full_id));
+    result::names(
+        element("list", &[("name", "resource names")]),
+        &element("item", &[("name", "resource")]),
+        &ids,
+    );
     Ok(())
 }
 
@@ -73,7 +78,7 @@ pub fn locate(view: &View, id: &str, args: &Args, words: &[String]) -> Outcome {
 }
 
 /// `--query-xml`.
-pub fn xml(view: &View, document: &str, id: &str) -> Outcome {
+pub fn xml(view: &View, document: &str, id: &str, expands: bool) -> Outcome {
     if let Some(one) = meant(view, id).first() {
         out!("{}", instance(one, text::SHOW));
     }
@@ -82,13 +87,35 @@ pub fn xml(view: &View, document: &str, id: &str) -> Outcome {
     let path =
         root.find(&|element| element.name != "lrm_resource" && element.get("id") == Some(leaf(id)));
     if let Some(found) = path.and_then(|path| root.at(&path)) {
-        out!("{}", found.text().trim_end());
+        let text = expanded(found, &root).filter(|_| expands).as_ref().unwrap_or(found).text();
+        out!("{}", text.trim_end());
+        let all = xml::resources(view, &Wanted::resources()).unwrap_or_default();
+        let mut config = element("resource_config", &[]);
+        config.children.extend(
+            all.find(&|one| one.name != "node" && one.get("id").map(leaf) == Some(leaf(id)))
+                .and_then(|path| all.at(&path))
+                .cloned(),
+        );
+        config.children.push(Element { text, ..element("xml", &[]) });
+        result::add(config);
     }
     Ok(())
 }
 
-/// `--list-operations`.
+/// A primitive merged with its template, if it has one.
+fn expanded(primitive: &Element, root: &Element) -> Option<Element> {
+    let id = primitive.get("template")?;
+    let mut merged =
+        root.at(&root.find(&|one| one.name == "template" && one.get("id") == Some(id))?)?.clone();
+    merged.name.clone_from(&primitive.name);
+    merged.set("id", primitive.get("id")?);
+    merged.children.extend(primitive.children.iter().cloned());
+    Some(merged)
+}
+
+/// `--list-operations` and `--list-all-operations`.
 pub fn operations(view: &View, args: &Args) -> Outcome {
+    let mut list = element("operations", &[]);
     let (node, resource) = (args.value("node"), args.value("resource"));
     for state in view.cib.status.nodes.iter().filter(|s| node.is_none_or(|n| s.uname == n)) {
         for known in &state.history {
@@ -102,7 +129,26 @@ pub fn operations(view: &View, args: &Args) -> Outcome {
             );
             let mut done: Vec<_> = known.operations.iter().collect();
             done.sort_by_key(|op| op.call_id);
+            if args.has("operations") {
+                // Only the operations since the resource was last inactive.
+                let inactive = done.iter().rposition(|op| op.operation == "stop" && op.rc == 0);
+                done.drain(..inactive.map_or(0, |at| at + 1));
+            }
             for op in done {
+                list.children.push(element(
+                    "operation",
+                    &[
+                        ("op", op.key.as_deref().unwrap_or_default()),
+                        ("node", &state.uname),
+                        ("call", &op.call_id.to_string()),
+                        ("rc", &op.rc.to_string()),
+                        ("status", history::status_text(op.op_status)),
+                        ("rsc", &known.id),
+                        ("agent", one.map_or("", |one| &one.agent)),
+                        ("last-rc-change", &ctime(op.last_rc_change.unwrap_or_default())),
+                        ("exec-time", &op.exec_time_ms.unwrap_or_default().to_string()),
+                    ],
+                ));
                 out!(
                     "{head}: {} (node={}, call={}, rc={}, last-rc-change='{}', exec={}ms): {}",
                     op.key.as_deref().unwrap_or_default(),
@@ -116,49 +162,7 @@ pub fn operations(view: &View, args: &Args) -> Outcome {
             }
         }
     }
-    Ok(())
-}
-
-/// `--constraints`.
-pub fn constraints(cib: &Cib, id: &str) -> Outcome {
-    let mut locations = Vec::new();
-    let mut with = Vec::new();
-    let mut of = Vec::new();
-    for constraint in &cib.config.constraints {
-        match constraint {
-            Constraint::Location(one) if one.rsc.as_deref() == Some(id) => {
-                if let (Some(node), Some(score)) = (&one.node, one.score) {
-                    locations.push(format!("Node {node} (score={score}, id={}, rsc={id})", one.id));
-                }
-            }
-            Constraint::Colocation(one) => {
-                let score = one.score.map(|score| score.to_string()).unwrap_or_default();
-                let role = |role: Option<Role>| {
-                    role.map(|role| format!(" with role={},", role.as_str())).unwrap_or_default()
-                };
-                if one.rsc.as_deref() == Some(id) {
-                    let target = one.with_rsc.as_deref().unwrap_or_default();
-                    let role = role(one.with_rsc_role);
-                    with.push(format!("{target} (score={score},{role} id={})", one.id));
-                } else if one.with_rsc.as_deref() == Some(id) {
-                    let source = one.rsc.as_deref().unwrap_or_default();
-                    let role = role(one.rsc_role);
-                    of.push(format!("{source} (score={score},{role} id={})", one.id));
-                }
-            }
-            Constraint::Location(_) | Constraint::Order(_) | Constraint::Ticket(_) => {}
-        }
-    }
-    for (title, lines) in [
-        ("Locations:".to_owned(), locations),
-        (format!("Resources {id} is colocated with:"), with),
-        (format!("Resources colocated with {id}:"), of),
-    ] {
-        if !lines.is_empty() {
-            out!("{title}");
-            lines.iter().for_each(|line| out!("  * {line}"));
-        }
-    }
+    result::add(list);
     Ok(())
 }
 
@@ -188,7 +192,7 @@ pub fn metadata(spec: &str) -> Outcome {
         }
         _ => return Err(failed(&"name it as CLASS:PROVIDER:AGENT or CLASS:AGENT")),
     };
-    out!("{}", text.trim_end());
+    result::metadata(&text);
     Ok(())
 }
 

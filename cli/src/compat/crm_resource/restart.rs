@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use rota_cib::Cib;
 use rota_cib::resource::Resource;
-use rota_cib::value::parse_duration;
 use rota_ids::leaf;
 
 use super::super::args::Args;
@@ -37,7 +36,7 @@ pub fn run(source: &mut Source, cib: &Cib, id: &str, args: &Args) -> Outcome {
     };
     // Kept off the one place that it has, anything but a clone would go to another one.
     let node = node.filter(|_| matches!(holding, Resource::Clone(_) | Resource::Bundle(_)));
-    let patience = args.value("timeout").and_then(parse_duration).unwrap_or(PATIENCE);
+    let patience = args.duration("timeout")?.unwrap_or(PATIENCE);
     let done = restart(client, id, node, patience);
     // Begun anew it would be restarted twice.
     done.map_err(|error| Failure { is_stale: false, ..Failure::from(error) })

@@ -5,8 +5,6 @@ mod modify;
 mod request;
 mod utilization;
 
-use std::io::Read;
-
 use rota_cib::Cib;
 use rota_ids::WallTime;
 use rota_policy::{Options, Plan, simulate};
@@ -36,18 +34,12 @@ pub fn run(args: &[String]) -> Outcome {
 /// The document that the options name; the cluster's, if they name none.
 fn input(args: &super::args::Args) -> Result<Option<Vec<u8>>, Failure> {
     let path = if args.has("pipe") { Some("-") } else { args.value("file") };
-    Ok(match path.filter(|_| !args.has("live")) {
-        Some("-") => {
-            let mut text = Vec::new();
-            std::io::stdin().read_to_end(&mut text).map_err(unreadable)?;
-            Some(text)
-        }
-        Some(path) => {
-            let text = std::fs::read(path);
-            Some(text.map_err(|error| unreadable(format!("{path}: {error}")))?)
-        }
-        None => None,
-    })
+    let read = |path| {
+        crate::host::input::xml(path)
+            .map(String::into_bytes)
+            .map_err(|error| unreadable(format!("{path}: {error}")))
+    };
+    path.filter(|_| !args.has("live")).map(read).transpose()
 }
 
 fn read(text: &[u8]) -> Result<Cib, Failure> {
@@ -99,6 +91,7 @@ fn show(request: &Request) -> Result<String, Failure> {
         };
         let head = head.map(|head| format!("{head}\n\n")).unwrap_or_default();
         out.push_str(&format!("{note}{head}Current cluster status:\n{status}"));
+        out.push_str(&more_status(&cib, args));
     }
     let changed = modified(&mut cib, request, now)?;
     if !is_quiet && !changed.is_empty() {
@@ -106,7 +99,7 @@ fn show(request: &Request) -> Result<String, Failure> {
         out.push_str(&list(&changed));
     }
     if !request.plans() {
-        return Ok(out);
+        return save(&cib, args).map(|()| out);
     }
     let plan = plan.unwrap_or_else(|| rota_policy::plan(&cib, now, &options));
     report(request, &cib, &plan, &mut out);
@@ -122,15 +115,38 @@ fn show(request: &Request) -> Result<String, Failure> {
             let status = simulate::status_after(&cib, now, &options);
             out.push_str(&format!("\nExecuting Cluster Transition:\n{}{note}", list(&lines)));
             out.push_str(&format!("\nRevised Cluster Status:\n{status}"));
+            out.push_str(&more_status(&cib, args));
         }
     }
-    let in_place = args.value("file").filter(|path| args.has("in-place") && *path != "-");
-    for path in args.value("output").into_iter().chain(in_place) {
-        write(path, rota_cib::xml::write(&cib))?;
-    }
+    save(&cib, args)?;
     // The process ends now, which frees all at once.
     std::mem::forget((cib, plan));
     Ok(out)
+}
+
+fn more_status(cib: &Cib, args: &super::args::Args) -> String {
+    match (args.has("show-attrs"), args.has("show-failcounts")) {
+        (false, false) => String::new(),
+        (attributes, counts) => super::crm_mon::text::for_simulation(
+            &crate::view::View::new(cib.clone(), None),
+            attributes,
+            counts,
+        ),
+    }
+}
+
+/// `--save-output` and `--in-place`.
+fn save(cib: &Cib, args: &super::args::Args) -> Outcome {
+    let text = || rota_cib::xml::write(cib);
+    args.value("output").map_or(Ok(()), |path| write(path, text()))?;
+    let path = if args.has("pipe") { Some("-") } else { args.value("file") };
+    match path.filter(|_| !args.has("live")) {
+        _ if !args.has("in-place") => {}
+        Some(path) if path != "-" => write(path, text())?,
+        None if super::source::shadow().is_some() => Source::open()?.save(&text())?,
+        _ => eprintln!("crm_simulate: --in-place saves only to --xml-file or a shadow copy"),
+    }
+    Ok(())
 }
 
 fn list(lines: &[String]) -> String {

@@ -1,7 +1,7 @@
 //! What is changed in the state before the cluster plans.
 
-use rota_cib::Cib;
 use rota_cib::node::Node;
+use rota_cib::{Cib, nvset};
 use rota_ids::WallTime;
 use rota_policy::{Options, picture, simulate};
 
@@ -55,6 +55,13 @@ pub fn modify(cib: &mut Cib, change: &Change, now: WallTime) -> Result<String, S
         Change::Quorum(value) => {
             cib.header.have_quorum = Some(matches!(value.as_str(), "true" | "1" | "yes" | "on"));
             format!("Setting quorum: {value}")
+        }
+        Change::Watchdog(value) => {
+            let mut ids = rota_cib::fresh::Ids::all(&cib.config);
+            let sets = &mut cib.config.properties;
+            nvset::remove_value(sets, "have-watchdog");
+            nvset::set_values(sets, "cib-bootstrap-options", &[("have-watchdog", value)], &mut ids);
+            format!("Setting watchdog: {value}")
         }
         Change::TicketGrant(ticket) => {
             simulate::set_ticket(cib, ticket, Some(true), None);

@@ -2,7 +2,7 @@
 
 use rota_policy::simulate::Failures;
 
-use crate::compat::args::{Args, Spec, Takes::Nothing, Takes::Value};
+use crate::compat::args::{Args, Spec, Takes::Nothing, Takes::Refused, Takes::Value};
 use crate::compat::fail::{DATA, Failure, USAGE};
 
 /// Its options.
@@ -35,6 +35,18 @@ pub const SPECS: &[Spec] = &[
     ("dot", "D", &["save-dotfile"], Value),
     ("profile", "P", &["profile", "test-dir"], Value),
     ("repeat", "N", &["repeat"], Value),
+    ("output-as", "", &["output-as"], Value),
+    ("output-to", "", &["output-to"], Value),
+    ("text-fancy", "", &["text-fancy"], Nothing),
+    ("show-attrs", "A", &["show-attrs"], Nothing),
+    ("show-failcounts", "c", &["show-failcounts"], Nothing),
+    ("watchdog", "w", &["watchdog"], Value),
+    (
+        "all-actions",
+        "a",
+        &["all-actions"],
+        Refused("the scheduler keeps only the actions of the transition"),
+    ),
 ];
 
 /// What was asked for.
@@ -61,6 +73,8 @@ pub enum Change {
     NodeFail(String),
     /// Quorum comes or goes.
     Quorum(String),
+    /// Sets `have-watchdog`.
+    Watchdog(String),
     /// A ticket is granted.
     TicketGrant(String),
     /// A ticket is taken away.
@@ -80,6 +94,12 @@ impl Request {
     /// When there is no such option, or a value cannot be read.
     pub fn parse(words: &[String]) -> Result<Self, Failure> {
         let args = Args::parse("crm_simulate", words, SPECS)?;
+        if args.wants_xml() {
+            return Err(wrong(
+                USAGE,
+                "XML output is not supported: use --save-graph, or 'rota simulate --output-format json'",
+            ));
+        }
         let mut request = Self::default();
         for (key, value) in args.each() {
             let value = value.unwrap_or_default();
@@ -89,6 +109,7 @@ impl Request {
                 "node-fail" => Change::NodeFail,
                 "inject" => Change::Inject,
                 "quorum" => Change::Quorum,
+                "watchdog" => Change::Watchdog,
                 "grant" => Change::TicketGrant,
                 "revoke" => Change::TicketRevoke,
                 "standby" => Change::TicketStandby,
@@ -101,8 +122,8 @@ impl Request {
                 }
                 "date" => {
                     let date = rota_cib::date::parse(value, &rota_settings::system_zone());
-                    let date =
-                        date.ok_or_else(|| wrong(USAGE, &format!("'{value}' is no date")))?;
+                    let date = date
+                        .ok_or_else(|| wrong(USAGE, &format!("'{value}' is not a valid date")))?;
                     request.at = Some(date);
                     continue;
                 }

@@ -127,10 +127,11 @@ pub fn ask(command: &str, id: &str) -> Outcome {
         return Err(Failure::new(NO_SUCH, format!("stonith_admin: there is no device '{id}'")));
     };
     if command == "list-targets" {
-        match targets(&device, &cib)? {
-            Some(names) => names.iter().for_each(|name| out!("{name}")),
-            None => cib.config.nodes.iter().for_each(|node| out!("{}", node.uname)),
-        }
+        let names: Vec<Text> = match targets(&device, &cib)? {
+            Some(names) => names.into_iter().map(|name| name.0).collect(),
+            None => cib.config.nodes.iter().map(|node| node.uname.clone()).collect(),
+        };
+        result::names(element("list", &[("name", "fence targets")]), &element("item", &[]), &names);
         return Ok(());
     }
     let registry = Registry::default();

@@ -7,7 +7,7 @@ use std::time::Duration;
 use rota_ids::WallTime;
 use rota_node::report::{FencingReport, StatusReport};
 
-use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
+use super::args::{Args, Spec, Takes::Nothing, Takes::Refused, Takes::Value};
 use super::crm_mon::{history::what_was_done, iso, xml::fence_event};
 use super::fail::{Failure, NO_SUCH, Outcome, USAGE};
 use super::result;
@@ -41,7 +41,21 @@ pub const SPECS: &[Spec] = &[
     ("quiet", "q", &["quiet"], Nothing),
     ("output-as", "", &["output-as"], Value),
     ("output-to", "", &["output-to"], Value),
+    ("text-fancy", "", &["text-fancy"], Nothing),
+    ("register", "R", &["register"], Refused(IN_CIB)),
+    ("deregister", "D", &["deregister"], Refused(IN_CIB)),
+    ("register-level", "r", &["register-level"], Refused(IN_CIB)),
+    ("deregister-level", "d", &["deregister-level"], Refused(IN_CIB)),
+    ("device", "v", &["device"], Refused(IN_CIB)),
+    ("index", "i", &["index"], Refused(IN_CIB)),
+    ("env-option", "e", &["env-option"], Refused("use --option NAME=VALUE")),
+    ("delay", "y", &["delay"], Refused("set pcmk_delay_base on the device")),
+    ("html-cgi", "", &["html-cgi"], Refused("there is no HTML output")),
+    ("html-stylesheet", "", &["html-stylesheet"], Refused("there is no HTML output")),
+    ("html-title", "", &["html-title"], Refused("there is no HTML output")),
 ];
+
+const IN_CIB: &str = "devices and levels exist only in the CIB; see 'rota help stonith'";
 
 const COMMANDS: &[&str] = &[
     "fence",
@@ -86,15 +100,11 @@ pub fn run(words: &[String]) -> Outcome {
         }
         "list-targets" | "query" => devices::ask(command, value),
         "metadata" => {
-            out!("{}", devices::metadata(agent()?)?.trim_end());
+            result::metadata(&devices::metadata(agent()?)?);
             Ok(())
         }
         "validate" => devices::validate(agent()?, &args, words),
-        _ => {
-            fence(command, value, &args)?;
-            let answer = args.wants_xml().then(|| result::begin("stonith_admin", words));
-            answer.map_or(Ok(()), |answer| result::end(answer, 0, ""))
-        }
+        _ => fence(command, value, &args),
     }
 }
 
@@ -105,14 +115,14 @@ fn fence(command: &str, node: &str, args: &Args) -> Outcome {
         "unfence" => "on",
         other => other,
     };
-    let seconds = args.value("timeout").and_then(rota_cib::value::parse_duration);
+    let seconds = args.duration("timeout")?;
     let patience = seconds.unwrap_or(Duration::from_secs(PATIENCE_S));
     let mut source = Source::cluster()?;
     let Some(report) = source.report()? else { return Ok(()) };
     let name = name_of(node, &report, args)?;
     // Who was fenced a moment ago is not fenced once more. That says nothing of being on.
-    let tolerance = args.value("tolerance").filter(|_| matches!(command, "fence" | "reboot"));
-    let tolerance = tolerance.and_then(rota_cib::value::parse_duration);
+    let tolerance = args.duration("tolerance")?.filter(|_| matches!(command, "fence" | "reboot"));
+
     let is_done = tolerance
         .is_some_and(|tolerance| was_fenced(&report.fencing_history, &name, now(), tolerance));
     match source.client() {
@@ -155,6 +165,16 @@ fn history(node: &str, args: &Args, words: &[String]) -> Outcome {
     let name = if all { String::new() } else { name_of(node, &report, args)? };
     let events = report.fencing_history.iter().rev();
     let events: Vec<_> = events.filter(|e| all || e.target.as_str() == name).collect();
+    if args.has("last") && !args.has("quiet") {
+        match last_proven(&events) {
+            0 => out!("Node {node} has never been fenced"),
+            at => {
+                out!("Node {node} last fenced at: {}", crate::host::clock::ctime(at));
+                result::add(element("last-fenced", &[("target", node), ("when", &iso(at))]));
+            }
+        }
+        return Ok(());
+    }
     if args.value("output-as") == Some("xml") {
         let mut root = result::begin("stonith_admin", words);
         let count = events.len().to_string();

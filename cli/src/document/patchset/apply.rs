@@ -51,7 +51,9 @@ fn version(element: &Element) -> [u64; 3] {
 fn one(document: &mut Element, change: &Element) -> Result<(), Refused> {
     let path = change.get("path").ok_or(Refused::Format)?;
     let missing = || Refused::NoSuch(path.to_owned());
-    let found = XPath::parse(path).map(|path| path.select(document)).unwrap_or_default();
+    let found = XPath::parse(path)
+        .map(|path| path.try_select(document).unwrap_or_default())
+        .unwrap_or_default();
     let place = found.first();
     let position = change.get("position").and_then(|at| at.parse::<usize>().ok());
     match change.get("operation") {

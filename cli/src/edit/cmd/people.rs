@@ -21,7 +21,7 @@ fn alert(one: &Alert, secrets: bool) -> Vec<String> {
     let begin = [begin, own.into_iter().flatten().collect()].concat();
     let mut lines = with_options(begin, &one.id, [&one.parameters, &one.meta], secrets);
     if one.select.is_some() {
-        lines.push(not_written(&one.id, "that it is told of some events only"));
+        lines.push(not_written(&one.id, "its event filter"));
     }
     lines.extend(one.recipients.iter().flat_map(|to| recipient(&one.id, to, secrets)));
     lines

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::super::json::rule;
 
 /// Constraints by kind.
-pub(super) fn constraints<'c>(all: impl Iterator<Item = &'c Constraint>) -> Value {
+pub fn constraints<'c>(all: impl Iterator<Item = &'c Constraint>) -> Value {
     const KINDS: [&str; 8] = [
         "location",
         "location_set",

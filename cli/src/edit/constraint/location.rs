@@ -3,7 +3,6 @@
 use rota_cib::constraint::{Constraint, Location};
 use rota_cib::{Score, Text};
 
-use super::super::node::check_node;
 use super::super::rule::{self, Allowed};
 use super::super::words;
 use super::super::work::Work;
@@ -21,7 +20,7 @@ pub(super) fn wish(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError>
         }
         [resource, "rule", rest @ ..] if !rest.is_empty() => with_rule(work, resource, rest),
         [by @ ("resources" | "nodes"), ..] => Err(UserError::refused(
-            format!("'{by}' wants the word 'config' before it"),
+            format!("'{by}' needs the word 'config' before it"),
             format!("write: rota constraint location config {}", given.join(" ")),
         )),
         _ => Err(UserError::Form),
@@ -43,6 +42,17 @@ fn about(work: &mut Work<'_>, resource: &str) -> Result<(Location, String), User
     let id = words::plain_name(resource, "resource");
     check_resource(work, id)?;
     Ok((Location { rsc: Some(id.into()), ..Location::default() }, id.to_owned()))
+}
+
+/// pcs only warns about an unknown node, and its scripts configure nodes before they join.
+fn check_node(work: &mut Work<'_>, name: &str) -> Result<(), UserError> {
+    match super::super::node::check_node(work, name) {
+        Err(unknown) if work.words.is_pcs() => {
+            work.remark(format!("warning: {unknown}"));
+            Ok(())
+        }
+        checked => checked,
+    }
 }
 
 fn prefers(
@@ -97,7 +107,7 @@ fn discovery(text: &str) -> Result<Text, UserError> {
     match text {
         "always" | "never" | "exclusive" => Ok(text.into()),
         _ => Err(UserError::refused(
-            format!("'{text}' is no value for 'resource-discovery'"),
+            format!("'{text}' is not a valid value for 'resource-discovery'"),
             "give always, never or exclusive",
         )),
     }

@@ -1,17 +1,20 @@
 //! `rota constraint …`
 
 mod colocation;
-mod json;
+pub(super) mod json;
 mod location;
 mod order;
+mod pcs;
 mod set;
 mod show;
 mod ticket;
 
 pub(super) use show::all as show_all;
 
+use rota_cib::Text;
 use rota_cib::constraint::Constraint;
 use rota_cib::resource::Resource;
+use rota_cib::rule::{AttributeTest, Condition, Rule};
 
 use super::find;
 use super::verb::Verb;
@@ -194,13 +197,10 @@ fn check_resource(work: &mut Work<'_>, id: &str) -> Result<(), UserError> {
 
 /// Adds a constraint unless there is one that says the same, but for its id.
 fn add(work: &mut Work<'_>, constraint: Constraint) -> Result<(), UserError> {
-    let same = |other: &&Constraint| {
-        let mut copy = (*other).clone();
-        set_id(&mut copy, constraint.id());
-        copy == constraint
-    };
+    let wanted = without_ids(&constraint);
+    let same = |other: &&Constraint| without_ids(other) == wanted;
     if let Some(other) = work.config.constraints.iter().find(same) {
-        let what = format!("the constraint '{}' says the same already", other.id());
+        let what = format!("the constraint '{}' is identical", other.id());
         work.unless_forced(what)?;
     } else if let Some(other) =
         work.config.constraints.iter().find(|other| is_about_same(other, &constraint))
@@ -232,12 +232,42 @@ fn is_about_same(one: &Constraint, other: &Constraint) -> bool {
     }
 }
 
-fn set_id(constraint: &mut Constraint, id: &rota_cib::Text) {
-    match constraint {
-        Constraint::Location(c) => c.id = id.clone(),
-        Constraint::Colocation(c) => c.id = id.clone(),
-        Constraint::Order(c) => c.id = id.clone(),
-        Constraint::Ticket(c) => c.id = id.clone(),
+fn without_ids(constraint: &Constraint) -> Constraint {
+    let mut copy = constraint.clone();
+    let (id, sets) = match &mut copy {
+        Constraint::Location(c) => {
+            c.rules.iter_mut().for_each(clear_ids);
+            (&mut c.id, &mut c.sets)
+        }
+        Constraint::Colocation(c) => (&mut c.id, &mut c.sets),
+        Constraint::Order(c) => (&mut c.id, &mut c.sets),
+        Constraint::Ticket(c) => (&mut c.id, &mut c.sets),
+    };
+    *id = Text::default();
+    sets.iter_mut().for_each(|set| set.id = None);
+    copy
+}
+
+fn clear_ids(rule: &mut Rule) {
+    rule.id = None;
+    for condition in &mut rule.conditions {
+        match condition {
+            // The score of a nested rule has no meaning.
+            Condition::Rule(inner) => {
+                inner.score = None;
+                clear_ids(inner);
+            }
+            Condition::Attribute(AttributeTest { id, .. })
+            | Condition::Resource { id, .. }
+            | Condition::Operation { id, .. } => *id = Text::default(),
+            Condition::Date(test) => {
+                test.id = Text::default();
+                test.spec
+                    .iter_mut()
+                    .chain(&mut test.duration)
+                    .for_each(|list| list.retain(|(name, _)| name != "id"));
+            }
+        }
     }
 }
 
@@ -245,7 +275,7 @@ fn set_id(constraint: &mut Constraint, id: &rota_cib::Text) {
 fn score(text: &str) -> Result<rota_cib::Score, UserError> {
     rota_cib::value::parse_score(text).ok_or_else(|| {
         UserError::refused(
-            format!("'{text}' is no score"),
+            format!("'{text}' is not a valid score"),
             "give a whole number, INFINITY or -INFINITY",
         )
     })
@@ -255,7 +285,7 @@ fn score(text: &str) -> Result<rota_cib::Score, UserError> {
 fn role(text: &str) -> Result<rota_cib::constraint::Role, UserError> {
     rota_cib::constraint::Role::parse(text).ok_or_else(|| {
         UserError::refused(
-            format!("'{text}' is no role"),
+            format!("'{text}' is not a valid role"),
             "give Started, Stopped, Promoted or Unpromoted",
         )
     })
@@ -264,6 +294,9 @@ fn role(text: &str) -> Result<rota_cib::constraint::Role, UserError> {
 /// A truth as written, or the reason why it is none.
 fn truth(name: &str, text: &str) -> Result<bool, UserError> {
     rota_cib::value::parse_bool(text).ok_or_else(|| {
-        UserError::refused(format!("'{text}' is no value for '{name}'"), "give true or false")
+        UserError::refused(
+            format!("'{text}' is not a valid value for '{name}'"),
+            "give true or false",
+        )
     })
 }

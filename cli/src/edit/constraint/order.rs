@@ -24,7 +24,7 @@ fn with_action<'a>(given: &[&'a str]) -> Result<(&'a str, &'a str), UserError> {
         [resource] => Ok(("start", resource)),
         [action @ ("start" | "stop" | "promote" | "demote"), resource] => Ok((action, resource)),
         [action, _] => Err(UserError::refused(
-            format!("'{action}' is no action that can be ordered"),
+            format!("'{action}' is not a valid action that can be ordered"),
             "write start, stop, promote or demote",
         )),
         _ => Err(UserError::Form),
@@ -38,7 +38,7 @@ fn take_options<'a>(order: &mut Order, options: &mut words::Pairs<'a>) -> Result
             .find(|kind| kind.as_str().eq_ignore_ascii_case(text));
         order.kind = Some(kind.ok_or_else(|| {
             UserError::refused(
-                format!("'{text}' is no value for 'kind'"),
+                format!("'{text}' is not a valid value for 'kind'"),
                 "give Optional, Mandatory or Serialize",
             )
         })?);

@@ -21,7 +21,7 @@ impl Kind {
         match self {
             Self::Colocation => &["sequential", "role", "score"],
             Self::Order => &["sequential", "require-all", "action"],
-            Self::Ticket => &["role"],
+            Self::Ticket => &["role", "sequential", "require-all"],
         }
     }
 }
@@ -81,7 +81,7 @@ fn set(resources: Vec<&str>, options: &[&str], kind: Kind) -> Result<ResourceSet
         Some(action @ ("start" | "stop" | "promote" | "demote")) => Some(action.into()),
         Some(other) => {
             return Err(UserError::refused(
-                format!("'{other}' is no action that can be ordered"),
+                format!("'{other}' is not a valid action that can be ordered"),
                 "write start, stop, promote or demote",
             ));
         }

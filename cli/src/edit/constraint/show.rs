@@ -19,8 +19,13 @@ pub(in super::super) fn all(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserE
         return Ok(());
     }
     locations(work, &[])?;
-    colocations(work, &[])?;
-    orders(work, &[])?;
+    if work.words.is_pcs() {
+        orders(work, &[])?;
+        colocations(work, &[])?;
+    } else {
+        colocations(work, &[])?;
+        orders(work, &[])?;
+    }
     tickets(work, &[])
 }
 
@@ -98,7 +103,7 @@ fn id_of(work: &Work<'_>, id: &str) -> String {
 }
 
 /// Location constraints whose time is over for good: nobody misses them in a list.
-fn expired(work: &Work<'_>) -> Vec<Text> {
+pub(super) fn expired(work: &Work<'_>) -> Vec<Text> {
     let (now, zone) = (work.context.now.0, rota_settings::system_zone());
     let is_past = |end: &Text| rota_cib::date::parse(end, &zone).is_some_and(|end| end <= now);
     let is_over = |rule: &Rule| {
@@ -141,6 +146,9 @@ pub(super) fn locations(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserE
     let is_wanted = |c: &Location| is_wanted(c) && !expired.contains(&c.id);
     if for_programs(work, |one| matches!(one, Constraint::Location(c) if is_wanted(c)))? {
         return Ok(());
+    }
+    if work.words.is_pcs() {
+        return super::pcs::locations(work, is_wanted, words.first() == Some(&"nodes"));
     }
     let mut lines = Vec::new();
     for constraint in &work.config.constraints {
@@ -209,6 +217,9 @@ pub(super) fn colocations(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserErr
     if for_programs(work, |one| matches!(one, Constraint::Colocation(_)))? {
         return Ok(());
     }
+    if work.words.is_pcs() {
+        return super::pcs::colocations(work);
+    }
     let mut lines = Vec::new();
     for constraint in &work.config.constraints {
         if let Constraint::Colocation(c) = constraint {
@@ -244,6 +255,9 @@ pub(super) fn orders(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
     work.does_anyway(&["--full"]);
     if for_programs(work, |one| matches!(one, Constraint::Order(_)))? {
         return Ok(());
+    }
+    if work.words.is_pcs() {
+        return super::pcs::orders(work);
     }
     let mut lines = Vec::new();
     for constraint in &work.config.constraints {
@@ -284,6 +298,9 @@ pub(super) fn tickets(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> 
     work.does_anyway(&["--full"]);
     if for_programs(work, |one| matches!(one, Constraint::Ticket(_)))? {
         return Ok(());
+    }
+    if work.words.is_pcs() {
+        return super::pcs::tickets(work);
     }
     let mut lines = Vec::new();
     for constraint in &work.config.constraints {

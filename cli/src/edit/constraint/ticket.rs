@@ -35,7 +35,7 @@ fn policy<'a>(options: &mut words::Pairs<'a>) -> Result<Option<LossPolicy>, User
     match LossPolicy::parse(text) {
         Some(policy) => Ok(Some(policy)),
         None => Err(UserError::refused(
-            format!("'{text}' is no value for 'loss-policy'"),
+            format!("'{text}' is not a valid value for 'loss-policy'"),
             "give stop, demote, fence or freeze",
         )),
     }

@@ -10,6 +10,7 @@ use rota_cib::nvset::NvSet;
 use rota_cib::resource::Resource;
 use rota_cib::rule::{Condition, DateTest, Rule};
 use rota_cib::validate::{Problem, validate};
+use rota_cib::value::parse_duration;
 use rota_cib::{Config, date, zone};
 
 use super::sets::value;
@@ -68,12 +69,22 @@ fn circles(config: &Config) -> Vec<String> {
 }
 
 /// What [`validate`] does not find, each with what to do.
-pub(super) fn all(config: &Config) -> Vec<String> {
+pub fn all(config: &Config) -> Vec<String> {
     let mut found = Vec::new();
     for primitive in config.all_primitives() {
         found.extend(
             primitive.operations.ops.iter().flat_map(|op| operations::odd(&primitive.id, op)),
         );
+    }
+    for op in config.all_primitives().flat_map(|primitive| &primitive.operations.ops) {
+        if parse_duration(&op.interval)
+            .is_some_and(|interval| (1..100).contains(&interval.as_millis()))
+        {
+            found.push(format!(
+                "'{}' has an interval below 100ms, so its agent runs almost continuously",
+                op.id
+            ));
+        }
     }
     for resource in &config.resources {
         found.extend(operations::unwatched(config, resource));
@@ -88,8 +99,22 @@ pub(super) fn all(config: &Config) -> Vec<String> {
             found.extend(discovery(location));
         }
     }
+    config.all_sets(|_, owner, set| found.extend(values(owner, set)));
     config.all_sets(|_, _, set| set.rule.iter().for_each(|rule| dates(rule, &mut found)));
     found
+}
+
+fn values<'s>(owner: &'s str, set: &'s NvSet) -> impl Iterator<Item = String> + 's {
+    set.pairs.iter().filter_map(move |pair| match (pair.name.as_deref()?, pair.value.as_deref()?) {
+        (name, "lrm://") => Some(format!(
+            "{name} of {owner} is a cibsecret placeholder, which the agent would get literally; \
+                 set the real value"
+        )),
+        ("clone-max", count) if count.parse::<u64>().is_ok_and(|count| count > 1000) => {
+            Some(format!("clone-max of {owner} exceeds the limit of 1000 instances"))
+        }
+        _ => None,
+    })
 }
 
 fn discovery(location: &Location) -> Option<String> {

@@ -35,7 +35,7 @@ fn start_delay(resource: &str, op: &Operation) -> Option<String> {
     let delay = option(op, "start-delay")?;
     (!op.recurs() && !parse_duration(delay)?.is_zero()).then(|| {
         format!(
-            "'start-delay={delay}' has no effect on the {} of {resource}: only what is repeated waits for it",
+            "'start-delay={delay}' has no effect on the {} of {resource}: it applies only to recurring operations",
             op.name
         )
     })
@@ -72,7 +72,7 @@ pub(super) fn unwatched(config: &Config, top: &Resource) -> Vec<String> {
     all.filter(|(one, role)| is_left_out(one, *role))
         .map(|(one, role)| {
             format!(
-                "no monitor of {0} runs while it is {1}, so its death would go unseen then: rota resource op add \
+                "no monitor of {0} runs while it is {1}, so a failure in that role would go undetected: rota resource op add \
                  {0} monitor interval=TIME role={1}",
                 one.id,
                 role.as_str()

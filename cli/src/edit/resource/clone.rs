@@ -71,7 +71,7 @@ pub(super) fn unclone(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErr
     find::check(&work.config, id)?;
     let at = work.config.resources.iter().position(|r| r.ids().contains(id));
     let Some((at, Resource::Clone(clone))) = at.map(|at| (at, &work.config.resources[at])) else {
-        return Err(UserError::refused(format!("'{id}' is no clone"), "there is nothing to do"));
+        return Err(UserError::refused(format!("'{id}' is not a clone"), "there is nothing to do"));
     };
     let (clone_id, child) = (clone.id.clone(), clone.child.clone());
     if let CloneChild::Group(group) = &child

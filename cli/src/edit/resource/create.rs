@@ -2,8 +2,6 @@
 
 use rota_cib::Text;
 use rota_cib::fresh::Ids;
-use rota_cib::near::nearest;
-use rota_cib::options::{FENCE_DEVICE, find as find_option};
 use rota_cib::resource::{AgentClass, Clone_, CloneChild, Group, Operations, Primitive, Resource};
 use rota_cib::validate::corosync;
 use rota_fencing_devices::BuiltIn;
@@ -12,6 +10,7 @@ use super::super::agents::{self, AgentInfo, AgentSpec};
 use super::super::work::Work;
 use super::super::{sets, words};
 use super::operations;
+use super::parameters::{check_parameters, check_required};
 use super::update::check_meta;
 use crate::error::UserError;
 
@@ -253,81 +252,6 @@ pub(in super::super) fn check_new_id(id: &str, ids: &Ids) -> Result<(), UserErro
         ));
     }
     if ids.has(id) { Err(UserError::Taken(id.to_owned())) } else { Ok(()) }
-}
-
-/// Parameters that the agent does not know are refused. `known` names further ones.
-pub(super) fn check_parameters(
-    work: &mut Work<'_>,
-    agent: &AgentSpec,
-    info: &AgentInfo,
-    given: &[(&str, &str)],
-    known: &[&str],
-) -> Result<(), UserError> {
-    for (name, value) in given {
-        let is_fencing = agent.class == "stonith";
-        let is_known = info.parameters.iter().any(|p| p.name == *name)
-            || known.contains(name)
-            || (is_fencing && find_option(FENCE_DEVICE, name).is_some());
-        if is_known {
-            check_value(work, info, (name, value))?;
-            continue;
-        }
-        let names = info.parameters.iter().map(|p| p.name.as_str());
-        let common = FENCE_DEVICE.iter().filter(|_| is_fencing).map(|known| known.name);
-        let near = match nearest(name, names.chain(common)) {
-            Some(near) => format!(" (did you mean '{near}'?)"),
-            None => String::new(),
-        };
-        work.unless_forced(format!("agent '{agent}' has no option '{name}'{near}"))?;
-    }
-    Ok(())
-}
-
-/// Whether a value is of the kind that a fence agent wants. It is not repeated: it may be secret.
-fn check_value(
-    work: &mut Work<'_>,
-    info: &AgentInfo,
-    (name, value): (&str, &str),
-) -> Result<(), UserError> {
-    let parameter = info.parameters.iter().find(|parameter| parameter.name == name);
-    let kind = parameter.and_then(|parameter| parameter.kind.as_ref());
-    match kind.filter(|_| !value.is_empty()).and_then(|kind| kind.problem_with(value)) {
-        Some(problem) => work.unless_forced(format!("{name} {problem}")),
-        None => Ok(()),
-    }
-}
-
-fn check_required(
-    work: &mut Work<'_>,
-    agent: &AgentSpec,
-    info: &AgentInfo,
-    given: &[(&str, &str)],
-) -> Result<(), UserError> {
-    let has = |name: &str| given.iter().any(|(known, value)| *known == name && !value.is_empty());
-    // Which outlet or machine is the node's: whoever fences puts it in, from pcmk_host_map or as the
-    // node's name.
-    let own = given.iter().find(|(name, _)| *name == "pcmk_host_argument").map(|(_, name)| *name);
-    let is_target = |name: &str| {
-        agent.class == "stonith" && (matches!(name, "port" | "plug") || own == Some(name))
-    };
-    let mut missing: Vec<&str> = Vec::new();
-    let required = info.parameters.iter().filter(|p| p.required && !is_target(&p.name));
-    for parameter in required.filter(|p| !has(&p.name)) {
-        // Under another name it may be there: one parameter may replace an older one.
-        let same_as = parameter.same_as.as_deref();
-        let others = info.parameters.iter().filter(|p| p.same_as.as_ref() == Some(&parameter.name));
-        if !same_as.is_some_and(has) && !others.into_iter().any(|p| has(&p.name)) {
-            // Of two names for one thing the newer one is asked for.
-            if same_as.is_none() {
-                missing.push(&parameter.name);
-            }
-        }
-    }
-    if missing.is_empty() {
-        return Ok(());
-    }
-    let missing = missing.join("', '");
-    work.unless_forced(format!("agent '{agent}' needs the option '{missing}'"))
 }
 
 /// A clone around a child; the words are an id of its own, if given, and its options.

@@ -97,16 +97,16 @@ fn check(work: &mut Work<'_>, which: Which, pairs: &[(&str, &str)]) -> Result<()
         match find_option(which.table(), name) {
             Some(known) if known.kind.accepts(value) => {}
             Some(known) => work.unless_forced(format!(
-                "'{value}' is no value for '{name}', give {}",
+                "'{value}' is not a valid value for '{name}', give {}",
                 known.kind.expected()
             ))?,
-            None => {
-                let near = match suggest(which.table(), name) {
-                    Some(near) => format!(" (did you mean '{near}'?)"),
-                    None => String::new(),
-                };
-                work.unless_forced(format!("there is no default '{name}'{near}"))?;
-            }
+            // Agents may read custom names. Only likely typing errors are refused.
+            None => match suggest(which.table(), name).filter(|_| !work.words.is_pcs()) {
+                Some(near) => work.unless_forced(format!(
+                    "there is no default '{name}' (did you mean '{near}'?)"
+                ))?,
+                None => work.remark(format!("warning: unknown default '{name}'")),
+            },
         }
     }
     Ok(())
@@ -146,7 +146,10 @@ fn create_set(work: &mut Work<'_>, which: Which, given: &[&str]) -> Result<(), U
     let score = match words::take(&mut options, "score") {
         None => None,
         Some(text) => Some(parse_score(text).ok_or_else(|| {
-            UserError::refused(format!("'{text}' is no score"), "give a number or INFINITY")
+            UserError::refused(
+                format!("'{text}' is not a valid score"),
+                "give a number or INFINITY",
+            )
         })?),
     };
     words::nothing_left(&options, &["id", "score"])?;

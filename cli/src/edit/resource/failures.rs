@@ -32,7 +32,7 @@ fn history_words<'a>(work: &Work<'_>, given: &[&'a str]) -> Result<Meant<'a>, Us
     let is_node = |word: &&&str| work.config.nodes.iter().any(|node| node.uname == **word);
     if let Some(node) = given.iter().skip(1).find(is_node) {
         return Err(UserError::refused(
-            format!("'{node}' is no option"),
+            format!("'{node}' is not a valid option"),
             format!("write node={node}"),
         ));
     }

@@ -7,6 +7,7 @@ mod disabled;
 mod failures;
 mod group;
 pub(super) mod operations;
+mod parameters;
 mod placement;
 mod restart;
 mod state;
@@ -177,7 +178,12 @@ pub(super) const VERBS: &[Verb] = &[
         "Remove resources from a group, or dissolve it and keep its members",
         group::remove,
     ),
-    Verb::edit("resource ungroup", "GROUP [ID…]", "Remove resources from a group, or dissolve it and keep its members", group::remove),
+    Verb::edit(
+        "resource ungroup",
+        "GROUP [ID…]",
+        "Remove resources from a group, or dissolve it and keep its members",
+        group::remove,
+    ),
     Verb::question("resource group [list]", "", "List groups and their members", group::list),
     Verb::edit(
         "resource clone",
@@ -194,8 +200,13 @@ pub(super) const VERBS: &[Verb] = &[
     Verb::edit("resource unclone", "ID", "Remove a clone and keep its resource", clone::unclone),
     Verb::edit("resource manage", "ID… [--monitor]", "Let the cluster manage resources", state::manage)
         .needing(Needs::Named),
-    Verb::edit("resource unmanage", "ID… [--monitor]", "Keep the cluster from starting and stopping resources", state::unmanage)
-        .needing(Needs::Named),
+    Verb::edit(
+        "resource unmanage",
+        "ID… [--monitor]",
+        "Keep the cluster from starting and stopping resources",
+        state::unmanage,
+    )
+    .needing(Needs::Named),
     Verb::question(
         "resource utilization",
         "[ID [NAME=VALUE…]]",
@@ -296,7 +307,7 @@ fn utilization(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
 pub(super) fn check_numbers(work: &mut Work<'_>, pairs: &[(&str, &str)]) -> Result<(), UserError> {
     for (name, value) in pairs {
         if !value.is_empty() && value.parse::<i64>().is_err() {
-            work.unless_forced(format!("'{value}' is no whole number for '{name}'"))?;
+            work.unless_forced(format!("'{value}' is not a valid whole number for '{name}'"))?;
         }
     }
     Ok(())

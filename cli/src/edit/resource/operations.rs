@@ -196,7 +196,7 @@ fn check_option(work: &mut Work<'_>, name: &str, value: &str) -> Result<(), User
         _ if name == "id" || value.is_empty() => Ok(()),
         Some(known) if known.kind.accepts(value) => Ok(()),
         Some(known) => work.unless_forced(format!(
-            "'{value}' is no value for '{name}', give {}",
+            "'{value}' is not a valid value for '{name}', give {}",
             known.kind.expected()
         )),
         None => {

@@ -51,7 +51,7 @@ pub(super) fn asked<'a>(work: &Work<'_>, given: &[&'a str]) -> Result<Asked<'a>,
         None => None,
         Some(text) => {
             let lifetime = parse_duration(text).ok_or_else(|| {
-                UserError::refused(format!("'{text}' is no length of time"), "write 2h or PT2H")
+                UserError::refused(format!("'{text}' is not a valid time"), "write 2h or PT2H")
             })?;
             let seconds = i64::try_from(lifetime.as_secs()).unwrap_or(i64::MAX);
             Some(work.context.now.0.saturating_add(seconds))
@@ -131,7 +131,7 @@ fn check_move(work: &Work<'_>, asked: &Asked<'_>, id: &Text) -> Result<(), UserE
                 .unwrap_or_else(|| format!("see: rota resource why {resource}")),
         )),
         Move::Nobody => Err(UserError::refused(
-            format!("nobody would take the role over: no other instance of '{resource}' offers it"),
+            format!("no other instance of '{resource}' can be promoted"),
             format!("name who shall: rota resource move {resource} NODE --promoted"),
         )),
         Move::ComesBack if asked.role == Role::Promoted => {
@@ -163,7 +163,7 @@ fn check_alone(work: &Work<'_>, resource: &str) -> Result<(), UserError> {
     let others: Vec<&str> = others.iter().map(Text::as_str).collect();
     Err(UserError::refused(
         format!("this would also touch {}", others.join(", ")),
-        "leave --strict out to do it all the same",
+        "leave --strict out to do it anyway",
     ))
 }
 

@@ -132,10 +132,10 @@ fn check_managed(running: &[Running], node: Option<&str>) -> Result<(), UserErro
         None => Ok(()),
         Some(one) if one.blocked && one.failed => Err(UserError::refused(
             format!("'{}' has failed and is blocked, so nothing would stop it", one.id),
-            format!("look into it, then: rota resource cleanup {}", rota_ids::leaf(&one.id)),
+            format!("fix the cause, then run: rota resource cleanup {}", rota_ids::leaf(&one.id)),
         )),
         Some(one) => Err(UserError::refused(
-            format!("nobody manages '{}' where it runs, so nothing would stop it", one.id),
+            format!("'{}' is unmanaged where it runs, so it would not be stopped", one.id),
             "end the maintenance of the cluster, the node or the resource ('rota resource manage') first",
         )),
     }

@@ -10,8 +10,9 @@ use super::super::sets::set_values;
 use super::super::stonith;
 use super::super::words::pairs;
 use super::super::work::Work;
-use super::create::{check_parameters, is_built_in, primitive_words, validate};
+use super::create::{is_built_in, primitive_words, validate};
 use super::operations;
+use super::parameters::check_parameters;
 use crate::error::UserError;
 
 /// Meta options that nobody reads on what is cloned.
@@ -33,7 +34,7 @@ pub(in super::super) fn update(work: &mut Work<'_>, words: &[&str]) -> Result<()
     let Some((id, rest)) = words.split_first().filter(|(_, rest)| !rest.is_empty()) else {
         return Err(UserError::Form);
     };
-    let sections = primitive_words(rest)?;
+    let sections = primitive_words(without_agent(work, id, rest)?)?;
     let has_place =
         sections.clone.is_some() || sections.group.is_some() || sections.bundle.is_some();
     if has_place {
@@ -71,6 +72,27 @@ pub(in super::super) fn update(work: &mut Work<'_>, words: &[&str]) -> Result<()
         operations::update(work, id, operation)?;
     }
     validate_now(work, id)
+}
+
+/// Scripts repeat the agent after the id. pcs ignores it; here it must be the resource's agent.
+fn without_agent<'w, 'a>(
+    work: &Work<'_>,
+    id: &str,
+    words: &'w [&'a str],
+) -> Result<&'w [&'a str], UserError> {
+    let agent =
+        work.config.all_primitives().find(|primitive| primitive.id == id).and_then(agent_of);
+    let (Some(agent), [first, rest @ ..]) = (agent, words) else { return Ok(words) };
+    if first.eq_ignore_ascii_case(&agent.agent) || *first == agent.to_string() {
+        return Ok(rest);
+    }
+    if first.contains(':') && !first.contains('=') {
+        return Err(UserError::refused(
+            format!("'{id}' uses {agent}, and an update cannot change that"),
+            "delete the resource and create it again",
+        ));
+    }
+    Ok(words)
 }
 
 /// Asks the agent whether it could work with the parameters as they have become, where that is wanted or
@@ -135,7 +157,7 @@ pub(super) fn check_meta(work: &mut Work<'_>, given: &[(&str, &str)]) -> Result<
             _ if value.is_empty() => {}
             Some(known) if known.kind.accepts(value) => {}
             Some(known) => work.unless_forced(format!(
-                "'{value}' is no value for '{name}', give {}",
+                "'{value}' is not a valid value for '{name}', give {}",
                 known.kind.expected()
             ))?,
             // Agents and people keep options of their own there; only slips are refused.

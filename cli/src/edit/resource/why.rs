@@ -27,7 +27,7 @@ pub(super) fn why(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
     }
     if work.context.restraint.is_some() && work.context.cib.header.have_quorum == Some(false) {
         work.remark(
-            "warning: there is no quorum, and this goes by what was agreed last; 'rota status' says who is heard now"
+            "warning: there is no quorum, so this is the last committed state; 'rota status' shows the connected nodes"
                 .to_owned(),
         );
     }

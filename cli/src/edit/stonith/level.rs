@@ -41,7 +41,10 @@ pub(in super::super) fn target_words(target: &LevelTarget) -> String {
 fn index(text: &str) -> Result<u32, UserError> {
     match text.parse() {
         Ok(index @ 1..=9) => Ok(index),
-        _ => Err(UserError::refused(format!("'{text}' is no level"), "give a number from 1 to 9")),
+        _ => Err(UserError::refused(
+            format!("'{text}' is not a valid level"),
+            "give a number from 1 to 9",
+        )),
     }
 }
 
@@ -71,7 +74,7 @@ pub(super) fn add(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
     };
     if let Some(other) = work.config.fencing_topology.iter().find(same) {
         return Err(UserError::refused(
-            format!("the level '{}' says the same already", other.id),
+            format!("the level '{}' is identical", other.id),
             "there is nothing to do",
         ));
     }

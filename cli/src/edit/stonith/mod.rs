@@ -6,8 +6,6 @@ mod cover;
 mod level;
 mod own;
 
-use rota_cib::resource::AgentClass;
-
 pub(super) use apart::check_apart;
 pub(super) use level::{lines as levels, show as show_levels, target_words};
 pub(super) use own::check_own;
@@ -224,13 +222,11 @@ fn create(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
 fn check_devices(work: &Work<'_>, ids: &[&str]) -> Result<(), UserError> {
     for id in ids {
         find::check(&work.config, id)?;
-        let is_device = work
-            .config
-            .all_primitives()
-            .any(|primitive| primitive.id == *id && primitive.class == Some(AgentClass::Stonith));
+        let primitive = work.config.all_primitives().find(|primitive| primitive.id == *id);
+        let is_device = primitive.is_some_and(|primitive| find::is_device(&work.config, primitive));
         if !is_device {
             return Err(UserError::refused(
-                format!("'{id}' is no fence device"),
+                format!("'{id}' is not a fence device"),
                 "use: rota resource",
             ));
         }

@@ -40,11 +40,12 @@ fn check_hosts<'a>(
         let near = nearest(host.as_str(), nodes.iter().map(String::as_str));
         match near.filter(|_| !is_one_more(host.as_str(), &nodes)) {
             Some(near) => work.unless_forced(format!(
-                "{parameter}: '{host}' is no node of this cluster (did you mean '{near}'?)"
+                "{parameter}: '{host}' is not a node of this cluster (did you mean '{near}'?)"
             ))?,
             // Its device may be made before it joins.
-            None => work
-                .remark(format!("warning: {parameter}: '{host}' is no node of this cluster yet")),
+            None => work.remark(format!(
+                "warning: {parameter}: '{host}' is not a node of this cluster yet"
+            )),
         }
     }
     Ok(())

@@ -1,6 +1,9 @@
 //! Authentication of local clients by their socket credentials.
 
-use nix::unistd::{Gid, Group, Uid, User as Account, geteuid};
+use std::ffi::CString;
+
+use nix::unistd::{Gid, Group, Uid, User as Account, geteuid, getgrouplist};
+use rota_access::{ACTING_USER_KEY, UNRESTRICTED_USERS};
 use rota_cib::change::{Author, Change};
 use rota_ids::Text;
 use tonic::transport::server::UdsConnectInfo;
@@ -8,6 +11,9 @@ use tonic::{Request, Status};
 
 /// Members of this group administer the cluster without being root, as with Pacemaker.
 pub const ADMINISTRATORS: &str = "haclient";
+
+/// The user and group id of an ACL user without a system account.
+const NO_ACCOUNT: u32 = u32::MAX - 1;
 
 /// An authenticated local user.
 #[derive(Clone, Debug)]
@@ -19,6 +25,8 @@ pub struct User {
     name: String,
     /// Empty for root, to whom no ACL applies.
     groups: Vec<String>,
+    /// The user named by the client's `CIB_user`.
+    acts_as: Option<String>,
 }
 
 /// Accepts root, the daemon's own user and members of the administrators' group.
@@ -33,7 +41,10 @@ pub fn authenticate<T>(request: &Request<T>, administrators: Option<u32>) -> Res
     };
     if uid == 0 || uid == geteuid().as_raw() || administrators.is_some_and(is_in) {
         let (name, groups) = (uid.to_string(), Vec::new());
-        return Ok(User { uid, gid, pid: peer.pid(), name, groups });
+        let user =
+            request.metadata().get_bin(ACTING_USER_KEY).and_then(|value| value.to_bytes().ok());
+        let acts_as = user.map(|name| String::from_utf8_lossy(&name).into_owned());
+        return Ok(User { uid, gid, pid: peer.pid(), name, groups, acts_as });
     }
     Err(Status::permission_denied(format!(
         "only root and the group {ADMINISTRATORS} administer the cluster"
@@ -44,12 +55,38 @@ impl User {
     /// Resolves the user and group names on a blocking thread, because a directory service may be
     /// slow.
     pub async fn named(self) -> Self {
-        if self.uid == 0 {
+        if self.uid == 0 && self.acts_as.is_none() {
             return Self { name: "root".to_owned(), ..self };
         }
-        let unnamed = self.clone();
-        let resolve = move || Self { name: self.find_name(), groups: self.find_groups(), ..self };
+        let unnamed =
+            Self { uid: self.acts_as.as_ref().map_or(self.uid, |_| NO_ACCOUNT), ..self.clone() };
+        let resolve = move || {
+            Self { name: self.find_name(), groups: self.find_groups(), ..self }.impersonated()
+        };
         tokio::task::spawn_blocking(resolve).await.unwrap_or(unnamed)
+    }
+
+    /// Applies `CIB_user`. As in Pacemaker, only unrestricted callers may use it, so it never adds rights.
+    fn impersonated(self) -> Self {
+        let may = self.is_root() || UNRESTRICTED_USERS.contains(&self.name.as_str());
+        let name =
+            self.acts_as.clone().filter(|name| may && !UNRESTRICTED_USERS.contains(&name.as_str()));
+        let Some(name) = name else { return self };
+        let user = Account::from_name(&name)
+            .ok()
+            .flatten()
+            .filter(|user| !user.uid.is_root() && user.uid != geteuid());
+        let ids = user
+            .as_ref()
+            .and_then(|user| getgrouplist(&CString::new(name.as_str()).ok()?, user.gid).ok());
+        let groups = ids
+            .into_iter()
+            .flatten()
+            .filter_map(|id| Some(Group::from_gid(id).ok()??.name))
+            .collect();
+        let (uid, gid) =
+            user.map_or((NO_ACCOUNT, NO_ACCOUNT), |user| (user.uid.as_raw(), user.gid.as_raw()));
+        Self { uid, gid, name, groups, ..self }
     }
 
     /// The name to record as the author of a change.

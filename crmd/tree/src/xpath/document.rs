@@ -50,6 +50,11 @@ impl<'d> Document<'d> {
         self.0[node.at].element
     }
 
+    /// The number of elements.
+    pub fn size(&self) -> usize {
+        self.0.len()
+    }
+
     /// Whether it is an attribute.
     pub const fn is_attribute(node: Node) -> bool {
         node.attribute > 0

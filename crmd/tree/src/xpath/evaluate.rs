@@ -1,5 +1,8 @@
 //! What an expression gives for a document.
 
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+
 use super::document::{Document, Node};
 use super::syntax::{Axis, Expression, Function, Operator, Start, Step};
 
@@ -16,11 +19,33 @@ pub enum Value {
     Truth(bool),
 }
 
+/// Limits the work of one evaluation. Once it is exhausted, results are meaningless.
+pub struct Budget {
+    left: Cell<usize>,
+    /// The results of absolute paths, by the address of their steps. They are the same for every context node.
+    absolute: RefCell<BTreeMap<*const Step, Vec<Node>>>,
+}
+
+impl Budget {
+    /// A budget of so many steps.
+    pub fn new(steps: usize) -> Self {
+        Self { left: Cell::new(steps), absolute: RefCell::default() }
+    }
+
+    /// Returns whether any steps are left afterwards.
+    pub fn spend(&self, steps: usize) -> bool {
+        self.left.set(self.left.get().saturating_sub(steps));
+        self.left.get() > 0
+    }
+}
+
 /// The node that is looked at.
 #[derive(Clone, Copy)]
 pub struct Context<'c, 'd> {
     /// Where it stands.
     pub document: &'c Document<'d>,
+    /// The work that is left.
+    pub budget: &'c Budget,
     /// The node.
     pub node: Node,
     /// Its place among those that are looked at, from 1.
@@ -71,10 +96,14 @@ impl Value {
 impl Context<'_, '_> {
     /// Works an expression out.
     pub fn value(&self, expression: &Expression) -> Value {
+        if !self.budget.spend(1) {
+            return Value::Truth(false);
+        }
         match expression {
             Expression::Text(text) => Value::Text(text.clone()),
             Expression::Number(number) => Value::Number(*number),
             Expression::Negative(inner) => Value::Number(-self.number(inner)),
+            Expression::Path(Start::Root, steps) => Value::Nodes(self.absolute(steps)),
             Expression::Path(start, steps) => Value::Nodes(self.walk(start, steps)),
             Expression::Pair(operator, pair) => self.pair(*operator, &pair.0, &pair.1),
             Expression::Call(function, given) => self.call(*function, given),
@@ -86,7 +115,9 @@ impl Context<'_, '_> {
     }
 
     fn text(&self, expression: &Expression) -> String {
-        self.value(expression).text(self.document)
+        let text = self.value(expression).text(self.document);
+        self.budget.spend(text.len() / 16);
+        text
     }
 
     fn number(&self, expression: &Expression) -> f64 {
@@ -100,6 +131,16 @@ impl Context<'_, '_> {
         }
     }
 
+    fn absolute(&self, steps: &[Step]) -> Vec<Node> {
+        if let Some(nodes) = self.budget.absolute.borrow().get(&steps.as_ptr()) {
+            self.budget.spend(nodes.len() / 64);
+            return nodes.clone();
+        }
+        let nodes = self.walk(&Start::Root, steps);
+        self.budget.absolute.borrow_mut().insert(steps.as_ptr(), nodes.clone());
+        nodes
+    }
+
     fn walk(&self, start: &Start, steps: &[Step]) -> Vec<Node> {
         let mut nodes = match start {
             Start::Root => vec![Document::ROOT],
@@ -107,16 +148,18 @@ impl Context<'_, '_> {
             Start::From(first, tests) => self.kept(self.nodes(first), tests),
         };
         for step in steps {
-            let each = nodes.iter().flat_map(|node| {
+            let each = nodes.iter().take_while(|_| self.budget.spend(1)).flat_map(|node| {
                 let found = along(self.document, *node, step.axis);
+                self.budget.spend(found.len());
                 self.kept(
                     found.into_iter().filter(|n| self.is_named(*n, step)).collect(),
                     &step.tests,
                 )
             });
-            nodes = each.collect();
-            nodes.sort_unstable();
-            nodes.dedup();
+            // Duplicates are dropped on the way, or `following` would need quadratic memory.
+            let mut seen = BTreeSet::new();
+            seen.extend(each);
+            nodes = seen.into_iter().collect();
         }
         nodes
     }
@@ -155,6 +198,7 @@ impl Context<'_, '_> {
             Operator::Rest => count(|a, b| a % b),
             Operator::Union => {
                 let mut all = [self.nodes(left), self.nodes(right)].concat();
+                self.budget.spend(all.len());
                 all.sort_unstable();
                 all.dedup();
                 Value::Nodes(all)
@@ -173,6 +217,9 @@ impl Context<'_, '_> {
     /// Nodes are compared one by one: it is enough if one fits (XPath 1.0, chapter 3.4).
     fn compare(&self, operator: Operator, left: &Value, right: &Value) -> bool {
         let each = |nodes: &[Node]| -> Vec<Value> {
+            if !self.budget.spend(nodes.len()) {
+                return Vec::new();
+            }
             nodes.iter().map(|n| Value::Text(self.document.value(*n).to_owned())).collect()
         };
         match (left, right) {

@@ -7,8 +7,8 @@ mod syntax;
 
 use crate::tree::Element;
 use document::Document;
-use evaluate::{Context, Value};
-use syntax::Expression;
+use evaluate::{Budget, Context, Value};
+use syntax::{DEPTH_MAX, Expression, OPERANDS_MAX};
 
 /// An expression.
 #[derive(Clone, Debug, PartialEq)]
@@ -17,20 +17,74 @@ pub struct XPath(Expression);
 /// Longer expressions are refused.
 const LENGTH_MAX: usize = 4096;
 
+/// The work limit. A search of the whole document takes about ten steps per element.
+const STEPS_BASE: usize = 2_000_000;
+const STEPS_PER_ELEMENT: usize = 500;
+
+/// Why an expression was refused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum XPathError {
+    /// It is not XPath.
+    Syntax,
+    /// Its text is too long.
+    TooLong,
+    /// It is nested too deeply or has too many operators.
+    TooComplex,
+    /// Its evaluation takes too many steps.
+    TooExpensive,
+}
+
+impl std::fmt::Display for XPathError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Syntax => f.write_str("the XPath expression is not valid"),
+            Self::TooLong => {
+                write!(f, "the XPath expression exceeds the limit of {LENGTH_MAX} bytes")
+            }
+            Self::TooComplex => write!(
+                f,
+                "the XPath expression exceeds the limit of {DEPTH_MAX} levels or {OPERANDS_MAX} operands"
+            ),
+            Self::TooExpensive => {
+                f.write_str("the XPath expression exceeds the work limit; avoid nested searches")
+            }
+        }
+    }
+}
+
+impl std::error::Error for XPathError {}
+
 impl XPath {
-    /// Reads an expression; none if it is wrong.
+    /// Parses an expression. [`XPath::try_parse`] also gives the reason for a failure.
     pub fn parse(text: &str) -> Option<Self> {
+        Self::try_parse(text).ok()
+    }
+
+    /// Parses an expression.
+    pub fn try_parse(text: &str) -> Result<Self, XPathError> {
         if text.len() > LENGTH_MAX {
-            return None;
+            return Err(XPathError::TooLong);
         }
         syntax::parse(text).map(Self)
     }
 
     /// The elements that it selects, in document order, as paths of positions from the root. An
-    /// attribute stands for the element that has it; numbers and text select nothing.
+    /// attribute stands for the element that has it; numbers and text select nothing. The work is unbounded, so
+    /// use [`XPath::try_select`] for expressions from users.
     pub fn select(&self, root: &Element) -> Vec<Vec<usize>> {
+        self.evaluate(&Document::new(root), &Budget::new(usize::MAX))
+    }
+
+    /// As [`XPath::select`], with work that is at most linear in the document's size.
+    pub fn try_select(&self, root: &Element) -> Result<Vec<Vec<usize>>, XPathError> {
         let document = Document::new(root);
-        let context = Context { document: &document, node: Document::ROOT, position: 1, last: 1 };
+        let budget = Budget::new(STEPS_BASE + STEPS_PER_ELEMENT * document.size());
+        let paths = self.evaluate(&document, &budget);
+        if budget.spend(0) { Ok(paths) } else { Err(XPathError::TooExpensive) }
+    }
+
+    fn evaluate(&self, document: &Document<'_>, budget: &Budget) -> Vec<Vec<usize>> {
+        let context = Context { document, budget, node: Document::ROOT, position: 1, last: 1 };
         let Value::Nodes(nodes) = context.value(&self.0) else { return Vec::new() };
         let mut paths: Vec<Vec<usize>> =
             nodes.into_iter().filter_map(|node| document.path(node)).collect();
@@ -113,6 +167,9 @@ mod tests {
             "//a[foo(@b)]",
             "a b",
             "up::a",
+            "/a[",
+            "(a b",
+            "count()//a",
             &deep,
         ] {
             assert_eq!(XPath::parse(text), None, "{text}");

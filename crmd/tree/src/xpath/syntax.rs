@@ -1,6 +1,8 @@
 //! The grammar of XPath 1.0 (<https://www.w3.org/TR/xpath-10/>, chapters 2 and 3), without
 //! variables and namespaces, which a CIB does not have.
 
+use super::XPathError;
+
 /// An expression.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Expression {
@@ -156,19 +158,26 @@ const LEVELS: &[&[&str]] =
     &[&["or"], &["and"], &["!=", "="], &["<=", ">=", "<", ">"], &["+", "-"], &["*", "div", "mod"]];
 
 /// Expressions are nested no deeper.
-const DEPTH_MAX: usize = 32;
+pub const DEPTH_MAX: usize = 32;
 
-/// Reads an expression; none if it is wrong.
-pub fn parse(text: &str) -> Option<Expression> {
-    let mut scan = Scan { rest: text, depth: 0 };
-    let expression = scan.expression()?;
-    scan.blanks();
-    scan.rest.is_empty().then_some(expression)
+/// A chain of operators is evaluated recursively, so this bounds the stack.
+pub const OPERANDS_MAX: usize = 800;
+
+/// Parses an expression.
+pub fn parse(text: &str) -> Result<Expression, XPathError> {
+    let mut scan = Scan { rest: text, depth: 0, operands: 0, is_too_complex: false };
+    match scan.expression() {
+        _ if scan.is_too_complex => Err(XPathError::TooComplex),
+        Some(expression) if scan.rest.trim().is_empty() => Ok(expression),
+        _ => Err(XPathError::Syntax),
+    }
 }
 
 struct Scan<'t> {
     rest: &'t str,
     depth: usize,
+    operands: usize,
+    is_too_complex: bool,
 }
 
 const fn is_name_part(c: char) -> bool {
@@ -195,6 +204,15 @@ impl Scan<'_> {
         true
     }
 
+    /// Consumes nothing if `parse` fails, so that the invalid text is not skipped.
+    fn attempt<T>(&mut self, parse: fn(&mut Self) -> Option<T>) -> Option<T> {
+        let before = self.rest;
+        parse(self).or_else(|| {
+            self.rest = before;
+            None
+        })
+    }
+
     fn name(&mut self) -> Option<String> {
         self.blanks();
         if !self.rest.starts_with(|c: char| c.is_alphabetic() || c == '_') {
@@ -208,7 +226,7 @@ impl Scan<'_> {
 
     fn expression(&mut self) -> Option<Expression> {
         self.depth += 1;
-        let found = if self.depth > DEPTH_MAX { None } else { self.level(0) };
+        let found = self.level(0);
         self.depth -= 1;
         found
     }
@@ -236,8 +254,13 @@ impl Scan<'_> {
     }
 
     fn path(&mut self) -> Option<Expression> {
+        self.operands += 1;
+        self.is_too_complex |= self.depth > DEPTH_MAX || self.operands > OPERANDS_MAX;
+        if self.is_too_complex {
+            return None;
+        }
         let mut steps = Vec::new();
-        let start = if let Some(first) = self.primary() {
+        let start = if let Some(first) = self.attempt(Self::primary) {
             let tests = self.tests()?;
             if tests.is_empty()
                 && !{
@@ -253,7 +276,10 @@ impl Scan<'_> {
             steps.push(self.step()?);
             Start::Root
         } else if self.take("/") {
-            steps.extend(self.step());
+            let Some(step) = self.attempt(Self::step) else {
+                return Some(Expression::Path(Start::Root, steps));
+            };
+            steps.push(step);
             Start::Root
         } else {
             steps.push(self.step()?);

@@ -1,9 +1,14 @@
 //! What a corosync.conf(5) says: the hosts with their addresses, and options that mean nothing here.
 
-use std::collections::BTreeMap;
-use std::net::IpAddr;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::{IpAddr, Ipv4Addr};
+
+use rota_cib::Config;
+use rota_cib::node::NodeKind;
 
 use crate::error::Error;
+use crate::host::input;
+use crate::output::quote;
 
 const TIMING: &str = "a host is lost after 0.4 s; 'rota cluster timing TIME' changes that";
 const MAJORITY: &str = "a majority of all nodes decides, always";
@@ -16,12 +21,12 @@ const NOT_HONOURED: [(&str, &str, &str); 10] = [
     (
         "totem.link_mode",
         "passive",
-        "say it anew: rota cluster config update transport link_mode=MODE",
+        "set it with: rota cluster config update transport link_mode=MODE",
     ),
     (
         "totem.interface.knet_link_priority",
         "",
-        "say it anew: rota cluster link update LINK options link_priority=N",
+        "set it with: rota cluster link update LINK options link_priority=N",
     ),
     ("quorum.expected_votes", "", ONE_VOTE),
     ("quorum.wait_for_all", "0", "a majority starts, and fences who is not there within 20 s"),
@@ -33,26 +38,91 @@ const NOT_HONOURED: [(&str, &str, &str); 10] = [
 
 /// A file's content.
 #[derive(Debug, Default)]
-pub(super) struct Conf {
+pub struct Conf {
     /// All values, with the sections around them: `totem.token`.
     values: Vec<(String, String)>,
     /// What is said of each host.
     nodes: Vec<BTreeMap<String, String>>,
+    /// Where the file and the CIB disagree.
+    pub remarks: Vec<String>,
 }
 
 impl Conf {
-    /// Reads a file.
-    pub(super) fn read(path: &str) -> Result<Self, Error> {
-        Self::parse(&String::from_utf8_lossy(&crate::commands::cib::read(path)?))
-            .map_err(|why| Error::File(format!("{path} is no corosync.conf: {why}")))
+    /// Reads a file, and completes its node list from the CIB.
+    pub(super) fn read(path: &str, cib: &Config) -> Result<Self, Error> {
+        let bytes = input::small(path).map_err(|error| Error::File(format!("{path}: {error}")))?;
+        // Comments may be in any encoding.
+        let text =
+            input::lines(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
+        let mut conf = Self::parse(&text)
+            .map_err(|why| Error::File(format!("{path} is not a valid corosync.conf: {why}")))?;
+        conf.complete(cib);
+        Ok(conf)
     }
 
-    fn parse(text: &str) -> Result<Self, String> {
+    fn complete(&mut self, cib: &Config) {
+        let members =
+            Vec::from_iter(cib.nodes.iter().filter(|node| node.kind != Some(NodeKind::Remote)));
+        if self.nodes.is_empty() {
+            self.remarks.push(
+                "corosync.conf has no node list: the names are the CIB's; fill in the addresses"
+                    .to_owned(),
+            );
+            let rings = self
+                .values
+                .iter()
+                .filter(|(name, _)| name == "totem.interface.bindnetaddr")
+                .count()
+                .max(1);
+            for node in &members {
+                let addresses =
+                    (0..rings).map(|ring| (format!("ring{ring}_addr"), node.uname.to_string()));
+                self.nodes.push(addresses.collect());
+            }
+        }
+        for node in &mut self.nodes {
+            // Without a nodeid, Corosync derives one from the IPv4 address, optionally without its high bit.
+            let derived = node
+                .get("ring0_addr")
+                .and_then(|address| address.parse::<Ipv4Addr>().ok())
+                .map(u32::from);
+            let ids = node.get("nodeid").map_or_else(
+                || {
+                    derived
+                        .iter()
+                        .flat_map(|id| [id.to_string(), (id & (u32::MAX >> 1)).to_string()])
+                        .collect()
+                },
+                |id| vec![id.clone()],
+            );
+            if let Some(known) = members.iter().find(|known| ids.iter().any(|id| known.id == *id)) {
+                node.entry("name".to_owned()).or_insert_with(|| known.uname.to_string());
+            }
+        }
+        let listed: BTreeSet<String> = self.names().map(str::to_lowercase).collect();
+        let configured: BTreeSet<String> =
+            members.iter().map(|node| node.uname.to_lowercase()).collect();
+        for name in listed.symmetric_difference(&configured) {
+            let file = if listed.contains(name) { "corosync.conf" } else { "the CIB" };
+            self.remarks.push(format!("warning: node {name} is only in {file}; constraints and fence devices need the CIB's names"));
+        }
+    }
+
+    /// Parses the text of a file.
+    pub fn parse(text: &str) -> Result<Self, String> {
         const NODE: [&str; 2] = ["nodelist", "node"];
         let (mut conf, mut open) = (Self::default(), Vec::new());
+        if text.lines().count() > 10_000 {
+            return Err("it exceeds the limit of 10000 lines".to_owned());
+        }
         let lines = (1..).zip(text.lines().map(str::trim));
         for (number, line) in lines.filter(|(_, line)| !line.is_empty() && !line.starts_with('#')) {
             if let Some(section) = line.strip_suffix('{') {
+                if open.len() >= 16 || section.len() > 255 {
+                    return Err(format!(
+                        "line {number} exceeds the limit of 16 nested sections or 255 bytes per name"
+                    ));
+                }
                 open.push(section.trim());
                 conf.nodes.extend((open == NODE).then(BTreeMap::new));
             } else if let Some((name, value)) = line.split_once(':') {
@@ -89,9 +159,9 @@ impl Conf {
     }
 
     /// The commands that make a cluster of the same hosts on the same networks.
-    pub(super) fn founding(&self) -> Vec<String> {
+    pub fn founding(&self) -> Vec<String> {
         let named = self.values.iter().find(|(name, _)| name == "totem.cluster_name");
-        let cluster = named.map_or("NAME", |(_, value)| value);
+        let cluster = quote(named.map_or("NAME", |(_, value)| value));
         let line = |(place, name)| match place {
             0 => format!("{name}# rota cluster init {cluster} {}", self.host(name)),
             _ => format!("{name}# {}", self.joining(name)),
@@ -107,10 +177,10 @@ impl Conf {
     fn host(&self, name: &str) -> String {
         let said = self.nodes.iter().filter(|node| name_of(node) == Some(name)).flatten();
         let rings = said.filter(|(key, _)| key.starts_with("ring") && key.ends_with("_addr"));
-        rings.fold(format!("--node {name}"), |words, (_, address)| {
+        rings.fold(format!("--node {}", quote(name)), |words, (_, address)| {
             match address.parse::<IpAddr>() {
                 Ok(_) => format!("{words} --link {address}"),
-                Err(_) => format!("{words} --link ADDRESS-OF-{address}"),
+                Err(_) => format!("{words} --link ADDRESS-OF-{}", quote(address)),
             }
         })
     }

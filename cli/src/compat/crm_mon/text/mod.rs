@@ -244,6 +244,16 @@ pub fn list(view: &View, wanted: &Wanted, places: bool) -> String {
     shown.map(|shown| resource(shown, 1, show)).collect()
 }
 
+/// The sections that `crm_simulate` can add to its status.
+pub fn for_simulation(view: &View, with_attributes: bool, with_fail_counts: bool) -> String {
+    let sections = [
+        with_attributes.then(|| ("Node Attributes", attributes(view))),
+        with_fail_counts.then(|| ("Migration Summary", histories(view, false, false))),
+    ];
+    let shown = sections.into_iter().flatten().filter(|(_, lines)| !lines.is_empty());
+    shown.map(|(title, lines)| format!("\n  * {title}:\n  {}", lines.join("  "))).collect()
+}
+
 fn attributes(view: &View) -> Vec<String> {
     let mut lines = Vec::new();
     for node in view.picture.nodes.iter().filter(|node| node.online) {
@@ -267,7 +277,12 @@ pub fn ticket(ticket: &rota_cib::status::TicketState) -> String {
 }
 
 fn tickets(view: &View) -> Vec<String> {
-    view.cib.status.tickets.iter().map(|one| line(1, &ticket(one))).collect()
+    view.cib
+        .status
+        .tickets
+        .iter()
+        .map(|one| line(1, &ticket(one).replacen('\t', ": ", 1)))
+        .collect()
 }
 
 fn bans(view: &View) -> Vec<String> {

@@ -14,7 +14,8 @@ use super::{Wanted, iso};
 use crate::host::clock::ctime;
 use crate::view::View;
 use past::{failures, fence_history, node_history};
-use places::{nodes, resources};
+use places::nodes;
+pub use places::resources;
 use rota_tree::{Element, element};
 use rules::{attributes, bans, tickets};
 
@@ -57,7 +58,11 @@ fn parts(view: &View, wanted: &Wanted) -> Vec<Element> {
     add("nodes", Some(nodes(view, wanted)));
     add("resources", resources(view, wanted));
     add("attributes", attributes(view));
-    add("operations", node_history(view));
+    let with_operations = wanted.sections.has("operations");
+    add(
+        if with_operations { "operations" } else { "failcounts" },
+        node_history(view, with_operations),
+    );
     add("failures", failures(view));
     add("fencing-failed", fence_history(view));
     add("tickets", tickets(view));

@@ -18,7 +18,7 @@ pub fn threshold(view: &View, resource: &str) -> String {
     )
 }
 
-pub(super) fn node_history(view: &View) -> Option<Element> {
+pub(super) fn node_history(view: &View, with_operations: bool) -> Option<Element> {
     let mut all = element("node_history", &[]);
     for state in &view.cib.status.nodes {
         if !view.node(&state.uname).is_some_and(|node| node.online) {
@@ -26,7 +26,7 @@ pub(super) fn node_history(view: &View) -> Option<Element> {
         }
         let mut shown = element("node", &[("name", &state.uname)]);
         for history in &state.history {
-            let done = operations(history);
+            let done = if with_operations { operations(history) } else { Vec::new() };
             let counted = count(state, &history.id);
             if done.is_empty() && counted.number.is_none() {
                 continue;

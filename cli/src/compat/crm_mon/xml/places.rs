@@ -149,7 +149,8 @@ fn resource(view: &View, shown: &Shown, wanted: &Wanted) -> Element {
     }
 }
 
-pub(super) fn resources(view: &View, wanted: &Wanted) -> Option<Element> {
+/// The `resources` element.
+pub fn resources(view: &View, wanted: &Wanted) -> Option<Element> {
     let mut all = element("resources", &[]);
     // With resources under their nodes only the others remain to be told.
     let is_told = |shown: &&Shown| match shown.is_active() {

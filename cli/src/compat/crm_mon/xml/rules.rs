@@ -103,7 +103,8 @@ pub fn negative_locations(view: &View) -> Vec<Ban> {
         else {
             continue;
         };
-        if score.value() >= 0 || view.node(node).is_none() {
+        let is_configured = view.cib.config.nodes.iter().any(|known| known.uname == *node);
+        if score.value() >= 0 || view.node(node).is_none() && !is_configured {
             continue;
         }
         // What is cloned is kept off as a whole.

@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use rota_cib::change::{Edit, Item, diff};
 use rota_cib::{Config, xml};
+use similar::{Algorithm, Change, ChangeTag, capture_diff_slices};
 
 use serde_json::Value;
 
@@ -127,31 +128,13 @@ fn masked(line: &str) -> String {
     }
 }
 
-/// The lines that only one of them has, by a longest common part.
+/// The lines that only one side has.
 fn changed(old: &[String], new: &[String]) -> String {
-    // `common[a][b]`: how many lines old[a..] and new[b..] have in common.
-    let mut common = vec![vec![0_u32; new.len() + 1]; old.len() + 1];
-    for a in (0..old.len()).rev() {
-        for b in (0..new.len()).rev() {
-            common[a][b] = match old[a] == new[b] {
-                true => common[a + 1][b + 1] + 1,
-                false => common[a + 1][b].max(common[a][b + 1]),
-            };
-        }
-    }
-    let (mut a, mut b, mut text) = (0, 0, String::new());
-    while a < old.len() || b < new.len() {
-        if a < old.len() && b < new.len() && old[a] == new[b] {
-            (a, b) = (a + 1, b + 1);
-        } else if b == new.len() || (a < old.len() && common[a + 1][b] >= common[a][b + 1]) {
-            let _ = writeln!(text, "- {}", old[a].trim_start());
-            a += 1;
-        } else {
-            let _ = writeln!(text, "+ {}", new[b].trim_start());
-            b += 1;
-        }
-    }
-    text
+    let operations = capture_diff_slices(Algorithm::Myers, old, new);
+    let line =
+        |change: Change<String>| format!("{} {}\n", change.tag(), change.value().trim_start());
+    let changes = operations.iter().flat_map(|operation| operation.iter_changes(old, new));
+    changes.filter(|change| change.tag() != ChangeTag::Equal).map(line).collect()
 }
 
 #[cfg(test)]

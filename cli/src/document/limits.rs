@@ -1,0 +1,47 @@
+//! Size limits for resources. Beyond them an agent cannot be executed, so even its stop would fail.
+
+use rota_cib::nvset::NvPair;
+use rota_cib::resource::Primitive;
+use rota_cib::{Config, Text};
+
+use crate::error::UserError;
+
+/// Linux passes 128 KiB per variable (execve(2)). The rest is for the variable's prefix.
+const PAIR_BYTES_MAX: usize = 128 * 1024 - 256;
+/// Half of the 2 MiB that Linux allows for all variables by default.
+const TOTAL_BYTES_MAX: usize = 1 << 20;
+/// Ids are repeated in every operation key and notification variable.
+const ID_BYTES_MAX: usize = 1024;
+
+/// Refuses a change that makes a resource exceed a limit. One that already does can still be edited.
+pub fn check(before: &Config, after: &Config) -> Result<(), UserError> {
+    for (id, why) in exceeded(after) {
+        if !exceeded(before).any(|(known, _)| known == id) {
+            return Err(UserError::refused(
+                format!("resource '{:.64}': {why}", id.as_str()),
+                "shorten it",
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn exceeded(config: &Config) -> impl Iterator<Item = (&Text, String)> {
+    config
+        .all_primitives()
+        .chain(&config.templates)
+        .filter_map(|primitive| Some((&primitive.id, excess(primitive)?)))
+}
+
+fn excess(primitive: &Primitive) -> Option<String> {
+    let size = |pair: &NvPair| pair.name.iter().chain(&pair.value).map(Text::len).sum::<usize>();
+    let sizes =
+        primitive.parameters.iter().chain(&primitive.meta).flat_map(|set| &set.pairs).map(size);
+    let measured = [
+        ("its id", primitive.id.len(), ID_BYTES_MAX),
+        ("one parameter", sizes.clone().max().unwrap_or(0), PAIR_BYTES_MAX),
+        ("the sum of its parameters", sizes.sum(), TOTAL_BYTES_MAX),
+    ];
+    let (what, size, limit) = measured.into_iter().find(|(_, size, limit)| size > limit)?;
+    Some(format!("{what} has {size} bytes, and the limit is {limit}"))
+}

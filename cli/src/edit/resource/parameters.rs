@@ -1,0 +1,85 @@
+//! Checks a resource's parameters against its agent's metadata.
+
+use rota_cib::near::nearest;
+use rota_cib::options::{FENCE_DEVICE, find as find_option};
+
+use crate::edit::agents::{AgentInfo, AgentSpec};
+use crate::edit::work::Work;
+use crate::error::UserError;
+
+/// Parameters that the agent does not know are refused. `known` names further ones.
+pub(super) fn check_parameters(
+    work: &mut Work<'_>,
+    agent: &AgentSpec,
+    info: &AgentInfo,
+    given: &[(&str, &str)],
+    known: &[&str],
+) -> Result<(), UserError> {
+    for (name, value) in given {
+        let is_fencing = agent.class == "stonith";
+        let is_known = info.parameters.iter().any(|p| p.name == *name)
+            || known.contains(name)
+            // The OCF shell library reads these for every agent.
+            || (agent.class == "ocf" && matches!(*name, "trace_ra" | "trace_file"))
+            || (is_fencing && find_option(FENCE_DEVICE, name).is_some());
+        if is_known {
+            check_value(work, info, (name, value))?;
+            continue;
+        }
+        let names = info.parameters.iter().map(|p| p.name.as_str());
+        let common = FENCE_DEVICE.iter().filter(|_| is_fencing).map(|known| known.name);
+        let near = match nearest(name, names.chain(common)) {
+            Some(near) => format!(" (did you mean '{near}'?)"),
+            None => String::new(),
+        };
+        work.unless_forced(format!("agent '{agent}' has no option '{name}'{near}"))?;
+    }
+    Ok(())
+}
+
+/// Checks a value's type. The message omits the value, which may be secret.
+fn check_value(
+    work: &mut Work<'_>,
+    info: &AgentInfo,
+    (name, value): (&str, &str),
+) -> Result<(), UserError> {
+    let parameter = info.parameters.iter().find(|parameter| parameter.name == name);
+    let kind = parameter.and_then(|parameter| parameter.kind.as_ref());
+    match kind.filter(|_| !value.is_empty()).and_then(|kind| kind.problem_with(value)) {
+        Some(problem) => work.unless_forced(format!("{name} {problem}")),
+        None => Ok(()),
+    }
+}
+
+/// Refuses a resource that lacks a required parameter.
+pub(super) fn check_required(
+    work: &mut Work<'_>,
+    agent: &AgentSpec,
+    info: &AgentInfo,
+    given: &[(&str, &str)],
+) -> Result<(), UserError> {
+    let has = |name: &str| given.iter().any(|(known, value)| *known == name && !value.is_empty());
+    // The fencer supplies the target, from pcmk_host_map or the node's name.
+    let own = given.iter().find(|(name, _)| *name == "pcmk_host_argument").map(|(_, name)| *name);
+    let is_target = |name: &str| {
+        agent.class == "stonith" && (matches!(name, "port" | "plug") || own == Some(name))
+    };
+    let mut missing: Vec<&str> = Vec::new();
+    let required = info.parameters.iter().filter(|p| p.required && !is_target(&p.name));
+    for parameter in required.filter(|p| !has(&p.name)) {
+        // A deprecated parameter and its replacement satisfy each other.
+        let same_as = parameter.same_as.as_deref();
+        let others = info.parameters.iter().filter(|p| p.same_as.as_ref() == Some(&parameter.name));
+        if !same_as.is_some_and(has) && !others.into_iter().any(|p| has(&p.name)) {
+            // Report only the current name.
+            if same_as.is_none() {
+                missing.push(&parameter.name);
+            }
+        }
+    }
+    if missing.is_empty() {
+        return Ok(());
+    }
+    let missing = missing.join("', '");
+    work.unless_forced(format!("agent '{agent}' needs the option '{missing}'"))
+}

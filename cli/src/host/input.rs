@@ -1,0 +1,99 @@
+//! Reads the files that users supply: bounded in size, and in the encoding that they were saved in.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::Path;
+use std::sync::OnceLock;
+
+use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
+
+/// The limit for a CIB or a backup. The largest CIB measured, with 340,000 operation records, has 169 MB.
+const DOCUMENT_MIB_MAX: u64 = 240;
+/// The limit for other files.
+const TEXT_MIB_MAX: u64 = 4;
+
+/// The content of a file. `-` is standard input.
+pub fn bytes(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
+    read(path.as_ref(), DOCUMENT_MIB_MAX)
+}
+
+/// A small text file, without its byte order mark and with `\n` as its line end.
+pub fn text(path: impl AsRef<Path>) -> io::Result<String> {
+    lines(&small(path)?)
+}
+
+/// The content of a small file.
+pub fn small(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
+    read(path.as_ref(), TEXT_MIB_MAX)
+}
+
+/// Decodes the content of a text file; see [`text`].
+pub fn lines(bytes: &[u8]) -> io::Result<String> {
+    Ok(decode(bytes, UTF_8)?.replace("\r\n", "\n").replace('\r', "\n"))
+}
+
+/// An XML document in UTF-8, without its XML declaration.
+pub fn xml(path: impl AsRef<Path>) -> io::Result<String> {
+    let bytes = bytes(path)?;
+    let head = String::from_utf8_lossy(&bytes[..bytes.len().min(200)]).to_lowercase();
+    let label = declaration(&head)
+        .and_then(|text| text.split_once("encoding")?.1.split(['"', '\'']).nth(1));
+    let mut text = match label {
+        // encoding_rs follows browsers, which read this label as Windows-1252.
+        Some("iso-8859-1" | "latin1") => encoding_rs::mem::decode_latin1(&bytes).into_owned(),
+        Some(label) => {
+            let known = Encoding::for_label(label.as_bytes())
+                .ok_or_else(|| invalid(format!("unknown encoding '{label}'")))?;
+            // A declaration that was readable as ASCII is not in UTF-16, whatever it says.
+            decode(&bytes, known.output_encoding())?
+        }
+        None if bytes.starts_with(b"<\0") => decode(&bytes, UTF_16LE)?,
+        None if bytes.starts_with(b"\0<") => decode(&bytes, UTF_16BE)?,
+        None => decode(&bytes, UTF_8)?,
+    };
+    text.drain(..declaration(&text).map_or(0, str::len));
+    Ok(text)
+}
+
+fn declaration(text: &str) -> Option<&str> {
+    text.strip_prefix("<?xml ")?;
+    text.split_inclusive("?>").next()
+}
+
+/// A byte order mark overrides `encoding`.
+fn decode(bytes: &[u8], encoding: &'static Encoding) -> io::Result<String> {
+    let (text, used, is_malformed) = encoding.decode(bytes);
+    if is_malformed {
+        let line =
+            text.lines().position(|line| line.contains(char::REPLACEMENT_CHARACTER)).unwrap_or(0)
+                + 1;
+        return Err(invalid(format!(
+            "line {line} is not valid {}; save the file as UTF-8",
+            used.name()
+        )));
+    }
+    Ok(text.into_owned())
+}
+
+fn invalid(why: String) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, why)
+}
+
+fn read(path: &Path, mib_max: u64) -> io::Result<Vec<u8>> {
+    // A command that lost a race runs again, and needs its input again.
+    static STDIN: OnceLock<Vec<u8>> = OnceLock::new();
+    if path != Path::new("-") {
+        return bounded(File::open(path)?, mib_max);
+    }
+    let bytes = STDIN.get().cloned().map_or_else(|| bounded(io::stdin(), mib_max), Ok)?;
+    Ok(STDIN.get_or_init(|| bytes).clone())
+}
+
+fn bounded(source: impl Read, mib_max: u64) -> io::Result<Vec<u8>> {
+    let (mut bytes, mut source) = (Vec::new(), source.take((mib_max << 20) + 1));
+    source.read_to_end(&mut bytes)?;
+    if source.limit() == 0 {
+        return Err(io::Error::other(format!("the input exceeds the limit of {mib_max} MiB")));
+    }
+    Ok(bytes)
+}

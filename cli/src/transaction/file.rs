@@ -1,0 +1,60 @@
+//! A CIB file as the target of a command.
+
+use std::path::Path;
+
+use rota_cib::change::{Change, apply};
+use rota_cib::{Cib, xml};
+
+use crate::document::acl;
+use crate::error::Error;
+use crate::host::clock::now;
+use crate::host::{files, input};
+
+/// A CIB file that has been read.
+pub struct CibFile<'p> {
+    path: &'p str,
+    stored: String,
+    /// What the acting user may read of it.
+    pub cib: Cib,
+}
+
+impl<'p> CibFile<'p> {
+    /// Reads a file. `-` is standard input.
+    pub fn open(path: &'p str) -> Result<Self, Error> {
+        let stored = input::xml(path).map_err(|error| Error::unreadable(path, &error))?;
+        let cib = xml::read(acl::readable(stored.clone())?.as_bytes())
+            .map_err(|error| Error::document(path, &error))?;
+        Ok(Self { path, stored, cib })
+    }
+
+    /// Applies all changes or none. Without changes the file is not written.
+    pub fn commit(mut self, changes: &[Change]) -> Result<(), Error> {
+        if changes.is_empty() {
+            return Ok(());
+        }
+        if self.path == "-" {
+            return Err(Error::File("a CIB from standard input cannot be changed".to_owned()));
+        }
+        // `cib-push` needs the version that the file was exported from.
+        let (header, before) = (self.cib.header.clone(), self.cib.clone());
+        for change in changes {
+            apply(&mut self.cib, change, now())
+                .map_err(|refused| Error::Refused(refused.to_string()))?;
+        }
+        self.cib.header = header;
+        let text = match crate::host::acting_user() {
+            // Rewriting the whole document would touch elements that the user may not write.
+            Some(_) => acl::writable(
+                &self.stored,
+                crate::document::edited(
+                    &acl::readable(self.stored.clone())?,
+                    &xml::write(&before),
+                    &self.cib,
+                ),
+            )?,
+            None => xml::write(&self.cib),
+        };
+        files::write_whole(Path::new(self.path), &text)
+            .map_err(|error| Error::File(format!("{}: {error}", self.path)))
+    }
+}
