@@ -26,7 +26,8 @@ agents            full           metadata and validation of the installed OCF ag
 topologies        full           each documented topology, applied to a running cluster
 services          full           real databases and queues under faults
 services-smoke    full           the collapsed topology with all its services under faults
-clients           full           pcs, crmsh and crm_mon
+differential      full           every option of Pacemaker's tools, and pcs, compared with Rota on CIB files
+clients           full           pcs, crmsh, crm_mon, and a takeover from Pacemaker
 client-programs   full           exporters, Ansible, alert agents and Masakari
 browser-power-cut full           how soon the web UI and 'rota monitor' show a power cut
 bench             full           the benchmarks in tests/bench, and the planner's
@@ -211,11 +212,17 @@ suite_services_smoke() {
     tests/services/smoke
 }
 
+suite_differential() {
+    require_packages pacemaker pacemaker-cli-utils pacemaker-resource-agents resource-agents pcs
+    build
+    tests/clients/differential
+}
+
 suite_clients() {
     require_root
     require_packages pacemaker corosync
     build_release
-    run_all "tests/clients/walk "{pcs,crm,rota,rota-as-pcs} tests/clients/crm_mon
+    run_all "tests/clients/walk "{pcs,crm,rota,rota-as-pcs} tests/clients/{crm_mon,takeover}
 }
 
 suite_client_programs() {
