@@ -31,6 +31,7 @@ clients           full           pcs, crmsh, crm_mon, and a takeover from Pacema
 client-programs   full           exporters, Ansible, alert agents and Masakari
 browser-power-cut full           how soon the web UI and 'rota monitor' show a power cut
 bench             full           the benchmarks in tests/bench, and the planner's
+model             full           the instance model with three faults
 seeds             full           the longer simulator runs of tests/sim/tests/seeds.rs
 sweep             full           7,000 simulator seeds
 advisories        -              RustSec advisories (downloads the database)"
@@ -120,6 +121,10 @@ suite_clippy() {
     install_packages build-essential:cc
     require_component clippy clippy
     cargo clippy --workspace --all-targets -- -D warnings
+}
+
+suite_model() {
+    ROTA_MODEL_FAULTS=3 cargo test --release --package rota-instance model::a_ -- --nocapture
 }
 
 suite_quick() { nextest --profile quick; }

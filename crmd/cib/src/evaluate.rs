@@ -7,7 +7,7 @@ use std::cmp::Ordering;
 use std::time::Duration;
 
 use rota_ids::WallTime;
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::date::{self, Calendar};
 use crate::index::Index;
@@ -75,18 +75,37 @@ impl<'a> RuleContext<'a> {
 /// Rules that refer to rules that refer to rules … end here.
 const RULE_DEPTH_MAX: usize = 64;
 
+/// The answers of referenced rules, by id and depth.
+type Answers<T> = FxHashMap<(crate::Text, usize), T>;
+
+/// Evaluates a reference once per depth. Rules that each refer twice to the next would otherwise take
+/// exponential time.
+fn once<T: Copy>(
+    rule: &Rule,
+    depth: usize,
+    known: &mut Answers<T>,
+    evaluate: impl FnOnce(&mut Answers<T>) -> T,
+) -> T {
+    let Some(key) = rule.id_ref.clone().map(|id| (id, depth)) else { return evaluate(known) };
+    let answer = known.get(&key).copied().unwrap_or_else(|| evaluate(known));
+    known.insert(key, answer);
+    answer
+}
+
 impl Rule {
     /// Whether the rule holds. A reference to a rule that does not exist never holds.
     pub fn holds(&self, context: &RuleContext<'_>) -> bool {
-        self.holds_at(context, 0)
+        self.holds_at(context, 0, &mut Answers::default())
     }
 
-    fn holds_at(&self, context: &RuleContext<'_>, depth: usize) -> bool {
+    fn holds_at(&self, context: &RuleContext<'_>, depth: usize, known: &mut Answers<bool>) -> bool {
         let Some(rule) = context.index.rule(self).filter(|_| depth < RULE_DEPTH_MAX) else {
             return false;
         };
         let mut answers = rule.conditions.iter().map(|condition| match condition {
-            Condition::Rule(inner) => inner.holds_at(context, depth + 1),
+            Condition::Rule(inner) => {
+                once(inner, depth, known, |known| inner.holds_at(context, depth + 1, known))
+            }
             Condition::Attribute(test) => test.holds(context),
             Condition::Date(test) => test.holds(context),
             Condition::Resource { class, provider, agent, .. } => {
@@ -105,13 +124,20 @@ impl Rule {
     /// The next time after now at which the answer may be another one; none if no date is
     /// involved, or all of them have passed.
     pub fn next_change(&self, context: &RuleContext<'_>) -> Option<WallTime> {
-        self.next_change_at(context, 0).map(WallTime)
+        self.next_change_at(context, 0, &mut Answers::default()).map(WallTime)
     }
 
-    fn next_change_at(&self, context: &RuleContext<'_>, depth: usize) -> Option<i64> {
+    fn next_change_at(
+        &self,
+        context: &RuleContext<'_>,
+        depth: usize,
+        known: &mut Answers<Option<i64>>,
+    ) -> Option<i64> {
         let rule = context.index.rule(self).filter(|_| depth < RULE_DEPTH_MAX)?;
         let changes = rule.conditions.iter().filter_map(|condition| match condition {
-            Condition::Rule(inner) => inner.next_change_at(context, depth + 1),
+            Condition::Rule(inner) => {
+                once(inner, depth, known, |known| inner.next_change_at(context, depth + 1, known))
+            }
             Condition::Date(test) => test.next_change(context),
             Condition::Attribute(_) | Condition::Resource { .. } | Condition::Operation { .. } => {
                 None

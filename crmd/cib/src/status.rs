@@ -3,10 +3,13 @@
 //! Absent fields are not serialised: there are hundreds of thousands of records. The format must
 //! therefore carry names (MessagePack with names does).
 
+mod legacy;
+
 use serde::{Deserialize, Serialize};
 
 use crate::nvset::NvSet;
 use crate::{Shared, Text};
+pub use legacy::Mark;
 
 /// What the cluster found out.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -289,49 +292,7 @@ pub const fn state_of_exit(rc: i32) -> i32 {
     }
 }
 
-/// What a record can say by an attribute of Rota's own.
-#[derive(Clone, Copy, Debug)]
-pub enum Mark {
-    /// The failures on record had been got over before it, by an operation whose record it has replaced.
-    Recovered,
-    /// It is that of a reload, which stands for the start.
-    Reloaded,
-    /// The repeated operation that failed here is repeated no more.
-    Ended,
-    /// That operation had gone well again before it was ended, and took its own record along.
-    Over,
-    /// This promotion has been followed by a monitor, whose record has gone since.
-    Seen,
-    /// This stop or reload failed on an instance that may be promoted, and no other record says so.
-    Doubted,
-}
-
-impl Mark {
-    const fn attribute(self) -> &'static str {
-        match self {
-            Self::Recovered => "rota-recovered",
-            Self::Reloaded => "rota-reloaded",
-            Self::Ended => "rota-ended",
-            Self::Over => "rota-over",
-            Self::Seen => "rota-seen",
-            Self::Doubted => "rota-doubted",
-        }
-    }
-}
-
 impl OperationRecord {
-    /// Whether it has this mark.
-    pub fn is_marked(&self, mark: Mark) -> bool {
-        self.other.iter().any(|(name, _)| name == mark.attribute())
-    }
-
-    /// Gives it this mark.
-    pub fn mark(&mut self, mark: Mark) {
-        if !self.is_marked(mark) {
-            self.other.push((mark.attribute().into(), "true".into()));
-        }
-    }
-
     /// The exit code that was expected, from the transition key; 0 if there is none.
     pub fn expected_rc(&self) -> i32 {
         let key = self.transition_key.as_deref().unwrap_or_default();

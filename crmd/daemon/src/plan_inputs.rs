@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use tonic::Status;
 
 use crate::access::Access;
-use crate::rpc::run_blocking as aside;
+use crate::rpc::run_blocking;
 
 /// On the disk: some hundred plans of a cluster of usual size, and the last few of a very large one.
 const BYTES_MAX: u64 = 32 << 20;
@@ -90,7 +90,7 @@ impl PlanInputs {
         PlanInputRequest { term, number }: PlanInputRequest,
         access: Access,
     ) -> Result<PlanInputReply, Status> {
-        aside(move || {
+        run_blocking(move || {
             let input = self.read((term, number)).map_err(|error| {
                 Status::not_found(format!(
                     "this node does not have what plan {term}/{number} was made from ({error}). The node \

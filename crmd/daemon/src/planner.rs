@@ -1,6 +1,6 @@
-//! Plans are made in a thread of their own: the loop takes changes, answers and beats its heart
-//! meanwhile.
+//! Runs the scheduler in its own thread, so that the main loop stays responsive.
 
+use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{Receiver, Sender, SyncSender, channel};
 use std::thread;
@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use rota_ids::Term;
+use rota_node::planner::Cancellation;
 use rota_node::{Event, PlanJob, PlanTold};
 
 use crate::inputs::{Input, Inputs};
@@ -21,10 +22,13 @@ const KEPT_BYTES_A_SECOND: f64 = 64_000.0;
 const KEPT_AHEAD: Duration = Duration::from_secs(60);
 
 /// Where plans are made, one after the other.
-pub struct Planner(Sender<Asked>);
+pub struct Planner {
+    jobs: Sender<Asked>,
+    latest: Cell<Cancellation>,
+}
 
 enum Asked {
-    Plan(Box<PlanJob>),
+    Plan(Box<PlanJob>, Cancellation),
     /// The last one is carried out, under this number.
     Told(Term, u64),
 }
@@ -41,18 +45,20 @@ impl Planner {
             .name("planner".into())
             .spawn(move || work(&asked, &inputs, &kept))
             .context("starting the planner")?;
-        Ok(Self(jobs))
+        Ok(Self { jobs, latest: Cell::default() })
     }
 
-    /// Has a plan made; the node asks for one at a time.
+    /// Queues a scheduler run and cancels the previous one, whose result the node no longer wants.
     pub fn ask(&self, job: Box<PlanJob>) {
+        let cancellation = Cancellation::default();
+        self.latest.replace(cancellation.clone()).cancel();
         // The thread ends with the process only.
-        let _ = self.0.send(Asked::Plan(job));
+        let _ = self.jobs.send(Asked::Plan(job, cancellation));
     }
 
     /// A plan comes into the history: if it is this node's, what it was made from is kept.
     pub fn told(&self, plan: &PlanTold) {
-        let _ = self.0.send(Asked::Told(plan.term, plan.number));
+        let _ = self.jobs.send(Asked::Told(plan.term, plan.number));
     }
 }
 
@@ -60,10 +66,10 @@ fn work(asked: &Receiver<Asked>, inputs: &Inputs, kept: &SyncSender<(Plan, PlanI
     let (mut last, mut paid_at) = (None, Instant::now());
     for one in asked {
         match one {
-            Asked::Plan(job) => {
+            Asked::Plan(job, cancellation) => {
                 let is_affordable = paid_at < Instant::now() + KEPT_AHEAD;
                 let again = is_affordable.then(|| job.clone());
-                let made = make(*job);
+                let made = make(*job, cancellation);
                 let does_something = made.graph.as_ref().is_ok_and(|graph| !graph.is_empty());
                 inputs.send(Input::Event(Event::Planned(Box::new(made))));
                 // Now, and not when it is told: the loop copies the state for its next change while we hold it.
@@ -84,10 +90,10 @@ fn work(asked: &Receiver<Asked>, inputs: &Inputs, kept: &SyncSender<(Plan, PlanI
     }
 }
 
-/// A planner that panics must not leave the cluster without one: the next state may be another.
-fn make(job: PlanJob) -> rota_node::PlanMade {
+/// The thread survives a panic or cancellation. The node ignores the result of a cancelled run.
+fn make(job: PlanJob, cancellation: Cancellation) -> rota_node::PlanMade {
     let ticket = job.ticket;
-    catch_unwind(AssertUnwindSafe(|| job.run())).unwrap_or_else(|_| {
-        PlanJob::failed(ticket, "the planner failed; its message is in the log above".into())
+    catch_unwind(AssertUnwindSafe(|| job.run_until(cancellation))).unwrap_or_else(|_| {
+        PlanJob::failed(ticket, "the scheduler panicked; its message is in the log above".into())
     })
 }

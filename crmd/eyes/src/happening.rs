@@ -73,7 +73,7 @@ pub(crate) fn touches_attributes(entry: &Entry) -> bool {
         | Entry::Dampened(_)
         | Entry::Released { .. } => true,
         // Failures are counted in attributes, and forgotten.
-        Entry::Result(result) => result.is_failure(),
+        Entry::Result(_) | Entry::Report(_) => entry.result().is_some_and(|it| it.is_failure()),
         Entry::Change(Change::ForgetOperations { filter, .. }) => {
             !matches!(filter, OperationFilter::Repeated { .. })
         }

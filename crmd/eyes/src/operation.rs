@@ -34,11 +34,11 @@ pub struct Operation {
 impl Operation {
     /// The operation of which an entry tells that it has ended.
     pub fn of(entry: &Entry) -> Option<Self> {
-        match entry {
-            Entry::Result(result) => {
+        match (entry, entry.result()) {
+            (_, Some(result)) => {
                 let record = &result.record;
                 // As a start it would end the time in which an instance is promoted.
-                let is_reload = record.is_marked(status::Mark::Reloaded);
+                let is_reload = record.stands_for_reload();
                 Some(Self {
                     node: result.node.clone(),
                     instance: result.resource.clone(),
@@ -52,7 +52,7 @@ impl Operation {
                     is_probe: result.is_probe,
                 })
             }
-            Entry::Cancelled { node, resource, operation, interval, .. } => Some(Self {
+            (Entry::Cancelled { node, resource, operation, interval, .. }, _) => Some(Self {
                 node: node.clone(),
                 instance: resource.clone(),
                 task: operation.clone(),

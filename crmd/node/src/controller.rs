@@ -19,31 +19,32 @@ use rota_transition::executor::Input as StepInput;
 use rota_transition::{AbortReason, ActionId, Executor};
 
 mod arrivals;
-mod brake;
-mod carried;
-mod ending;
+mod cluster_shutdown;
+mod dispatch;
+mod in_flight;
+mod limits;
 mod missed;
-mod news;
-mod notices;
+mod notifications;
 mod orders;
 mod overdue;
 mod planning;
-mod relations;
-mod telling;
+mod results;
+mod status;
+mod throttle;
 mod walking;
 
-use crate::entry::Entry;
+use crate::consensus::proposals::Purpose;
 use crate::event::{Effect, Now};
 use crate::limits::{CALM_DOWN, PLANS_IN_A_ROW};
-use crate::order::{Order, OrderId, Token};
+use crate::planner::Restraint;
+pub use crate::planner::relations::{Doing, Relations};
 use crate::planner::{Lately, Reasons};
-use crate::proposals::Purpose;
-use crate::report::Restraint;
+use crate::protocol::entry::Entry;
 use crate::state::ClusterState;
-use brake::Brake;
-use carried::Remainder;
+use in_flight::Remainder;
 use planning::Planning;
-pub use relations::{Doing, Relations};
+use rota_executor::order::{Order, OrderId, Token};
+use throttle::Throttle;
 
 /// What the controller wants of the node beside effects.
 #[derive(Clone, Debug, PartialEq)]
@@ -92,6 +93,7 @@ struct Given {
     place: Option<Place>,
     /// Why that was planned.
     why: Option<Text>,
+    /// Its node has acknowledged it, or its intent is committed.
     taken: bool,
     sent: Option<Moment>,
     /// Its node has taken it, and will have answered by then, if ever.
@@ -138,6 +140,9 @@ pub struct Controller {
     /// The plan that is being made.
     planning: Option<Planning>,
     next_ticket: u64,
+    /// Scheduler runs that were cancelled in a row.
+    cancelled_runs: u32,
+    dispatcher: dispatch::Dispatcher,
     /// A plan in a row was thrown away because the world changed while it was made.
     thrown_away: bool,
     /// The present plan lets all members go: together, when nothing else is left to do.
@@ -160,7 +165,7 @@ pub struct Controller {
     /// Whom the last plan did not have fenced, for they were needed ([`Self::needed`]) or spared.
     restraint_then: Restraint,
     zone: Zone,
-    brake: Brake,
+    throttle: Throttle,
     /// Members that are lost to this node ([`missed`]).
     missed: BTreeSet<NodeId>,
 }
@@ -184,6 +189,8 @@ impl Controller {
             stale: Some(AbortReason::Membership),
             planning: None,
             next_ticket: 0,
+            cancelled_runs: 0,
+            dispatcher: dispatch::Dispatcher::default(),
             thrown_away: false,
             all_leave: false,
             made_of: None,
@@ -199,7 +206,7 @@ impl Controller {
             settling: BTreeSet::new(),
             restraint_then: Restraint::default(),
             zone: Zone::default(),
-            brake: Brake::default(),
+            throttle: Throttle::default(),
             missed: BTreeSet::new(),
         }
     }
@@ -212,7 +219,7 @@ impl Controller {
 
     /// These members are not heard now, and the next view may have to wait.
     pub fn count_without(&mut self, silent: BTreeSet<NodeId>, behind: BTreeSet<NodeId>) {
-        self.brake.count_without(silent, behind);
+        self.throttle.count_without(silent, behind);
     }
 
     /// The term that this controller leads in.
@@ -284,13 +291,14 @@ impl Controller {
         if !self.have_all_answered(desk) || !may_act {
             return;
         }
-        self.tell_for_earlier_dcs(desk);
+        self.send_missed_notifications(desk);
         let now = desk.now;
         if self.is_outdated_by_time(now) {
             self.recheck_at = None;
             self.stale(AbortReason::Time, desk);
         }
-        self.brake.forget_old_shots(now.moment);
+        self.cancel_stuck_run(now.moment);
+        self.throttle.forget_old_shots(now.moment);
         self.look_who_is_needed_no_more(desk);
         if self.plans_in_a_row > 0 && now.moment.since(self.planned_at.moment) >= CALM_DOWN {
             self.plans_in_a_row = 0;
@@ -299,10 +307,10 @@ impl Controller {
             self.ask_for_plan(desk);
         }
         self.report_slow_planning(desk);
-        if self.brake.is_holding() {
+        if self.throttle.is_holding() {
             self.go_on(desk);
         }
         self.repeat_orders(desk);
-        self.look_after_the_overdue(desk);
+        self.abandon_overdue_requests(desk);
     }
 }

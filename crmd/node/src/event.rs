@@ -1,39 +1,24 @@
 //! Every reason to wake up, and everything a node can do to the world.
 
 mod client;
+pub(crate) mod logged;
 
 use rota_fencing::{AttemptId, Reply};
-use rota_ids::{Moment, NodeId, NodeName, Text, WallTime};
+use rota_ids::{Moment, NodeId, NodeName, Text};
 use rota_membership::Report;
 use rota_transition::ResourceOp;
-use serde::{Deserialize, Serialize};
 
-use crate::consistency::{DigestJob, StateDigest};
-use crate::entry::Member;
-use crate::keys::{KeyChange, Step};
-use crate::links::LinkTrial;
-use crate::logged::Logged;
-use crate::message::{DeviceOrder, Message};
+use crate::event::logged::Logged;
 use crate::planner::{PlanJob, PlanMade};
+use crate::protocol::entry::Member;
+use crate::protocol::keys::{KeyChange, Step};
+use crate::protocol::links::LinkTrial;
+use crate::protocol::message::{DeviceOrder, Message, StateDigest};
+use crate::state::DigestJob;
 use crate::story::Story;
 
 pub use client::{Ask, NOT_WRITTEN_ALONE, Told};
-
-/// The time, as the shell hands it in.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Now {
-    /// On this host's monotonic clock: for all that waits.
-    pub moment: Moment,
-    /// On the wall: for records, rules with dates, and people.
-    pub wall: WallTime,
-}
-
-/// One run of an agent on this host.
-#[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
-)]
-#[serde(transparent)]
-pub struct RunId(pub u64);
+pub use rota_executor::{AgentOutcome, ExecStatus, Now, RunId};
 
 /// One question of a client on this host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -140,79 +125,6 @@ pub enum Followed {
     Watchdog(Result<u32, Text>),
 }
 
-/// How a run of an agent ended.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AgentOutcome {
-    /// The agent's exit code, or the code that stands for what became of it.
-    pub rc: i32,
-    /// How the execution itself went.
-    pub status: ExecStatus,
-    /// What the agent gave as the reason.
-    pub reason: Text,
-    /// When it began.
-    pub started: WallTime,
-    /// Milliseconds that it ran.
-    pub exec_ms: i64,
-    /// Milliseconds that it waited before.
-    pub queue_ms: i64,
-    /// What the agent's meta-data on that host says of its parameters, if they could be read.
-    pub agent: Option<rota_policy::agents::AgentParams>,
-    /// The nodes that a fence device lists, with their names there, if it was asked for them.
-    #[serde(default)]
-    pub listed: Option<Plugs>,
-}
-
-impl AgentOutcome {
-    /// The outcome of something that needed no agent.
-    pub fn at_once(now: Now, rc: i32) -> Self {
-        Self {
-            rc,
-            status: ExecStatus::Done,
-            reason: Text::default(),
-            started: now.wall,
-            exec_ms: 0,
-            queue_ms: 0,
-            agent: None,
-            listed: None,
-        }
-    }
-}
-
-/// Nodes, and how a fence device calls them.
-pub type Plugs = std::collections::BTreeMap<rota_ids::NodeName, Text>;
-
-/// How the execution of an operation went, with Pacemaker's numbers (`op-status`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ExecStatus {
-    /// The agent ended by itself.
-    Done,
-    /// It was cancelled before it ended.
-    Cancelled,
-    /// It did not end in time and was killed.
-    TimedOut,
-    /// It did not end by itself.
-    Error,
-    /// The system could not execute it.
-    NotExecuted,
-    /// There is no such agent here.
-    NotInstalled,
-    /// It ran when the daemon died, and nobody knows how it ended.
-    Lost,
-}
-
-impl ExecStatus {
-    /// The number in the history.
-    pub const fn number(self) -> i32 {
-        match self {
-            Self::Done => 0,
-            Self::Cancelled => 1,
-            Self::TimedOut => 2,
-            Self::Error | Self::NotExecuted | Self::Lost => 4,
-            Self::NotInstalled => 7,
-        }
-    }
-}
-
 /// Something is to be done, in this order.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Effect {
@@ -282,7 +194,7 @@ pub enum Effect {
     /// Heartbeats prefer these links from now on.
     Prefer(std::collections::BTreeMap<rota_ids::LinkId, u8>),
     /// Messages go over the links in this way from now on.
-    LinkMode(crate::common::LinkMode),
+    LinkMode(crate::protocol::common::LinkMode),
     /// The cluster is called so: the host writes it down, if it knows another name.
     Named(Text),
     /// Arm the host's watchdog, or feed it; [`Event::Followed`] says when it does otherwise than before.

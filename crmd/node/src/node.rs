@@ -1,49 +1,46 @@
 //! The whole node: one entry for everything that happens.
 
-mod alone;
 mod clients;
+mod committed;
 mod consistency;
 mod dampening;
 mod doings;
 mod error;
+mod execution;
 mod fencing;
-mod news;
 mod peers;
 mod proposing;
+mod quorum_loss;
+mod read_index;
 mod reads;
-mod reprobe;
-mod restored;
-mod seats;
-mod strays;
+mod shutdown;
+mod snapshot;
 mod together;
-mod unchanged;
 mod upgrade;
+mod voters;
 mod watchdog;
 
 use std::collections::BTreeSet;
 
 use rota_cib::zone::Zone;
-use rota_fencing::{AttemptId, Fencer};
 use rota_ids::{Incarnation, NodeId, NodeName, Text};
 use rota_replica::{self as replica, LogStore, Replica};
 
-use crate::admission::Admission;
-use crate::consistency::Consistency;
+use crate::consensus::consistency::Consistency;
+use crate::consensus::proposals::{Proposals, Purpose};
+use crate::consensus::validation::Validation;
 use crate::controller::{Controller, Desk, Want};
-use crate::doings::{Heard, Teller};
-use crate::entry::{Entry, Proposal};
+use crate::event::logged::Logged;
 use crate::event::{Effect, Event, Now, RequestId, RunId};
-use crate::fencing::{Asked, Doors, Driven, Owed};
-use crate::following::Following;
-use crate::local::Local;
-use crate::logged::Logged;
-use crate::minority::Minority;
-use crate::order::{OrderId, Token};
-use crate::proposals::{Proposals, Purpose};
-use crate::recall::recall;
+use crate::execution::Execution;
+use crate::execution::minority::Minority;
+use crate::membership::following::Following;
+use crate::membership::views::Neighbours;
+use crate::protocol::doings::{Heard, Teller};
+use crate::protocol::entry::{Entry, Proposal};
 use crate::retries::Retries;
 use crate::state::ClusterState;
-use crate::views::Neighbours;
+use rota_executor::order::OrderId;
 
 pub use error::Error;
 
@@ -62,64 +59,36 @@ pub struct Config {
     pub cluster: Text,
 }
 
-/// A node that may leave: first somebody else has to lead.
-struct Departing {
-    since: rota_ids::Moment,
-    /// The plan that lets it go, where one does: a later one may take that back.
-    plan: Option<Token>,
-    gone: bool,
-}
-
-impl Departing {
-    fn new(now: Now, plan: Option<Token>) -> Self {
-        Self { since: now.moment, plan, gone: false }
-    }
-}
-
 /// One whole node of the cluster.
 ///
 /// The shell calls [`Node::step`] with whatever happened, as much of it as is at hand, and then
 /// [`Node::flush`] until it has no more: the log is written and synced, what was committed is
 /// applied, and the effects come out in the order in which they must be carried out.
 pub struct Node<S: LogStore> {
-    config: Config,
+    pub(crate) config: Config,
     replica: Replica<S>,
-    state: ClusterState,
-    local: Local,
-    proposals: Proposals,
+    pub(crate) state: ClusterState,
+    pub(crate) execution: Execution,
+    pub(crate) proposals: Proposals,
     neighbours: Neighbours,
     following: Following,
     controller: Option<Controller>,
-    fencer: Fencer,
+    fencing: fencing::Fencing,
     minority: Minority,
-    asked_devices: Asked,
-    driven_devices: Driven,
-    owed: Owed,
-    doors: Doors,
-    races: fencing::Races,
-    guard: watchdog::Guard,
-    unchanged: unchanged::Unchanged,
+    watchdog: watchdog::Guard,
+    unchanged: read_index::Unchanged,
     waiting_for_idle: Vec<RequestId>,
-    leaving: bool,
-    departing: Option<Departing>,
-    /// The plan that lets this node leave, and knew nothing of a service here.
-    put_off: Option<Token>,
+    shutdown: shutdown::Shutdown,
     snapshot_wanted: bool,
-    /// Whether what was begun in this boot is known; else it has to be looked for.
-    knows_itself: bool,
-    reprobe: reprobe::Reprobe,
-    retries: Retries,
-    fencer_is_behind: bool,
-    /// What the fencer wanted done while this node did not hear its majority.
-    held_shots: Vec<rota_fencing::Effect>,
+    pub(crate) retries: Retries,
     /// The latest orders whose end this node has seen in the log: whoever is behind may still
     /// report them as in flight.
     ended_orders: BTreeSet<OrderId>,
     /// What hours and dates without a zone mean in rules.
-    zone: Zone,
+    pub(crate) zone: Zone,
     waits: dampening::Waits,
     host_asked: together::Asked,
-    admission: Admission,
+    validation: Validation,
     consistency: Consistency,
     /// Who was told to be missing, while this node is alone.
     missing: Option<BTreeSet<NodeId>>,
@@ -127,7 +96,7 @@ pub struct Node<S: LogStore> {
     teller: Teller,
     /// What the DC told this node of its doings.
     heard: Heard,
-    todo: Vec<Effect>,
+    pub(crate) todo: Vec<Effect>,
     has_more: bool,
 }
 
@@ -135,50 +104,40 @@ impl<S: LogStore> Node<S> {
     /// A node over a replica that has just been opened.
     pub fn new(config: Config, replica: Replica<S>, now: Now) -> Self {
         let left = config.memory.as_deref();
-        let recalled = recall(left, &config.name, &config.cluster, replica.term());
+        let (execution, owed, tales) = Execution::recall(
+            left,
+            (&config.name, config.life),
+            &config.cluster,
+            replica.term(),
+            now,
+        );
         // Also when it cannot be read: something was begun in this boot.
         let has_past = left.is_some() || config.life.start.0 > 1;
-        let memory = recalled.memory;
-        let knows_itself = memory.as_ref().map_or(config.life.start.0 <= 1, |m| m.is_whole());
-        let owed = memory.as_ref().map(|memory| memory.owed.clone()).unwrap_or_default();
-        let reprobe = reprobe::Reprobe::after(memory.as_ref());
-        let local = Local::new(config.name.clone(), config.life, now, memory);
-        let first_attempt = AttemptId(u64::from(config.life.start.0) << 32);
+
         Self {
-            local,
+            execution,
             proposals: Proposals::new(config.me, config.life),
             neighbours: Neighbours::new(config.me, config.life),
             following: Following::default(),
             controller: None,
-            fencer: Fencer::new(config.me, first_attempt),
+            fencing: fencing::Fencing::new(&config, owed, now),
             minority: Minority::new(now, has_past),
-            asked_devices: Asked::default(),
-            driven_devices: Driven::default(),
-            owed: Owed::recalled(owed, now.moment, now.wall),
-            doors: Doors::default(),
-            races: fencing::Races::default(),
-            guard: watchdog::Guard::new(now.moment),
-            unchanged: unchanged::Unchanged::default(),
+            watchdog: watchdog::Guard::new(now.moment),
+            unchanged: read_index::Unchanged::default(),
             waiting_for_idle: Vec::new(),
-            leaving: false,
-            departing: None,
-            put_off: None,
+            shutdown: shutdown::Shutdown::default(),
             snapshot_wanted: false,
-            knows_itself,
-            reprobe,
             retries: Retries::default(),
-            fencer_is_behind: false,
-            held_shots: Vec::new(),
             ended_orders: BTreeSet::new(),
             zone: Zone::default(),
             waits: dampening::Waits::default(),
             host_asked: together::Asked::default(),
-            admission: Admission::default(),
+            validation: Validation::default(),
             consistency: Consistency::new(config.me, config.life),
             missing: None,
             teller: Teller::default(),
             heard: Heard::default(),
-            todo: recalled.tales.into_iter().map(Effect::Tale).collect(),
+            todo: tales.into_iter().map(Effect::Tale).collect(),
             has_more: false,
             state: ClusterState::default(),
             replica,
@@ -200,8 +159,7 @@ impl<S: LogStore> Node<S> {
     /// Goes on with what an earlier life of this boot left; `known` are the runs whose end the
     /// journal of agents has or will have.
     pub fn resume(&mut self, now: Now, known: &BTreeSet<RunId>) {
-        let mut entries = Vec::new();
-        self.local.resume(known, &mut entries, &mut self.todo);
+        let entries = self.execution.resume(now, known, &mut self.todo);
         self.propose_all(now, entries);
     }
 
@@ -220,15 +178,17 @@ impl<S: LogStore> Node<S> {
             Event::StandBack => self.replica.stand_back(),
             Event::Membership(report) => self.membership(now, report)?,
             Event::AgentEnded { run, outcome } => {
-                let mut entries = Vec::new();
-                self.minority.ended(now, run, &outcome, &self.local);
-                self.local.ended(now, run, self.fresh(run, outcome), &mut entries, &mut self.todo);
+                self.minority.ended(now, run, &outcome, &self.execution);
+                let entries =
+                    self.execution.call_ended(now, run, self.fresh(run, outcome), &mut self.todo);
                 self.propose_all(now, entries);
             }
-            Event::MayHaveEnded(resource) => self.local.look_now(now, &resource, &mut self.todo),
+            Event::MayHaveEnded(resource) => {
+                self.execution.monitor_now(now, &resource, &mut self.todo)
+            }
             Event::DeviceEnded { attempt, reply } => self.device_ended(now, attempt, reply),
             Event::DevicesLooked(shown) => self.devices_looked(now, shown),
-            Event::CutOff { race, who } => self.races.roll_called(now.moment, race, who),
+            Event::CutOff { race, who } => self.fencing.two_node.roll_called(now.moment, race, who),
             Event::Asked { request, ask } => self.asked(now, request, ask),
             Event::Followed(followed) => self.followed(now, followed),
             Event::SnapshotWanted => self.snapshot_wanted |= self.replica.applied().0 > 0,
@@ -247,6 +207,7 @@ impl<S: LogStore> Node<S> {
     /// What may leave before our own disk has it: a leader's entries. The disks of all then work
     /// at the same time. Carry these out and call [`Self::flush`] with nothing in between.
     pub fn early(&mut self, now: Now) -> Vec<Effect> {
+        self.run_executor(now);
         self.send_proposals(now);
         let mut effects = Vec::new();
         self.replica.send_early(&mut effects);
@@ -294,7 +255,7 @@ impl<S: LogStore> Node<S> {
                 break;
             }
         }
-        self.local.wake(now, &mut self.todo);
+        self.execution.legacy.local.wake(now, &mut self.todo);
         self.remember(now);
         self.write_snapshot()?;
         self.note_questions();
@@ -305,13 +266,14 @@ impl<S: LogStore> Node<S> {
 
     /// Has it written down what a restarted daemon must know, before the agents and devices that it speaks of are run.
     fn remember(&mut self, now: Now) {
-        if self.owed.keep_with(self.driven_devices.shots(), self.replica.applied(), now.wall) {
-            self.local.remember_anew();
-        }
-        let Some(memory) = self.local.memory_if_changed() else { return };
-        let mut memory = memory.about(&self.config.cluster, self.owed.kept());
-        memory.was_shut_down = self.reprobe != reprobe::Reprobe::Done;
-        if let Ok(bytes) = rmp_serde::to_vec_named(&memory) {
+        let owes_otherwise = self.fencing.power_on.keep_with(
+            self.fencing.executing.shots(),
+            self.replica.applied(),
+            now.wall,
+        );
+        if let Some(bytes) =
+            self.execution.save(&self.config.cluster, self.fencing.power_on.kept(), owes_otherwise)
+        {
             self.todo.insert(0, Effect::Remember(bytes));
         }
     }
@@ -326,7 +288,7 @@ impl<S: LogStore> Node<S> {
                 let proposal = Box::new(Proposal::decode(&data)?);
                 let before = at.index.0.saturating_sub(1);
                 self.todo.extend(self.consistency.capture(before, &self.state));
-                self.owed.has_read(replica::LogIndex(before), now.moment);
+                self.fencing.power_on.has_read(replica::LogIndex(before), now.moment);
                 self.committed(now, &proposal);
                 self.follow_level()?;
                 self.todo.push(Effect::Log(Logged::Applied { at: at.index, proposal }));
@@ -342,7 +304,7 @@ impl<S: LogStore> Node<S> {
         Ok(())
     }
 
-    fn propose_all(&mut self, now: Now, entries: Vec<Entry>) {
+    pub(crate) fn propose_all(&mut self, now: Now, entries: Vec<Entry>) {
         for entry in entries {
             self.proposals.submit(now, entry, Purpose::Plain);
         }
@@ -356,7 +318,15 @@ impl<S: LogStore> Node<S> {
         act(controller, &mut Desk { now, state, todo, wants: &mut wants });
         for want in wants {
             match want {
-                Want::Propose(entry, purpose) => self.proposals.submit(now, *entry, purpose),
+                Want::Propose(entry, purpose) => {
+                    // A DC that is handing over would be gone before this is committed.
+                    if let Entry::Dispatch(request) = &*entry
+                        && request.key.node == self.config.me
+                    {
+                        self.stay_for(&request.intent.payload);
+                    }
+                    self.proposals.submit(now, *entry, purpose);
+                }
                 Want::Fence { target, action, delay_s } => {
                     self.fence(now, &target, action, delay_s);
                 }
@@ -370,6 +340,7 @@ impl<S: LogStore> Node<S> {
     fn advance(&mut self, now: Now) {
         self.wake(now);
         let quorate = self.is_quorate();
+        self.execution.select(now, &self.state, self.config.me, &mut self.todo);
         self.check_consistency(now);
         self.watch_followers(now);
         self.go_on_with_race(now);
@@ -381,8 +352,8 @@ impl<S: LogStore> Node<S> {
         self.tell_doings(now);
         self.answer_who_waits();
         self.act_alone(now, quorate);
-        self.reprobe_after_shutdown(now);
-        self.look_for_strays(now, quorate);
+        self.advance_execution(now, quorate);
+        self.retry_deferred_leave(now);
         self.ask_for_idle_again(now);
         self.ask_for_a_seat(now);
         self.go_together(now);

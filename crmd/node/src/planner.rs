@@ -4,8 +4,12 @@
 //! What is under way is a given fact: the state that is planned with is the one that will be when
 //! it has ended well. Ends it otherwise, the log says so and there is another plan.
 
+mod forecast;
 mod moves;
 mod refusal;
+pub(crate) mod relations;
+mod restraint;
+pub mod unreachable;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,16 +19,20 @@ use rota_cib::status::ResourceHistory;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config};
 use rota_ids::{NodeId, NodeName, Term, Text, WallTime};
+pub use rota_policy::{Cancellation, Cancelled};
 use rota_policy::{Options, Plan, plan_since};
 use rota_transition::executor::Limits;
 use rota_transition::{Action, FenceAction, Graph, OpKey, ResourceOp, Task};
 
-use crate::book;
-use crate::controller::Relations;
+use crate::cib;
+use crate::legacy;
 use crate::limits::FAILED_PLANNER_PAUSE;
-use crate::order::Order;
-use crate::report::Restraint;
+use crate::state::ClusterState;
+use crate::table::Table;
 pub use refusal::Refusal;
+use relations::Relations;
+pub use restraint::Restraint;
+use rota_executor::order::Order;
 
 /// Names a piece of planning: the term of the DC that asks, and a number within it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -66,6 +74,8 @@ pub struct Lately {
     /// See [`Options::recovering`].
     recovers: BTreeSet<(Text, NodeName)>,
     moves: moves::Moves,
+    /// The instance table, while a job holds it.
+    instances: Option<Arc<Table>>,
 }
 
 /// A plan to be made.
@@ -143,6 +153,36 @@ impl Reasons {
 }
 
 impl PlanJob {
+    /// A job for this state, with nothing in flight and no earlier transition.
+    pub fn new(
+        ticket: Ticket,
+        state: &ClusterState,
+        dc: NodeId,
+        now: WallTime,
+        zone: Zone,
+    ) -> Self {
+        let lost = state.unclean.keys().filter_map(|node| state.name_of(*node));
+        Self {
+            ticket,
+            cib: Arc::clone(&state.cib),
+            dc,
+            expected: Vec::new(),
+            lost: lost.cloned().collect(),
+            left_behind: state.left_running(),
+            doubted: state.legacy_doubted(),
+            spared: state.spared(),
+            needed: BTreeSet::new(),
+            now,
+            zone,
+            lately: Lately { instances: state.instances.clone(), ..Lately::default() },
+        }
+    }
+
+    /// The same job after earlier transitions.
+    pub(crate) fn after(self, earlier: Lately) -> Self {
+        Self { lately: Lately { instances: self.lately.instances, ..earlier }, ..self }
+    }
+
     /// What there is instead of a plan when the planner itself failed.
     pub fn failed(ticket: Ticket, why: Text) -> PlanMade {
         PlanMade {
@@ -161,29 +201,33 @@ impl PlanJob {
 
     /// The state that it plans with, dated, and whom it does not fence: for those who want to plan it again.
     pub fn input(&self) -> (Cib, Restraint) {
-        let (mut cib, _) = self.cib_to_plan_with();
+        let (mut cib, restraint, _) = self.cib_to_plan_with();
         cib.header.execution_date = Some(self.now.0);
-        (cib, self.restraint())
-    }
-
-    fn restraint(&self) -> Restraint {
-        let (spared, needed) = (self.spared.clone(), self.needed.clone());
-        let (left_behind, doubted) = (self.left_behind.clone(), self.doubted.clone());
-        Restraint { spared, needed, left_behind, doubted }
+        (cib, restraint)
     }
 
     /// Makes the plan. It may take long: call it where nobody waits for anything else.
-    pub fn run(mut self) -> PlanMade {
-        let (mut cib, settling) = self.cib_to_plan_with();
+    pub fn run(self) -> PlanMade {
+        self.run_until(Cancellation::default())
+    }
+
+    /// [`Self::run`], which unwinds with [`Cancelled`] once it is cancelled.
+    pub fn run_until(mut self, cancellation: Cancellation) -> PlanMade {
+        let (mut cib, restraint, settling) = self.cib_to_plan_with();
+        self.lately.instances = None;
+        let recovering = self.lately.recovers.clone();
+        let options =
+            &Options { recovering, cancellation, ..restraint.into_options(self.zone.clone()) };
         self.lately = std::mem::take(&mut self.lately).and_now(&cib.config);
-        let mut plan = self.plan(&cib);
+        let mut plan = self.plan(&cib, options);
         let when = (self.now, &self.zone);
-        let left_alone = book::heed_what_is_left(&mut cib, &self.left_behind, &plan.graph, when);
+        let left_alone = cib::protect_left_running(&mut cib, &self.left_behind, &plan.graph, when);
         if left_alone.is_some() {
-            plan = self.plan(&cib);
+            plan = self.plan(&cib, options);
         }
         let fences = rota_policy::fences(&cib, self.now, &self.zone);
-        let (mut plan, refusal) = refusal::accepted(plan, &mut cib, fences, |cib| self.plan(cib));
+        let (mut plan, refusal) =
+            refusal::accepted(plan, &mut cib, fences, |cib| self.plan(cib, options));
         self.lately.moves = self.lately.moves.next(&plan);
         self.lately.recovers = std::mem::take(&mut plan.recovers);
         let stuck = plan.stuck.iter().map(|s| (s.resource.clone(), Text::from(s.line())));
@@ -205,7 +249,7 @@ impl PlanJob {
         PlanMade {
             ticket: self.ticket,
             fences: fences.collect(),
-            limits: book::limits(&cib, self.now, &self.zone).unwrap_or(Limits::DEFAULT),
+            limits: cib::limits(&cib, self.now, &self.zone).unwrap_or(Limits::DEFAULT),
             relations: Relations::of(&cib),
             recheck_every: rota_policy::recheck_interval(&cib, self.now, &self.zone),
             graph: match &refusal {
@@ -219,42 +263,49 @@ impl PlanJob {
         }
     }
 
-    fn plan(&self, cib: &Cib) -> Plan {
-        let recovering = self.lately.recovers.clone();
-        let options = Options { recovering, ..self.restraint().into_options(self.zone.clone()) };
+    fn plan(&self, cib: &Cib, options: &Options) -> Plan {
         let with =
             |options: &Options| plan_since(self.lately.before.as_deref(), cib, self.now, options);
-        let (plan, moves) = (with(&options), &self.lately.moves);
+        let (plan, moves) = (with(options), &self.lately.moves);
         if !moves.are_called_off_by(&plan) && !moves.are_left_by(&plan) {
             return plan;
         }
-        let steady = with(&Options { returning: moves.stopped_meanwhile(&plan), ..options });
+        let steady =
+            with(&Options { returning: moves.stopped_meanwhile(&plan), ..options.clone() });
         if moves.are_called_off_by(&steady) { plan } else { steady }
     }
 
     /// The state as it will be when what is under way has ended well, and who is held for the best in it
     /// until it has been looked at.
-    fn cib_to_plan_with(&self) -> (Cib, BTreeSet<(NodeName, Text)>) {
+    fn cib_to_plan_with(&self) -> (Cib, Restraint, BTreeSet<(NodeName, Text)>) {
         let mut cib = Cib::clone(&self.cib);
         cib.header.have_quorum = Some(true);
         cib.header.dc_uuid = Some(self.dc.to_string().into());
         for name in &self.lost {
-            book::forget_that_it_leaves(&mut cib, name);
+            cib::forget_that_it_leaves(&mut cib, name);
         }
-        crate::unreachable::leave_out(&mut cib);
-        book::always_look(&mut cib);
+        cib::force_probes(&mut cib);
         let mut expected: Vec<&Expected> = self.expected.iter().collect();
         // What earlier DCs ordered, and what a node did by itself, have their order from their names. (A start
         // and the stop without quorum after it were taken for a restart: the service was never started.)
         let order = |one: &Expected| one.order.as_ref().map(|order| order.id);
         expected.sort_by_key(|one| (one.order.is_none(), order(one), one.rank()));
-        let (looks, steps): (Vec<&Expected>, _) =
-            expected.into_iter().partition(|one| one.is_repeated());
-        steps.into_iter().for_each(|one| one.write_into(&mut cib, self.now));
-        // A first look that is under way has not been answered.
-        let settling = book::favour_the_newly_promoted(&mut cib);
-        looks.into_iter().for_each(|one| one.write_into(&mut cib, self.now));
-        (cib, settling)
+        let (spared, needed, left_behind) =
+            (self.spared.clone(), self.needed.clone(), self.left_behind.clone());
+        let mut restraint = Restraint { spared, needed, left_behind, ..Restraint::default() };
+        let settling = match &self.lately.instances {
+            Some(table) => {
+                let (observed, settling) = forecast::write(&mut cib, table, &expected, self.now);
+                restraint.observed = Some(Arc::new(observed));
+                settling
+            }
+            None => {
+                restraint.doubted.clone_from(&self.doubted);
+                legacy::assume_success(&mut cib, expected, self.now)
+            }
+        };
+        crate::planner::unreachable::leave_out(&mut cib);
+        (cib, restraint, settling)
     }
 }
 
@@ -276,22 +327,6 @@ impl Expected {
                 ORDER.iter().position(|name| *name == op.operation).unwrap_or(ORDER.len())
             }
             ExpectedEnd::Ended(_) => 0,
-        }
-    }
-
-    fn is_repeated(&self) -> bool {
-        matches!(&self.what, ExpectedEnd::Did(op) if op.interval > 0)
-    }
-
-    fn write_into(&self, cib: &mut Cib, now: WallTime) {
-        match &self.what {
-            ExpectedEnd::Did(op) if self.is_there => {
-                book::write_done(cib, &self.node, op, self.order.as_ref(), now);
-            }
-            ExpectedEnd::Did(op) => {
-                book::write_pending(cib, &self.node, op, self.order.as_ref(), now);
-            }
-            ExpectedEnd::Ended(key) => book::write_ended(cib, &self.node, key),
         }
     }
 }

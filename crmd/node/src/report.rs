@@ -15,8 +15,9 @@ pub mod votes;
 mod warnings;
 mod watchdogs;
 
+pub use crate::fencing::progress as fencing;
 pub use ailing::alert_attribute;
-pub use made::{fencing, status};
+pub use made::status;
 pub use restraint::Restraint;
 pub use rota_status::{
     DatagramReport, FailureReport, FencingNow, FencingReport, Health, KeysReport, LinkReport,

@@ -10,11 +10,11 @@ use rota_ids::{NodeId, Term, Text, WallTime};
 use rota_membership::Hearing;
 use rota_replica::LogStore;
 
-use crate::book;
-use crate::consistency::ReplicaStatus;
-use crate::doings::Doings;
-use crate::entry::OperationResult;
+use crate::cib;
+use crate::consensus::consistency::ReplicaStatus;
 use crate::node::Node;
+use crate::protocol::doings::Doings;
+use crate::protocol::entry::OperationResult;
 use crate::state::ClusterState;
 
 /// What a node knows at one moment.
@@ -50,7 +50,7 @@ impl Sight {
     /// What this node knows now.
     pub fn of<S: LogStore>(node: &Node<S>) -> Self {
         let quorum = node.is_quorate();
-        let untold = node.local().untold().filter(|_| !quorum).cloned().collect();
+        let untold = node.execution.uncommitted().filter(|_| !quorum).cloned().collect();
         let members = &node.state().view.members;
         let departed = node.goodbyes().filter(|(peer, life)| members.get(peer) == Some(life));
         let replicas = node.replica_statuses();
@@ -85,7 +85,7 @@ impl Sight {
         let mut cib = Arc::clone(&self.state.cib);
         for result in &self.untold {
             let Some(member) = self.state.node_named(&result.node) else { continue };
-            for change in book::changes_of_result(&cib, member.id, result) {
+            for change in cib::changes_of_result(&cib, member.id, result) {
                 // What does not apply is not worth hiding the rest of the status.
                 let _ =
                     rota_cib::change::apply(Arc::make_mut(&mut cib), &change, WallTime::default());

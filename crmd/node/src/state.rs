@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use rota_cib::status::ResourceHistory;
 use rota_cib::{Cib, Version};
 use rota_fencing::{History, Proof};
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
@@ -15,44 +14,47 @@ use rota_membership::{View, ViewChange};
 use serde::{Deserialize, Serialize};
 
 mod changes;
-mod costly;
 mod dampened;
+mod deduplication;
+mod digest;
 mod fencing;
+mod fencing_cost;
+mod incarnations;
+mod instances;
 mod keys;
-mod left_behind;
-mod legacy;
+mod level;
 mod links;
 mod listed;
-mod lives;
-mod looks;
-mod members;
-mod migrations;
+mod notifications;
 mod private;
-mod results;
-mod seen;
+mod recovery;
+mod roster;
+mod settings;
 mod strangers;
-mod survivor;
 mod together;
-mod unseen;
 mod watchdogs;
 mod witnesses;
 
-use costly::Cost;
+pub use crate::legacy::{Migration, SideTables};
+pub(crate) use changes::news_of;
 pub use dampened::Dampened;
+use deduplication::Seen;
+pub use digest::DigestJob;
 pub use fencing::FenceAsked;
-pub use members::NO_SUCH_TOKEN;
-pub use migrations::Migration;
+use fencing_cost::Cost;
 pub use private::PrivateAttributes;
-use seen::Seen;
-pub use survivor::Gone;
+pub use recovery::Gone;
+pub use roster::NO_SUCH_TOKEN;
 pub use watchdogs::Watchdogs;
 
-use crate::entry::{CodecError, Entry, Member, Proposal, ProposalId, Roster};
-use crate::event::Plugs;
-use crate::keys::KeyChange;
-use crate::links::LinkTrial;
-use crate::notices::Notices;
-use crate::order::OrderId;
+use crate::legacy;
+use crate::protocol::entry::{CodecError, Entry, Member, Proposal, ProposalId, Roster};
+use crate::protocol::keys::KeyChange;
+use crate::protocol::links::LinkTrial;
+use crate::table::Table;
+use rota_executor::Plugs;
+use rota_executor::notices::Notices;
+use rota_executor::order::OrderId;
 
 /// Everything the cluster agrees on.
 ///
@@ -95,30 +97,12 @@ pub struct ClusterState {
     /// The same as older versions have written it.
     #[serde(default, skip_serializing)]
     costly: BTreeSet<Text>,
-    /// What nodes that said goodbye left running, for it was not managed.
-    #[serde(default)]
-    pub left_behind: BTreeMap<NodeName, Vec<ResourceHistory>>,
-    /// What ran on a node when its history was forgotten, and has not been looked at since.
-    #[serde(default)]
-    pub unseen: BTreeMap<NodeName, Vec<ResourceHistory>>,
-    /// Migrations of which only the source's history tells.
-    #[serde(default)]
-    pub migrations: BTreeSet<Migration>,
-    /// Resources that may have arrived on a node, which has answered no order about them since.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub(crate) may_have_arrived: BTreeSet<(Text, NodeName)>,
-    /// What these and those of open migrations are: configuration and histories may be gone before that is needed.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    migrants: BTreeMap<Text, ResourceHistory>,
-    /// The operations that were to receive them.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    arrivals: BTreeMap<Text, rota_transition::ResourceOp>,
-    /// Resources that a node has been told to migrate, and of which it has said nothing since.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    being_sent: BTreeSet<(Text, NodeName)>,
-    /// Where a look may be older than the wish for it, with the order whose answer was refused for that.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    early_looks: BTreeMap<(Text, NodeName), Option<OrderId>>,
+    /// Empty once the instance table is active.
+    #[serde(flatten)]
+    pub(crate) legacy: legacy::SideTables,
+    /// The instance table, from feature level 31 on. The CIB's operation history is its projection.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) instances: Option<Arc<Table>>,
     /// Steps of clones that are done, and who has yet to hear of each.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unheard: Vec<Notices>,
@@ -148,26 +132,26 @@ pub struct ClusterState {
     /// The newest change of the links.
     #[serde(default)]
     pub links: Option<LinkTrial>,
-    /// How long all nodes wait for a silent one, if somebody has said so (see [`crate::timing`]).
+    /// How long all nodes wait for a silent one, if somebody has said so (see [`crate::protocol::timing`]).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost_after: Option<Duration>,
-    /// Links that are preferred to others, and how much (see [`crate::common`]).
+    /// Links that are preferred to others, and how much (see [`crate::protocol::common`]).
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub link_priorities: BTreeMap<rota_ids::LinkId, u8>,
     /// How the links are used.
-    #[serde(default, skip_serializing_if = "crate::common::LinkMode::is_passive")]
-    pub link_mode: crate::common::LinkMode,
-    /// What all nodes have understood together (see [`crate::level`]); 0 before that was said.
+    #[serde(default, skip_serializing_if = "crate::protocol::common::LinkMode::is_passive")]
+    pub link_mode: crate::protocol::common::LinkMode,
+    /// What all nodes have understood together (see [`crate::protocol::level`]); 0 before that was said.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub reached: u32,
     /// Set while the rules of release bbe5289 apply.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    unversioned: Option<legacy::Unversioned>,
+    pub(crate) unversioned: Option<legacy::Unversioned>,
     /// Proposals seen, so that none is applied twice.
-    seen: BTreeMap<NodeId, Seen>,
+    pub(crate) seen: BTreeMap<NodeId, Seen>,
     /// The same of the lives before, newest last: what they sent may still arrive.
     #[serde(default)]
-    seen_before: BTreeMap<NodeId, VecDeque<Seen>>,
+    pub(crate) seen_before: BTreeMap<NodeId, VecDeque<Seen>>,
 }
 
 // As serde asks for it.
@@ -196,6 +180,8 @@ pub enum News {
     Status,
     /// A service may run where the histories do not say so: it has to be looked for.
     Doubt,
+    /// These rows of the instance table changed.
+    Instances(Vec<rota_instance::Key>),
     /// An operation ended.
     Operation {
         /// The order that it answers.
@@ -259,8 +245,10 @@ impl ClusterState {
 
     /// [`Self::founded`] at the founder's feature level, so that a new cluster needs no finalizing.
     pub fn founded_at_level(entry: &Entry, at: WallTime, level: u32) -> Self {
-        let reached = if level >= crate::level::VALIDATED { level } else { 0 };
-        Self { reached, ..Self::founded(entry, at) }
+        let reached = if level >= crate::protocol::level::VALIDATED { level } else { 0 };
+        let mut state = Self { reached, ..Self::founded(entry, at) };
+        state.activate_table();
+        state
     }
 
     /// Applies one committed entry.
@@ -276,6 +264,7 @@ impl ClusterState {
             Err(why) => Answer::Refused(why),
         };
         self.note_level();
+        self.project(proposal.at, &mut news);
         Applied { id, answer: Some(answer), news }
     }
 
@@ -295,7 +284,7 @@ impl ClusterState {
         rmp_serde::from_slice::<Self>(bytes)?.recall_what_it_cost().detect_unversioned(bytes)
     }
 
-    fn carry_out(
+    pub(crate) fn carry_out(
         &mut self,
         entry: &Entry,
         at: WallTime,
@@ -315,23 +304,24 @@ impl ClusterState {
             }
             Entry::Dampened(asked) => self.dampen(asked, at, news).map(|()| None),
             Entry::Released { name } => self.release(name, at, news).map(|()| None),
-            Entry::Result(result) => self.result(result, at, news),
+            Entry::Result(result) if self.instances.is_some() => {
+                self.late_result(result, at, news).map(|()| None)
+            }
+            Entry::Result(result) => self.legacy_result(result, at, news),
+            Entry::Dispatch(request) => self.dispatch(request).map(|()| None),
+            Entry::Report(report) => self.report(report, at, news).map(|()| None),
+            Entry::Executor { node, event } => {
+                self.executor_event(*node, event, at, news).map(|()| None)
+            }
             Entry::Cancelled { node, order, resource, operation, interval } => {
-                if let Some(id) = self.node_named(node).map(|member| member.id) {
-                    self.repeated_no_more(id, (resource, operation, *interval), at)?;
-                }
-                news.push(News::Operation {
-                    order: Some(*order),
-                    node: node.clone(),
-                    key: format!("cancel {resource}_{operation}_{interval}").into(),
-                    ended: Ended::Cancelled,
-                });
-                Ok(None)
+                self.monitor_cancelled((node, *order), (resource, operation, *interval), at, news)
             }
             Entry::Migrating { resource, source, target, arrival } => {
-                self.arrivals.extend(arrival.iter().map(|op| (resource.clone(), (**op).clone())));
                 let (resource, source) = (resource.clone(), source.clone());
-                self.migration_begins(Migration { resource, source, target: target.clone() });
+                self.legacy_migrating(
+                    Migration { resource, source, target: target.clone() },
+                    arrival.as_deref(),
+                );
                 Ok(None)
             }
             Entry::View(view) => self.regroup(&self.of_nodes(view), at, news),

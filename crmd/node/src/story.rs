@@ -137,6 +137,15 @@ pub enum Story {
         /// What the checker found.
         why: Text,
     },
+    /// The admission check refused an action.
+    NotAdmitted {
+        /// The action, such as `vip_start_0`.
+        key: Text,
+        /// Its node.
+        node: NodeName,
+        /// The reason.
+        why: Text,
+    },
     /// A plan is being made for long; what is under way goes on meanwhile.
     PlanIsSlow {
         /// For how long.
@@ -181,18 +190,7 @@ impl fmt::Display for Story {
             Self::NotFollowing { node, why } => {
                 write!(f, "{node} sends heartbeats but is unresponsive, and counts as lost: {why}")
             }
-            Self::OtherMemory { node, running } if running.is_empty() => {
-                write!(f, "{node} was in another cluster since its boot; discarding that state")
-            }
-            Self::OtherMemory { node, running } => {
-                write!(
-                    f,
-                    "{node} was in another cluster since its boot, and these resources may still \
-                     be running: "
-                )?;
-                list(f, running)?;
-                f.write_str(". They are not monitored: stop them manually, or reboot the host")
-            }
+            Self::OtherMemory { node, running } => other_cluster(f, node, running),
             Self::MemoryLost { node, why } => write!(
                 f,
                 "could not read the executor state of {node} ({why}); using the Raft log instead"
@@ -221,8 +219,19 @@ impl fmt::Display for Story {
             Self::PlanIsSlow { since } => plan_is_slow(f, since.as_secs()),
             Self::QuorumLost => f.write_str("quorum lost"),
             Self::QuorumBack => f.write_str("quorum regained"),
+            Self::NotAdmitted { key, node, why } => write!(f, "{key} on {node} refused: {why}"),
         }
     }
+}
+
+fn other_cluster(f: &mut fmt::Formatter<'_>, node: &NodeName, running: &[Text]) -> fmt::Result {
+    write!(f, "{node} was in another cluster since its boot")?;
+    if running.is_empty() {
+        return f.write_str("; discarding that state");
+    }
+    f.write_str(", and these resources may still be running: ")?;
+    list(f, running)?;
+    f.write_str(". They are not monitored: stop them manually, or reboot the host")
 }
 
 fn votes_alone(f: &mut fmt::Formatter<'_>, without: &NodeName) -> fmt::Result {

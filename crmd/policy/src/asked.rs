@@ -1,14 +1,43 @@
 //! What the caller wants and knows beside the state.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use rota_cib::Text;
 use rota_cib::zone::Zone;
 use rota_ids::NodeName;
 
+use crate::cancel::Cancellation;
+use crate::observed::Observations;
+
+/// Whose decisions the scheduler makes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Semantics {
+    /// Pacemaker's, as `crm_simulate` shows them.
+    #[default]
+    Pacemaker,
+    /// Those of a running cluster, which differ in five rules:
+    ///
+    /// 1. A node that was spared for the quorum is not fenced later for a failure that was recovered.
+    /// 2. A healthy promoted instance keeps its role until a better one is running. An instance whose
+    ///    promotion failed ranks last while the failure counts.
+    /// 3. Recovery is completed. Failures that need fencing, failed migrations and failures of orphans
+    ///    do not expire first; a failed demotion is never ignored; an instance that may be promoted
+    ///    counts against `promoted-max`; a resource that needs a restart is not migrated.
+    /// 4. Dependents are not stopped for a move that is blocked.
+    /// 5. A witness is not probed.
+    Live,
+}
+
 /// What to plan, beside the state.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
+    /// Whose decisions to make.
+    pub semantics: Semantics,
+    /// The instance table. Without it, the state is inferred from the operation history.
+    pub observed: Option<Arc<Observations>>,
+    /// Lets another thread abort the run.
+    pub cancellation: Cancellation,
     /// Whether the table of scores is wanted.
     pub scores: bool,
     /// Whether a ledger of scores is wanted, for [`crate::explain`].
@@ -24,18 +53,11 @@ pub struct Options {
     /// Nodes that are there and cannot be spared: without one of them there would be no quorum. What fails on them
     /// fences nobody for now: what did not stop is blocked, all else is recovered.
     pub needed: BTreeSet<Text>,
-    /// Whether a failure for which a node was to be fenced is over when what had failed was started well since: the node
-    /// was needed then. (In Pacemaker it is fenced for that in any case.)
+    /// Rule 1 of [`Semantics::Live`] alone. Kept for existing callers.
     pub forgives: bool,
-    /// Whether a promoted instance that is well keeps its role from one that does not run yet, whatever prefers that
-    /// one: it has copied nothing. (In Pacemaker it is promoted as soon as it is started.) And whether one whose
-    /// promotion has failed comes last for as long as that counts. (In Pacemaker it is tried for ever.)
+    /// Rule 2 of [`Semantics::Live`] alone. Kept for existing callers.
     pub serves_on: bool,
-    /// Whether a failure for which a node is to be fenced, or that of a migration, outlasts `failure-timeout` until
-    /// that has been seen to. (In Pacemaker it is forgotten on time.) Nor is what was sent away taken for well,
-    /// nor the failure of what was deleted forgotten before its stop, nor that of a demotion ignored, nor what is
-    /// blocked after one, or after a failed probe, taken for a replica, nor what has to be restarted pushed off a
-    /// node that is being left.
+    /// Rule 3 of [`Semantics::Live`] alone. Kept for existing callers.
     pub awaits_recovery: bool,
     /// Resources that may run on a node, having migrated there or lost their history: they are looked for there, whatever `resource-discovery` says.
     pub doubted: BTreeSet<(Text, NodeName)>,
@@ -44,8 +66,7 @@ pub struct Options {
     pub recovering: BTreeSet<(Text, NodeName)>,
     /// Resources that are stopped only while something else moves, with their nodes: they stick there as if they ran.
     pub returning: BTreeSet<(Text, NodeName)>,
-    /// Whether what is to move and cannot be stopped stays where it is, rather than have others stop for a move that
-    /// does not come. (In Pacemaker they stop.)
+    /// Rule 4 of [`Semantics::Live`] alone. Kept for existing callers.
     pub stays_if_held: bool,
     /// Resources that stick to their nodes whatever would rather have them elsewhere, short of a ban.
     pub held: BTreeSet<Text>,

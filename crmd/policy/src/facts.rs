@@ -5,7 +5,7 @@ use std::ops::Deref;
 use rota_cib::Cib;
 use rota_ids::WallTime;
 
-use crate::asked::Options;
+use crate::asked::{Options, Semantics};
 use crate::history;
 use crate::model::World;
 use crate::read::constraints;
@@ -47,6 +47,11 @@ pub(crate) fn state<'a>(cib: &'a Cib, now: WallTime, options: &Options) -> World
     }
     if options.alone {
         world.leave_alone();
+    }
+    for witness in cib.config.nodes.iter().filter(|node| node.is_witness()) {
+        if let Some(&nid) = world.node_by_name.get(&witness.uname) {
+            world.nodes[nid].is_witness = options.semantics == Semantics::Live;
+        }
     }
     history::quorum_policy(&mut world);
     history::unpack(&mut world);

@@ -19,7 +19,7 @@ pub(crate) fn better(
     now: WallTime,
     options: &Options,
 ) -> Option<(Plan, Options)> {
-    let held = Some(first).filter(|_| options.stays_if_held).map(held)?;
+    let held = Some(first).filter(|_| options.stays_if_held()).map(held)?;
     if held.is_empty() {
         return None;
     }
@@ -30,7 +30,7 @@ pub(crate) fn better(
 
 /// The options of the plan that counts, for whoever looks into its making.
 pub(crate) fn heeded(cib: &Cib, now: WallTime, options: Options) -> Options {
-    let first = options.stays_if_held.then(|| of(state(cib, now, &options), None, &options));
+    let first = options.stays_if_held().then(|| of(state(cib, now, &options), None, &options));
     let found = first.and_then(|first| better(&first, None, cib, now, &options));
     found.map_or(options, |(_, options)| options)
 }

@@ -9,6 +9,7 @@
 mod act;
 mod asked;
 mod assign;
+mod cancel;
 mod date;
 mod digest;
 pub mod explain;
@@ -16,7 +17,9 @@ mod facts;
 mod graph;
 mod held;
 mod history;
+mod legacy;
 mod model;
+pub mod observed;
 pub mod picture;
 mod plan;
 mod read;
@@ -27,7 +30,8 @@ pub mod simulate;
 mod values;
 
 pub use act::fence::{PriorityFencing, priority_fencing};
-pub use asked::Options;
+pub use asked::{Options, Semantics};
+pub use cancel::{Cancellation, Cancelled};
 pub use digest::of as parameters_digest;
 pub use graph::agents;
 pub use plan::{Placed, Plan, plan, plan_since};

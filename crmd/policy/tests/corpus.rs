@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use rota_cib::zone::Zone;
 use rota_ids::WallTime;
-use rota_policy::{Options, plan, simulate};
+use rota_policy::{Cancellation, Cancelled, Options, Semantics, plan, simulate};
 use rota_test_programs::skip;
 
 fn root() -> PathBuf {
@@ -14,15 +14,16 @@ fn root() -> PathBuf {
 }
 
 /// Plans and executes a case; returns summary, actions and revised status.
-fn run(path: &Path, at: Option<i64>) -> (Vec<String>, Vec<String>, String) {
+fn run(path: &Path, semantics: Semantics) -> (Vec<String>, Vec<String>, String) {
     let bytes = std::fs::read(path).unwrap();
     let mut cib = rota_cib::xml::read(&bytes).unwrap_or_else(|e| panic!("{}: {e}", path.display()));
-    let now = WallTime(at.or(cib.header.execution_date).unwrap_or(1_700_000_000));
-    let made = plan(&cib, now, &Options::default());
-    let again = plan(&cib, now, &Options::default());
+    let now = WallTime(cib.header.execution_date.unwrap_or(1_700_000_000));
+    let options = Options { semantics, ..Options::default() };
+    let made = plan(&cib, now, &options);
+    let again = plan(&cib, now, &options);
     assert_eq!(made.graph, again.graph, "{}: not deterministic", path.display());
     let lines = simulate::execute(&mut cib, &made.graph, &Vec::new(), now);
-    let status = simulate::status_after(&cib, now, &Options::default());
+    let status = simulate::status_after(&cib, now, &options);
     (made.summary, lines, status)
 }
 
@@ -34,7 +35,7 @@ fn own_cases_give_what_is_written() {
         std::fs::read_dir(&dir).unwrap().flatten().map(|e| e.path()).collect();
     entries.sort();
     for path in entries.iter().filter(|p| p.extension().is_some_and(|e| e == "xml")) {
-        let (summary, lines, status) = run(path, None);
+        let (summary, lines, status) = run(path, Semantics::Pacemaker);
         let mut text = String::from("Summary\n");
         for line in summary {
             text.push_str(&format!("  {line}\n"));
@@ -89,8 +90,28 @@ fn real(lines: &[String]) -> Vec<String> {
 
 #[test]
 fn recorded_results_are_reached_as_often_as_before() {
-    /// Raise these when more cases pass; they never fall.
-    const FLOOR: [(&str, usize); 3] = [("summary", 626), ("real", 634), ("sequence", 570)];
+    assert_parity(Semantics::Pacemaker, [("summary", 626), ("real", 634), ("sequence", 570)]);
+}
+
+#[test]
+fn live_semantics_reach_the_recorded_results_as_often_as_before() {
+    assert_parity(Semantics::Live, [("summary", 623), ("real", 631), ("sequence", 569)]);
+}
+
+#[test]
+fn a_cancelled_run_makes_no_transition() {
+    let xml = "<cib><configuration><crm_config/><nodes><node id='1' uname='n1'/></nodes><resources>\
+        <primitive id='r' class='lsb' type='r'/></resources><constraints/></configuration><status/></cib>";
+    let cib = rota_cib::xml::read(xml.as_bytes()).unwrap();
+    let cancellation = Cancellation::default();
+    let options = Options { cancellation: cancellation.clone(), ..Options::default() };
+    cancellation.cancel();
+    let run = std::panic::AssertUnwindSafe(|| plan(&cib, WallTime(0), &options).summary);
+    assert!(std::panic::catch_unwind(run).unwrap_err().is::<Cancelled>());
+}
+
+/// Raise the floors when more cases pass; they never fall.
+fn assert_parity(semantics: Semantics, floors: [(&str, usize); 3]) {
     let Some(dir) = shared() else { return };
     let mut passes: BTreeMap<&str, usize> = BTreeMap::new();
     let mut names: Vec<_> =
@@ -100,7 +121,7 @@ fn recorded_results_are_reached_as_often_as_before() {
         let name = path.file_stem().unwrap().to_string_lossy().into_owned();
         let wanted =
             std::fs::read_to_string(dir.join("summary").join(format!("{name}.summary"))).unwrap();
-        let (summary, lines, _status) = run(&path, None);
+        let (summary, lines, _status) = run(&path, semantics);
         let summary = sorted(summary.iter().map(|l| squeezed(l)).collect());
         let executed = section(&wanted, "Executing Cluster Transition:");
         let in_turn: Vec<String> = lines.iter().map(|l| squeezed(l)).collect();
@@ -112,9 +133,9 @@ fn recorded_results_are_reached_as_often_as_before() {
             *passes.entry(level).or_default() += usize::from(same);
         }
     }
-    for (level, floor) in FLOOR {
+    for (level, floor) in floors {
         let got = passes.get(level).copied().unwrap_or(0);
-        assert!(got >= floor, "{level}: {got} cases pass, {floor} did before");
+        assert!(got >= floor, "{level}: {floor} cases passed before, now {passes:?}");
     }
 }
 

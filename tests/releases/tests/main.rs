@@ -7,5 +7,6 @@ mod cluster;
 mod divergence;
 mod fixtures;
 mod probes;
+mod procedures;
 mod record;
 mod validation;

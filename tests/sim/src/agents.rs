@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use rota_ids::Text;
+use rota_node::table::Role;
 use rota_node::{AgentOutcome, ExecStatus, RunId};
 use rota_transition::ResourceOp;
 
@@ -59,6 +60,10 @@ pub struct Services {
     pub active: BTreeSet<Text>,
     /// What has migrated here, and no agent was asked about since.
     pub unannounced: BTreeSet<Text>,
+    /// The roles that agents, not administrators, have brought about.
+    pub activated: BTreeMap<Text, Role>,
+    /// After a refresh, a service counts as running with the parameters that a probe finds it with.
+    pub refreshed: BTreeSet<Text>,
     /// Those of them that are promoted.
     pub promoted: BTreeSet<Text>,
     /// Runs whose end the daemon has not yet called reported.
@@ -126,10 +131,12 @@ impl Services {
         let is_able =
             !matches!(trick, Some(Trick::Unfit | Trick::Wrecked | Trick::Missing | Trick::Blind));
         if op.operation == "start" && is_able && self.active.insert(op.resource.clone()) {
+            self.activated.insert(op.resource.clone(), Role::Started);
             self.editions.insert(op.resource.clone(), parameter(op, "edition"));
             self.levels.insert(op.resource.clone(), parameter(op, "level"));
         }
         if op.operation == "promote" && self.active.contains(&op.resource) {
+            self.activated.insert(op.resource.clone(), Role::Promoted);
             self.promoted.insert(op.resource.clone());
         }
         run.state = RunState::Running { since: now, trick };
@@ -222,6 +229,13 @@ impl Services {
             ) => i32::from(!is_active),
             (_, None | Some(Trick::Slow | Trick::Pretend | Trick::Degraded | Trick::Unfit)) => 0,
         };
+        let finds_it = op.is_probe && matches!(rc, 0 | PROMOTED | DEGRADED | DEGRADED_PROMOTED);
+        if finds_it && self.refreshed.contains(&op.resource) {
+            self.editions
+                .entry(op.resource.clone())
+                .and_modify(|it| *it = parameter(op, "edition"));
+            self.levels.entry(op.resource.clone()).and_modify(|it| *it = parameter(op, "level"));
+        }
         let mut outcome = outcome(&run, (since, self.wall_is_fast), now, rc, status);
         if status == ExecStatus::NotExecuted {
             outcome.reason = NOT_EXECUTED.into();
@@ -298,6 +312,7 @@ impl Services {
     /// The service is gone.
     pub fn leave(&mut self, resource: &Text) {
         self.active.remove(resource);
+        self.activated.remove(resource);
         self.promoted.remove(resource);
         self.follows.remove(resource);
     }

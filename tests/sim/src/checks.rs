@@ -32,6 +32,9 @@ pub struct Violation {
 
 /// What the checkers remember.
 pub struct Checks {
+    pub(crate) latest: crate::table_check::LatestTable,
+    /// How many actions the admission check refused.
+    pub not_admitted: u64,
     unique: Vec<Text>,
     /// The same, and what administrators add for a while.
     never_two: Vec<Text>,
@@ -67,6 +70,8 @@ impl Checks {
     /// Checkers for a world of this setup.
     pub fn new(setup: &Setup) -> Self {
         Self {
+            latest: Default::default(),
+            not_admitted: 0,
             unique: setup.unique(),
             never_two: setup.unique().into_iter().chain(["extra".into()]).collect(),
             everywhere: setup.everywhere(),
@@ -106,6 +111,10 @@ impl Checks {
             }
             Story::Proven { .. } => {
                 self.fenced += 1;
+                true
+            }
+            Story::NotAdmitted { .. } => {
+                self.not_admitted += 1;
                 true
             }
             Story::View { .. } => {
@@ -166,6 +175,7 @@ impl World {
                 return self.violated(what);
             }
         }
+        self.check_table(changed);
     }
 
     /// Whoever says goodbye leaves nothing behind.
@@ -188,6 +198,8 @@ impl World {
             return self.violated(what);
         }
         self.checks.went_well.insert(life);
+        let services = &mut self.hosts[place].run.services;
+        services.refreshed.extend(services.active.clone());
     }
 
     /// Nothing is started by a life that the cluster holds for over.
@@ -232,6 +244,7 @@ impl World {
             }
         }
         self.check_ended(place);
+        self.note_table(place);
         if applied % 32 == 0 {
             self.check_promises(place);
         }
@@ -318,9 +331,9 @@ impl World {
             let can_stop = |resource: &&Text| !cannot.contains(&(place, (*resource).clone()));
             // Nor can it stop what has migrated to it without a word.
             let is_told = |resource: &Text| {
-                let mut open =
-                    host.daemon.iter().flat_map(|daemon| &daemon.node.state().migrations);
-                open.any(|open| open.resource == *resource && open.target == host.name)
+                host.daemon
+                    .iter()
+                    .any(|it| it.node.state().migrating_to(&host.name).contains(resource))
             };
             let is_known = |one: &&Text| !services.unannounced.contains(*one) || is_told(one);
             let mut active = services.active.iter().filter(can_stop).filter(is_known);

@@ -20,6 +20,12 @@ use rota_sim::world::{What, World};
 fn found(seeds: RangeInclusive<u64>, setup: &Setup, profile: &Profile, bug: Bug) -> String {
     for seed in seeds.clone() {
         let plan = Plan {
+            // With the instance table, no action is sent as a message.
+            level: if bug == Bug::ObeysOldOrders {
+                crate::common::LEGACY
+            } else {
+                rota_node::level::LEVEL
+            },
             bug: Some(bug),
             profile: Some(profile.clone()),
             setup: Some(setup.clone()),
@@ -356,7 +362,7 @@ fn a_plan_in_the_main_loop_is_caught() {
 #[test]
 fn an_emptied_run_directory_that_passes_for_a_boot_is_caught() {
     let vip = [Piece::plain("vip", Kind::Single)];
-    caught(Bug::TakesForBoot, &vip, &[], "is active on", |world| {
+    caught(Bug::TakesForBoot, &vip, &[], "held for off", |world| {
         world.run_for(20 * SECOND);
         let host = on_the_host_of(world, "vip");
         world.hosts[host].card = Mood::Dead;

@@ -189,7 +189,13 @@ fn a_lost_witness_holds_up_nobody() {
 /// Nobody proves that it is off: so it must not have begun anything, whatever a DC believed.
 #[test]
 fn a_witness_begins_no_service_on_any_order() {
-    let mut world = with_witness();
+    let mut world = common::stands_at(
+        common::LEGACY,
+        Setup {
+            witness: true,
+            ..Setup::of_pieces(vec![Piece::plain("vip", Kind::Single)], Vec::new())
+        },
+    );
     let (leader, term) = world.leaders()[0];
     for host in [1, 2] {
         let resource: Text = "stray".into();

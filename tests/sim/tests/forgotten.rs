@@ -17,7 +17,14 @@ use crate::common::{cluster, cut_off, fine, peace, tail, until};
 
 /// A service that no piece of the setup tells of: added, running, and soon deleted.
 fn with_an_extra_service() -> (World, usize) {
-    let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
+    with_an_extra_service_at(rota_node::level::LEVEL)
+}
+
+fn with_an_extra_service_at(level: u32) -> (World, usize) {
+    let mut world = common::stands_at(
+        level,
+        rota_sim::setup::Setup::of_pieces(vec![Piece::plain("vip", Kind::Single)], Vec::new()),
+    );
     world.administer(Deed::Add);
     until(&mut world, 10 * SECOND, "it is not started", |w| !w.active("extra").is_empty());
     world.run_for(5 * SECOND);
@@ -51,7 +58,7 @@ fn what_nobody_knows_of_is_stopped_before_the_goodbye() {
 
 #[test]
 fn a_memory_that_is_lost_in_maintenance_leaves_nothing_behind_that_is_deleted_then() {
-    let (mut world, host) = with_an_extra_service();
+    let (mut world, host) = with_an_extra_service_at(common::LEGACY);
     world.administer(Deed::Maintenance(true));
     world.run_for(SECOND);
     world.crash(host, 200 * MS);

@@ -55,7 +55,7 @@ fn what_ended_without_quorum_is_told_in_its_order_though_a_letter_is_lost() {
     world.loses = Some(|letter| {
         let Message::Propose(bytes) = letter else { return false };
         let proposal = Proposal::decode(bytes).expect("it can be read");
-        matches!(proposal.entry, Entry::Result(result) if result.record.operation == "start")
+        proposal.entry.result().is_some_and(|result| result.record.operation == "start")
     });
     (0..3).for_each(|each| cut_off(&mut world, each, false));
     until(&mut world, 10 * SECOND, "nobody leads", |w| !w.leaders().is_empty());
@@ -167,7 +167,7 @@ fn who_outlives_the_others_is_not_shot_for_his_caution() {
 #[test]
 fn a_monitor_that_is_ordered_late_finds_no_failure() {
     let vip = Piece { monitor_s: Some(1), ..Piece::plain("vip", Kind::Single) };
-    let mut world = cluster(vec![vip], Vec::new());
+    let mut world = crate::common::legacy_cluster(vec![vip], Vec::new());
     let leader = world.leaders()[0].0;
     world.administer(Deed::Disable(0, true));
     until(&mut world, 10 * SECOND, "it is not stopped", |w| w.active("vip").is_empty());
@@ -197,7 +197,8 @@ fn the_end_of_a_monitor_does_not_come_after_the_beginning_of_the_next() {
         matches!(Proposal::decode(bytes).expect("it can be read").entry, Entry::Cancelled { .. })
     };
     for loses in [orders, answers] {
-        let mut world = cluster(vec![Piece::plain("web", Kind::Clone)], Vec::new());
+        let mut world =
+            crate::common::legacy_cluster(vec![Piece::plain("web", Kind::Clone)], Vec::new());
         world.loses = Some(loses);
         for on in [true, false] {
             world.administer(Deed::Maintenance(on));

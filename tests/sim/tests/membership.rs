@@ -278,6 +278,7 @@ fn remembers_the_far_future(world: &mut World, host: usize, cluster: &str) {
     let bytes = world.hosts[host].run.memory.clone().expect("it remembers something");
     let mut memory: serde_json::Value = rmp_serde::from_slice(&bytes).expect("it can be read");
     memory["newest"] = serde_json::json!({ "term": 1_u64 << 60, "view": 1, "transition": 1 });
+    memory["token"] = memory["newest"].clone();
     memory["cluster"] = serde_json::json!(cluster);
     world.hosts[host].run.memory = Some(rmp_serde::to_vec_named(&memory).expect("it is written"));
 }
@@ -286,8 +287,10 @@ fn remembers_the_far_future(world: &mut World, host: usize, cluster: &str) {
 /// was: it takes orders all the same.
 #[test]
 fn a_memory_from_beyond_the_log_or_of_another_cluster_stops_nothing() {
-    for cluster in ["another", "sim", ""] {
-        let mut world = cluster_of(3);
+    // Only early releases left the cluster out.
+    let (old, new) = (crate::common::LEGACY, rota_node::level::LEVEL);
+    for (level, cluster) in [(new, "another"), (new, "sim"), (old, "another"), (old, "")] {
+        let mut world = crate::common::stands_at(level, Setup::SMALL);
         let host = (leader(&world) + 1) % 3;
         world.later(0, What::Client(Step::Leave(host)));
         assert!(world.run_till(20 * SECOND, |world| world.hosts[host].departed));

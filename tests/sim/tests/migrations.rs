@@ -40,8 +40,9 @@ fn migrate(mut world: World, trick: Trick) -> (World, usize, usize) {
         world.run_for(MS);
     }
     let state = world.hosts[source].daemon.as_ref().map(|daemon| daemon.node.state());
-    let open = state.and_then(|state| state.migrations.first()).expect("the log has it");
-    let target = (0..3).find(|host| world.name(*host) == open.target).expect("a host");
+    let is_target =
+        |host: &usize| state.is_some_and(|it| !it.migrating_to(&world.name(*host)).is_empty());
+    let target = (0..3).find(is_target).expect("the log has it");
     (world, source, target)
 }
 

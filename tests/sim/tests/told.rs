@@ -16,8 +16,13 @@ use crate::common::{cluster, fine, tail, until};
 /// A replica is about to be promoted and another one is to follow it, and the DC has neither: it is given as
 /// well.
 fn promoting_beside_the_dc() -> (World, usize) {
+    promoting_beside_the_dc_at(rota_node::level::LEVEL)
+}
+
+fn promoting_beside_the_dc_at(level: u32) -> (World, usize) {
     let redis = Piece::promotable("redis", Character::Redis);
-    let mut world = cluster(vec![redis], Vec::new());
+    let mut world =
+        common::stands_at(level, rota_sim::setup::Setup::of_pieces(vec![redis], Vec::new()));
     let dc = world.leaders()[0].0;
     world.administer(Deed::Ban(0, dc, 600));
     let is_there = |w: &World| w.active("redis").len() == 2 && w.promoted("redis").len() == 1;
@@ -76,7 +81,7 @@ fn replicas_hear_of_a_promotion_though_the_dc_leaves_in_the_middle_of_it() {
 /// The promotion has ended, and the DC dies with the notifications on their way.
 #[test]
 fn replicas_hear_of_a_promotion_though_the_dc_dies_after_it() {
-    let (mut world, dc) = promoting_beside_the_dc();
+    let (mut world, dc) = promoting_beside_the_dc_at(common::LEGACY);
     world.loses = Some(|letter| {
         let Message::Order(order) = letter else { return false };
         matches!(&order.task, OrderTask::Run(op) if op.key.operation == "post_notify_promote")
@@ -110,7 +115,11 @@ fn replicas_hear_of_the_stop_of_a_lost_primary_though_another_plan_comes() {
 #[test]
 fn replicas_hear_of_a_demotion_that_has_failed_also_from_the_next_dc() {
     for dc_dies in [false, true] {
-        let (mut world, dc) = promoting_beside_the_dc();
+        let (mut world, dc) = promoting_beside_the_dc_at(if dc_dies {
+            common::LEGACY
+        } else {
+            rota_node::level::LEVEL
+        });
         world.run_for(60 * SECOND);
         let (primary, since) = (world.promoted("redis")[0], world.now);
         let was = |w: &World, what: &str| {

@@ -115,7 +115,7 @@ fn a_watchdog_that_resets_nothing_is_found_by_the_checker() {
     world.bug = Some(Bug::ToothlessWatchdog);
     cut_off(&mut world, holder);
     world.run_for(30 * SECOND);
-    assert!(world.violation.is_some_and(|found| found.what.contains("vip is active on")));
+    assert!(world.violation.is_some_and(|found| found.what.contains("is held for off")));
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 mod scope;
 
-use std::io::{Read, Write};
+use std::io::Write;
 
 use rota_cib::change::{Author, Change, ReplaceConfig};
 use rota_cib::node::{Node, NodeKind};

@@ -93,7 +93,7 @@ pub const CLUSTER: &[Known] = &[
         "cluster-delay",
         Duration,
         "60s",
-        "Allowance for the network on top of an action's own timeout",
+        "Accepted for compatibility; has no effect",
     ),
     Known::new(
         "batch-limit",
@@ -111,9 +111,9 @@ pub const CLUSTER: &[Known] = &[
         "node-action-limit",
         Integer,
         "0",
-        "Actions at once per node; 0 for twice its cores",
+        "Actions at once per node; 0 means 8",
     ),
-    Known::new("load-threshold", Percentage, "80%", "Load above which fewer actions are started"),
+    Known::new("load-threshold", Percentage, "80%", "Accepted for compatibility; has no effect"),
     Known::new("stop-all-resources", Truth, "false", "Stop everything"),
     Known::new(
         "stop-orphan-resources",
@@ -130,9 +130,9 @@ pub const CLUSTER: &[Known] = &[
     )
     .also(&["cancel-removed-actions"]),
     Known::new("remove-after-stop", Truth, "false", "Forget resources once they are stopped"),
-    Known::new("pe-error-series-max", Integer, "-1", "Inputs with errors to keep; -1 all"),
-    Known::new("pe-warn-series-max", Integer, "5000", "Inputs with warnings to keep; -1 all"),
-    Known::new("pe-input-series-max", Integer, "4000", "Other inputs to keep; -1 all"),
+    Known::new("pe-error-series-max", Integer, "-1", "Accepted for compatibility; has no effect"),
+    Known::new("pe-warn-series-max", Integer, "5000", "Accepted for compatibility; has no effect"),
+    Known::new("pe-input-series-max", Integer, "4000", "Accepted for compatibility; has no effect"),
     Known::new(
         "node-health-strategy",
         Choice(&["none", "migrate-on-red", "only-green", "progressive", "custom"]),
@@ -174,14 +174,14 @@ pub const CLUSTER: &[Known] = &[
         "none",
         "Version of the deciding node (found out, not configured)",
     ),
-    Known::new("dc-deadtime", Duration, "20s", "How long to wait for others when a cluster starts"),
+    Known::new("dc-deadtime", Duration, "20s", "Accepted for compatibility; has no effect"),
     Known::new(
         "election-timeout",
         Duration,
         "2min",
         "Accepted; elections take as long as the log's protocol says",
     ),
-    Known::new("shutdown-escalation", Duration, "20min", "How long a clean shutdown may take"),
+    Known::new("shutdown-escalation", Duration, "20min", "Accepted for compatibility; has no effect"),
     Known::new(
         "join-integration-timeout",
         Duration,
@@ -200,7 +200,7 @@ pub const CLUSTER: &[Known] = &[
         "transition-delay",
         Duration,
         "0s",
-        "Pause before a reaction, to wait for more events",
+        "Accepted for compatibility; has no effect",
     )
     .also(&["crmd-transition-delay"]),
     Known::new(

@@ -158,7 +158,7 @@ fn reasons(state: &ClusterState, restraint: Restraint, dc: Option<NodeId>, zone:
         dc: dc.unwrap_or(NodeId(0)),
         expected: Vec::new(),
         lost: lost.cloned().collect(),
-        left_behind: state.left_behind.clone(),
+        left_behind: state.left_running(),
         doubted: restraint.doubted,
         spared: restraint.spared,
         needed: restraint.needed,

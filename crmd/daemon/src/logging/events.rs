@@ -59,6 +59,7 @@ pub fn story(story: &Story, cluster: &ClusterState) {
         | Story::OtherMemory { .. }
         | Story::MemoryLost { .. }
         | Story::Refused { .. }
+        | Story::NotAdmitted { .. }
         | Story::PlanIsSlow { .. }
         | Story::Ended { unexpected: true, .. } => {
             tracing::warn!("{story}");

@@ -267,7 +267,7 @@ impl Keeper {
 
 /// When a node has done something without a quorum, which the log hears of only afterwards.
 fn done_alone_ms(entry: &Entry) -> Option<i64> {
-    let Entry::Result(result) = entry else { return None };
+    let result = entry.result()?;
     let is_own = result.order.is_some_and(|order| order.is_own());
     result.record.last_rc_change.filter(|_| is_own).map(|at| at.saturating_mul(1_000))
 }
@@ -304,7 +304,7 @@ fn author(entry: &Entry) -> Author {
 /// The plan that an operation was part of, by its key `action:transition:expected-rc:uuid`, in which
 /// the uuid ends with the DC's term.
 fn plan_of(entry: &Entry) -> Option<PlanId> {
-    let Entry::Result(result) = entry else { return None };
+    let result = entry.result()?;
     result.order?;
     let key = result.record.transition_key.as_deref()?;
     let mut parts = key.split(':').skip(1);

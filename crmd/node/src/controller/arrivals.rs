@@ -7,8 +7,8 @@ use rota_ids::{NodeName, Text, leaf};
 use rota_transition::{Action, Executor, Task};
 
 use super::Controller;
-use crate::order::OrderTask;
 use crate::state::{ClusterState, Migration};
+use rota_executor::order::OrderTask;
 
 /// Nodes that are about to be asked.
 #[derive(Default)]
@@ -25,8 +25,11 @@ impl Controller {
     /// Targets that are about to be asked, by what is ordered or by this plan. Not those of a resource that nobody
     /// touches: they could never leave.
     pub(super) fn to_be_asked(&self, plan: &Executor, state: &ClusterState) -> Targets {
-        if state.migrations.is_empty() {
-            return Targets::default();
+        if state.legacy.open_migrations().next().is_none() {
+            let requests = self.given.values().filter_map(|given| given.order.operation());
+            let sending =
+                requests.filter(|op| op.operation == "migrate_to" && state.instances.is_some());
+            return Targets(sending.filter_map(|op| op.migrate_target.clone()).collect());
         }
         let planned = plan.waiting().filter_map(|action: &Action| match &action.task {
             Task::Resource(op) => Some(op),
@@ -40,7 +43,12 @@ impl Controller {
         let touched: BTreeSet<Text> = steps.map(|op| op.leaf().into()).collect();
         let is_touched = |open: &&Migration| touched.contains(leaf(&open.resource));
         Targets(
-            state.migrations.iter().filter(is_touched).map(|open| open.target.clone()).collect(),
+            state
+                .legacy
+                .open_migrations()
+                .filter(is_touched)
+                .map(|open| open.target.clone())
+                .collect(),
         )
     }
 }

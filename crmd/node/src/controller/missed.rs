@@ -8,7 +8,7 @@ use rota_ids::{NodeId, NodeName, leaf};
 use rota_transition::{Action, Task};
 
 use super::Controller;
-use super::relations::comes_up;
+use crate::planner::relations::comes_up;
 use crate::state::ClusterState;
 
 /// Resources that are ordered behind something on such a member, and which that is.
@@ -33,10 +33,9 @@ impl Controller {
     pub(super) fn missed<'a>(&'a self, state: &'a ClusterState) -> Missed<'a> {
         let members = self.missed.iter().filter(|node| state.view.members.contains_key(node));
         let mut behind = BTreeMap::new();
-        for node in members.filter_map(|node| state.name_of(*node)) {
-            for base in state.may_run_on(node) {
-                behind
-                    .extend(self.relations.behind(leaf(&base.id)).map(|one| (one.as_str(), node)));
+        for (id, node) in members.filter_map(|id| Some((*id, state.name_of(*id)?))) {
+            for base in state.services_on(id) {
+                behind.extend(self.relations.behind(leaf(base)).map(|one| (one.as_str(), node)));
             }
         }
         Missed(behind)

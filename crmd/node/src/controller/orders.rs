@@ -6,15 +6,15 @@ use rota_ids::{NodeId, NodeName, Term};
 use rota_transition::executor::Input as StepInput;
 use rota_transition::{AbortReason, Action, FenceAction, OpKey, ResourceOp, Task};
 
-use crate::book;
-use crate::entry::{Entry, Member};
+use crate::cib;
+use crate::consensus::proposals::Purpose;
 use crate::event::Effect;
 use crate::limits::{RESEND_ORDER, RESEND_SYNC};
-use crate::message::Message;
-use crate::order::{Order, OrderId, OrderTask, Token};
-use crate::proposals::Purpose;
+use crate::protocol::entry::{Entry, Member};
+use crate::protocol::message::Message;
 use crate::state::ClusterState;
 use crate::story::Story;
+use rota_executor::order::{Order, OrderId, OrderTask, Token};
 
 use super::{Controller, Desk, Given, Place, Want};
 
@@ -30,6 +30,7 @@ impl Controller {
         self.sync.waiting.remove(&from);
         let is_news = in_flight.iter().any(|order| !self.given.contains_key(&order.id));
         self.take_over(from, in_flight);
+        self.adopt_intents(from, desk.state);
         if !was_asked && is_news {
             self.stale(AbortReason::Membership, desk);
         }
@@ -166,6 +167,11 @@ impl Controller {
                 desk.wants.push(Want::Fence { target, action, delay_s: *delay_s });
                 return;
             }
+            Task::DeleteHistory { resource, .. } | Task::LiftShutdownLock { resource }
+                if desk.state.instances.is_some() =>
+            {
+                return self.delete_history(resource, action, place, desk);
+            }
             Task::ClearFailures { .. }
             | Task::DeleteHistory { .. }
             | Task::Maintenance { .. }
@@ -173,7 +179,7 @@ impl Controller {
                 let purpose = Purpose::Action { transition, action: id };
                 let node = action.node.as_ref().and_then(|name| desk.state.node_named(name));
                 let node = node.map(|member| member.id);
-                let mut changes = book::changes_of_task(&action.task, node, &desk.state.cib);
+                let mut changes = cib::changes_of_task(&action.task, node, &desk.state.cib);
                 // With the last one it is done.
                 let last = changes.pop().map(|change| (change, purpose));
                 let before = changes.into_iter().map(|change| (change, Purpose::Plain));
@@ -204,9 +210,14 @@ impl Controller {
                 // what it says nothing of: better late than twice.
                 return self.give_up(place, desk);
             }
-            self.brake.ordered(&op.key, &member.name, desk.now.moment);
+            self.throttle.ordered(&op.key, &member.name, desk.now.moment);
         }
-        let overtaken = self.orders_overtaken_by(&task, member.id);
+        // Logged requests arrive in order.
+        let overtaken = if state.instances.is_some() {
+            Vec::new()
+        } else {
+            self.orders_overtaken_by(&task, member.id)
+        };
         self.hand_over(member, task, Some((action, place)), desk);
         overtaken.into_iter().for_each(|order| self.end_is_void(order, desk));
     }
@@ -246,13 +257,14 @@ impl Controller {
         let why = of_present.and_then(|(action, _)| self.reasons.of(action)).cloned();
         desk.todo.push(Effect::Tale(Story::Ordered {
             node: member.name.clone(),
-            key: book::order_key(&order),
+            key: cib::order_key(&order),
             why: why.clone(),
         }));
-        if member.id == self.me {
+        let is_logged = self.dispatch(member, &order, of.map(|(_, place)| place), desk);
+        let (node, taken) = (member.id, member.id == self.me && !is_logged);
+        if taken {
             desk.wants.push(Want::OrderHere(Box::new(order.clone())));
         }
-        let (node, taken) = (member.id, member.id == self.me);
         // A node that leaves answers by leaving, and hears of it until then.
         if order.task != OrderTask::Leave || !taken {
             let (id, place) = (order.id, of.map(|(_, place)| place));
@@ -263,7 +275,7 @@ impl Controller {
     }
 
     /// An action that was handed out cannot be ordered.
-    fn give_up(&mut self, place: Place, desk: &mut Desk<'_>) {
+    pub(super) fn give_up(&mut self, place: Place, desk: &mut Desk<'_>) {
         self.stale(AbortReason::Membership, desk);
         self.walk_at(place, StepInput::WriteOff, desk);
     }
@@ -278,7 +290,7 @@ impl Controller {
         };
         op.operation == "start"
             && self.given.values().any(is_about_it)
-            && book::is_unique(&state.cib, &op.key.resource)
+            && cib::is_unique(&state.cib, &op.key.resource)
     }
 
     /// Whom fence devices have to let in before the present plan goes on there, and what the log's word for
@@ -299,7 +311,8 @@ impl Controller {
         let (now, token) = (desk.now, self.token(desk.state));
         for given in self.given.values_mut() {
             let is_due = given.sent.is_none_or(|at| now.moment.since(at) >= RESEND_ORDER);
-            if !given.taken && is_due {
+            let is_sent = desk.state.instances.is_none() || given.order.task == OrderTask::Leave;
+            if !given.taken && is_due && is_sent {
                 given.sent = Some(now.moment);
                 // It is as much of the present plan as of the one that gave it.
                 given.order.token = token;
@@ -318,17 +331,15 @@ impl Controller {
         place: Place,
         state: &ClusterState,
     ) -> Option<Entry> {
-        let target = op.migrate_target.clone().filter(|_| op.operation == "migrate_to")?;
+        let target = op
+            .migrate_target
+            .clone()
+            .filter(|_| op.operation == "migrate_to" && state.instances.is_none())?;
         let (resource, source) = (op.key.resource.clone(), action.node.clone()?);
-        let plan =
-            self.executor_of(place.transition).filter(|_| state.level() >= crate::level::SENT_AS);
-        let mut actions = plan.iter().flat_map(|executor| &executor.graph().actions);
-        let arrival = actions.find_map(|other| match &other.task {
-            Task::Resource(op) if op.operation == "migrate_from" && op.key.resource == resource => {
-                Some(op.clone())
-            }
-            _ => None,
-        });
+        let arrival = self
+            .arrival(&resource, place)
+            .filter(|_| state.level() >= crate::protocol::level::SENT_AS);
+        let arrival = arrival.cloned().map(Box::new);
         Some(Entry::Migrating { resource, source, target, arrival })
     }
 }

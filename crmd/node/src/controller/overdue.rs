@@ -4,23 +4,24 @@ use std::time::Duration;
 
 use rota_ids::Moment;
 
-use crate::book;
-use crate::entry::Entry;
+use crate::consensus::proposals::Purpose;
 use crate::limits::UNANSWERED;
-use crate::order::{OrderId, OrderTask};
-use crate::proposals::Purpose;
+use crate::protocol::entry::Entry;
 use crate::state::ClusterState;
+use rota_executor::order::{OrderId, OrderTask};
 
 use super::{Controller, Desk, Given, Want};
 
 impl Controller {
     /// What should have been answered long ago never will be: it is looked what became of it. Of a node that
     /// is lost that is not asked, but whether it is off.
-    pub(super) fn look_after_the_overdue(&mut self, desk: &mut Desk<'_>) {
+    pub(super) fn abandon_overdue_requests(&mut self, desk: &mut Desk<'_>) {
         let now = desk.now.moment;
         let mut overdue = Vec::new();
         for (id, given) in &mut self.given {
-            if !given.taken || !is_there(given, desk.state) {
+            // The executor answers every logged intent.
+            let is_logged = desk.state.instances.is_some() && !id.is_own();
+            if !given.taken || is_logged || !is_there(given, desk.state) {
                 given.answered_by = None;
             } else if now
                 >= *given.answered_by.get_or_insert_with(|| latest_answer(&given.order.task, now))
@@ -39,8 +40,13 @@ impl Controller {
     fn look_after(&mut self, order: OrderId, desk: &mut Desk<'_>) {
         let Some(given) = self.given.get(&order) else { return };
         match &given.order.task {
-            OrderTask::Run(op) if op.interval == 0 && !op.is_look() && !op.is_notification() => {
-                let forget = Entry::Change(book::forget_history(given.node, &op.resource));
+            OrderTask::Run(op)
+                if desk.state.instances.is_none()
+                    && op.interval == 0
+                    && !op.is_look()
+                    && !op.is_notification() =>
+            {
+                let forget = Entry::Change(crate::legacy::forget_history(given.node, &op.resource));
                 desk.wants.push(Want::Propose(Box::new(forget), Purpose::Void(order)));
             }
             OrderTask::Run(_) | OrderTask::Cancel { .. } | OrderTask::Leave => {

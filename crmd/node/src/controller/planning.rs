@@ -8,16 +8,16 @@ use rota_ids::{Moment, Text, WallTime};
 use rota_transition::executor::Input as StepInput;
 use rota_transition::{AbortReason, Executor, ResourceOp, Task};
 
-use crate::book;
+use crate::cib;
 use crate::event::{Effect, Now};
 use crate::limits::PLAN_PATIENCE;
-use crate::order::OrderTask;
+use crate::planner::Restraint;
 use crate::planner::{PlanJob, PlanMade, Refusal, Ticket};
-use crate::report::Restraint;
 use crate::story::Story;
+use rota_executor::order::OrderTask;
 
-use super::brake::Mercy;
-use super::ending::lets_all_go;
+use super::cluster_shutdown::lets_all_go;
+use super::throttle::QuorumGuard;
 use super::{Controller, Desk, Want};
 
 /// A plan that is being made.
@@ -80,23 +80,14 @@ impl Controller {
         let Some(why) = self.stale.take() else { return };
         self.next_ticket += 1;
         let ticket = Ticket { term: self.term, number: self.next_ticket };
-        let lost = desk.state.unclean.keys().filter_map(|node| desk.state.name_of(*node));
-        let (spared, needed) = (desk.state.spared(), self.needed(desk.state));
-        self.restraint_then = Restraint { spared, needed, ..Restraint::default() };
-        let job = PlanJob {
-            ticket,
-            cib: Arc::clone(&desk.state.cib),
-            dc: self.me,
-            expected: self.expected(desk.state),
-            lost: lost.cloned().collect(),
-            left_behind: desk.state.left_behind.clone(),
-            doubted: desk.state.doubted(),
-            spared: self.restraint_then.spared.clone(),
-            needed: self.restraint_then.needed.clone(),
-            now: desk.now.wall,
-            zone: self.zone.clone(),
-            lately: std::mem::take(&mut self.lately),
+        let job = PlanJob::new(ticket, desk.state, self.me, desk.now.wall, self.zone.clone());
+        let (expected, needed) = (self.expected(desk.state), self.needed(desk.state));
+        self.restraint_then = Restraint {
+            spared: job.spared.clone(),
+            needed: needed.clone(),
+            ..Restraint::default()
         };
+        let job = PlanJob { expected, needed, ..job.after(self.lately.clone()) };
         let (since, outdated, cib) = (desk.now.moment, Outdated::Not, Arc::clone(&job.cib));
         self.planning = Some(Planning { ticket, why, since, reported: false, outdated, cib });
         self.planned_at = desk.now;
@@ -106,6 +97,18 @@ impl Controller {
     /// Whether the present plan knows all that has happened.
     pub fn has_fresh_plan(&self) -> bool {
         self.planning.is_none() && self.stale.is_none()
+    }
+
+    /// Abandons a slow scheduler run whose input has changed; the next [`Effect::Plan`] cancels it. The
+    /// time allowed doubles with each, so that a large and busy cluster still gets a transition.
+    pub(super) fn cancel_stuck_run(&mut self, now: Moment) {
+        let allowed = PLAN_PATIENCE.saturating_mul(1 << self.cancelled_runs.min(8));
+        let is_stuck =
+            |run: &mut Planning| run.outdated != Outdated::Not && now.since(run.since) >= allowed;
+        if let Some(run) = self.planning.take_if(is_stuck) {
+            self.cancelled_runs += 1;
+            self.stale.get_or_insert(run.why);
+        }
     }
 
     /// Says so once when a plan takes long.
@@ -123,13 +126,14 @@ impl Controller {
     pub fn planned(&mut self, made: PlanMade, may_act: bool, desk: &mut Desk<'_>) {
         let Some(planning) = self.planning.take_if(|p| p.ticket == made.ticket) else { return };
         self.lately = made.lately.clone();
+        self.cancelled_runs = 0;
         let is_good = match planning.outdated {
             Outdated::Not => true,
             // Whoever keeps changing his mind must not keep everybody from working. What somebody wants left
             // alone since nobody would put right, though: a service that is stopped by such a plan stays so.
             Outdated::Overtaken => {
                 std::mem::replace(&mut self.thrown_away, true)
-                    && book::hands_off(&planning.cib, &desk.state.cib).is_none()
+                    && cib::management_change(&planning.cib, &desk.state.cib).is_none()
             }
             Outdated::Wrong => false,
         };
@@ -169,15 +173,16 @@ impl Controller {
                 true
             }
             (Task::Resource(op), Some(node)) => match op.operation.as_str() {
-                "start" => may_rise(op) || book::has_failed_before(cib, node, &op.resource),
+                "start" => may_rise(op) || cib::has_failed_before(cib, node, &op.resource),
                 // Whose promotion has failed may try again once it is demoted, if nobody else can.
-                "demote" => may_rise(op) && book::has_failed_before(cib, node, &op.resource),
+                "demote" => may_rise(op) && cib::has_failed_before(cib, node, &op.resource),
+                // A probed orphan is deleted from the history next.
+                "monitor" => op.is_probe && op.digests.start.is_empty(),
                 // It has come with a parameter that it has yet to take up.
                 "migrate_from" => op.digests.all != op.digests.start,
                 // A failure that waited for this stop may expire now.
                 "stop" => {
-                    !begun.contains(&op.resource)
-                        || book::has_failed_before(cib, node, &op.resource)
+                    !begun.contains(&op.resource) || cib::has_failed_before(cib, node, &op.resource)
                 }
                 _ => false,
             },
@@ -189,15 +194,15 @@ impl Controller {
         self.put_aside();
         self.fenced_for_it = None;
         // Who was to be fenced while others were there may be needed now.
-        let mercy = Mercy::of(self, desk.state);
-        made.fences.retain(|target| !mercy.is_needed(target));
+        let guard = QuorumGuard::of(self, desk.state);
+        made.fences.retain(|target| !guard.is_needed(target));
         self.transition += 1;
         self.relations = made.relations;
         self.reasons = made.reasons;
         self.settling = made.settling;
         // Who was looked at while this was planned is held for the best in it for nothing.
         let held = self.settling.len();
-        self.settling.retain(|(node, id)| !book::has_settled(&desk.state.cib, node, id));
+        self.settling.retain(|(node, id)| !desk.state.is_promotion_confirmed(node, id));
         if self.settling.len() < held {
             self.stale.get_or_insert(AbortReason::Status);
         }
@@ -210,13 +215,13 @@ impl Controller {
         self.all_leave = lets_all_go(&graph, desk.state);
         self.recheck_at = graph.recheck_at.map(WallTime);
         self.tell_plan(&graph, &why, desk);
-        let actions = graph.actions.iter().filter_map(book::action_key).collect();
+        let actions = graph.actions.iter().filter_map(cib::action_key).collect();
         let transition = self.transition;
         desk.todo.push(Effect::Tale(Story::Planned { transition, why, actions }));
         // Whoever is to leave is told so by each plan anew, or no more.
         self.given.retain(|_, given| given.order.task != OrderTask::Leave);
         let mut executor = Executor::new(graph, made.limits);
-        self.share_looks(&mut executor, desk.state);
+        self.share_probes(&mut executor, desk.state);
         self.executor = Some(executor);
         self.go_on(desk);
     }

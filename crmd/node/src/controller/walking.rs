@@ -6,23 +6,23 @@ use rota_transition::{AbortReason, ActionId};
 use crate::event::Effect;
 use crate::story::Story;
 
-use super::brake::Mercy;
-use super::carried::Remainder;
+use super::in_flight::Remainder;
+use super::throttle::QuorumGuard;
 use super::{Controller, Desk, Place};
 
 impl Controller {
     /// Takes a step in the present plan.
     pub(super) fn walk(&mut self, input: StepInput, desk: &mut Desk<'_>) {
-        let mercy = Mercy::of(self, desk.state);
+        let guard = QuorumGuard::of(self, desk.state);
         let Some(mut executor) = self.executor.take() else { return };
         let mut steps = Vec::new();
         executor.set_burden(self.burden(desk.state));
-        let holds = self.holds(mercy, self.carried.len(), self.transition, desk);
+        let holds = self.holds(guard, self.carried.len(), self.transition, desk);
         let targets = self.to_be_asked(&executor, desk.state);
         executor.step_holding(input, &|one| targets.hold(one) || holds.hold(one), &mut steps);
         let held = holds.held_by_brake();
         drop(holds);
-        self.brake.note(held);
+        self.throttle.note(held);
         self.executor = Some(executor);
         self.carry_out(self.transition, &steps, desk);
     }
@@ -58,11 +58,11 @@ impl Controller {
         let mut rest = self.carried.remove(at);
         let mut steps = Vec::new();
         if let Some(input) = input(&rest) {
-            let holds = self.holds(Mercy::of(self, desk.state), at, transition, desk);
+            let holds = self.holds(QuorumGuard::of(self, desk.state), at, transition, desk);
             rest.executor.step_holding(input, &|action| holds.hold(action), &mut steps);
             let held = holds.held_by_brake();
             drop(holds);
-            self.brake.note(held);
+            self.throttle.note(held);
         }
         self.carried.insert(at, rest);
         self.carry_out(transition, &steps, desk);
@@ -70,8 +70,8 @@ impl Controller {
 
     /// Whatever waited for something that has ended may begin.
     pub(super) fn go_on(&mut self, desk: &mut Desk<'_>) {
-        self.brake.forget_what_is_held();
-        self.tell_for_earlier_dcs(desk);
+        self.throttle.forget_what_is_held();
+        self.send_missed_notifications(desk);
         let rests: Vec<u64> = self.carried.iter().map(Remainder::transition).collect();
         for transition in rests {
             self.walk_rest(transition, |_| Some(StepInput::Begin), desk);
@@ -91,6 +91,9 @@ impl Controller {
                 Step::Finished { complete } if transition == self.transition => {
                     let complete = *complete;
                     desk.todo.push(Effect::Tale(Story::Finished { transition, complete }));
+                    if complete && self.stale.is_none() {
+                        self.dispatcher.forget_refusals();
+                    }
                     let fenced = self.fenced_for_it.take();
                     // The plan that is being made knows of both.
                     if self.planning.is_some() {

@@ -5,9 +5,9 @@ use rota_cib::change::{Change, NewValue};
 use rota_fencing::Wish;
 use rota_ids::{NodeName, Text, WallTime};
 
-use crate::entry::{Dampening, Member};
-use crate::keys::KeySet;
-use crate::links::LinkWish;
+use crate::protocol::entry::{Dampening, Member};
+use crate::protocol::keys::KeySet;
+use crate::protocol::links::LinkWish;
 
 /// What a client can ask for.
 #[derive(Clone, Debug, PartialEq)]
@@ -80,7 +80,7 @@ pub enum Ask {
     /// Another detection time for all nodes; none: that of each host's settings.
     LostAfter(Option<std::time::Duration>),
     /// Something that all nodes are to go by.
-    Agree(crate::common::Common),
+    Agree(crate::protocol::common::Common),
     /// Raise the cluster to this node's feature level.
     Finalize,
     /// Say when there is nothing left to do.

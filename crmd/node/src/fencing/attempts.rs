@@ -11,8 +11,8 @@ use rota_ids::{Moment, NodeId, NodeName};
 
 use crate::event::{Effect, Now};
 use crate::limits::{REMEMBERED_ATTEMPTS, RESEND_ORDER};
-use crate::message::{DeviceOrder, Message};
-use crate::order::Token;
+use crate::protocol::message::{DeviceOrder, Message};
+use rota_executor::order::Token;
 
 /// The DC's side: what other nodes were asked and have not answered.
 #[derive(Default)]

@@ -176,7 +176,7 @@ fn barred(cib: &Cib, nodes: &[&str], node: &NodeName) -> BTreeSet<DeviceId> {
 /// where it is set, and `cluster-recheck-interval` ("Pacemaker Explained", cluster options).
 pub fn pause(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Pause> {
     let names = ["fencing-max-attempts", "stonith-max-attempts"];
-    let after = crate::book::rare_property(cib, &names, now, zone)?.trim().parse().ok();
+    let after = crate::cib::rare_property(cib, &names, now, zone)?.trim().parse().ok();
     let after = after.filter(|rounds| *rounds > 0)?;
     Some(Pause { after, lasts: rota_policy::recheck_interval(cib, now, zone)? })
 }
@@ -197,7 +197,7 @@ mod tests {
     use rota_ids::NodeId;
 
     use super::*;
-    use crate::entry::Member;
+    use crate::protocol::entry::Member;
 
     fn state(resources: &str) -> ClusterState {
         let text = format!(

@@ -3,13 +3,15 @@
 
 mod attempts;
 pub mod configured;
-mod doors;
 mod names;
-mod owed;
-mod race;
+mod power_on;
+mod progress;
 pub mod strangers;
+mod two_node;
+mod unfencing;
 
 pub use attempts::{Asked, Driven};
-pub use doors::{Doors, Step};
-pub use owed::{Kept, Owed, Seen};
-pub use race::Race;
+pub use power_on::{Kept, Owed, Seen};
+pub use progress::progress;
+pub use two_node::Race;
+pub use unfencing::{Doors, Step};

@@ -87,7 +87,7 @@ mod tests {
 
     use super::super::configured::{devices, topology};
     use super::*;
-    use crate::entry::Member;
+    use crate::protocol::entry::Member;
 
     const CIB: &str = r#"<cib><configuration><crm_config/><nodes/><resources>
         <primitive id="list" class="stonith" type="fence_x"><instance_attributes id="a">

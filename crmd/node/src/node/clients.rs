@@ -6,12 +6,12 @@ use rota_fencing::{Targets, Wish};
 use rota_ids::{NodeId, NodeName, Text};
 use rota_replica::LogStore;
 
-use crate::entry::Entry;
+use crate::consensus::proposals::Purpose;
 use crate::event::{Ask, Effect, NOT_WRITTEN_ALONE, Now, RequestId, Told};
 use crate::fencing::configured;
 use crate::limits::{CLIENTS_MAX, FENCE_WISH_HOLDS};
-use crate::message::Message;
-use crate::proposals::Purpose;
+use crate::protocol::entry::Entry;
+use crate::protocol::message::Message;
 use crate::retries::Retry;
 use crate::state::{Answer, NO_SUCH_TOKEN};
 
@@ -91,13 +91,13 @@ impl<S: LogStore> Node<S> {
             Ask::Finalize => return self.finalize(now, request),
             Ask::WaitIdle => return self.wait_for_idle(request),
             Ask::Leave => {
-                self.leaving = true;
+                self.shutdown.request();
                 // It stops all that runs here, and goes: there is nobody to be told.
                 if self.minority.is_alone() {
                     let told = Told::Done(self.state.cib.header.version);
                     return self.todo.push(Effect::Tell { request, told });
                 }
-                Entry::Change(crate::book::wants_to_leave(self.config.me, now.wall))
+                Entry::Change(crate::cib::wants_to_leave(self.config.me, now.wall))
             }
         };
         self.submit_of_client(now, request, entry);
@@ -115,7 +115,7 @@ impl<S: LogStore> Node<S> {
     fn why_not_sooner(&self, now: Now, time: Option<std::time::Duration>) -> Option<Text> {
         let silent = self.neighbours.silent(&self.state);
         let name = self.state.name_of(*silent.first()?)?;
-        let is_fenced = crate::book::plans_fence(&self.state.cib, now.wall, &self.zone);
+        let is_fenced = crate::cib::plans_fence(&self.state.cib, now.wall, &self.zone);
         (time < self.state.lost_after && !is_fenced).then(|| {
             format!(
                 "{name} is silent and fencing is off: with a shorter time its services would run twice. Wait until \
@@ -215,7 +215,7 @@ impl<S: LogStore> Node<S> {
     /// This node goes without the log, or may: who has asked for that waits for no entry.
     pub(super) fn answer_who_has_it_leave(&mut self) {
         let me = self.config.me;
-        let is_it = |entry: &Entry, _| matches!(entry, Entry::Change(change) if crate::book::is_wish_to_leave(change, me));
+        let is_it = |entry: &Entry, _| matches!(entry, Entry::Change(change) if crate::cib::is_wish_to_leave(change, me));
         for request in self.proposals.give_up(is_it) {
             self.tell(request, Answer::Done(self.state.cib.header.version));
         }
@@ -223,7 +223,7 @@ impl<S: LogStore> Node<S> {
 
     /// From now on this node acts alone: who has asked a moment ago is not to wait longer than who asks now.
     pub(super) fn refuse_what_ends_with_this_boot(&mut self) {
-        if self.leaving && self.minority.is_alone() {
+        if self.shutdown.is_requested() && self.minority.is_alone() {
             self.answer_who_has_it_leave();
         }
         for request in self.proposals.give_up(|entry, _| entry.is_of_this_boot()) {
@@ -315,7 +315,7 @@ impl<S: LogStore> Node<S> {
 
     /// Whoever waits until there is nothing left to do is told so, if it is so now.
     pub(super) fn answer_who_waits(&mut self) {
-        let nothing_else = self.proposals.is_empty() && self.fencer.jobs().next().is_none();
+        let nothing_else = self.proposals.is_empty() && self.fencing.fencer.jobs().next().is_none();
         let askers = self
             .controller
             .as_mut()

@@ -6,10 +6,10 @@ use rota_ids::{NodeId, Text};
 use rota_replica::{LogStore, Role};
 
 use super::Node;
-use crate::consistency::{Reachable, ReplicaStatus};
+use crate::consensus::consistency::{Reachable, ReplicaStatus};
 use crate::event::{Effect, Now};
-use crate::level::VALIDATED;
-use crate::message::Message;
+use crate::protocol::level::VALIDATED;
+use crate::protocol::message::Message;
 use crate::retries::Retry;
 
 impl<S: LogStore> Node<S> {

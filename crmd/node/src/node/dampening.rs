@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use rota_ids::{Moment, Text};
 use rota_replica::{LogStore, Role};
 
-use crate::entry::Entry;
+use crate::consensus::proposals::Purpose;
 use crate::event::Now;
-use crate::proposals::Purpose;
+use crate::protocol::entry::Entry;
 
 use super::Node;
 

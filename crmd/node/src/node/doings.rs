@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use rota_ids::Text;
 use rota_replica::LogStore;
 
-use crate::doings::Doings;
 use crate::event::{Effect, Now};
-use crate::message::Message;
-use crate::report;
+use crate::fencing::progress;
+use crate::protocol::doings::Doings;
+use crate::protocol::message::Message;
 
 use super::Node;
 
@@ -19,7 +19,7 @@ impl<S: LogStore> Node<S> {
             Some(controller) => {
                 let fencing = self.fencing_jobs();
                 let fencing = fencing.into_iter().map(|(node, phase)| {
-                    self.starving(&node, &phase).unwrap_or_else(|| report::fencing(node, &phase))
+                    self.starving(&node, &phase).unwrap_or_else(|| progress(node, &phase))
                 });
                 Doings { fencing: fencing.collect(), ..controller.doings(&self.state) }
             }
@@ -44,7 +44,7 @@ impl<S: LogStore> Node<S> {
         let Some(controller) = &self.controller else { return };
         let is_idle = controller.is_idle()
             && !controller.was_refused()
-            && self.fencer.jobs().next().is_none();
+            && self.fencing.fencer.jobs().next().is_none();
         let mut teller = std::mem::take(&mut self.teller);
         let told = teller.due(now.moment, is_idle, || self.doings());
         self.teller = teller;

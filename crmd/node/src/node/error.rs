@@ -10,7 +10,7 @@ pub enum Error {
     Replica(#[from] replica::Error),
     /// The log holds something that this version cannot read.
     #[error("the log holds an entry that this version cannot read; is it older than its peers?")]
-    Entry(#[from] crate::entry::CodecError),
+    Entry(#[from] crate::protocol::entry::CodecError),
     /// The cluster does what this version does not know: its state would be another one.
     #[error(
         "the cluster does what Rota knows since level {reached}, and this version has level {own}"

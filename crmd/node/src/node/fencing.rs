@@ -1,12 +1,12 @@
 //! Fencing: requests of plans and people, the fencer's effects, what devices answer.
 
 mod confirmed;
-mod doors;
-mod owed;
-mod race;
+mod power_on;
 mod turns;
+mod two_node;
+mod unfencing;
 
-pub(super) use race::Races;
+pub(super) use two_node::Races;
 
 use std::collections::BTreeSet;
 
@@ -15,14 +15,14 @@ use rota_ids::{Incarnation, NodeId, NodeName, Text};
 use rota_replica::LogStore;
 use rota_transition::FenceAction;
 
-use crate::entry::Entry;
+use crate::consensus::proposals::Purpose;
 use crate::event::{Effect, Now};
 use crate::fencing::configured as fences;
 use crate::hash::fnv;
-use crate::message::{DeviceOrder, Message};
-use crate::order::Token;
-use crate::proposals::Purpose;
+use crate::protocol::entry::Entry;
+use crate::protocol::message::{DeviceOrder, Message};
 use crate::story::Story;
+use rota_executor::order::Token;
 
 use super::Node;
 
@@ -34,6 +34,40 @@ pub(super) fn thrown(now: Now, target: &NodeName) -> Chance {
     // And a last stir: near moments are to be far apart.
     let hash = fnv(bytes);
     Chance((hash ^ (hash >> 16)).wrapping_mul(0x85eb_ca6b))
+}
+
+/// This node's part in fencing.
+pub(super) struct Fencing {
+    /// The DC's fencing jobs.
+    pub fencer: rota_fencing::Fencer,
+    /// Device operations that this node has asked others for.
+    pub requested: crate::fencing::Asked,
+    /// Device operations that this node executes.
+    pub executing: crate::fencing::Driven,
+    /// The hosts that this node has to power on again.
+    pub power_on: crate::fencing::Owed,
+    pub unfencing: crate::fencing::Doors,
+    pub two_node: Races,
+    /// The state has changed since the fencer last read it.
+    pub needs_refresh: bool,
+    /// Effects of the fencer that wait for the quorum.
+    pub deferred: Vec<rota_fencing::Effect>,
+}
+
+impl Fencing {
+    pub fn new(config: &super::Config, owed: crate::fencing::Kept, now: Now) -> Self {
+        let first_attempt = rota_fencing::AttemptId(u64::from(config.life.start.0) << 32);
+        Self {
+            fencer: rota_fencing::Fencer::new(config.me, first_attempt),
+            requested: Default::default(),
+            executing: Default::default(),
+            power_on: crate::fencing::Owed::recalled(owed, now.moment, now.wall),
+            unfencing: Default::default(),
+            two_node: Races::default(),
+            needs_refresh: false,
+            deferred: Vec::new(),
+        }
+    }
 }
 
 impl<S: LogStore> Node<S> {
@@ -65,7 +99,7 @@ impl<S: LogStore> Node<S> {
         }
         if is_new && asked.wish.needs_off() {
             // Whoever asks by hand may have corrected what is behind the devices.
-            self.races.mistaken.retain(|one| one.target != *target);
+            self.fencing.two_node.mistaken.retain(|one| one.target != *target);
         }
         let request = Request {
             target: target.clone(),
@@ -81,9 +115,9 @@ impl<S: LogStore> Node<S> {
 
     /// Whatever this node did or does for a reboot, the target is not switched on for it.
     pub(super) fn leave_off(&mut self, target: &NodeName) {
-        self.owed.settled(target);
-        self.driven_devices.stays_off(target);
-        self.asked_devices.stays_off(target);
+        self.fencing.power_on.settled(target);
+        self.fencing.executing.stays_off(target);
+        self.fencing.requested.stays_off(target);
     }
 
     pub(super) fn fence(&mut self, now: Now, target: &NodeName, action: FenceAction, delay_s: u32) {
@@ -136,6 +170,7 @@ impl<S: LogStore> Node<S> {
     /// be shot for having been away. What people asked for stands.
     pub(super) fn fence_only(&mut self, now: Now, wanted: &BTreeSet<NodeName>) {
         let unwanted: Vec<NodeName> = self
+            .fencing
             .fencer
             .jobs()
             .map(|job| job.target.clone())
@@ -152,7 +187,7 @@ impl<S: LogStore> Node<S> {
 
     /// Nobody waits for the proof any more. A node that is being switched on again is left to it.
     pub(super) fn withdraw(&mut self, now: Now, target: &NodeName) {
-        let is_searching = self.fencer.jobs().any(|job| {
+        let is_searching = self.fencing.fencer.jobs().any(|job| {
             job.target == target && !matches!(job.phase, rota_fencing::Phase::TurningOn)
         });
         if is_searching {
@@ -163,7 +198,7 @@ impl<S: LogStore> Node<S> {
 
     /// Devices and executors may have changed: what is stuck may go on with them.
     pub(super) fn tell_fencer_the_world(&mut self, now: Now) {
-        self.fencer_is_behind = false;
+        self.fencing.needs_refresh = false;
         let devices = fences::devices(&self.state, now.wall, &self.zone);
         let topology = fences::topology(&self.state);
         self.fencer_step(now, rota_fencing::Event::Devices { devices, topology });
@@ -175,7 +210,8 @@ impl<S: LogStore> Node<S> {
 
     /// Time has passed, and somebody may have fallen silent.
     pub(super) fn wake_fencer(&mut self, now: Now) {
-        let is_idle = self.fencer.jobs().next().is_none() && !self.fencer.is_looking();
+        let is_idle =
+            self.fencing.fencer.jobs().next().is_none() && !self.fencing.fencer.is_looking();
         match is_idle {
             true => self.fencer_step(now, rota_fencing::Event::Woken),
             false => self.tell_fencer_who_is_heard(now),
@@ -194,7 +230,7 @@ impl<S: LogStore> Node<S> {
     /// Whoever has booted meanwhile is not shot for its old life. (It was, while it was on probation: its delay had ended,
     /// or its device was tried again.)
     fn tell_fencer_of_new_boots(&mut self, now: Now) {
-        let back = self.fencer.jobs().filter_map(|job| {
+        let back = self.fencing.fencer.jobs().filter_map(|job| {
             let (target, meant) = (job.target.clone(), self.life_of(job.target)?);
             let incarnation =
                 self.neighbours.audible_life_of(self.state.node_named(&target)?.id)?;
@@ -227,7 +263,7 @@ impl<S: LogStore> Node<S> {
             return;
         }
         let mut effects = Vec::new();
-        self.fencer.step(now.moment, event, &mut effects);
+        self.fencing.fencer.step(now.moment, event, &mut effects);
         for effect in effects {
             self.fencer_effect(now, effect);
         }
@@ -239,7 +275,7 @@ impl<S: LogStore> Node<S> {
             run @ E::Run { action: rota_fencing::Action::Off, .. }
                 if !self.replica.is_quorate() =>
             {
-                self.held_shots.push(run);
+                self.fencing.deferred.push(run);
             }
             run @ E::Run { .. } => {
                 let Some(controller) = &self.controller else { return };
@@ -249,17 +285,18 @@ impl<S: LogStore> Node<S> {
                 if executor == self.config.me {
                     self.drive(now, executor, order);
                 } else {
-                    let effect = self.asked_devices.ask(now, executor, order);
+                    let effect = self.fencing.requested.ask(now, executor, order);
                     self.todo.push(effect);
                 }
             }
             E::Cancel { attempt, executor } => {
-                self.held_shots
+                self.fencing
+                    .deferred
                     .retain(|held| !matches!(held, E::Run { attempt: it, .. } if *it == attempt));
                 if executor == self.config.me {
                     self.take_back_device(now, attempt);
                 } else {
-                    self.asked_devices.forget(attempt);
+                    self.fencing.requested.forget(attempt);
                     let message = Message::CancelDevice { attempt };
                     self.todo.push(Effect::Peer { to: executor, message });
                 }
@@ -286,7 +323,7 @@ impl<S: LogStore> Node<S> {
     /// ago. (It woke after a minute, and shot a host that had booted and served since.)
     pub(super) fn release_held_shots(&mut self, now: Now) {
         if self.replica.is_quorate() {
-            for shot in std::mem::take(&mut self.held_shots) {
+            for shot in std::mem::take(&mut self.fencing.deferred) {
                 self.fencer_effect(now, shot);
             }
         }
@@ -326,7 +363,8 @@ impl<S: LogStore> Node<S> {
     /// Whether a node that is being switched off is to be switched on again.
     fn is_to_reboot(&self, target: &NodeName) -> bool {
         let is_reboot = |request: &&Request| request.wish == rota_fencing::Wish::Reboot;
-        let mut jobs = self.fencer.jobs().filter(|job| job.target == target && !job.stays_off);
+        let mut jobs =
+            self.fencing.fencer.jobs().filter(|job| job.target == target && !job.stays_off);
         jobs.any(|job| job.requests.iter().any(is_reboot))
     }
 
@@ -336,15 +374,19 @@ impl<S: LogStore> Node<S> {
         attempt: AttemptId,
         reply: rota_fencing::Reply,
     ) {
-        if self.owed.answered(attempt, &reply, now.moment) {
+        if self.fencing.power_on.answered(attempt, &reply, now.moment) {
             return;
         }
-        let Some((asker, order)) = self.driven_devices.ended(attempt, &reply) else { return };
+        let Some((asker, order)) = self.fencing.executing.ended(attempt, &reply) else { return };
         match reply {
-            rota_fencing::Reply::ProvenOff { .. } => self.owed.switched_off(order, now.moment),
-            rota_fencing::Reply::On => self.owed.is_on(&order),
+            rota_fencing::Reply::ProvenOff { .. } => {
+                self.fencing.power_on.switched_off(order, now.moment)
+            }
+            rota_fencing::Reply::On => self.fencing.power_on.is_on(&order),
             // A slow card may yet do what it was told, after another node has switched the host on again.
-            rota_fencing::Reply::TimedOut { .. } => self.owed.called_off(order, now.moment),
+            rota_fencing::Reply::TimedOut { .. } => {
+                self.fencing.power_on.called_off(order, now.moment)
+            }
             _ => {}
         }
         // It may have been edited while it was at work.
@@ -359,8 +401,8 @@ impl<S: LogStore> Node<S> {
 
     /// Nobody wants to know any more what a device answers.
     pub(super) fn take_back_device(&mut self, now: Now, attempt: AttemptId) {
-        if let Some(order) = self.driven_devices.take_back(attempt, &mut self.todo) {
-            self.owed.called_off(order, now.moment);
+        if let Some(order) = self.fencing.executing.take_back(attempt, &mut self.todo) {
+            self.fencing.power_on.called_off(order, now.moment);
             self.owe_by_the_devices_of_now(now);
         }
     }
@@ -370,8 +412,8 @@ impl<S: LogStore> Node<S> {
         // The leader may have sent it for an older request, before it had read this one.
         let asked = self.state.fence_asked.get(&order.target);
         order.then_on &= asked.is_none_or(|asked| asked.wish != rota_fencing::Wish::Off);
-        self.owed.take_up();
-        self.owed.led(&order, now.moment);
-        self.driven_devices.take(asker, order, &mut self.todo);
+        self.fencing.power_on.take_up();
+        self.fencing.power_on.led(&order, now.moment);
+        self.fencing.executing.take(asker, order, &mut self.todo);
     }
 }

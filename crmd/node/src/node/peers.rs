@@ -1,13 +1,13 @@
 //! What other members say, and which of it is believed.
 
-use crate::book;
-use crate::doings::Heard;
+use crate::cib;
+use crate::event::logged::Logged;
 use crate::event::{Effect, Now, RequestId};
-use crate::local::Taken;
-use crate::logged::Logged;
-use crate::message::Message;
-use crate::order::{Order, OrderTask};
+use crate::legacy::local::Taken;
+use crate::protocol::doings::Heard;
+use crate::protocol::message::Message;
 use crate::story::Story;
+use rota_executor::order::{Order, OrderTask};
 use rota_ids::NodeId;
 use rota_replica::LogStore;
 
@@ -37,8 +37,8 @@ impl<S: LogStore> Node<S> {
             // It is asked again until there is an answer.
             Message::Sync { .. } if self.is_in_doubt() => {}
             Message::Sync { token } => {
-                self.local.see(token);
-                let in_flight = self.local.open_orders().cloned().collect();
+                self.execution.see(token);
+                let in_flight = self.execution.open_orders().cloned().collect();
                 let message = Message::Synced { term: token.term, in_flight };
                 self.todo.push(Effect::Peer { to: from, message });
             }
@@ -48,8 +48,8 @@ impl<S: LogStore> Node<S> {
                 self.with_controller(now, |c, desk| c.synced(from, term, in_flight, desk));
             }
             Message::RunDevice(order) => {
-                if order.token >= self.local.newest() {
-                    self.local.see(order.token);
+                if order.token >= self.execution.newest() {
+                    self.execution.see(order.token);
                     self.drive(now, from, order);
                 }
             }
@@ -57,7 +57,7 @@ impl<S: LogStore> Node<S> {
                 self.take_back_device(now, attempt);
             }
             Message::DeviceReplied { attempt, reply } => {
-                self.asked_devices.forget(attempt);
+                self.fencing.requested.forget(attempt);
                 self.device_replied(now, attempt, reply);
             }
             Message::TellWhenIdle { question } => {
@@ -109,9 +109,13 @@ impl<S: LogStore> Node<S> {
         if !self.state.is_member(self.config.me, self.config.life) {
             return;
         }
+        // Requests from before the activation of the instance table are void.
+        if order.task != OrderTask::Leave && !self.runs_legacy_engine() {
+            return;
+        }
         // Others may be counting its seconds; this order may have been on its way for long.
         if self.waits_for_lease() && order.brings_up() {
-            return self.guard.held.extend((from == self.config.me).then_some(order));
+            return self.watchdog.held.extend((from == self.config.me).then_some(order));
         }
         // What it was ordered behind may be long gone, and this node out of the view. A DC that still
         // wants it says it again.
@@ -122,32 +126,33 @@ impl<S: LogStore> Node<S> {
             return;
         }
         let id = order.id;
-        if order.task == OrderTask::Leave && order.token >= self.local.newest() {
-            self.local.see(order.token);
-            return self.leave_unless_strays(now, order.token);
+        if order.task == OrderTask::Leave && order.token >= self.execution.newest() {
+            self.execution.see(order.token);
+            return self.leave_when_ready(now, order.token);
         }
         self.stay_for(&order);
         // Whoever is on its way out begins nothing more: it would say goodbye with it running. And nobody waits
         // for the end of a lost witness: whatever a DC may think, it has begun nothing.
         let is_witness = self.state.is_witness(self.config.me);
-        if self.departing.is_some() || is_witness && order.brings_up() {
-            let message = Message::OrderRefused { order: id, newest: self.local.newest() };
+        if self.shutdown.is_departing() || is_witness && order.brings_up() {
+            let message = Message::OrderRefused { order: id, newest: self.execution.newest() };
             if from != self.config.me {
                 self.todo.push(Effect::Peer { to: from, message });
             }
             return;
         }
-        let (key, term) = (book::order_key(&order), order.token.term);
+        let (key, term) = (cib::order_key(&order), order.token.term);
         let mut entries = Vec::new();
-        self.local.awaits(self.state.arrivals_on(&self.config.name));
-        let message = match self.local.take(now, order, &mut entries, &mut self.todo) {
-            Taken::Yes => Message::OrderTaken(id),
-            Taken::Refused(newest) => {
-                let story = Story::Refused { key, term, newest: newest.term };
-                self.todo.push(Effect::Tale(story));
-                Message::OrderRefused { order: id, newest }
-            }
-        };
+        self.execution.legacy.local.awaits(self.state.arrivals_on(&self.config.name));
+        let message =
+            match self.execution.legacy.local.take(now, order, &mut entries, &mut self.todo) {
+                Taken::Yes => Message::OrderTaken(id),
+                Taken::Refused(newest) => {
+                    let story = Story::Refused { key, term, newest: newest.term };
+                    self.todo.push(Effect::Tale(story));
+                    Message::OrderRefused { order: id, newest }
+                }
+            };
         if from != self.config.me {
             self.todo.push(Effect::Peer { to: from, message });
         }

@@ -3,9 +3,9 @@
 use rota_replica::{LogStore, Role};
 
 use super::Node;
-use crate::admission::Admission;
-use crate::entry::{Entry, Proposal};
+use crate::consensus::validation::Validation;
 use crate::event::Now;
+use crate::protocol::entry::{Entry, Proposal};
 
 impl<S: LogStore> Node<S> {
     /// Sends this node's proposals. Returns whether anything was appended to its own log.
@@ -13,8 +13,8 @@ impl<S: LogStore> Node<S> {
         self.refuse_old_wishes_to_fence(now);
         self.fit_proposals_to_level(now);
         let is_introduced = self.unannounced_level().is_none();
-        let (replica, admission) = (&mut self.replica, &mut self.admission);
-        let appended = self.proposals.send(now, replica, admission, is_introduced, &mut self.todo);
+        let (replica, validation) = (&mut self.replica, &mut self.validation);
+        let appended = self.proposals.send(now, replica, validation, is_introduced, &mut self.todo);
         self.admit_next() || appended
     }
 
@@ -25,9 +25,13 @@ impl<S: LogStore> Node<S> {
         }
         // An entry that a replica cannot decode would stop its daemon.
         let Ok(mut proposal) = Proposal::decode(&bytes) else { return };
+        // A deposed DC may forward its last decisions.
+        if matches!(proposal.entry, Entry::Dispatch(_)) {
+            return;
+        }
         let is_redated = proposal.put_on_clock(now.wall);
-        if Admission::covers(&proposal.entry) {
-            return self.admission.enqueue(proposal);
+        if Validation::covers(&proposal.entry) {
+            return self.validation.enqueue(proposal);
         }
         if self.state.is_unversioned() && !proposal.entry.is_unversioned() {
             return;
@@ -44,13 +48,14 @@ impl<S: LogStore> Node<S> {
         if !is_dc || !self.consistency.is_trusted() {
             return false;
         }
-        let Some(proposal) = self.admission.next(self.replica.applied()) else { return false };
-        // A node may have been rolled back since the proposer checked.
+        let Some(proposal) = self.validation.next(self.replica.applied()) else { return false };
+        // A node may have been rolled back since the proposer checked. Actions in flight end first.
         if let Entry::Finalize { level } = proposal.entry
-            && self.why_not_finalize(level).is_some()
+            && (self.why_not_finalize(level).is_some()
+                || self.controller.as_ref().is_some_and(|dc| dc.has_unlogged_actions(&self.state)))
         {
             return false;
         }
-        self.admission.append(proposal, &self.state, &mut self.replica)
+        self.validation.append(proposal, &self.state, &mut self.replica)
     }
 }

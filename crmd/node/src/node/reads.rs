@@ -6,7 +6,7 @@ use rota_replica::{LogStore, Members, Replica};
 
 use super::Node;
 use crate::controller::Controller;
-use crate::local::Local;
+use crate::legacy::local::Local;
 use crate::state::ClusterState;
 
 impl<S: LogStore> Node<S> {
@@ -25,9 +25,9 @@ impl<S: LogStore> Node<S> {
         Members::clone(&self.replica.members())
     }
 
-    /// This node's own resources.
+    /// The executor of a cluster below feature level 31; idle from then on.
     pub fn local(&self) -> &Local {
-        &self.local
+        &self.execution.legacy.local
     }
 
     /// Who leads, if known.
@@ -47,12 +47,12 @@ impl<S: LogStore> Node<S> {
 
     /// Fencing jobs and how far each is; empty when this node is not the DC.
     pub fn fencing_jobs(&self) -> Vec<(NodeName, rota_fencing::Phase)> {
-        self.fencer.jobs().map(|job| (job.target.clone(), job.phase)).collect()
+        self.fencing.fencer.jobs().map(|job| (job.target.clone(), job.phase)).collect()
     }
 
     /// When this node wants to be woken besides its ticks; monitors are due then.
     pub fn next_wake(&self) -> Option<Moment> {
-        self.local.next_wake()
+        self.execution.next_wake()
     }
 
     /// Whether a node that counts as heard has fallen silent.

@@ -6,13 +6,13 @@ use std::time::Duration;
 use rota_ids::{LinkId, Moment, NodeId, Text};
 use rota_replica::LogStore;
 
-use crate::entry::Entry;
+use crate::consensus::proposals::Purpose;
 use crate::event::{Effect, Followed, Now};
-use crate::keys::{KeyChange, KeySet, Step};
-use crate::level::KEYS;
 use crate::limits::{REMOVED_WITHIN, RESEND_KEYS, RESEND_TRIAL};
-use crate::links::LinkTrial;
-use crate::proposals::Purpose;
+use crate::protocol::entry::Entry;
+use crate::protocol::keys::{KeyChange, KeySet, Step};
+use crate::protocol::level::KEYS;
+use crate::protocol::links::LinkTrial;
 
 use super::Node;
 
@@ -30,7 +30,7 @@ pub(super) struct Asked {
     /// The links that they were told to prefer.
     priorities: BTreeMap<LinkId, u8>,
     /// How it uses the links.
-    mode: crate::common::LinkMode,
+    mode: crate::protocol::common::LinkMode,
     /// The cluster's name, as it was told.
     name: Text,
     /// New keys for all but one who is being removed, for each, and since when that could be done.

@@ -7,11 +7,11 @@ use rota_ids::Text;
 use rota_replica::LogStore;
 
 use super::{Error, Node};
-use crate::entry::Entry;
+use crate::consensus::proposals::Purpose;
 use crate::event::{Effect, Now, RequestId};
-use crate::level::{ATTRIBUTE, AUTOMATIC_MAX, VALIDATED};
-use crate::message::Message;
-use crate::proposals::Purpose;
+use crate::protocol::entry::Entry;
+use crate::protocol::level::{ATTRIBUTE, AUTOMATIC_MAX, VALIDATED};
+use crate::protocol::message::Message;
 use crate::retries::Retry;
 use crate::state::Answer;
 
@@ -112,7 +112,7 @@ impl<S: LogStore> Node<S> {
         let is_finalize = |entry: &Entry| matches!(entry, Entry::Finalize { .. });
         let is_late = |it: &Entry, at| is_finalize(it) && now.moment.since(at) >= FINALIZE_TIMEOUT;
         for request in self.proposals.give_up(is_late) {
-            let why = "finalizing the upgrade timed out; see 'rota upgrade status'";
+            let why = "finalizing the upgrade timed out; run 'rota wait' if actions are pending, then 'rota upgrade status'";
             self.refuse(request, why.into());
         }
         if self.state.is_unversioned() {

@@ -1,5 +1,5 @@
 //! This node's watchdog: when it is fed; and as the DC, when that of another has had its time. Why that is a proof
-//! stands in [`crate::watchdog`].
+//! stands in [`crate::protocol::watchdog`].
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -7,19 +7,19 @@ use std::time::Duration;
 use rota_fencing::{Phase, Proof, Verdict};
 use rota_ids::{Moment, NodeId, NodeName, Text, ViewId};
 use rota_replica::LogStore;
+use rota_status::FencingNow;
 
-use crate::book;
-use crate::entry::Entry;
+use crate::cib;
+use crate::consensus::proposals::Purpose;
 use crate::event::{Effect, Now};
 use crate::fencing::configured;
-use crate::level::WATCHDOGS;
 use crate::limits::{BITES_WITHIN, HAND_OVER_PATIENCE};
-use crate::message::Message;
-use crate::order::Order;
-use crate::proposals::Purpose;
-use crate::report::FencingNow;
+use crate::protocol::entry::Entry;
+use crate::protocol::level::WATCHDOGS;
+use crate::protocol::message::Message;
+use crate::protocol::watchdog::{self, Armed, Lease, VOTERS_MIN, Word, lease_holds};
 use crate::retries::Retry;
-use crate::watchdog::{self, Armed, Lease, VOTERS_MIN, Word, lease_holds};
+use rota_executor::order::Order;
 
 use super::Node;
 
@@ -58,15 +58,16 @@ impl<S: LogStore> Node<S> {
     pub fn is_overdue(&self, now: Moment) -> bool {
         self.own_watchdog().is_some_and(|armed| {
             let timeout = Duration::from_secs(armed.timeout_s.into());
-            now.since(self.guard.fed_at) > timeout + BITES_WITHIN && self.local.may_run_a_service()
+            now.since(self.watchdog.fed_at) > timeout + BITES_WITHIN
+                && self.execution.may_run_a_service()
         })
     }
 
     /// Whether nothing may begin here before there is a lease: others count on the watchdog, and it was fed without
     /// one, or may have been stopped by an earlier life.
     pub(super) fn waits_for_lease(&self) -> bool {
-        self.guard.rests
-            || self.own_watchdog().is_some() && !matches!(self.guard.shows, Some(Ok(_)))
+        self.watchdog.rests
+            || self.own_watchdog().is_some() && !matches!(self.watchdog.shows, Some(Ok(_)))
     }
 
     fn own_watchdog(&self) -> Option<Armed> {
@@ -74,17 +75,17 @@ impl<S: LogStore> Node<S> {
     }
 
     fn has_no_watchdog(&self) -> bool {
-        self.own_watchdog().is_none() && self.guard.fed_with.is_none()
+        self.own_watchdog().is_none() && self.watchdog.fed_with.is_none()
     }
 
     /// The timeout in seconds that this node's watchdog should have; none if it should not be armed.
     fn wanted_timeout(&self) -> Option<u32> {
-        let wait = self.guard.wait?;
-        let is_of_use = self.departing.is_none()
+        let wait = self.watchdog.wait?;
+        let is_of_use = !self.shutdown.is_departing()
             && self.state.level() >= WATCHDOGS
             && self.replica.members().voters.len() >= VOTERS_MIN
             && !self.state.is_witness(self.config.me)
-            && !book::is_in_maintenance(&self.state.cib, &self.config.name)
+            && !cib::is_in_maintenance(&self.state.cib, &self.config.name)
             && self.quorum_stays();
         is_of_use.then(|| watchdog::timeout_for(wait))
     }
@@ -94,7 +95,7 @@ impl<S: LogStore> Node<S> {
     fn quorum_stays(&self) -> bool {
         let members = &self.state.view.members;
         let stays =
-            |node| members.contains_key(&node) && !book::is_asked_to_leave(&self.state.cib, node);
+            |node| members.contains_key(&node) && !cib::is_asked_to_leave(&self.state.cib, node);
         self.replica.members().is_quorum(stays)
     }
 
@@ -102,7 +103,7 @@ impl<S: LogStore> Node<S> {
         if !self.retries.take_turn(Retry::FeedWatchdog, now.moment) {
             return;
         }
-        self.guard.wait = watchdog::wait(&self.state.cib, now.wall, &self.zone);
+        self.watchdog.wait = watchdog::wait(&self.state.cib, now.wall, &self.zone);
         self.watch_who_starves(now);
         self.say_what_holds(now);
         self.take_held_orders(now);
@@ -122,18 +123,18 @@ impl<S: LogStore> Node<S> {
     pub(super) fn leased(&mut self, now: Now, lease: Lease) {
         // A log that is being read again does not show yet what was said of the watchdog.
         let is_current = self.state.is_member(self.config.me, self.config.life);
-        let is_gone = self.departing.as_ref().is_some_and(|departing| departing.gone);
+        let is_gone = self.shutdown.is_done();
         if lease.boot != self.config.life.boot || !is_current || is_gone {
             return;
         }
         // Never longer than the log says, or is about to say.
         let said = self.own_watchdog().map(|armed| armed.timeout_s);
-        let saying = self.guard.fed_with.filter(|_| self.proposals.waits_for(Purpose::Watchdog));
+        let saying = self.watchdog.fed_with.filter(|_| self.proposals.waits_for(Purpose::Watchdog));
         let timeouts = [self.wanted_timeout(), said, saying];
         let Some(timeout_s) = timeouts.into_iter().flatten().min() else { return };
         let until = Moment::since_origin(lease.asked.saturating_add(lease_holds(timeout_s)));
         if now.moment <= until {
-            self.guard.rests = false;
+            self.watchdog.rests = false;
             self.feed(now, timeout_s, until);
             self.take_held_orders(now);
         }
@@ -141,7 +142,7 @@ impl<S: LogStore> Node<S> {
 
     fn take_held_orders(&mut self, now: Now) {
         let term = self.controller.as_ref().map(|controller| controller.term());
-        for order in std::mem::take(&mut self.guard.held) {
+        for order in std::mem::take(&mut self.watchdog.held) {
             if Some(order.token.term) == term {
                 self.order(now, self.config.me, order);
             }
@@ -149,39 +150,41 @@ impl<S: LogStore> Node<S> {
     }
 
     fn feed(&mut self, now: Now, timeout_s: u32, until: Moment) {
-        self.guard.fed_with = Some(timeout_s);
-        self.guard.fed_at = now.moment;
+        self.watchdog.fed_with = Some(timeout_s);
+        self.watchdog.fed_at = now.moment;
         self.todo.push(Effect::FeedWatchdog { timeout_s, until });
     }
 
     /// A host that has stopped everything need not be reset: all hosts would be, whenever a switch restarts.
     fn feed_if_empty(&mut self, now: Now) {
         let armed = self.own_watchdog();
-        let Some(timeout_s) = self.guard.fed_with.or(armed.map(|armed| armed.timeout_s)) else {
+        let Some(timeout_s) = self.watchdog.fed_with.or(armed.map(|armed| armed.timeout_s)) else {
             return;
         };
         // Not by the time that was asked for: the device may have a shorter one, and say so late or to another life.
-        let has = self.guard.shows.clone().and_then(Result::ok).unwrap_or(timeout_s);
+        let has = self.watchdog.shows.clone().and_then(Result::ok).unwrap_or(timeout_s);
         let shortest = watchdog::timeout_for(watchdog::WAIT_MIN).min(timeout_s).min(has);
-        let is_hungry = now.moment.since(self.guard.fed_at) > 2 * lease_holds(shortest);
-        self.guard.rests = self.guard.rests || is_hungry && self.is_empty();
+        let is_hungry = now.moment.since(self.watchdog.fed_at) > 2 * lease_holds(shortest);
+        self.watchdog.rests = self.watchdog.rests || is_hungry && self.is_empty();
         let is_to_end =
-            armed.is_some_and(|armed| armed.is_doomed) || self.local.is_held_for_over(&self.state);
-        if self.guard.rests && !is_to_end && !self.local.may_run_a_service() {
+            armed.is_some_and(|armed| armed.is_doomed) || self.execution.is_fenced(&self.state);
+        if self.watchdog.rests && !is_to_end && !self.execution.may_run_a_service() {
             self.feed(now, timeout_s, now.moment + lease_holds(timeout_s));
         }
     }
 
     /// Whether nothing can be running here.
     fn is_empty(&self) -> bool {
-        !self.local.may_run_a_service()
+        !self.execution.may_run_a_service()
             && !self.is_in_doubt()
-            && !watchdog::may_run_unseen(&self.state.cib, &self.config.name)
+            && (self.state.is_witness(self.config.me)
+                || !watchdog::may_run_unseen(&self.state.cib, &self.config.name))
+            && self.state.unprobed_on(self.config.me).next().is_none()
     }
 
     /// The device has been fed, or could not be.
     pub(super) fn watchdog_shows(&mut self, shown: Result<u32, Text>) {
-        self.guard.shows = Some(shown);
+        self.watchdog.shows = Some(shown);
         self.retries.hurry(Retry::FeedWatchdog);
     }
 
@@ -189,7 +192,7 @@ impl<S: LogStore> Node<S> {
     /// its hands says nothing: it could not stop it afterwards.
     fn say_what_holds(&mut self, now: Now) {
         let (node, boot) = (self.config.me, self.config.life.boot);
-        let Some(shows) = &self.guard.shows else { return };
+        let Some(shows) = &self.watchdog.shows else { return };
         let word = match (self.wanted_timeout(), shows) {
             (None, _) => Word::Off,
             // Devices round; and a longer time is in the log before the device has it.
@@ -210,13 +213,13 @@ impl<S: LogStore> Node<S> {
     fn is_released(&self) -> bool {
         self.own_watchdog().is_none()
             && !self.proposals.waits_for(Purpose::Watchdog)
-            && !self.local.is_held_for_over(&self.state)
+            && !self.execution.is_fenced(&self.state)
     }
 
     fn stop_watchdog(&mut self) {
-        self.guard.shows = None;
-        self.guard.rests = false;
-        if self.guard.fed_with.take().is_some() {
+        self.watchdog.shows = None;
+        self.watchdog.rests = false;
+        if self.watchdog.fed_with.take().is_some() {
             self.todo.push(Effect::StopWatchdog);
         }
     }
@@ -224,11 +227,11 @@ impl<S: LogStore> Node<S> {
     /// Whether a node that leaves may go now. Its goodbye may be lost, and it may leave behind what is not managed:
     /// unless it is empty, the log has to know first that the watchdog is stopped.
     pub(super) fn lets_go_of_watchdog(&mut self, now: Now) -> bool {
-        if self.state.watchdogs.armed.is_empty() && self.guard.fed_with.is_none() {
+        if self.state.watchdogs.armed.is_empty() && self.watchdog.fed_with.is_none() {
             return true;
         }
         self.say_what_holds(now);
-        let waited = self.departing.as_ref().map(|departing| now.moment.since(departing.since));
+        let waited = self.shutdown.handing_over_since().map(|since| now.moment.since(since));
         let is_needed =
             self.is_quorate() && waited.is_some_and(|waited| waited < HAND_OVER_PATIENCE);
         if is_needed && !self.quorum_stays() && !self.state.watchdogs.armed.is_empty() {
@@ -239,7 +242,7 @@ impl<S: LogStore> Node<S> {
             || self.minority.is_alone() && self.is_empty();
         if may_go {
             // An earlier life has armed it, and only who has it open can stop it.
-            if let Some(armed) = self.own_watchdog().filter(|_| self.guard.fed_with.is_none()) {
+            if let Some(armed) = self.own_watchdog().filter(|_| self.watchdog.fed_with.is_none()) {
                 self.feed(now, armed.timeout_s, now.moment + lease_holds(armed.timeout_s));
             }
             self.stop_watchdog();
@@ -249,16 +252,16 @@ impl<S: LogStore> Node<S> {
 
     /// Every node counts the seconds, so that a new DC need not begin again.
     fn watch_who_starves(&mut self, now: Now) {
-        let before = std::mem::take(&mut self.guard.starving);
+        let before = std::mem::take(&mut self.watchdog.starving);
         for (node, armed) in &self.state.watchdogs.armed {
             let Some(view) = armed.starves_since else { continue };
             let known = before.get(node).copied().filter(|(since, _)| *since == view);
-            self.guard.starving.insert(*node, known.unwrap_or((view, now.moment)));
+            self.watchdog.starving.insert(*node, known.unwrap_or((view, now.moment)));
         }
         if self.controller.is_none() || self.proposals.waits_for(Purpose::Starving) {
             return;
         }
-        let entries = self.fencer.jobs().filter_map(|job| {
+        let entries = self.fencing.fencer.jobs().filter_map(|job| {
             let node = self.state.node_named(job.target)?.id;
             let armed = *self.state.watchdogs.armed.get(&node)?;
             let is_meant = job.requests.iter().any(|request| {
@@ -288,14 +291,14 @@ impl<S: LogStore> Node<S> {
     /// unless its loop stands still: then it has stopped nothing, and was not reset either.
     fn waited_out(&self, now: Now, name: &NodeName, node: NodeId, armed: Armed) -> Option<Verdict> {
         let life = *self.state.unclean.get(&node)?;
-        let (since, from) = *self.guard.starving.get(&node)?;
+        let (since, from) = *self.watchdog.starving.get(&node)?;
         let waited = now.moment.since(from);
         let heard = self.neighbours.audible_life_of(node);
         let stands_still = heard.is_some() && !self.neighbours.hears(node);
         let is_other_machine = heard.is_some_and(|heard| self.state.is_copy(node, heard));
         let proof =
             Proof::Watchdog { since, timeout_s: armed.timeout_s, waited_s: waited.as_secs() };
-        (waited >= self.guard.wait_for(armed) && !stands_still && !is_other_machine)
+        (waited >= self.watchdog.wait_for(armed) && !stands_still && !is_other_machine)
             .then(|| Verdict::new(name.clone(), Some(life), proof))
     }
 
@@ -309,7 +312,7 @@ impl<S: LogStore> Node<S> {
     pub(super) fn starving(&self, target: &NodeName, phase: &Phase) -> Option<FencingNow> {
         let armed = self.state.watchdog_of(target)?;
         let node = self.state.node_named(target)?.id;
-        let wait = self.guard.wait_for(armed).as_secs();
+        let wait = self.watchdog.wait_for(armed).as_secs();
         let stuck = self.neighbours.audible_life_of(node).is_some() && !self.neighbours.hears(node);
         let words = match stuck {
             true => format!(

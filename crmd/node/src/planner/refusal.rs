@@ -11,7 +11,7 @@ use rota_cib::{Cib, Text};
 use rota_policy::Plan;
 use rota_transition::{Graph, Task};
 
-use crate::book;
+use crate::cib;
 
 /// How often more resources are left alone before all are. Each time costs a plan.
 const ROUNDS: usize = 3;
@@ -68,7 +68,7 @@ pub(super) fn accepted(
             let all = cib.config.resources.iter_mut().flat_map(Resource::primitives_mut);
             more = all.map(|one| one.id.clone()).collect();
         }
-        book::unmanage(cib, |id| more.contains(id) && !left_alone.contains(id));
+        cib::unmanage(cib, |id| more.contains(id) && !left_alone.contains(id));
         left_alone.extend(more);
         latest = plan(cib);
         findings = grave(cib, &latest);
@@ -134,7 +134,7 @@ mod tests {
     fn what_a_plan_is_wrong_about_is_left_alone_and_all_else_goes_on() {
         let mut cib = cib();
         let (plan, refusal) = accepted(plan(&cib), &mut cib, true, plan);
-        let keys: Vec<Text> = plan.graph.actions.iter().filter_map(book::action_key).collect();
+        let keys: Vec<Text> = plan.graph.actions.iter().filter_map(cib::action_key).collect();
         let has = |word: &str| keys.iter().any(|key| key.contains(word));
         assert!(has("web_start") && !has("promote_0"), "{keys:?}");
         assert!(plan.graph.actions.iter().any(|one| matches!(one.task, Task::Fence { .. })));

@@ -4,8 +4,8 @@ use rota_cib::resource::{AgentClass, Primitive};
 use rota_fencing::{Outcome, Proof};
 use rota_ids::{NodeName, Text, WallTime};
 
-use crate::entry::Member;
 use crate::fencing::{configured, strangers};
+use crate::protocol::entry::Member;
 use crate::sight::Sight;
 use crate::state::ClusterState;
 

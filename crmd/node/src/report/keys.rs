@@ -3,8 +3,8 @@
 use rota_ids::{NodeName, Text, WallTime};
 use rota_status::KeysReport;
 
-use crate::keys::KeyChange;
 use crate::limits::REMOVED_WITHIN;
+use crate::protocol::keys::KeyChange;
 use crate::sight::Sight;
 use crate::state::ClusterState;
 

@@ -4,15 +4,15 @@ use std::collections::BTreeSet;
 
 use rota_cib::Cib;
 use rota_cib::constraint::Role;
-use rota_fencing::{DeviceProof, Outcome, Phase, Proof, Wish};
+use rota_fencing::{DeviceProof, Outcome, Proof, Wish};
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 
 use super::warnings::{NO_LOG, warnings};
 use super::{
-    DatagramReport, FailureReport, FencingNow, FencingReport, NodeCondition, NodeReport,
-    ResourceReport, Restraint, StatusReport, ailing, fences, keys, replicas, watchdogs,
+    DatagramReport, FailureReport, FencingReport, NodeCondition, NodeReport, ResourceReport,
+    Restraint, StatusReport, ailing, fences, keys, replicas, watchdogs,
 };
-use crate::book;
+use crate::cib;
 use crate::sight::Sight;
 use crate::state::ClusterState;
 
@@ -74,7 +74,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     report.warnings.extend(ailing::degraded(cib, &report.resources));
     report.warnings.extend(ailing::unwatched(cib, &report.resources));
     report.warnings.extend(ailing::alerts(state));
-    report.warnings.extend(state.left_behind.iter().map(|(node, left)| {
+    report.warnings.extend(state.left_running().iter().map(|(node, left)| {
         let ids: Vec<&str> = left.iter().map(|one| one.id.as_str()).collect();
         Text::from(format!(
             "{node} has left with {} running, for nobody manages that there: elsewhere it starts \
@@ -175,7 +175,7 @@ fn condition(
 }
 
 fn is_true(state: &ClusterState, node: &NodeName, attribute: &str) -> bool {
-    book::node_attribute(&state.cib, node, attribute)
+    cib::node_attribute(&state.cib, node, attribute)
         .is_some_and(|value| rota_cib::value::parse_bool(&value) == Some(true))
 }
 
@@ -201,8 +201,8 @@ fn leaving(sight: &Sight) -> impl Iterator<Item = Text> {
         sight.hearing.rows.get(id).is_none_or(|row| row.incarnation == **life)
     };
     let asked = state.view.members.iter().filter(is_it).map(|(id, _)| id);
-    let asked = asked
-        .filter(|id| book::is_asked_to_leave(&state.cib, **id) && !sight.departed.contains(id));
+    let asked =
+        asked.filter(|id| cib::is_asked_to_leave(&state.cib, **id) && !sight.departed.contains(id));
     asked.filter_map(|id| state.name_of(*id)).map(|name| {
         format!("{name} is shutting down: it takes nothing, and leaves when all has stopped there")
             .into()
@@ -220,7 +220,7 @@ fn in_standby_by_failure(node: &NodeName) -> Text {
 
 /// What people forget to end: while it lasts nothing is recovered.
 fn left_alone(sight: &Sight, now: WallTime) -> Option<Text> {
-    book::is_all_left_alone(&sight.state.cib, now, &sight.zone).then(|| {
+    cib::is_maintenance_mode(&sight.state.cib, now, &sight.zone).then(|| {
         "maintenance mode: services are left as they are, and nothing is recovered, until 'rota property \
          set maintenance-mode=false'"
             .into()
@@ -302,21 +302,4 @@ impl ClusterState {
         });
         words.collect::<Vec<_>>().join("; ")
     }
-}
-
-/// How far the fencing of a node is.
-pub fn fencing(target: NodeName, phase: &Phase) -> FencingNow {
-    let (words, stuck): (Text, bool) = match phase {
-        Phase::Delaying { .. } => ("waits out its delay".into(), false),
-        Phase::Trying { level, failures } if failures.is_empty() => {
-            (format!("tries level {level}").into(), false)
-        }
-        Phase::Trying { level, failures } => {
-            (format!("tries level {level}; so far: {failures}").into(), true)
-        }
-        Phase::Exhausted { why, .. } => (why.clone(), true),
-        Phase::TurningOn => ("is off; being switched on again".into(), false),
-        Phase::Ended => ("is over".into(), false),
-    };
-    FencingNow { target, phase: words, stuck }
 }

@@ -2,8 +2,8 @@
 
 use rota_ids::{Text, WallTime};
 
+use crate::protocol::watchdog::{self, VOTERS_MIN};
 use crate::sight::Sight;
-use crate::watchdog::{self, VOTERS_MIN};
 
 /// What people have to know before a host is lost.
 pub(super) fn warnings(sight: &Sight, now: WallTime) -> Vec<Text> {
@@ -18,7 +18,7 @@ pub(super) fn warnings(sight: &Sight, now: WallTime) -> Vec<Text> {
                 .into(),
         ];
     }
-    if sight.quorum && state.level() < crate::level::WATCHDOGS {
+    if sight.quorum && state.level() < crate::protocol::level::WATCHDOGS {
         return vec!["no watchdog is armed before all nodes run a Rota that knows of them".into()];
     }
     let unusable = state.watchdogs.unusable.iter();

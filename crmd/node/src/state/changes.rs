@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use rota_cib::change::{self, Change, OperationFilter, Rules};
+use rota_cib::Cib;
+use rota_cib::change::{self, AttributeChange, AttributeKind, Change, Lifetime, NewValue, Rules};
 use rota_ids::{Text, WallTime};
 
 use super::{ClusterState, News, strangers};
-use crate::book;
-use crate::entry::{Entry, Member};
-use crate::level::VALIDATED;
+use crate::cib;
+use crate::protocol::entry::{Entry, Member};
+use crate::protocol::level::VALIDATED;
 
 impl ClusterState {
     /// A change that somebody asked for.
@@ -19,22 +20,13 @@ impl ClusterState {
         news: &mut Vec<News>,
     ) -> Result<Option<Member>, Text> {
         self.forgive(change);
-        self.note_what_is_forgotten(change);
-        let before = self.may_wake_a_witness(change).then(|| Arc::clone(&self.cib));
-        let changed = self.change_by_people(change, at, news)?;
-        before.map_or(Ok(()), |before| self.keep_witnesses_idle(change, before))?;
-        if let Change::ForgetOperations { resource, filter, .. } = change
-            && matches!(filter, OperationFilter::All | OperationFilter::Failed)
-        {
-            // What is still on its way would be looked for too soon, and never again.
-            let is_sent = self.being_sent.iter().all(|(sent, _)| sent != resource);
-            self.look_at_targets(|open| is_sent && open.resource == *resource, at, news)?;
-        }
-        self.settle_migrations(at, news)?;
-        self.give_up_lost_sources(at, news)?;
-        self.find_deleted_arrivals(at)?;
+        let changed = if self.instances.is_some() {
+            self.client_change(change, at, news)?
+        } else {
+            self.legacy_client_change(change, at, news)?
+        };
         if changed {
-            news.extend(book::news_of(&self.cib, change));
+            news.extend(news_of(&self.cib, change));
         }
         Ok(None)
     }
@@ -54,33 +46,44 @@ impl ClusterState {
             return is_so;
         }
         let Entry::Change(change) = entry else { return false };
-        // A migration that is forgotten makes the next plan look at its target.
-        let is_migrating = match change {
-            Change::ForgetOperations {
-                resource,
-                filter: OperationFilter::All | OperationFilter::Failed,
-                ..
-            } => self.migrations.iter().any(|open| open.resource == *resource),
-            _ => false,
+        let affects_instances = if self.instances.is_some() {
+            self.is_invalidated_by(change)
+        } else {
+            self.legacy_is_affected(change)
         };
-        !is_migrating && !self.outdates_a_look(change) && change::is_noop(&self.cib, change)
+        !affects_instances && change::is_noop(&self.cib, change)
     }
 
     /// Whether it changed anything.
-    pub(super) fn change(&mut self, change: &Change, at: WallTime) -> Result<bool, Text> {
+    pub(crate) fn change(&mut self, change: &Change, at: WallTime) -> Result<bool, Text> {
         self.forget_private(change);
         self.forget_dampened(change);
-        self.outdate_looks(change);
-        // The cluster itself clears a whole node only when a life begins or ends.
-        let is_of_one = matches!(change, Change::ForgetOperations { .. });
-        let known = if is_of_one { self.known_before(change) } else { Vec::new() };
+        if self.instances.is_none() && matches!(change, Change::ForgetOperations { .. }) {
+            return self.legacy_forget(change, at);
+        }
+        self.change_cib(change, at)
+    }
+
+    pub(crate) fn change_cib(&mut self, change: &Change, at: WallTime) -> Result<bool, Text> {
         let before = self.cib.header.version;
         let rules = if self.reached >= VALIDATED { Rules::Validated } else { Rules::Level29 };
         let after = change::apply_with(Arc::make_mut(&mut self.cib), change, at, rules)
             .map_err(|refused| Text::from(refused.to_string()))?;
-        self.forget_what_is_only_watched(&known, at)?;
-        self.keep_the_unseen(known, at)?;
+
         Ok(after != before)
+    }
+
+    /// Applies a client's change to the CIB. Witnesses stay in standby.
+    pub(crate) fn edit(
+        &mut self,
+        change: &Change,
+        at: WallTime,
+        news: &mut Vec<News>,
+    ) -> Result<bool, Text> {
+        let before = self.may_wake_a_witness(change).then(|| Arc::clone(&self.cib));
+        let changed = self.change_by_people(change, at, news)?;
+        before.map_or(Ok(()), |before| self.keep_witnesses_idle(change, before))?;
+        Ok(changed)
     }
 
     /// A change of which the author may have meant another cluster.
@@ -90,24 +93,49 @@ impl ClusterState {
         at: WallTime,
         news: &mut Vec<News>,
     ) -> Result<bool, Text> {
-        if matches!(change, Change::ClearTransient { .. } | Change::NodeGone { .. }) {
-            let known = self.known_before(change);
-            let changed = self.change(change, at)?;
-            return self.keep_the_unseen(known, at).map(|()| changed);
-        }
         if !matches!(change, Change::Configure(_) | Change::ReplaceConfig(_)) {
             return self.change(change, at);
         }
         let (before, devices) = (self.cib.config.nodes.clone(), self.listing_devices());
         let changed = self.change(change, at)?;
         self.forget_hosts(devices);
-        self.sort_the_unseen(at)?;
+        self.legacy_configuration_changed(at)?;
         let strangers = strangers::leave_out(Arc::make_mut(&mut self.cib), &before, &self.roster);
         news.extend((!strangers.is_empty()).then_some(News::LeftOut(strangers)));
         Ok(changed)
     }
 
-    pub(super) fn change_all(&mut self, changes: Vec<Change>, at: WallTime) -> Result<(), Text> {
+    pub(crate) fn change_all(&mut self, changes: Vec<Change>, at: WallTime) -> Result<(), Text> {
         changes.iter().try_for_each(|change| self.change(change, at).map(|_changed| ()))
     }
+}
+
+/// What a change of the Cib makes new; none for an attribute that no plan depends on.
+pub(crate) fn news_of(cib: &Cib, change: &Change) -> Option<News> {
+    if let Change::SetAttribute(AttributeChange { name, value: NewValue::Set(_), .. }) = change
+        && *name == cib::LET_IN
+    {
+        // The plan that wanted it goes on with it.
+        return None;
+    }
+    if let Change::SetAttribute(asked) = change
+        && asked.kind == AttributeKind::Plain
+        && !rota_policy::reads_attribute(cib, &asked.name)
+    {
+        return None;
+    }
+    Some(match change {
+        Change::Configure(_) | Change::ReplaceConfig(_) | Change::RaiseAdminEpoch(_) => {
+            News::Configuration
+        }
+        Change::SetAttribute(asked) if asked.lifetime == Lifetime::Forever => News::Configuration,
+        Change::SetAttribute(_)
+        | Change::Leader { .. }
+        | Change::NodeState(_)
+        | Change::NodeGone { .. }
+        | Change::ClearTransient { .. }
+        | Change::RecordOperation(_)
+        | Change::ForgetOperations { .. }
+        | Change::Ticket { .. } => News::Status,
+    })
 }

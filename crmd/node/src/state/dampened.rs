@@ -2,7 +2,7 @@
 //! that time comes into the Cib at once, so that a link that is lost everywhere moves nothing about.
 //!
 //! The log holds what waits, so that no change of leader loses it; the leader's clock says when it is
-//! written ([`crate::entry::Entry::Released`]).
+//! written ([`crate::protocol::entry::Entry::Released`]).
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,8 +13,8 @@ use serde::{Deserialize, Serialize};
 
 use super::private::{Write, change_of, value_after};
 use super::{ClusterState, News};
-use crate::book;
-use crate::entry::{Dampening, Entry};
+use crate::cib;
+use crate::protocol::entry::{Dampening, Entry};
 
 /// An attribute with a delay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -139,13 +139,13 @@ impl ClusterState {
     pub(super) fn forget_dampened(&mut self, change: &Change) {
         if let Change::ClearTransient { node, attributes: true, .. } = change {
             for known in self.dampened.values_mut() {
-                known.waiting.retain(|id, _| book::uuid(*id) != *node);
+                known.waiting.retain(|id, _| cib::uuid(*id) != *node);
             }
         }
     }
 
     fn public_value(&self, node: NodeId, name: &Text) -> Option<Text> {
-        let uuid = book::uuid(node);
+        let uuid = cib::uuid(node);
         let state = self.cib.status.nodes.iter().find(|state| state.id == uuid)?;
         state.attributes.iter().find_map(|set| set.get(name)).cloned()
     }

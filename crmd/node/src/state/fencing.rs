@@ -5,8 +5,8 @@ use rota_ids::{Incarnation, NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 use super::{ClusterState, News};
-use crate::entry::Member;
-use crate::level;
+use crate::protocol::entry::Member;
+use crate::protocol::level;
 
 /// A request for fencing by somebody.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

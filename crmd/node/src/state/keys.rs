@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use rota_ids::{NodeId, NodeName, Text};
 
-use crate::keys::{KeyChange, KeySet, Step};
-use crate::level::DISPLACED;
 use crate::limits::KEYS_IN_USE_MAX;
+use crate::protocol::keys::{KeyChange, KeySet, Step};
+use crate::protocol::level::DISPLACED;
 
 use super::ClusterState;
 

@@ -6,8 +6,8 @@ use std::net::SocketAddr;
 use rota_ids::{NodeId, NodeName, Text};
 use rota_membership::LINKS_MAX;
 
-use crate::entry::Member;
-use crate::links::{LinkOutcome, LinkTrial, LinkWish, NO_LINK, on};
+use crate::protocol::entry::Member;
+use crate::protocol::links::{LinkOutcome, LinkTrial, LinkWish, NO_LINK, on};
 
 use super::{ClusterState, News};
 

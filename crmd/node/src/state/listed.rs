@@ -5,7 +5,7 @@ use rota_cib::resource::Primitive;
 use rota_cib::{Config, Text};
 
 use super::ClusterState;
-use crate::level;
+use crate::protocol::level;
 
 /// What the hosts of a device depend on: agents and parameters, its own and those of its template.
 #[derive(PartialEq)]

@@ -10,8 +10,8 @@ use rota_cib::status::{NodeState, Status};
 use rota_ids::{NodeId, NodeName, Text, WallTime};
 
 use super::ClusterState;
-use crate::book;
-use crate::entry::Entry;
+use crate::cib;
+use crate::protocol::entry::Entry;
 
 /// Private attributes by node and name.
 pub type PrivateAttributes = BTreeMap<NodeName, BTreeMap<Text, Text>>;
@@ -43,7 +43,7 @@ impl ClusterState {
     ///
     /// # Errors
     /// When there is no such node.
-    pub(super) fn as_public(
+    pub(crate) fn as_public(
         &self,
         node: &NodeName,
         name: &Text,
@@ -106,7 +106,7 @@ impl ClusterState {
     /// What lasts until a node ends goes.
     pub(super) fn forget_private(&mut self, change: &Change) {
         if let Change::ClearTransient { node, attributes: true, .. } = change {
-            let ended = self.roster.values().find(|member| book::uuid(member.id) == *node);
+            let ended = self.roster.values().find(|member| cib::uuid(member.id) == *node);
             if let Some(ended) = ended {
                 self.private.remove(&ended.name);
             }
@@ -125,7 +125,7 @@ impl ClusterState {
                     && asked.kind == AttributeKind::Plain =>
             {
                 let member =
-                    self.roster.values().find(|member| book::uuid(member.id) == asked.node)?;
+                    self.roster.values().find(|member| cib::uuid(member.id) == asked.node)?;
                 let (name, value) = (asked.name.clone(), asked.value.clone());
                 Some(Write { node: member.id, name, value, wants_private: false })
             }
@@ -184,7 +184,7 @@ fn only(asked: &AttributeChange, value: Option<Text>) -> Cib {
 
 pub(super) fn change_of(write: Write) -> AttributeChange {
     AttributeChange {
-        node: book::uuid(write.node),
+        node: cib::uuid(write.node),
         name: write.name,
         value: write.value,
         lifetime: Lifetime::UntilReboot,

@@ -9,8 +9,8 @@ use rota_cib::Cib;
 use rota_cib::node::{Node as NodeEntry, NodeKind};
 use rota_ids::Text;
 
-use crate::book;
-use crate::entry::Roster;
+use crate::cib;
+use crate::protocol::entry::Roster;
 
 /// Makes the nodes of a configuration that has just been changed those of the roster: an entry is
 /// known by its name and has the number that it has here; strangers go; who is missing comes back as
@@ -26,7 +26,7 @@ pub(super) fn leave_out(cib: &mut Cib, before: &[NodeEntry], roster: &Roster) ->
         }
         match roster.values().find(|member| member.name.0 == entry.uname) {
             Some(member) => {
-                entry.id = book::uuid(member.id);
+                entry.id = cib::uuid(member.id);
                 known.insert(member.id)
             }
             None => {
@@ -36,7 +36,7 @@ pub(super) fn leave_out(cib: &mut Cib, before: &[NodeEntry], roster: &Roster) ->
         }
     });
     for member in roster.values().filter(|member| !known.contains(&member.id)) {
-        let id = book::uuid(member.id);
+        let id = cib::uuid(member.id);
         let as_before = before.iter().find(|entry| entry.id == id).cloned();
         cib.config.nodes.push(as_before.unwrap_or_else(|| NodeEntry {
             id,

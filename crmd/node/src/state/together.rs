@@ -3,8 +3,8 @@
 use rota_ids::{NodeId, Text, WallTime};
 use rota_membership::View;
 
-use crate::entry::{Entry, Member};
-use crate::level::ATTRIBUTE;
+use crate::protocol::entry::{Entry, Member};
+use crate::protocol::level::ATTRIBUTE;
 
 use super::{ClusterState, News};
 
@@ -23,7 +23,8 @@ impl ClusterState {
             Entry::Finalize { level } => {
                 self.unversioned = None;
                 self.reached = self.reached.max(*level);
-                news.push(News::Status);
+                self.activate_table();
+                news.push(News::Doubt);
             }
             _ => {}
         }

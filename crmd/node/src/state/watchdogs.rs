@@ -1,4 +1,4 @@
-//! Whose watchdog is armed, and since when it gets no food (see [`crate::watchdog`]).
+//! Whose watchdog is armed, and since when it gets no food (see [`crate::protocol::watchdog`]).
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use rota_ids::{BootId, NodeId, NodeName, Text};
 use serde::{Deserialize, Serialize};
 
 use super::ClusterState;
-use crate::watchdog::{Armed, Word};
+use crate::protocol::watchdog::{Armed, Word};
 
 /// What nodes have said of their watchdogs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -11,7 +11,7 @@ use rota_cib::change::Change;
 use rota_ids::{NodeId, Text};
 
 use super::ClusterState;
-use crate::book;
+use crate::cib;
 
 impl ClusterState {
     /// Whether the node has joined as a witness.
@@ -22,8 +22,7 @@ impl ClusterState {
     /// Whether nothing runs on a node, heard or not: it is a witness, and refuses to begin anything. What was
     /// found there all the same (somebody else has started it) counts as anywhere else.
     pub fn runs_nothing(&self, node: NodeId) -> bool {
-        let name = self.name_of(node).filter(|_| self.is_witness(node));
-        name.is_some_and(|name| self.may_run_on(name).next().is_none())
+        self.is_witness(node) && self.services_on(node).is_empty()
     }
 
     pub(super) fn may_wake_a_witness(&self, change: &Change) -> bool {
@@ -47,7 +46,7 @@ impl ClusterState {
     ) -> Result<(), Text> {
         let cib = Arc::make_mut(&mut self.cib);
         let mut woken = self.witnesses.clone();
-        woken.retain(|node| book::keep_in_standby(cib, *node));
+        woken.retain(|node| cib::keep_in_standby(cib, *node));
         let Some(first) = woken.first() else { return Ok(()) };
         if !matches!(change, Change::SetAttribute(_)) && cib.config != before.config {
             return Ok(());

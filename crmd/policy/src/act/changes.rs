@@ -1,7 +1,7 @@
 //! Recorded operations against their definitions: what changed, what is wanted no more.
 
 use rota_cib::Text;
-use rota_cib::status::{Mark, OperationRecord, ResourceHistory};
+use rota_cib::status::{OperationRecord, ResourceHistory};
 
 use crate::act::actions::{Actions, Outdated, Verb};
 use crate::act::records::{hidden_only, is_memory};
@@ -27,7 +27,7 @@ fn one(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, history: 
     let kept = node.maintenance && world.presence[nid].is_sound() && !node.pending;
     let in_use = world.can_run(nid) || kept;
     if !in_use {
-        for op in active(history).iter().filter(|o| o.interval_ms > 0) {
+        for op in active(world, history).iter().filter(|o| o.interval_ms > 0) {
             let key = (op.operation.clone(), op.interval_ms);
             acts.compared.active_ops.entry((rid, nid)).or_default().push(key);
         }
@@ -57,7 +57,7 @@ fn one(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, history: 
     if !rsc.running_on.contains(&nid) || world.coming.contains(&nid) {
         return;
     }
-    let ops = active(history);
+    let ops = active(world, history);
     if maintained {
         // Whoever maintains it is not to be disturbed by what watches it.
         for op in ops.iter().filter(|o| o.interval_ms > 0 && !is_memory(o)) {
@@ -84,7 +84,7 @@ pub(crate) fn outdated_on(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Option<
         if class_changed(world, rid, history) {
             return Some(Outdated::Restart);
         }
-        for op in active(history).into_iter().filter(|op| op.interval_ms == 0) {
+        for op in active(world, history).into_iter().filter(|op| op.interval_ms == 0) {
             match outdated(world, rid, nid, op) {
                 Some(Outdated::Restart) => return Some(Outdated::Restart),
                 reload => needs = reload.or(needs),
@@ -116,9 +116,14 @@ fn outdated(world: &Assignment<'_>, rid: Rid, nid: Nid, op: &OperationRecord) ->
 }
 
 /// Records since the last start, in order; what came before has no meaning any more.
-fn active(history: &ResourceHistory) -> Vec<&OperationRecord> {
+fn active<'h>(world: &Assignment<'_>, history: &'h ResourceHistory) -> Vec<&'h OperationRecord> {
     let mut ops: Vec<&OperationRecord> = history.operations.iter().collect();
     ops.sort_by(|a, b| crate::history::in_time(a, b));
+    // The instance table projects only the current definition and the running monitors.
+    if world.asked.observed.is_some() {
+        ops.retain(|op| !is_memory(op));
+        return ops;
+    }
     let last = |names: &[&str]| {
         ops.iter().rposition(|o| names.contains(&o.operation.as_str()) && o.op_status == 0)
     };
@@ -175,7 +180,7 @@ fn recurring(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, op:
         return;
     }
     // A monitor whose first answer was a failure has no other record, so only the mark says that it has ended.
-    if op.is_marked(Mark::Ended) {
+    if crate::legacy::monitor_was_cancelled(op) {
         return;
     }
     // What has lapsed or has not been heard of since it was ordered is begun anew.
@@ -243,10 +248,21 @@ fn forget_failures(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Ni
     let counted = world.rscs[rid].fail_counts.iter().any(|(n, c)| *n == nid && c.count > 0);
     let known =
         world.chores.iter().chain(&acts.compared.chores).any(|chore| chore.clears(rid, nid));
-    if counted && !known {
+    if counted && !known && !reload_has_failed(world, rid, nid) {
         let why = "resource parameters have changed";
         acts.compared.chores.push(Chore::ClearFailures { rid, nid, why });
     }
+}
+
+/// Whether the last failure is a reload with the present parameters.
+fn reload_has_failed(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
+    let own = world.rscs[rid].records.iter().map(|&at| &world.records[at]);
+    let mut ops = own.filter(|(_, on, _)| *on == nid).flat_map(|(.., history)| &history.operations);
+    let present = || world.digest(world.planned(rid, Some(nid), Verb::Reload.name(), 0));
+    world.asked.awaits_recovery()
+        && ops.any(|op| {
+            is_memory(op) && op.operation == "reload-agent" && op.digest == Some(present())
+        })
 }
 
 /// Whether it was sent away from a node with parameters that it has to be restarted for by now.

@@ -63,7 +63,7 @@ fn clear(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, why: &s
     }
     for stop in acts.all(rid, Verb::Stop) {
         // A start that failed may be all that says that it is there. (It was forgotten, and never stopped.)
-        if world.rscs[rid].orphan && !world.asked.awaits_recovery {
+        if world.rscs[rid].orphan && !world.asked.awaits_recovery() {
             acts.order(aid, stop, edge::ORDER);
         } else if acts.acts[stop].node == Some(nid) {
             acts.order(stop, aid, edge::ORDER);

@@ -20,7 +20,7 @@ pub(crate) fn consider(
     if !may(world, rid, (source, target), partial) {
         return;
     }
-    let is_compared = world.asked.awaits_recovery || world.can_run(source);
+    let is_compared = world.asked.awaits_recovery() || world.can_run(source);
     match is_compared.then(|| outdated_on(world, rid, source)).flatten() {
         // What is pushed runs on as it was begun, and the new parameters would never count. (Pacemaker pushes
         // it all the same.)

@@ -154,8 +154,14 @@ fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid) {
 /// Whether a primitive is to be looked for on a node.
 fn is_wanted(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     let rsc = &world.rscs[rid];
-    if rsc.orphan || known(world, rid, nid) {
+    if known(world, rid, nid) {
         return false;
+    }
+    // A monitor of the stopped role runs on every node, and follows a probe.
+    let mut ops = rsc.prim.into_iter().flat_map(|prim| world.prims[prim].ops.iter());
+    let is_exempt = world.nodes[nid].is_witness && !ops.any(|op| op.role == Some(Role::Stopped));
+    if rsc.orphan || is_exempt {
+        return may_be_active(world, rid, nid);
     }
     // No connection leads to a replica that is nowhere and goes nowhere.
     if let Some(container) = rsc.container.filter(|_| rsc.serves.is_some() && world.in_bundle(rid))
@@ -181,8 +187,7 @@ fn is_wanted(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     let cand = world.choice[rid].allowed[nid];
     let exclusive = exclusive(world, rid);
     if cand.discover == Discover::Never || (exclusive && cand.discover != Discover::Exclusive) {
-        let mut doubted = world.asked.doubted.iter();
-        return doubted.any(|(id, on)| *id == rsc.history_id && on.as_str() == node.name);
+        return may_be_active(world, rid, nid);
     }
     // What lives inside another resource is there exactly when that is.
     if rsc.container.is_some() && rsc.serves.is_none() && !world.in_bundle(rid) {
@@ -198,6 +203,12 @@ fn is_wanted(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
         return false;
     }
     !(node.container == Some(rid) && rsc.fillers.is_empty())
+}
+
+/// Such an instance is probed even where probes are otherwise ruled out.
+fn may_be_active(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
+    let node = rota_ids::NodeName(world.nodes[nid].name.clone());
+    world.asked.doubted.contains(&(world.rscs[rid].history_id.clone(), node))
 }
 
 /// Whether only nodes named for it are looked at; what a bundle was told is about its

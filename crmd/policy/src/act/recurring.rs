@@ -68,7 +68,9 @@ fn lapsed(acts: &Actions, rid: Rid, nid: Nid, name: &str, interval: u32) -> bool
 
 /// Whether a node's history has the operation, whatever it found.
 fn recorded(world: &Assignment<'_>, rid: Rid, nid: Nid, name: &str, interval: u32) -> bool {
-    records_of(world, rid, nid, name, interval).next().is_some()
+    // The instance table projects a record for every monitor that runs.
+    records_of(world, rid, nid, name, interval)
+        .any(|op| world.asked.observed.is_none() || !is_memory(op))
 }
 
 /// Whether an operation is repeated on a node. That it once failed there is no sign of it: such a record outlasts

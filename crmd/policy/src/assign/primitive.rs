@@ -18,6 +18,7 @@ pub(super) fn assign(
     rid: Rid,
     prefer: Option<Nid>,
 ) -> Option<Nid> {
+    world.asked.cancellation.checkpoint();
     if let Some(parent) = world.rscs[rid].parent
         && world.choice[parent].progress == Progress::Open
     {

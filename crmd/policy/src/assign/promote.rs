@@ -160,7 +160,8 @@ fn the_well_first(world: &Assignment<'_>, order: &mut [(i32, Rid)]) {
     };
     let Some(last) = order.iter().rposition(is_well) else { return };
     // Stable: nothing else changes places.
-    let is_stopped = |child: Rid| world.asked.serves_on && world.rscs[child].role <= Role::Stopped;
+    let is_stopped =
+        |child: Rid| world.asked.serves_on() && world.rscs[child].role <= Role::Stopped;
     order[..=last]
         .sort_by_key(|&(_, child)| is_stopped(child) || is_promoted(child) && has_failed(child));
 }
@@ -168,7 +169,7 @@ fn the_well_first(world: &Assignment<'_>, order: &mut [(i32, Rid)]) {
 /// Whether an instance is promoted only if no other can be, since that has failed on its node. (It was tried for
 /// ever, and whoever had got the role meanwhile was demoted for each try.)
 pub(crate) fn comes_last(world: &Assignment<'_>, child: Rid) -> bool {
-    if !world.asked.serves_on || world.failed_promotions.is_empty() {
+    if !world.asked.serves_on() || world.failed_promotions.is_empty() {
         return false;
     }
     let Some(nid) = world.choice[child].assigned else { return false };

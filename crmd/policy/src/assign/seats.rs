@@ -48,7 +48,7 @@ pub(crate) fn is_in_doubt(world: &Assignment<'_>, leaf: Rid) -> bool {
 
 fn holds_one(world: &Assignment<'_>, child: Rid) -> bool {
     let is_doubted = || world.leaves(child).iter().any(|&leaf| is_in_doubt(world, leaf));
-    world.asked.awaits_recovery && (promoted_for_good(world, child) || is_doubted())
+    world.asked.awaits_recovery() && (promoted_for_good(world, child) || is_doubted())
 }
 
 fn serves(world: &Assignment<'_>, child: Rid) -> bool {

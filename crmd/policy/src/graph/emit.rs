@@ -179,6 +179,8 @@ fn printed(world: &Assignment<'_>, rid: Option<Rid>) -> Text {
 fn digests_of(world: &Assignment<'_>, acts: &Actions, rid: Rid, act: &Act, name: &str) -> Digests {
     let mut digests = world.digests(world.planned(rid, act.node, name, act.interval));
     match act.verb {
+        // A deleted resource has no configured definition.
+        _ if world.rscs[rid].orphan && world.rscs[rid].parent.is_none() => {}
         Verb::Start => digests.start = digests.all.clone(),
         Verb::Promote | Verb::Demote | Verb::Reload | Verb::MigrateFrom | Verb::Monitor => {
             digests.start = world.digest(world.planned(rid, act.node, Verb::Start.name(), 0));

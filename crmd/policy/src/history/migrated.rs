@@ -140,7 +140,7 @@ pub(super) fn migrated_away(
         None if !known && world.nodes[t].found.online => {
             reading.role = active_role(world, rid);
             // Watched here meanwhile, it would be counted as dead.
-            if world.asked.awaits_recovery {
+            if world.asked.awaits_recovery() {
                 world.rscs[rid].condition.add(Condition::Broken);
             }
         }

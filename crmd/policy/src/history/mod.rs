@@ -4,6 +4,7 @@ mod failure;
 mod locate;
 mod locks;
 mod migrated;
+mod observed;
 mod on_fail;
 mod place;
 mod quorum;
@@ -26,6 +27,7 @@ pub(crate) use self::record::in_time;
 use self::record::record;
 pub(crate) use self::tickets::apply as lose_tickets;
 use crate::model::{Chore, Limit, Nid, NodeSort, Rid, World};
+use crate::observed::Observed;
 
 /// Works through the status section.
 pub(crate) fn unpack(world: &mut World<'_>) {
@@ -153,12 +155,19 @@ fn settle_remote(world: &mut World<'_>, nid: Nid) {
 
 fn node_history<'a>(world: &mut World<'a>, nid: Nid, state: &'a NodeState) {
     let failcounts = FailCounts::of(&world.nodes[nid].transient);
+    let (table, never_probed) = (world.asked.observed.clone(), Observed::default());
     for history in &state.history {
-        if history.operations.is_empty() && history.shutdown_lock.is_none() {
+        let observed = table.as_ref().map(|table| {
+            table.get(&state.uname).and_then(|rows| rows.get(&history.id)).unwrap_or(&never_probed)
+        });
+        if history.operations.is_empty() && history.shutdown_lock.is_none() && observed.is_none() {
             continue;
         }
         let rid = locate(world, nid, history);
-        let active = resource_history(world, nid, rid, history, &failcounts);
+        let Some(active) = resource_history(world, (nid, rid), history, observed, &failcounts)
+        else {
+            continue;
+        };
         world.rscs[rid].records.push(world.records.len());
         world.records.push((rid, nid, history));
         // Instances answer to the name under which their node knows them.
@@ -169,13 +178,14 @@ fn node_history<'a>(world: &mut World<'a>, nid: Nid, state: &'a NodeState) {
     bind_containers(world, state);
 }
 
+/// Whether the instance is active; none if its records are void until it is probed.
 fn resource_history(
     world: &mut World<'_>,
-    nid: Nid,
-    rid: Rid,
+    (nid, rid): (Nid, Rid),
     history: &ResourceHistory,
+    observed: Option<&Observed>,
     counts: &FailCounts,
-) -> bool {
+) -> Option<bool> {
     if let Some(count) = counts.about(&world.rscs[rid], &history.id)
         && world.rscs[rid].fail_counts.iter().all(|(n, _)| *n != nid)
     {
@@ -184,8 +194,8 @@ fn resource_history(
     if let Some(lock) = history.shutdown_lock {
         shutdown_lock(world, nid, rid, lock);
     }
-    if history.operations.is_empty() {
-        return false;
+    if history.operations.is_empty() && observed.is_none() {
+        return Some(false);
     }
     let mut ops: Vec<&OperationRecord> = history.operations.iter().collect();
     ops.sort_by(|a, b| in_time(a, b));
@@ -213,14 +223,18 @@ fn resource_history(
     let stay = world.rscs[rid].failures_stay;
     let may_expire = world.rscs[rid].failure_timeout_s() > 0;
     world.rscs[rid].failures_stay |=
-        may_expire && world.asked.awaits_recovery && failure::is_open(world, nid, rid, history);
-    for op in &ops {
-        record(world, nid, rid, op, &mut reading, history);
-    }
+        may_expire && world.asked.awaits_recovery() && failure::is_open(world, nid, rid, history);
+    let is_known = match observed {
+        Some(observed) => observed::read(world, &mut reading, (&history.id, observed), &ops),
+        None => {
+            ops.iter().for_each(|op| record(world, nid, rid, op, &mut reading, history));
+            true
+        }
+    };
     world.rscs[rid].failures_stay = stay;
     failure::note_failed_promotion(world, nid, rid);
     place(world, nid, rid, &reading, old_role);
-    reading.role > Role::Stopped
+    Some(reading.role > Role::Stopped).filter(|is_active| is_known || *is_active)
 }
 
 fn shutdown_lock(world: &mut World<'_>, nid: Nid, rid: Rid, lock: i64) {

@@ -89,7 +89,7 @@ fn configured(world: &World<'_>, rid: Rid, op: &OperationRecord) -> OnFail {
         Some("fence") => Some(OnFail::Stop),
         Some("standby") if task != "stop" => Some(OnFail::Standby),
         // Another one would be promoted beside it.
-        Some("ignore" | "nothing") if task == "demote" && world.asked.awaits_recovery => None,
+        Some("ignore" | "nothing") if task == "demote" && world.asked.awaits_recovery() => None,
         Some("ignore" | "nothing") => Some(OnFail::Ignore),
         Some("migrate" | "ban") => Some(OnFail::Ban),
         Some("stop") => Some(OnFail::Stop),
@@ -141,19 +141,11 @@ pub(super) fn failure(
     let severity = weigh(world, op, reading);
     // A probe that finds no agent, or no way to run it, finds nothing running.
     let probe_found_nothing = op.is_probe() && matches!(rc, 2 | 5);
+    note_failure(world, op, reading);
     match task {
-        "stop" => {
-            reading.hopeless = matches!(rc, 2..=5);
-            world.ban(rid, nid, Banned::StopFailed);
-        }
         "migrate_to" => failed_migrate_to(world, rid, op),
         "migrate_from" => failed_migrate_from(world, rid, op),
-        "promote" => {
-            reading.role = Role::Promoted;
-            reading.promotion_failed = true;
-            let id = world.rscs[rid].conf_id.clone();
-            world.failed_promotions.insert((id, nid));
-        }
+        "promote" => reading.role = Role::Promoted,
         "demote" => {
             if severity == OnFail::Block {
                 reading.role = Role::Promoted;
@@ -184,8 +176,25 @@ pub(super) fn failure(
     }
 }
 
+/// The consequences of a failed stop or promotion for placement.
+pub(super) fn note_failure(world: &mut World<'_>, op: &OperationRecord, reading: &mut Reading) {
+    let (rid, nid) = (reading.rid, reading.nid);
+    match op.operation.as_str() {
+        "stop" => {
+            reading.hopeless = matches!(op.rc, 2..=5);
+            world.ban(rid, nid, Banned::StopFailed);
+        }
+        "promote" => {
+            reading.promotion_failed = true;
+            let id = world.rscs[rid].conf_id.clone();
+            world.failed_promotions.insert((id, nid));
+        }
+        _ => {}
+    }
+}
+
 /// What a failure calls for; the gravest of them is kept.
-fn weigh(world: &World<'_>, op: &OperationRecord, reading: &mut Reading) -> OnFail {
+pub(super) fn weigh(world: &World<'_>, op: &OperationRecord, reading: &mut Reading) -> OnFail {
     let (rid, nid) = (reading.rid, reading.nid);
     let mut severity = on_fail(world, nid, rid, op);
     if severity == OnFail::Block {

@@ -15,7 +15,7 @@ pub(super) fn place(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading
     let on_fail = in_force(world, nid, rid, reading, role);
     // Another failure blocks it, before or after the demotion: nobody ends what it may still be.
     let is_left = on_fail == OnFail::Block && reading.demotion_failed && role > Role::Stopped;
-    let role = if is_left && world.asked.awaits_recovery { Role::Promoted } else { role };
+    let role = if is_left && world.asked.awaits_recovery() { Role::Promoted } else { role };
     if let Some(next) = reading.fail_next {
         limit(world, rid, next, Limit::Failure);
     }
@@ -24,7 +24,7 @@ pub(super) fn place(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading
         if reading.promotion_failed {
             world.rscs[rid].promotion_failed = true;
         }
-        world.rscs[rid].role_is_open |= reading.role_is_open && world.asked.awaits_recovery;
+        world.rscs[rid].role_is_open |= reading.role_is_open && world.asked.awaits_recovery();
         if harm(on_fail, role) == Condition::Broken {
             world.rscs[rid].stops_for_failure.push(nid);
         }

@@ -1,7 +1,7 @@
 //! Records one by one: what each says of role and failure.
 
 use rota_cib::constraint::Role;
-use rota_cib::status::{Mark, OperationRecord, ResourceHistory};
+use rota_cib::status::{OperationRecord, ResourceHistory};
 
 use super::failure::failure_expired;
 use super::migrated::{migrated_away, state_of};
@@ -90,9 +90,9 @@ pub(super) fn record(
     }
     let tells_a_role = result == status::DONE || why_role.is_some();
     reading.role_is_open =
-        !tells_a_role && (reading.role_is_open || probe || op.is_marked(Mark::Doubted));
+        !tells_a_role && (reading.role_is_open || probe || crate::legacy::role_is_uncertain(op));
     conclude(world, op, reading, result, history);
-    if op.is_marked(Mark::Over) {
+    if crate::legacy::monitor_recovered(op) {
         // As if the record of its next answer were still there.
         success(world, op, reading, op.expected_rc(), history);
     }
@@ -133,20 +133,27 @@ fn conclude(
             world.rscs[rid].failure_ignored = true;
         }
         status::DONE => success(world, op, reading, rc, history),
-        status::NOT_INSTALLED | status::ERROR_HARD | status::ERROR_FATAL => {
+        _ => {
             failure(world, nid, rid, op, reading, rc);
-            let scope_all = result == status::ERROR_FATAL;
-            let target = world.instance_top(rid);
-            if scope_all {
-                for n in world.nodes.ids() {
-                    world.ban(target, n, Banned::HardError);
-                }
-            } else if !world.is_inside_of_replica(rid) {
-                // (That has no other node to go to: its fail count says when to give up.)
+            ban_for_error(world, reading, result);
+        }
+    }
+}
+
+/// A hard error bans the resource from the node, a fatal one from all nodes.
+pub(super) fn ban_for_error(world: &mut World<'_>, reading: &Reading, result: i32) {
+    let target = world.instance_top(reading.rid);
+    match result {
+        status::ERROR_FATAL => {
+            for nid in world.nodes.ids() {
                 world.ban(target, nid, Banned::HardError);
             }
         }
-        _ => failure(world, nid, rid, op, reading, rc),
+        // The content of a bundle replica has no other node: its fail count decides.
+        status::NOT_INSTALLED | status::ERROR_HARD if !world.is_inside_of_replica(reading.rid) => {
+            world.ban(target, reading.nid, Banned::HardError);
+        }
+        _ => {}
     }
 }
 
@@ -323,7 +330,7 @@ pub(super) fn success(
         }
         "demote" => {
             // It ends a failure of the promoted role, not one of the resource itself.
-            clears = reading.on_fail == OnFail::Demote || op.is_marked(Mark::Recovered);
+            clears = reading.on_fail == OnFail::Demote || crate::legacy::follows_recovery(op);
             reading.role = Role::Unpromoted;
             world.rscs[rid].just_started = false;
         }
@@ -347,11 +354,11 @@ pub(super) fn success(
 
 /// A success ends the consequences of failures before it, save those that need people or are
 /// about the node.
-fn forgive(world: &World<'_>, rid: Rid, reading: &mut Reading) {
+pub(super) fn forgive(world: &World<'_>, rid: Rid, reading: &mut Reading) {
     match reading.on_fail {
         // With an interval between attempts the failure stands until that is over.
         OnFail::ResetRemote if super::on_fail::reconnect_s(world, rid) > 0 => {}
-        OnFail::Fence if !world.asked.forgives => {}
+        OnFail::Fence if !world.asked.forgives() => {}
         OnFail::Stop | OnFail::Ban | OnFail::Standby => {}
         // Its node was needed then, and would be fenced for what is well again.
         OnFail::Fence

@@ -85,6 +85,8 @@ pub(crate) struct Node {
     pub health: i32,
     /// Whether probes are wanted here.
     pub discovery: bool,
+    /// It only votes, and is not probed.
+    pub is_witness: bool,
     /// The connection of a remote or guest node.
     pub connection: Option<Rid>,
     /// The resource that a guest lives in.

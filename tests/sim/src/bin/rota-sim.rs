@@ -156,13 +156,14 @@ fn main() -> ExitCode {
     let began = Instant::now();
     let (mut events, mut plans, mut fenced, mut promises, mut views) = (0, 0, 0, 0, 0);
     let mut failed = Vec::new();
-    let mut calm = (0, 0);
+    let (mut calm, mut not_admitted) = ((0, 0), 0);
     for seed in from..from + seeds {
         let outcome = run(&plan(&args, seed));
         let world = &outcome.world;
         events += world.events;
         plans += world.checks.plans;
         fenced += world.checks.fenced;
+        not_admitted += world.checks.not_admitted;
         views += world.checks.views;
         promises += world.checks.promises();
         let since = world.since_calm().unwrap_or_default();
@@ -171,6 +172,18 @@ fn main() -> ExitCode {
             && let Some(cib) = world.cib()
         {
             println!("{}", rota_cib::xml::write(cib));
+            let leader =
+                world.leaders().first().and_then(|(place, _)| world.hosts[*place].daemon.as_ref());
+            for (key, row) in
+                leader.and_then(|it| it.node.state().table()).iter().flat_map(|it| it.rows())
+            {
+                let pending: Vec<_> = row.pending.iter().map(|it| it.op).collect();
+                let (roles, probe, migration) = (row.settled, row.probe_due, row.migration);
+                println!(
+                    "<!-- {} on {}: {roles:?}, probe {probe:?}, pending {pending:?}, migration {migration:?} -->",
+                    key.name, key.node
+                );
+            }
         }
         if let Some(violation) = &outcome.violation {
             if !args.verbose {
@@ -188,7 +201,7 @@ fn main() -> ExitCode {
     }
     println!(
         "{events} events, {plans} plans, {fenced} proofs, {views} views, {promises} promises, \
-         at most {calm:?} plans and calls in the calm, {:.1} s; failed: {failed:?}",
+         {not_admitted} actions not admitted, at most {calm:?} plans and calls in the calm, {:.1} s; failed: {failed:?}",
         began.elapsed().as_secs_f64()
     );
     if failed.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }

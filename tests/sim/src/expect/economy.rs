@@ -123,6 +123,9 @@ impl World {
     /// Somebody has cleaned up after a resource.
     pub(crate) fn was_cleaned_up(&mut self, resource: &Text) {
         let now = self.now;
+        for host in &mut self.hosts {
+            host.run.services.refreshed.insert(resource.clone());
+        }
         self.expect.economy.costly.remove(resource);
         for ((_, failed), failure) in &mut self.expect.economy.failed {
             if failed == resource {

@@ -69,7 +69,8 @@ impl World {
         let graph = plan(&cib, wall, &options).graph;
         let elsewhere = self.put_elsewhere(&graph);
         // What a node in maintenance went away with waits for its return.
-        let waits = node.state().left_behind.values().flatten();
+        let left = node.state().left_running();
+        let waits = left.values().flatten();
         let waits: BTreeSet<&str> = waits.map(|left| leaf(&left.id)).collect();
         // A node that would be fenced but for maintenance keeps its monitors. That it is needed a moment later, and would
         // not be, makes no plan.

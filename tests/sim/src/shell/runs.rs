@@ -13,6 +13,7 @@ impl World {
         if op.class == "stonith" {
             return self.try_device(place, serial, run, &op);
         }
+        self.note_table(place);
         self.make_of_order(&mut op);
         if op.operation == "start" {
             self.tell(format!("{}: agent start {}", self.name(place), op.resource));
@@ -92,6 +93,7 @@ impl World {
             arrives.editions.extend(edition.map(|edition| (resource.clone(), edition)));
             arrives.levels.extend(level.map(|level| (resource.clone(), level)));
             arrives.unannounced.insert(resource.clone());
+            arrives.activated.insert(resource.clone(), rota_node::table::Role::Started);
             arrives.active.insert(resource);
             self.check_instances(target);
         }

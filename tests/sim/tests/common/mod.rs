@@ -94,3 +94,11 @@ pub fn constrain(world: &mut World, constraints: &str) {
     let edits: Vec<Edit> = rota_cib::change::diff(&before, &after);
     world.change(Change::Configure(Configure { edits, ..Configure::default() }));
 }
+
+/// The last feature level at which actions are sent as messages, as in a cluster that is being upgraded.
+pub const LEGACY: u32 = rota_node::level::INSTANCES - 1;
+
+/// [`cluster`] at the [`LEGACY`] level, for tests that lose or forge such messages.
+pub fn legacy_cluster(pieces: Vec<Piece>, ties: Vec<Tie>) -> World {
+    stands_at(LEGACY, Setup::of_pieces(pieces, ties))
+}

@@ -19,6 +19,10 @@ fn probe_the_target_too_early(s: &mut Scenario) -> Reached {
     s.until_new_dc()?;
     s.administer(Deed::Refresh(0));
     s.until_running(N3, "vm", "probe")?;
+    if !s.is_legacy() {
+        assert_eq!(s.active("vm"), [N3], "the probe must wait for the delivery");
+        return Ok(());
+    }
     require(s.active("vm") == [N2])?;
     s.until(|s| s.active("vm") == [N3])?;
     require(s.is_running(N3, "vm", "probe"))
@@ -204,6 +208,7 @@ fn the_target_is_probed_when_a_failed_stop_on_the_source_expires() {
         s.until_new_dc()?;
         s.administer(Deed::Refresh(0));
         s.until(|s| s.active("vm") == [N2])?;
-        s.until_ended(N1, "vm", "stop")
+        // With the instance table the refresh is not lost, and its probe makes that stop needless.
+        s.until_ended(N1, "vm", if s.is_legacy() { "stop" } else { "probe" })
     });
 }

@@ -5,6 +5,7 @@
 
 mod fencing;
 mod migration;
+mod operator;
 mod promotion;
 mod quorum;
 mod restart;
@@ -25,7 +26,7 @@ use rota_sim::script::Character;
 use rota_sim::setup::Setup;
 use rota_sim::world::What;
 
-use scenario::{N1, N2, N3, Reached, Scenario, check, check_fixed_at, require};
+use scenario::{N1, N2, N3, Reached, Scenario, check, check_at, check_fixed_at, require};
 
 /// A resource whose slow operations take 16 seconds.
 fn resource(id: &'static str, kind: Kind) -> Piece {

@@ -104,7 +104,7 @@ fn a_probe_that_overlaps_a_stop_without_quorum_does_not_prevent_the_restart() {
         s.administer(Deed::Refresh(0));
         s.until_running(N2, "db", "probe")?;
         s.isolate(N2);
-        s.until(|s| s.is_queued(N2, "stop"))?;
+        s.until_reported(|story| matches!(story, Story::QuorumLost))?;
         s.reconnect(N2);
         s.until(|s| s.is_member(N2))?;
         require(s.is_running(N2, "db", "probe"))?;

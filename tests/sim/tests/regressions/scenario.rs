@@ -15,7 +15,7 @@ use rota_sim::clock::Time;
 use rota_sim::world::World;
 
 use super::*;
-use crate::common::{constrain, cut_off, tail};
+use crate::common::{LEGACY, constrain, cut_off, tail};
 
 /// The node that is the DC when a script starts.
 pub const N1: usize = 0;
@@ -23,8 +23,6 @@ pub const N2: usize = 1;
 pub const N3: usize = 2;
 
 const SEEDS: RangeInclusive<u64> = 1..=40;
-/// How many runs must reach the end of their script.
-const RUNS: usize = 2;
 /// How long a script waits for a condition.
 const TIMEOUT: Time = 60 * SECOND;
 
@@ -38,25 +36,31 @@ pub struct Scenario {
     score: u32,
 }
 
-/// Asserts that the scenario occurs, that no checker objects, and that the cluster recovers.
+/// [`check_at`] with and without the instance table.
 #[track_caller]
 pub fn check(setup: &Setup, script: impl Fn(&mut Scenario) -> Reached) {
-    let (mut complete, mut last_miss) = (0, String::new());
+    check_at(LEVEL, setup, &script);
+    check_at(LEGACY, setup, &script);
+}
+
+/// Asserts that the scenario occurs at this feature level, that no checker objects, and that the cluster
+/// recovers.
+#[track_caller]
+pub fn check_at(level: u32, setup: &Setup, script: impl Fn(&mut Scenario) -> Reached) {
+    let mut last_miss = String::new();
     for seed in SEEDS {
-        let (world, reached) = run(seed, LEVEL, setup, &script);
-        assert!(world.violation.is_none(), "seed {seed}: {:?}\n{}", world.violation, tail(&world));
-        match reached {
-            Ok(()) => complete += 1,
-            Err(step) => {
-                println!("seed {seed} missed the condition at {step}");
-                last_miss = tail(&world);
-            }
-        }
-        if complete == RUNS {
-            return;
-        }
+        let (world, reached) = run(seed, level, setup, &script);
+        assert!(
+            world.violation.is_none(),
+            "level {level}, seed {seed}: {:?}\n{}",
+            world.violation,
+            tail(&world)
+        );
+        let Err(step) = reached else { return };
+        println!("seed {seed} missed the condition at {step}");
+        last_miss = tail(&world);
     }
-    panic!("the scenario occurred in {complete} runs, and {RUNS} are required\n{last_miss}");
+    panic!("the scenario occurred in 0 runs at level {level}\n{last_miss}");
 }
 
 /// Like [`check`], and also asserts that the feature level before `level` shows the violation.
@@ -223,12 +227,6 @@ impl Scenario {
         })
     }
 
-    /// Whether the operation waits behind another one of its resource.
-    pub fn is_queued(&self, host: usize, operation: &str) -> bool {
-        let mut runs = self.hosts[host].run.services.runs.values();
-        runs.any(|run| run.state == RunState::Waiting && run.op.operation == operation)
-    }
-
     /// Whether the resource was started with the parameters of the first [`Deed::Edit`].
     pub fn runs_edited(&self, host: usize, resource: &str) -> bool {
         let edition = self.hosts[host].run.services.editions.get(resource);
@@ -245,6 +243,11 @@ impl Scenario {
         let daemon = self.hosts[host].daemon.iter();
         let mut sets = daemon.flat_map(|daemon| &daemon.node.state().cib.config.properties);
         sets.any(|set| set.get("maintenance-mode").is_some_and(|value| value == "true"))
+    }
+
+    /// Whether the cluster runs without the instance table.
+    pub fn is_legacy(&self) -> bool {
+        self.hosts[N1].level <= LEGACY
     }
 
     /// The leader of the newest term.

@@ -13,8 +13,6 @@ use syn::visit::{self, Visit};
 pub struct Source {
     /// Its path below the top.
     pub name: String,
-    /// How long it is, its own tests left out.
-    pub lines: usize,
     /// Functions and their lines.
     pub functions: Vec<(String, usize)>,
     /// Everything it names, as far as it is written out.
@@ -54,7 +52,7 @@ fn source(path: &Path) -> Source {
     let text = fs::read_to_string(path).expect("a source");
     let file = syn::parse_file(&text).unwrap_or_else(|why| panic!("{}: {why}", path.display()));
     let name = path.strip_prefix(top()).expect("below the top").display().to_string();
-    let mut source = Source { name, lines: text.lines().count(), ..Source::default() };
+    let mut source = Source { name, ..Source::default() };
     source.visit_file(&file);
     source
 }
@@ -89,9 +87,7 @@ impl Source {
 
 impl<'ast> Visit<'ast> for Source {
     fn visit_item_mod(&mut self, module: &'ast syn::ItemMod) {
-        if is_test(&module.attrs) {
-            self.lines -= lines(module).min(self.lines);
-        } else {
+        if !is_test(&module.attrs) {
             visit::visit_item_mod(self, module);
         }
     }

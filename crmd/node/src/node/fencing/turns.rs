@@ -33,7 +33,7 @@ impl<S: LogStore> Node<S> {
         let by_weight = weight(own).cmp(&weight(rival)).reverse();
         let by_weight = if priority.delay.is_zero() { Ordering::Equal } else { by_weight };
         let by_delay = spared(rival).cmp(&spared(own));
-        let has_led = self.races.led_last == Some(self.config.me);
+        let has_led = self.fencing.two_node.led_last == Some(self.config.me);
         // What runs where may have changed with the last entry, of which one of the two had not heard: by weight
         // both would go first.
         let is_first = match (by_delay, by_weight) {

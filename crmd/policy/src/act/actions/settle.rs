@@ -190,6 +190,7 @@ impl Actions {
             self.enqueue(aid);
         }
         while let Some(aid) = self.queue.pop() {
+            world.asked.cancellation.checkpoint();
             self.queued[aid] = false;
             for i in self.ins[aid].clone() {
                 self.update(world, self.edges[i as usize]);

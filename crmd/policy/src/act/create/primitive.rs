@@ -9,6 +9,7 @@ use crate::assign::Assignment;
 use crate::model::{Multiple, Nid, Requires, Rid};
 
 pub(super) fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
+    world.asked.cancellation.checkpoint();
     let chosen = world.choice[rid].assigned;
     let next = world.choice[rid].next_role.unwrap_or(Role::Stopped);
     clean_up(world, acts, rid);
@@ -143,7 +144,7 @@ fn continue_migration(
         && places.contains(&target)
         && rsc.meta.allow_migrate
         // Its arrival would say that it runs with the new ones.
-        && !(world.asked.awaits_recovery && was_sent_as_another(world, rid, source))
+        && !(world.asked.awaits_recovery() && was_sent_as_another(world, rid, source))
         && world.choice[rid].is_to_run())
     .then_some((source, target))
 }

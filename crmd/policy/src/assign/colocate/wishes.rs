@@ -126,6 +126,7 @@ fn bounded(
 }
 
 fn add(world: &Assignment<'_>, state: &mut Assign, source: Rid, work: &mut Scores, wish: Wish<'_>) {
+    world.asked.cancellation.checkpoint();
     if state.merging[source] {
         return;
     }

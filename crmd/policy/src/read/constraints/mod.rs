@@ -17,6 +17,7 @@ use crate::values::Context;
 pub(crate) fn unpack(world: &mut World<'_>) {
     let cib = world.cib;
     for constraint in &cib.config.constraints {
+        world.asked.cancellation.checkpoint();
         let lifetime = match constraint {
             Constraint::Location(c) => &c.lifetime,
             Constraint::Colocation(c) => &c.lifetime,

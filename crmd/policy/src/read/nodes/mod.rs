@@ -141,6 +141,7 @@ pub(crate) fn new(id: Text, name: Text, sort: NodeSort) -> Node {
         base_score: 0,
         health: 0,
         discovery: true,
+        is_witness: false,
         connection: None,
         container: None,
         from_bundle: false,

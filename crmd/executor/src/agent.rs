@@ -1,0 +1,93 @@
+//! Calls of resource agents, as the executor sees them.
+
+use rota_ids::{Moment, Text, WallTime};
+use serde::{Deserialize, Serialize};
+
+/// The time, as the shell hands it in.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Now {
+    /// On this host's monotonic clock: for all that waits.
+    pub moment: Moment,
+    /// On the wall: for records, rules with dates, and people.
+    pub wall: WallTime,
+}
+
+/// One run of an agent on this host.
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+)]
+#[serde(transparent)]
+pub struct RunId(pub u64);
+
+/// How a run of an agent ended.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AgentOutcome {
+    /// The agent's exit code, or the code that stands for what became of it.
+    pub rc: i32,
+    /// How the execution itself went.
+    pub status: ExecStatus,
+    /// What the agent gave as the reason.
+    pub reason: Text,
+    /// When it began.
+    pub started: WallTime,
+    /// Milliseconds that it ran.
+    pub exec_ms: i64,
+    /// Milliseconds that it waited before.
+    pub queue_ms: i64,
+    /// What the agent's meta-data on that host says of its parameters, if they could be read.
+    pub agent: Option<rota_policy::agents::AgentParams>,
+    /// The nodes that a fence device lists, with their names there, if it was asked for them.
+    #[serde(default)]
+    pub listed: Option<Plugs>,
+}
+
+impl AgentOutcome {
+    /// The outcome of something that needed no agent.
+    pub fn at_once(now: Now, rc: i32) -> Self {
+        Self {
+            rc,
+            status: ExecStatus::Done,
+            reason: Text::default(),
+            started: now.wall,
+            exec_ms: 0,
+            queue_ms: 0,
+            agent: None,
+            listed: None,
+        }
+    }
+}
+
+/// Nodes, and how a fence device calls them.
+pub type Plugs = std::collections::BTreeMap<rota_ids::NodeName, Text>;
+
+/// How the execution of an operation went, with Pacemaker's numbers (`op-status`).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ExecStatus {
+    /// The agent ended by itself.
+    Done,
+    /// It was cancelled before it ended.
+    Cancelled,
+    /// It did not end in time and was killed.
+    TimedOut,
+    /// It did not end by itself.
+    Error,
+    /// The system could not execute it.
+    NotExecuted,
+    /// There is no such agent here.
+    NotInstalled,
+    /// It ran when the daemon died, and its result is unknown.
+    Lost,
+}
+
+impl ExecStatus {
+    /// The number in the history.
+    pub const fn number(self) -> i32 {
+        match self {
+            Self::Done => 0,
+            Self::Cancelled => 1,
+            Self::TimedOut => 2,
+            Self::Error | Self::NotExecuted | Self::Lost => 4,
+            Self::NotInstalled => 7,
+        }
+    }
+}

@@ -1,0 +1,25 @@
+//! What the executor keeps across a restart of the daemon, until the host reboots.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use rota_ids::Text;
+use serde::{Deserialize, Serialize};
+
+use crate::definition::Definition;
+use crate::job::Job;
+use crate::report::Report;
+
+/// The executor's persistent state. Losing it is safe: pending intents run again, and every instance
+/// is probed.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Memory {
+    /// The number of the latest report.
+    pub sequence: i64,
+    /// The instances that may be running, so that they can be stopped even without a Raft log.
+    pub running: BTreeMap<Text, Vec<Arc<Definition>>>,
+    /// The operations of each instance other than monitors. The first one is running.
+    pub(crate) jobs: BTreeMap<Text, VecDeque<Job>>,
+    /// Reports that are not known to be committed.
+    pub(crate) reports: VecDeque<Report>,
+}

@@ -1,0 +1,94 @@
+//! Operation records in Pacemaker's format.
+
+use rota_cib::status::{self, OperationRecord};
+use rota_ids::NodeName;
+use rota_instance::OcfCode;
+use rota_transition::{Digests, ResourceOp};
+
+use crate::agent::{AgentOutcome, ExecStatus};
+use crate::order::Order;
+
+/// The feature set that records claim. Agents choose their tool options by it, and the tools of
+/// Pacemaker 2.1.5 refuse documents of a later one.
+pub const FEATURE_SET: &str = "3.16.1";
+
+/// The record of a completed operation; `call` orders the records of a node.
+pub fn completed(
+    node: &NodeName,
+    op: &ResourceOp,
+    order: Option<&Order>,
+    outcome: &AgentOutcome,
+    call: i64,
+) -> OperationRecord {
+    let status = match outcome.status {
+        // A stop that never ran is no reason to fence.
+        ExecStatus::NotExecuted if op.operation == "stop" => ExecStatus::NotInstalled,
+        other => other,
+    };
+    // A failure is dated by its end, or a long timeout would expire before it is reported.
+    let is_expected = status::state_of_exit(outcome.rc) == op.expected_rc;
+    let took = if is_expected { 0 } else { outcome.exec_ms / 1_000 };
+    let key = transition_key(op, order);
+    let mut record = OperationRecord {
+        rc: outcome.rc,
+        op_status: status.number(),
+        call_id: call,
+        transition_magic: Some(format!("{}:{};{key}", status.number(), outcome.rc).into()),
+        exit_reason: Some(outcome.reason.clone()),
+        last_run: (op.interval == 0).then_some(outcome.started.0),
+        last_rc_change: Some(outcome.started.0.saturating_add(took)),
+        exec_time_ms: Some(outcome.exec_ms),
+        queue_time_ms: Some(outcome.queue_ms),
+        ..blank(node, op, key)
+    };
+    if let Some(agent) = &outcome.agent {
+        let Digests { restart, force_restart, secure, secure_params, .. } =
+            agent.digests(&op.params, op.interval, op.class == "stonith");
+        (record.restart_digest, record.force_restart) = (restart, force_restart);
+        (record.secure_digest, record.secure_params) = (secure, secure_params);
+    }
+    record
+}
+
+/// A record without a result.
+pub fn blank(node: &NodeName, op: &ResourceOp, transition_key: String) -> OperationRecord {
+    let key = status::operation_key(&op.resource, &op.key.operation, op.key.interval);
+    OperationRecord {
+        id: if op.key.interval == 0 {
+            format!("{}_last_0", op.resource).into()
+        } else {
+            key.clone()
+        },
+        key: Some(key),
+        operation: op.key.operation.clone(),
+        interval_ms: op.key.interval,
+        transition_key: Some(transition_key.into()),
+        on_node: Some(node.0.clone()),
+        digest: Some(op.digests.all.clone()),
+        restart_digest: op.digests.restart.clone(),
+        force_restart: op.digests.force_restart.clone(),
+        secure_digest: op.digests.secure.clone(),
+        secure_params: op.digests.secure_params.clone(),
+        migrate_source: op.migrate_source.as_ref().map(|name| name.0.clone()),
+        migrate_target: op.migrate_target.as_ref().map(|name| name.0.clone()),
+        crm_feature_set: Some(FEATURE_SET.into()),
+        ..OperationRecord::default()
+    }
+}
+
+/// `action:transition:expected-rc:uuid`, where the UUID encodes the DC's Raft term.
+pub fn transition_key(op: &ResourceOp, order: Option<&Order>) -> String {
+    let order = order.filter(|order| !order.id.is_own());
+    let (number, transition, term) =
+        order.map_or((0, 0, 0), |order| (order.id.number, order.token.transition, order.id.term.0));
+    format!("{number}:{transition}:{}:00000000-0000-4000-8000-{term:012x}", op.expected_rc)
+}
+
+/// The typed result for an exit code and execution status. An agent that did not exit by itself has
+/// established nothing.
+pub fn code(rc: i32, op_status: i32) -> OcfCode {
+    match OcfCode::parse(rc) {
+        code if op_status == status::DONE || code == OcfCode::NotInstalled => code,
+        _ => OcfCode::Error,
+    }
+}

@@ -1,0 +1,154 @@
+//! The check that every intent passes when its log entry is applied. It reads only the table and
+//! the limits, so no error of the scheduler can activate an instance too many.
+
+use rota_ids::NodeId;
+use serde::{Deserialize, Serialize};
+
+use crate::instance::{Instance, Migration};
+use crate::instances::{Instances, Key};
+use crate::operation::Op;
+use crate::role::Role;
+
+/// How many instances of a resource may be active.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ActiveLimit {
+    /// One on every node.
+    OnePerNode,
+    /// One of each name (a globally unique clone).
+    OnePerName,
+    /// This many in the cluster.
+    Total(u32),
+}
+
+/// What the configuration allows. The leader logs it with the intent, so that applying the entry
+/// does not depend on how a release interprets the configuration.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Limits {
+    /// How many instances may be active.
+    pub active: ActiveLimit,
+    /// How many may be promoted.
+    pub promoted: u32,
+    /// The nodes on which the resource must have been probed.
+    pub probed_on: Vec<NodeId>,
+    /// Absent nodes that do not count, because the resource does not wait for fencing.
+    pub disregarded: Vec<NodeId>,
+}
+
+impl Default for Limits {
+    /// Nothing may be activated.
+    fn default() -> Self {
+        let active = ActiveLimit::Total(0);
+        Self { active, promoted: 0, probed_on: Vec::new(), disregarded: Vec::new() }
+    }
+}
+
+/// Why an intent is not admitted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Refusal {
+    /// The resource has to be probed on this node first.
+    NotProbed(NodeId),
+    /// The limit for this role is reached, counting the instance on this node.
+    Held(Role, NodeId),
+    /// The configuration allows no instance in this role.
+    NotConfigured(Role),
+    /// The instance on this node is not in a state that the operation applies to.
+    WrongState(NodeId),
+}
+
+impl<D: Clone + PartialEq, P> Instances<D, P> {
+    /// Whether an operation may be logged for an instance.
+    ///
+    /// # Errors
+    /// The first reason against it.
+    pub fn admit(&self, key: &Key, op: Op, limits: &Limits) -> Result<(), Refusal> {
+        let stopped = |row: &Instance<D, P>| {
+            !row.may_be_active() && row.possible_definitions().next().is_none()
+        };
+        let running = |row: &Instance<D, P>| {
+            row.presumed > Role::Stopped
+                && row.definitions.len() <= 1
+                && row.migration.is_none()
+                && row.pending.iter().all(|intent| intent.op.target().is_none())
+        };
+        match op {
+            Op::Probe { .. } | Op::Stop | Op::Demote | Op::Notify => Ok(()),
+            Op::Monitor { expects } => self.require(key, limits, |row| {
+                row.possible().contains(expects) && !row.is_receiving()
+            }),
+            Op::Reload => self.require(key, limits, running),
+            Op::Start => {
+                self.require(key, limits, stopped)?;
+                self.has_room(key, key.node, Role::Started, limits)
+            }
+            Op::Promote => {
+                self.require(key, limits, running)?;
+                self.has_room(key, key.node, Role::Promoted, limits)
+            }
+            Op::MigrateTo(target) => {
+                self.require(key, limits, |row| {
+                    running(row) && !row.possible().contains(Role::Promoted)
+                })?;
+                self.require(&key.on(target), limits, stopped)?;
+                self.has_room(key, target, Role::Started, limits)
+            }
+            Op::MigrateFrom(source) => {
+                self.require(key, limits, |row| {
+                    row.migration == Some(Migration::Received(source))
+                        && row.pending.iter().all(|it| it.is_stale || it.op == Op::Notify)
+                })?;
+                self.has_room(key, source, Role::Started, limits)
+            }
+        }
+    }
+
+    fn require(
+        &self,
+        key: &Key,
+        limits: &Limits,
+        condition: impl Fn(&Instance<D, P>) -> bool,
+    ) -> Result<(), Refusal> {
+        if self.awaits_probe(key, limits) {
+            return Err(Refusal::NotProbed(key.node));
+        }
+        let holds = self.rows.get(key).map_or_else(|| condition(&Instance::default()), &condition);
+        holds.then_some(()).ok_or(Refusal::WrongState(key.node))
+    }
+
+    /// Where `resource-discovery` rules probes out, only an instance that may be active gets one.
+    fn awaits_probe(&self, key: &Key, limits: &Limits) -> bool {
+        let is_required = limits.probed_on.contains(&key.node);
+        let row = self.rows.get(key);
+        row.map_or(is_required, |row| {
+            row.probe_due.is_some() && (is_required || row.may_be_active())
+        })
+    }
+
+    /// Whether one more instance may take a role. It counts once with its migration `peer`.
+    fn has_room(
+        &self,
+        key: &Key,
+        peer: NodeId,
+        role: Role,
+        limits: &Limits,
+    ) -> Result<(), Refusal> {
+        let (limit, by_name) = match (role, limits.active) {
+            (Role::Promoted, _) => (limits.promoted, false),
+            (_, ActiveLimit::Total(limit)) => (limit, false),
+            (_, ActiveLimit::OnePerName) => (1, true),
+            (_, ActiveLimit::OnePerNode) => return Ok(()),
+        };
+        let counted = self.rows.iter().filter(|(other, _)| {
+            !limits.disregarded.contains(&other.node) && (!by_name || other.name == key.name)
+        });
+        let active = counted.clone().filter(|(_, row)| row.may_be_active());
+        let required = limits.probed_on.iter().map(|node| key.on(*node));
+        let mut relevant = required.chain(active.map(|(other, _)| other.clone()));
+        if let Some(unprobed) = relevant.find(|other| self.awaits_probe(other, limits)) {
+            return Err(Refusal::NotProbed(unprobed.node));
+        }
+        let others = counted.filter(|(other, _)| *other != key && **other != key.on(peer));
+        let mut holders = others.filter(|(_, row)| row.possible().highest() >= role);
+        let last_free = limit.checked_sub(1).ok_or(Refusal::NotConfigured(role))?;
+        holders.nth(last_free as usize).map_or(Ok(()), |(at, _)| Err(Refusal::Held(role, at.node)))
+    }
+}

@@ -1,0 +1,102 @@
+//! Probing an instance whose definition may have changed.
+//!
+//! An agent sees only the copy that its parameters address, so "stopped" needs a result for every
+//! definition that the instance may run with.
+
+use serde::{Deserialize, Serialize};
+
+use crate::instance::{Instance, ProbeCause};
+use crate::operation::{OcfCode, Outcome};
+use crate::role::Role;
+
+/// A probe or monitor in progress.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Probe<D> {
+    configured: Option<D>,
+    retained: Vec<D>,
+    is_refresh: bool,
+    was_running: bool,
+    results: Vec<(D, OcfCode)>,
+}
+
+/// What the executor does next.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Next<D> {
+    /// Call the agent with this definition.
+    Call(D),
+    /// Report this outcome.
+    Report {
+        /// The combined result.
+        outcome: Outcome<D>,
+        /// The index of the call that decided it.
+        call: usize,
+    },
+}
+
+impl<D: Clone + PartialEq> Probe<D> {
+    /// A probe of an instance; `configured` is none for an orphan.
+    pub fn new<P>(instance: &Instance<D, P>, configured: Option<D>) -> Self {
+        Self {
+            configured,
+            retained: instance.definitions.clone(),
+            is_refresh: instance.probe_due == Some(ProbeCause::Refresh),
+            was_running: instance.was_running,
+            results: Vec::new(),
+        }
+    }
+
+    /// Records the result of the call that [`Self::next`] asks for.
+    pub fn record(&mut self, code: OcfCode) {
+        if let Next::Call(definition) = self.next() {
+            self.results.push((definition, code));
+        }
+    }
+
+    /// The next call, or the outcome.
+    pub fn next(&self) -> Next<D> {
+        let call_of = |wanted: &D| self.results.iter().position(|(tried, _)| tried == wanted);
+        let code = |call: usize| self.results[call].1;
+        let runs = |call: &usize| code(*call).role() > Some(Role::Stopped);
+        let configured = self.configured.as_ref().and_then(call_of);
+        let untried = self.configured.clone().filter(|_| configured.is_none());
+        if self.is_refresh {
+            if let Some(definition) = untried {
+                return Next::Call(definition);
+            }
+            // The administrator has applied the change by hand.
+            if let Some(call) = configured.filter(runs) {
+                return self.report(call, &[call]);
+            }
+        }
+        if let Some(definition) = self.retained.iter().find(|it| call_of(it).is_none()) {
+            return Next::Call(definition.clone());
+        }
+        // A definition that never ran and cannot be probed is a mistake that has been corrected.
+        let is_corrected = self.is_refresh && configured.map(code) == Some(OcfCode::NotRunning);
+        let is_absent = |call: &usize| match code(*call).role() {
+            Some(role) => role == Role::Stopped,
+            None => !self.was_running && (code(*call).is_unavailable() || is_corrected),
+        };
+        let retained = self.retained.iter().filter_map(call_of);
+        let mut present: Vec<usize> = retained.filter(|call| !is_absent(call)).collect();
+        if let Some(definition) = untried.filter(|_| present.is_empty()) {
+            return Next::Call(definition);
+        }
+        if !present.iter().any(runs) {
+            let other = configured.filter(|call| !is_absent(call) && !present.contains(call));
+            present.extend(other);
+        }
+        let severity = |call: &usize| {
+            let code = code(*call);
+            (code == OcfCode::FailedPromoted, code.role().is_none(), code.role())
+        };
+        let worst = present.iter().copied().max_by_key(severity);
+        self.report(worst.or(configured).unwrap_or(0), &present)
+    }
+
+    fn report(&self, call: usize, present: &[usize]) -> Next<D> {
+        let code = self.results.get(call).map_or(OcfCode::Error, |(_, code)| *code);
+        let definitions = present.iter().map(|call| self.results[*call].0.clone()).collect();
+        Next::Report { outcome: Outcome { code, definitions }, call }
+    }
+}

@@ -1,0 +1,52 @@
+//! An exhaustive check of the transition function, the probe procedure and the admission check.
+//!
+//! Two executors share one resource with two definitions. The scheduler is hostile: it dispatches
+//! any admitted operation, with at most two intents pending. A DC change is therefore no event of its
+//! own. Each agent run has three steps (read the table, take effect, log the report) with anything in
+//! between, which covers replication lag and resent reports.
+
+mod cluster;
+mod weakening;
+
+use stateright::{Checker, HasDiscoveries, Model};
+
+use cluster::{Cluster, Kind};
+use weakening::Weakening;
+
+/// The most faults in one execution. Each further fault multiplies the number of states.
+fn faults() -> u8 {
+    std::env::var("ROTA_MODEL_FAULTS").map_or(1, |faults| faults.parse().expect("a number"))
+}
+
+fn check(kind: Kind) {
+    let model = Cluster { kind, faults: faults(), weakening: None };
+    let checker = model.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
+    checker.assert_properties();
+    println!("{kind:?}: {} states, depth {}", checker.unique_state_count(), checker.max_depth());
+}
+
+#[test]
+fn a_promotable_clone_never_has_two_promoted_instances() {
+    check(Kind::Promotable);
+}
+
+#[test]
+fn a_migrating_resource_is_never_active_twice() {
+    check(Kind::Migratable);
+}
+
+#[test]
+fn weakening_any_rule_gives_a_counterexample() {
+    let is_harmless = |(weakening, kind): &(Weakening, Kind)| {
+        (0..=2).all(|faults| {
+            let model = Cluster { kind: *kind, faults, weakening: Some(*weakening) };
+            let checker = model.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs();
+            let Some((property, path)) = checker.join().discoveries().into_iter().next() else {
+                return true;
+            };
+            println!("{weakening:?} breaks '{property}': {:?}", path.into_actions());
+            false
+        })
+    };
+    assert_eq!(Vec::from_iter(Weakening::ALL.into_iter().filter(is_harmless)), []);
+}

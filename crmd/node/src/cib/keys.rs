@@ -1,0 +1,73 @@
+//! What actions and orders are called, in plans and for people.
+
+use rota_executor::order::{Order, OrderTask};
+use rota_ids::Text;
+use rota_transition::{Action, ResourceOp, Task};
+
+/// What an order is about, for people: `vip_start_0`.
+pub fn order_key(order: &Order) -> Text {
+    match &order.task {
+        OrderTask::Run(op) => op.key.to_string().into(),
+        OrderTask::Cancel { resource, operation, interval } => {
+            format!("cancel {resource}_{operation}_{interval}").into()
+        }
+        OrderTask::Leave => "leave".into(),
+    }
+}
+
+/// What an action is about, for people; none for points that are merely passed.
+pub fn action_key(action: &Action) -> Option<Text> {
+    let node = action.node.as_ref().map(|name| format!(" on {name}")).unwrap_or_default();
+    let key = match &action.task {
+        Task::Pseudo { .. } => return None,
+        Task::Resource(op) => format!("{}{node}", op.key),
+        Task::Cancel { resource, operation, interval } => {
+            format!("cancel {resource}_{operation}_{interval}{node}")
+        }
+        Task::Fence { target, action, .. } => format!("fence {target} ({})", action.as_str()),
+        Task::ClearFailures { resource, .. } => format!("forget failures of {resource}{node}"),
+        Task::Shutdown => format!("let{} leave", node.trim_start_matches(" on")),
+        Task::DeleteHistory { resource, .. } => format!("forget {resource}{node}"),
+        Task::Maintenance { on } => format!("maintenance {on}{node}"),
+        Task::LiftShutdownLock { resource } => format!("unlock {resource}{node}"),
+    };
+    Some(key.into())
+}
+
+/// Whether an operation only takes away.
+pub fn only_stops(op: &ResourceOp) -> bool {
+    matches!(op.operation.as_str(), "stop" | "demote")
+}
+
+/// Whether an action looks for just what this look, which is under way, will find. Only looks can
+/// be shared: they change nothing, so that it does not matter who asked and when.
+pub fn is_same_probe(task: &Task, under_way: &ResourceOp) -> bool {
+    let Task::Resource(op) = task else { return false };
+    op.is_look()
+        && op.interval == 0
+        && op.resource == under_way.resource
+        && op.operation == under_way.operation
+        && op.interval == under_way.interval
+        && op.params == under_way.params
+        // The log says only whether it ended as its own order expected.
+        && op.expected_rc == under_way.expected_rc
+        && (&op.class, &op.provider, &op.agent)
+            == (&under_way.class, &under_way.provider, &under_way.agent)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_look_is_shared_only_by_who_expects_the_same() {
+        let look = |expected_rc| ResourceOp {
+            operation: "monitor".into(),
+            expected_rc,
+            ..ResourceOp::default()
+        };
+        let wanted = Task::Resource(Box::new(look(7)));
+        assert!(is_same_probe(&wanted, &look(7)));
+        assert!(!is_same_probe(&wanted, &look(0)));
+    }
+}

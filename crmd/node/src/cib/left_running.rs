@@ -1,0 +1,135 @@
+//! What a node left running when it said goodbye, in the Cib that a plan is made with.
+
+use std::collections::BTreeMap;
+
+use rota_cib::Cib;
+use rota_cib::constraint::Constraint;
+use rota_cib::nvset::{NvPair, NvSet};
+use rota_cib::resource::Resource;
+use rota_cib::score::Score;
+use rota_cib::status::ResourceHistory;
+use rota_cib::zone::Zone;
+use rota_ids::{NodeName, Text, WallTime, leaf};
+use rota_transition::{Graph, ResourceOp, Task};
+
+use super::{LOST, is_unique, set_words};
+use crate::legacy::may_be_promoted;
+
+/// The log itself forgets a history that it is not sure of, so that it is looked for: nobody can do
+/// without that (`enable-startup-probes=false` would start it a second time). So `resource-discovery=never` counts
+/// only where its constraint keeps the resource away.
+pub fn force_probes(cib: &mut Cib) {
+    for set in &mut cib.config.properties {
+        set.pairs.retain(|pair| pair.name.as_deref() != Some("enable-startup-probes"));
+    }
+    for constraint in &mut cib.config.constraints {
+        let Constraint::Location(location) = constraint else { continue };
+        if location.forbids_looks_in_vain() {
+            location.discovery = None;
+        }
+    }
+}
+
+/// Where a graph brings up what a node has left running, or leaves it up, that is managed again: only the node's end
+/// makes that safe. A node in maintenance is not ended for that. None if the graph is good as it is; else what is
+/// left alone, and why.
+pub fn protect_left_running(
+    cib: &mut Cib,
+    left_behind: &BTreeMap<NodeName, Vec<ResourceHistory>>,
+    graph: &Graph,
+    (now, zone): (WallTime, &Zone),
+) -> Option<BTreeMap<Text, Text>> {
+    if left_behind.is_empty() {
+        return None;
+    }
+    // Somebody may have begun a second one by hand, and the first one needs no start.
+    let mut up = rota_policy::running(cib, now, zone);
+    up.retain(|one| one.managed && !one.nodes.is_empty());
+    let comes_up = |left: &ResourceHistory| {
+        let is_up = up.iter().any(|one| one.id == left.id) && is_unique(cib, &left.id);
+        is_up
+            || graph.actions.iter().any(|action| match &action.task {
+                Task::Resource(op) => is_one_too_many(cib, op, left),
+                _ => false,
+            })
+    };
+    let endangered: Vec<_> =
+        left_behind.iter().filter(|(_, left)| left.iter().any(comes_up)).collect();
+    let mut left_alone = BTreeMap::new();
+    for (node, left) in &endangered {
+        if is_in_maintenance(cib, node) {
+            let why = Text::from(format!("{node} has left with it, in maintenance"));
+            left_alone.extend(leave_alone(cib, left).into_iter().map(|name| (name, why.clone())));
+        } else {
+            write_left_behind(cib, node, left);
+        }
+    }
+    (!endangered.is_empty()).then_some(left_alone)
+}
+
+/// Whether this step brings up elsewhere what may run only once, or is the promoted one, where it was
+/// left.
+fn is_one_too_many(cib: &Cib, op: &ResourceOp, left: &ResourceHistory) -> bool {
+    op.leaf() == leaf(&left.id)
+        && match op.operation.as_str() {
+            "start" => !may_run_everywhere(&cib.config, op.leaf()),
+            "promote" => may_be_promoted(&cib.config, left),
+            _ => false,
+        }
+}
+
+/// Writes a node down as lost with what it left running: only its end makes that safe to start.
+fn write_left_behind(cib: &mut Cib, node: &NodeName, left: &[ResourceHistory]) {
+    let state = cib.status.nodes.iter_mut().find(|state| state.uname == node.0);
+    let Some(state) = state else { return };
+    set_words(state, LOST);
+    state.history.extend(left.iter().cloned());
+}
+
+/// Nobody touches these: their node is in maintenance, and somebody works there while it is away. Their
+/// names; of a clone the other instances go on.
+fn leave_alone(cib: &mut Cib, left: &[ResourceHistory]) -> Vec<Text> {
+    let is_once = |one: &&ResourceHistory| {
+        !may_run_everywhere(&cib.config, leaf(&one.id)) || may_be_promoted(&cib.config, one)
+    };
+    let names: Vec<Text> = left.iter().filter(is_once).map(|one| leaf(&one.id).into()).collect();
+    unmanage(cib, |id| names.contains(id));
+    names
+}
+
+/// Has a plan that is made of this Cib touch none of these primitives.
+pub fn unmanage(cib: &mut Cib, is_meant: impl Fn(&Text) -> bool) {
+    for one in cib.config.resources.iter_mut().flat_map(Resource::primitives_mut) {
+        if is_meant(&one.id) {
+            let (name, value) = (Some("is-managed".into()), Some("false".into()));
+            let pair = NvPair { name, value, ..NvPair::default() };
+            let id = Some(Text::from(format!("{}-left-alone", one.id)));
+            let score = Some(Score::INFINITY);
+            one.meta.insert(0, NvSet { id, score, pairs: vec![pair], ..NvSet::default() });
+        }
+    }
+}
+
+/// Whether a node's attributes put it into maintenance.
+pub fn is_in_maintenance(cib: &Cib, node: &NodeName) -> bool {
+    let value = super::node_attribute(cib, node, "maintenance");
+    value.is_some_and(|value| rota_cib::value::parse_bool(&value) == Some(true))
+}
+
+/// A node's attribute, the transient one before the permanent one.
+pub fn node_attribute(cib: &Cib, node: &NodeName, name: &str) -> Option<Text> {
+    let transient = cib.status.nodes.iter().filter(|state| state.uname == node.0);
+    let permanent = cib.config.nodes.iter().filter(|entry| entry.uname == node.0);
+    transient
+        .flat_map(|state| &state.attributes)
+        .chain(permanent.flat_map(|entry| &entry.attributes))
+        .find_map(|set| set.get(name))
+        .cloned()
+}
+
+/// Whether a service is cloned without a limit, so that each node may have its instance.
+fn may_run_everywhere(config: &rota_cib::Config, resource: &str) -> bool {
+    let Some(Resource::Clone(clone)) = config.resource_holding(resource) else { return false };
+    let is_limited = config.clone_sets(clone).any(|set| set.get("clone-max").is_some());
+    !is_limited && !config.clone_says(clone, "globally-unique")
+}

@@ -1,0 +1,146 @@
+//! Queries on the CIB, and the changes that record events in it.
+
+mod keys;
+mod left_running;
+mod management;
+mod nodes;
+mod promotion;
+mod records;
+mod scenario;
+mod scores;
+mod standby;
+
+use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
+use rota_cib::evaluate::{RuleContext, resolve};
+use rota_cib::index::Index;
+use rota_cib::nvset::{NvPair, NvSet};
+use rota_cib::resource::Resource;
+use rota_cib::zone::Zone;
+use rota_cib::{Cib, Config, Header};
+use rota_ids::{NodeId, Text, WallTime};
+use rota_transition::executor::Limits;
+
+pub use keys::*;
+pub use left_running::*;
+pub use management::*;
+pub use nodes::*;
+pub use promotion::*;
+pub use records::*;
+pub use scenario::*;
+pub use scores::*;
+pub use standby::*;
+
+pub use rota_executor::record::FEATURE_SET;
+
+const INFINITY: &str = "INFINITY";
+
+/// The Cib of a new cluster. Stickiness is above zero: users expect that nothing moves without
+/// need (and `pcs cluster setup` does the same).
+pub fn first_cib(cluster: &Text) -> Cib {
+    let header = Header {
+        validate_with: "pacemaker-3.9".into(),
+        crm_feature_set: Some(FEATURE_SET.into()),
+        have_quorum: Some(true),
+        ..Header::default()
+    };
+    let pair = |prefix: &str, name: &str, value: &str| NvPair {
+        id: Some(format!("{prefix}-{name}").into()),
+        name: Some(name.into()),
+        value: Some(value.into()),
+        ..NvPair::default()
+    };
+    let properties = NvSet {
+        id: Some("cib-bootstrap-options".into()),
+        pairs: vec![
+            pair("cib-bootstrap-options", "cluster-infrastructure", "rota"),
+            pair("cib-bootstrap-options", "cluster-name", cluster),
+            pair("cib-bootstrap-options", "have-watchdog", "false"),
+        ],
+        ..NvSet::default()
+    };
+    let defaults = NvSet {
+        id: Some("build-resource-defaults".into()),
+        pairs: vec![pair("build", "resource-stickiness", "1")],
+        ..NvSet::default()
+    };
+    let config =
+        Config { properties: vec![properties], rsc_defaults: vec![defaults], ..Config::default() };
+    Cib { header, config, ..Cib::default() }
+}
+
+/// A node's identity in the Cib.
+pub fn uuid(node: NodeId) -> Text {
+    node.to_string().into()
+}
+
+/// The attribute of a node that fence devices have let in, with the time ("Pacemaker Explained",
+/// unfencing). It goes with the boot.
+pub const LET_IN: &str = "#node-unfenced";
+
+/// Fence devices have let a node in.
+pub fn let_in(node: NodeId, now: WallTime) -> Change {
+    set_attribute(uuid(node), LET_IN.into(), NewValue::Set(now.0.to_string().into()))
+}
+
+fn set_attribute(node: Text, name: Text, value: NewValue) -> Change {
+    Change::SetAttribute(AttributeChange {
+        node,
+        name,
+        value,
+        lifetime: Lifetime::UntilReboot,
+        kind: AttributeKind::Plain,
+        set: None,
+    })
+}
+
+/// The value of a cluster's property at a moment, by the scores and rules of its sets, as plans have it.
+/// Dates without a zone are meant in this one.
+pub fn property(cib: &Cib, name: &str, at: WallTime, zone: &Zone) -> Option<Text> {
+    let index = Index::new(&cib.config);
+    let context = RuleContext { zone, ..RuleContext::new(at, &index) };
+    resolve(&cib.config.properties, Some("cib-bootstrap-options"), &context).get(name).cloned()
+}
+
+/// The same for a property with several names that few clusters have: where it stands nowhere, that costs nothing
+/// however large the configuration is.
+pub fn rare_property(cib: &Cib, names: &[&str], at: WallTime, zone: &Zone) -> Option<Text> {
+    let sets = &cib.config.properties;
+    let may_stand = |name: &&&str| {
+        sets.iter().any(|set| {
+            let is_it = |pair: &NvPair| pair.name.as_deref().is_none_or(|known| known == **name);
+            set.id_ref.is_some() || set.pairs.iter().any(is_it)
+        })
+    };
+    names.iter().filter(may_stand).find_map(|name| property(cib, name, at, zone))
+}
+
+/// Whether the whole cluster is in maintenance mode.
+pub fn is_maintenance_mode(cib: &Cib, at: WallTime, zone: &Zone) -> bool {
+    let mode = rare_property(cib, &["maintenance-mode"], at, zone);
+    mode.is_some_and(|mode| rota_cib::value::parse_bool(&mode) == Some(true))
+}
+
+/// Whether plans have a lost node fenced: not with fencing switched off, nor in maintenance mode.
+pub fn plans_fence(cib: &Cib, at: WallTime, zone: &Zone) -> bool {
+    rota_policy::fences(cib, at, zone) && !is_maintenance_mode(cib, at, zone)
+}
+
+/// Limits of the executor, as far as the properties set them.
+pub fn limits(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Limits> {
+    let limit = property(cib, "node-action-limit", now, zone)?;
+    Some(Limits { per_node: limit.parse().ok().filter(|n| *n > 0)? })
+}
+
+/// Whether at most one instance of the resource may be active anywhere: it is part of no clone.
+pub fn is_unique(cib: &Cib, resource: &Text) -> bool {
+    cib.config.resources.iter().any(|top| match top {
+        Resource::Primitive(primitive) => primitive.id == *resource,
+        Resource::Group(group) => group.members.iter().any(|member| member.id == *resource),
+        Resource::Clone(_) | Resource::Bundle(_) => false,
+    })
+}
+
+/// The inverse of [`uuid`].
+pub fn node_id(uuid: &str) -> Option<NodeId> {
+    uuid.parse().ok().map(NodeId)
+}

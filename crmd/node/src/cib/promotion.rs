@@ -1,0 +1,106 @@
+//! Promotion scores.
+
+use std::collections::BTreeSet;
+
+use rota_cib::nvset::{NvPair, NvSet};
+use rota_cib::resource::{Operation, Primitive};
+use rota_cib::status::{NodeState, ResourceHistory};
+use rota_cib::value::lenient_score;
+use rota_cib::{Cib, Config, Score};
+use rota_ids::{NodeName, Text, duration, leaf};
+
+/// A score that no agent gives and every wish of an administrator (INFINITY) outdoes.
+const FOR_NOW: &str = "500000";
+
+/// Gives the best promotion score to each instance that `awaits_monitor` after its promotion (by node
+/// id and history). Returns these instances.
+///
+/// Agents such as PAF write the scores of all instances in that monitor, one after the other, and its own
+/// last. A plan made between two of them would demote what was promoted a moment ago.
+pub fn favour_new_primaries(
+    cib: &mut Cib,
+    awaits_monitor: impl Fn(&Text, &ResourceHistory) -> bool,
+) -> BTreeSet<(NodeName, Text)> {
+    let watched = watched_when_promoted(&cib.config);
+    let mut settling = BTreeSet::new();
+    for state in &mut cib.status.nodes {
+        let is_new = |history: &&ResourceHistory| {
+            watched.contains(leaf(&history.id)) && awaits_monitor(&state.id, history)
+        };
+        let new: Vec<Text> =
+            state.history.iter().filter(is_new).map(|history| history.id.clone()).collect();
+        for id in new {
+            let name = Text::from(format!("master-{id}"));
+            if score(&state.attributes, &name).is_some_and(|score| score.starts_with('-')) {
+                continue;
+            }
+            let pair = NvPair {
+                name: Some(name.clone()),
+                value: Some(FOR_NOW.into()),
+                ..NvPair::default()
+            };
+            for set in &mut state.attributes {
+                set.pairs.retain(|pair| pair.name.as_ref() != Some(&name));
+            }
+            match state.attributes.first_mut() {
+                Some(set) => set.pairs.push(pair),
+                None => state.attributes.push(NvSet { pairs: vec![pair], ..NvSet::default() }),
+            }
+            settling.insert((NodeName(state.uname.clone()), id));
+        }
+    }
+    settling
+}
+
+/// Resources with a monitor of their own for the promoted role, be it their template's.
+fn watched_when_promoted(config: &Config) -> BTreeSet<Text> {
+    let is_watch = |resource: &Primitive| {
+        let every = |op: &Operation| {
+            duration::parse(&op.interval).filter(|every| op.name == "monitor" && !every.is_zero())
+        };
+        let ops = &resource.operations.ops;
+        ops.iter().any(|op| {
+            let is_role = |(name, value): &(Text, Text)| {
+                name == "role" && matches!(value.as_str(), "Promoted" | "Master")
+            };
+            let is_off = |(name, value): &(Text, Text)| {
+                name == "enabled" && rota_cib::value::parse_bool(value) == Some(false)
+            };
+            // Of several with one interval none is run.
+            let alike = ops.iter().filter(|other| every(other) == every(op)).count();
+            every(op).is_some()
+                && alike == 1
+                && op.attributes.iter().any(is_role)
+                && !op.attributes.iter().any(is_off)
+        })
+    };
+    let has_watch = |resource: &&Primitive| {
+        let mut templates = config.templates.iter();
+        let template = templates.find(|template| Some(&template.id) == resource.template.as_ref());
+        is_watch(resource) || template.is_some_and(is_watch)
+    };
+    let resources = config.resources.iter().flat_map(|resource| resource.primitives());
+    resources.filter(has_watch).map(|resource| resource.id.clone()).collect()
+}
+
+fn score<'s>(sets: &'s [NvSet], name: &str) -> Option<&'s Text> {
+    sets.iter().find_map(|set| set.get(name))
+}
+
+/// Whether an instance has no negative promotion score. Some agents set one only when the primary is gone.
+pub fn may_be_chosen(cib: &Cib, state: &NodeState, instance: &str) -> bool {
+    let name = format!("master-{instance}");
+    let permanent = cib.config.nodes.iter().filter(|node| node.id == state.id);
+    let sets = permanent.flat_map(|node| &node.attributes).chain(&state.attributes);
+    sets.filter_map(|set| lenient_score(set.get(&name)?))
+        .max()
+        .is_none_or(|score| score >= Score::ZERO)
+}
+
+/// How many instances may be promoted, at most, whatever rules say.
+pub fn promoted_max(config: &Config, clone: &rota_cib::resource::Clone_) -> usize {
+    let values = config.clone_sets(clone).flat_map(|set| {
+        ["promoted-max", "master-max"].into_iter().filter_map(|name| set.get(name)?.parse().ok())
+    });
+    values.max().unwrap_or(1)
+}

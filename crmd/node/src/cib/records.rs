@@ -1,0 +1,127 @@
+//! Operations in the Cib: how they ended, and what is counted against their resource.
+
+use rota_cib::change::{Change, NewValue, OperationFilter, Recorded};
+use rota_cib::status::{OperationRecord, ResourceHistory};
+use rota_cib::{Cib, failures, zone};
+use rota_executor::OperationResult;
+use rota_ids::{NodeId, NodeName, Text, WallTime, leaf};
+use rota_transition::{ResourceOp, Task};
+
+use super::{INFINITY, is_unique, property, set_attribute, uuid};
+
+/// An operation's end: its record, and for a failure the count.
+pub fn changes_of_result(cib: &Cib, node: NodeId, result: &OperationResult) -> Vec<Change> {
+    if !result.recorded {
+        return Vec::new();
+    }
+    let resource = ResourceHistory {
+        id: result.resource.clone(),
+        class: Some(result.class.clone()),
+        provider: result.provider.clone(),
+        agent: Some(result.agent.clone()),
+        ..ResourceHistory::default()
+    };
+    let recorded = Recorded { node: uuid(node), resource, record: result.record.clone() };
+    let mut changes = vec![Change::RecordOperation(Box::new(recorded))];
+    if result.is_failure() {
+        changes.extend(count_failure(cib, node, result));
+    }
+    changes
+}
+
+/// A failed stop counts without end, a failed start too unless the cluster says otherwise
+/// ("Pacemaker Explained", start-failure-is-fatal).
+pub fn count_failure(cib: &Cib, node: NodeId, result: &OperationResult) -> [Change; 2] {
+    let operation = &result.record.operation;
+    let interval = result.record.interval_ms;
+    let at = result.record.last_rc_change.unwrap_or_default();
+    let is_fatal = match operation.as_str() {
+        "stop" => true,
+        // Every node must come to the same result, wherever its clocks are: hence UTC.
+        "start" => property(cib, "start-failure-is-fatal", WallTime(at), &zone::UTC)
+            .and_then(|value| rota_cib::value::parse_bool(&value))
+            .unwrap_or(true),
+        _ => false,
+    };
+    let value = if is_fatal { NewValue::Set(INFINITY.into()) } else { NewValue::Add(1) };
+    let count = failures::count_name(&result.resource, operation, interval);
+    let time = failures::time_name(&result.resource, operation, interval);
+    [
+        set_attribute(uuid(node), count, value),
+        set_attribute(uuid(node), time, NewValue::Set(at.to_string().into())),
+    ]
+}
+
+/// What tasks that only change the Cib change in it.
+pub fn changes_of_task(task: &Task, node: Option<NodeId>, cib: &Cib) -> Vec<Change> {
+    let node = node.map(uuid);
+    let forget = |resource: &Text, filter: OperationFilter| {
+        // Instances that are not alike have counts of their own, also where they are alike by now.
+        let states = cib.status.nodes.iter().filter(|state| node.as_ref() == Some(&state.id));
+        let instances = states.flat_map(|state| failures::counted_instances(state, resource));
+        let names = instances.chain([resource.clone()]);
+        let forgets = |resource| {
+            let (node, filter) = (node.clone(), filter.clone());
+            Change::ForgetOperations { resource, node, filter }
+        };
+        names.map(forgets).collect()
+    };
+    match task {
+        Task::ClearFailures { resource, operation: None } => {
+            forget(resource, OperationFilter::Failures)
+        }
+        Task::ClearFailures { resource, operation: Some((operation, interval)) } => {
+            let operation = operation.clone();
+            let interval_ms = Some(*interval);
+            forget(resource, OperationFilter::FailuresOf { operation, interval_ms })
+        }
+        Task::DeleteHistory { resource, .. } | Task::LiftShutdownLock { resource } => {
+            forget(resource, OperationFilter::All)
+        }
+        Task::Maintenance { on } => {
+            let value = NewValue::Set(if *on { "true" } else { "false" }.into());
+            node.map(|node| set_attribute(node, "#node-in-maintenance".into(), value))
+                .into_iter()
+                .collect()
+        }
+        Task::Pseudo { .. }
+        | Task::Resource(_)
+        | Task::Cancel { .. }
+        | Task::Fence { .. }
+        | Task::Shutdown => Vec::new(),
+    }
+}
+
+/// The time since which a stop during shutdown locks its resource to the node (`shutdown-lock`).
+pub fn shutdown_lock(cib: &Cib, node: NodeId, result: &OperationResult) -> Option<i64> {
+    if result.record.operation != "stop" || result.is_unexpected() || result.class == "stonith" {
+        return None;
+    }
+    let id = uuid(node);
+    let own = cib.status.nodes.iter().filter(|state| state.id == id);
+    let asked = own.flat_map(|state| &state.attributes).find_map(|set| set.get("shutdown"));
+    let since = asked?.parse::<i64>().ok().filter(|at| *at > 0)?;
+    // UTC, so that all replicas agree.
+    let locks =
+        rota_cib::value::parse_bool(&property(cib, "shutdown-lock", WallTime(since), &zone::UTC)?)?;
+    (locks && is_unique(cib, &leaf(&result.resource).into())).then_some(since)
+}
+
+/// Whether an operation is on record with other parameters than the scheduler assumed.
+pub fn is_recorded_otherwise(cib: &Cib, node: &NodeName, op: &ResourceOp) -> bool {
+    let states = cib.status.nodes.iter().filter(|state| state.uname == node.0);
+    let histories = states.flat_map(|state| &state.history).filter(|one| one.id == op.resource);
+    histories.flat_map(|one| &one.operations).any(|record| {
+        record.operation == op.operation && record.digest.as_ref() != Some(&op.digests.all)
+    })
+}
+
+/// Whether a failure of a resource on a node is on record.
+pub fn has_failed_before(cib: &Cib, node: &NodeName, resource: &Text) -> bool {
+    let mut states = cib.status.nodes.iter().filter(|state| state.uname == node.0);
+    let is_failure = |record: &OperationRecord| record.id.ends_with("_last_failure_0");
+    states.any(|state| {
+        let mut histories = state.history.iter().filter(|one| one.id == *resource);
+        histories.any(|one| one.operations.iter().any(is_failure))
+    })
+}

@@ -1,0 +1,72 @@
+//! Edits of a copy of the CIB, to ask the scheduler about a situation.
+
+use rota_cib::node::Node as NodeEntry;
+use rota_cib::resource::Resource;
+use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
+use rota_cib::{Cib, Config};
+use rota_ids::{NodeName, leaf};
+use rota_instance::{OcfCode, Role};
+
+use super::nodes::{GONE, MEMBER, set_words};
+
+/// The highest role that a resource is configured to have.
+pub fn highest_role(config: &Config, resource: &str) -> Role {
+    match config.resource_holding(leaf(resource)) {
+        Some(Resource::Clone(clone)) if config.is_promotable(clone) => Role::Promoted,
+        _ => Role::Started,
+    }
+}
+
+/// A history of one probe that found the resource in this role.
+pub fn found_as(role: Role, what: ResourceHistory) -> ResourceHistory {
+    let found = OperationRecord {
+        id: format!("{}_last_0", what.id).into(),
+        key: Some(format!("{}_monitor_0", what.id).into()),
+        operation: "monitor".into(),
+        rc: OcfCode::of(role).number(),
+        call_id: 1,
+        ..OperationRecord::default()
+    };
+    ResourceHistory { operations: vec![found], ..what }
+}
+
+/// Replaces the history of a resource on a node, and adds the node if it is unknown.
+pub fn replace_history(cib: &mut Cib, node: &NodeName, what: ResourceHistory) {
+    let (id, uname) = (node.0.clone(), node.0.clone());
+    if !cib.config.nodes.iter().any(|entry| entry.uname == node.0) {
+        let entry = NodeEntry { id: id.clone(), uname: uname.clone(), ..NodeEntry::default() };
+        cib.config.nodes.push(entry);
+    }
+    let states = &mut cib.status.nodes;
+    let at = states.iter().position(|state| state.uname == node.0).unwrap_or_else(|| {
+        states.push(NodeState { id, uname, ..NodeState::default() });
+        states.len() - 1
+    });
+    states[at].history.retain(|history| history.id != what.id);
+    states[at].history.push(what);
+}
+
+/// Forgets that a node is to leave. Of one that was lost meanwhile the policy engine would believe,
+/// as Pacemaker does, that it left in peace; here it says goodbye when it does.
+pub fn forget_that_it_leaves(cib: &mut Cib, node: &NodeName) {
+    let state = cib.status.nodes.iter_mut().find(|state| state.uname == node.0);
+    for set in state.into_iter().flat_map(|state| &mut state.attributes) {
+        set.pairs.retain(|pair| pair.name.as_deref() != Some("shutdown"));
+    }
+}
+
+/// Leaves the cluster's `no-quorum-policy` away, so that the usual one holds: stop everything.
+pub fn stop_without_quorum(cib: &mut Cib) {
+    for set in &mut cib.config.properties {
+        set.pairs.retain(|pair| pair.name.as_deref() != Some("no-quorum-policy"));
+    }
+}
+
+/// Leaves this node as the only one that is there; the others are cleanly gone, so that nothing
+/// waits for their fencing.
+pub fn leave_only(cib: &mut Cib, name: &NodeName) {
+    for state in &mut cib.status.nodes {
+        let words = if state.uname == name.0 { MEMBER } else { GONE };
+        set_words(state, words);
+    }
+}

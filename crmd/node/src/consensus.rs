@@ -1,0 +1,5 @@
+//! Getting entries into the Raft log, and checking that replicas agree on their effect.
+
+pub mod consistency;
+pub(crate) mod proposals;
+pub(crate) mod validation;

@@ -1,0 +1,216 @@
+//! Divergence detection: replicas compare digests of their state at one Raft log index.
+//!
+//! The leader only picks the index. Each replica publishes its digest in a [`ReplicaStatus`] and
+//! judges itself, so a diverged leader cannot overrule a majority. None of this uses the Raft log:
+//! it has to work when applying the log is what went wrong.
+
+mod verdict;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use rota_ids::{Incarnation, Moment, NodeId, Text};
+use rota_replica::Members;
+
+use crate::event::Effect;
+use crate::protocol::level::VALIDATED;
+use crate::protocol::message::Message;
+pub use crate::protocol::message::{ReplicaStatus, StateDigest};
+use crate::state::ClusterState;
+pub use crate::state::DigestJob;
+use verdict::Ballot;
+
+/// How often replicas are compared, and statuses repeated.
+pub const COMPARE_EVERY: Duration = Duration::from_secs(20);
+/// How long a comparison waits for the digests of reachable peers.
+const COMPARE_TIMEOUT: Duration = Duration::from_secs(2);
+/// The pause before a missing status or first digest is requested again.
+const RETRY_AFTER: Duration = Duration::from_millis(500);
+
+/// The peers whose heartbeats arrive, with their incarnations.
+pub(crate) type Reachable = BTreeMap<NodeId, Incarnation>;
+
+/// One comparison.
+struct Round {
+    leader: NodeId,
+    index: u64,
+    began: Moment,
+    phase: Phase,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Phase {
+    /// The index is not applied yet.
+    Applying,
+    /// Digests are being computed and exchanged.
+    Collecting,
+    /// This replica has its verdict, or timed out waiting for one.
+    Done,
+}
+
+/// This replica's status, those of its peers, and the current comparison.
+pub(crate) struct Consistency {
+    me: NodeId,
+    own: ReplicaStatus,
+    peers: BTreeMap<NodeId, ReplicaStatus>,
+    /// To which incarnation of each peer the current status was sent, and when.
+    sent: BTreeMap<NodeId, (Incarnation, Moment)>,
+    round: Option<Round>,
+    /// Whether this incarnation has compared its state with a quorum.
+    was_compared: bool,
+    /// Comparisons begun until then. Each waits longer, in case disks are slow.
+    attempts: u32,
+}
+
+impl Consistency {
+    /// A replica that has just started.
+    pub fn new(me: NodeId, incarnation: Incarnation) -> Self {
+        let own = ReplicaStatus {
+            incarnation,
+            serial: 0,
+            level: crate::protocol::level::LEVEL,
+            version: Text::default(),
+            digest: None,
+            diverged: false,
+            forked_stores: Vec::new(),
+        };
+        let (peers, sent) = Default::default();
+        Self { me, own, peers, sent, round: None, was_compared: false, attempts: 0 }
+    }
+
+    /// This replica's status.
+    pub const fn own(&self) -> &ReplicaStatus {
+        &self.own
+    }
+
+    /// Changes this replica's status; the peers are told at the next [`Self::publish`].
+    pub fn update(&mut self, change: impl FnOnce(&mut ReplicaStatus)) {
+        change(&mut self.own);
+        self.own.serial += 1;
+        self.sent.clear();
+    }
+
+    /// Whether decisions may be based on this replica's state.
+    pub const fn is_trusted(&self) -> bool {
+        self.own.level < VALIDATED || self.was_compared && !self.own.diverged
+    }
+
+    /// The status of this incarnation of a peer.
+    pub fn of(&self, peer: NodeId, incarnation: Incarnation) -> Option<&ReplicaStatus> {
+        self.peers.get(&peer).filter(|status| status.incarnation == incarnation)
+    }
+
+    /// The statuses of this replica and its reachable peers.
+    pub fn all<'a>(
+        &'a self,
+        reachable: &'a Reachable,
+    ) -> impl Iterator<Item = (NodeId, &'a ReplicaStatus)> {
+        let peers = reachable.iter().filter_map(|(id, life)| Some((*id, self.of(*id, *life)?)));
+        peers.chain([(self.me, &self.own)])
+    }
+
+    /// Takes a peer's status. One of a past incarnation only causes another request.
+    pub fn receive(&mut self, from: NodeId, status: ReplicaStatus, wants_reply: bool) {
+        if wants_reply {
+            self.sent.remove(&from);
+        }
+        if self.of(from, status.incarnation).is_none_or(|known| known.serial <= status.serial) {
+            self.peers.insert(from, status);
+        }
+    }
+
+    /// Sends this replica's status to the peers that may lack it.
+    pub fn publish(&mut self, now: Moment, reachable: &Reachable, todo: &mut Vec<Effect>) {
+        for (&to, &incarnation) in reachable {
+            let wants_reply = self.of(to, incarnation).is_none();
+            let pause = if wants_reply { RETRY_AFTER } else { COMPARE_EVERY };
+            let last = self.sent.get(&to).filter(|(receiver, _)| *receiver == incarnation);
+            if last.is_none_or(|(_, at)| now.since(*at) >= pause) {
+                self.sent.insert(to, (incarnation, now));
+                let status = Box::new(self.own.clone());
+                let message = Message::ReplicaStatus { status, wants_reply };
+                todo.push(Effect::Peer { to, message });
+            }
+        }
+    }
+
+    /// Whether the leader should begin a comparison.
+    pub fn is_due(&self, now: Moment, reachable: &Reachable) -> bool {
+        let Some(round) = &self.round else { return true };
+        let age = now.since(round.began);
+        let has_newcomer = || self.all(reachable).any(|(_, status)| status.digest.is_none());
+        age >= COMPARE_EVERY
+            || !self.was_compared
+                && (round.leader != self.me || age > COMPARE_TIMEOUT * self.attempts)
+            || self.was_compared
+                && round.phase == Phase::Done
+                && age >= RETRY_AFTER
+                && has_newcomer()
+    }
+
+    /// Begins the comparison that `leader` asked for.
+    pub fn begin(&mut self, now: Moment, leader: NodeId, index: u64) {
+        self.attempts =
+            self.attempts.saturating_add(u32::from(leader == self.me && !self.was_compared));
+        self.round = Some(Round { leader, index, began: now, phase: Phase::Applying });
+    }
+
+    /// Abandons a comparison whose index a snapshot has skipped.
+    pub fn restored(&mut self, index: u64) {
+        self.round.take_if(|round| round.phase == Phase::Applying && round.index < index);
+    }
+
+    /// The job for the current comparison, once `state` includes its index. Call this before each
+    /// entry is applied, with the index before that entry.
+    pub fn capture(&mut self, applied: u64, state: &ClusterState) -> Option<Effect> {
+        let round = self.round.as_mut()?;
+        (round.phase == Phase::Applying && round.index <= applied).then(|| {
+            round.phase = Phase::Collecting;
+            Effect::Digest(Box::new(DigestJob { index: round.index, state: state.clone() }))
+        })
+    }
+
+    /// Judges this replica by the digests at hand. Returns whether it is diverged, if that changed.
+    pub fn judge(
+        &mut self,
+        now: Moment,
+        all: &Reachable,
+        voters: &Members,
+        state: &ClusterState,
+    ) -> Option<bool> {
+        let round = self.round.as_ref()?;
+        let ballot = |(node, status): (NodeId, &ReplicaStatus)| {
+            let digest = status.digest.filter(|digest| digest.index == round.index)?.value;
+            Some((node, Ballot { digest, diverged: status.diverged, leads: node == round.leader }))
+        };
+        let ballots: BTreeMap<NodeId, Ballot> = self.all(all).filter_map(ballot).collect();
+        // Peers of an older release never answer.
+        let is_older = |peer| {
+            let status = all.get(&peer).and_then(|incarnation| self.of(peer, *incarnation));
+            state.reached < VALIDATED && status.is_none()
+        };
+        let has_answered = |node| node == self.me || ballots.contains_key(&node) || is_older(node);
+        let all_answered = all.keys().copied().all(has_answered);
+        let is_complete = all_answered || now.since(round.began) >= COMPARE_TIMEOUT;
+        let own = ballots.get(&self.me).map(|own| own.digest);
+        let reference = verdict::reference(&ballots, state.roster.len(), is_complete);
+        let diverged = own.zip(reference).map(|(own, reference)| own != reference);
+        // A timeout proves nothing, so it never makes this replica trusted.
+        let agrees = |node| match ballots.get(&node) {
+            Some(ballot) => Some(ballot.digest) == own,
+            None => has_answered(node),
+        };
+        let is_decided = all_answered && diverged.is_some() && voters.is_quorum(has_answered);
+        // In a mixed cluster, silent peers count as agreeing; the others have to answer first.
+        let is_confirmed = voters.is_quorum(agrees)
+            && (state.reached >= VALIDATED || all_answered || diverged.is_some());
+        self.was_compared |= is_decided || is_confirmed;
+        if let Some(round) = self.round.as_mut().filter(|it| it.phase == Phase::Collecting)
+            && is_complete
+            && own.is_some()
+        {
+            round.phase = Phase::Done;
+        }
+        diverged.filter(|diverged| *diverged != self.own.diverged)
+    }
+}

@@ -1,0 +1,241 @@
+//! This node's proposals on their way into the log: asked again until the log shows them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rota_ids::{Incarnation, Moment, NodeId};
+use rota_replica::{LogStore, Replica};
+use rota_transition::ActionId;
+
+use crate::consensus::validation::Validation;
+use crate::event::{Effect, Now, RequestId};
+use crate::limits::RESEND_PROPOSAL;
+use crate::protocol::entry::{Entry, Proposal, ProposalId};
+use crate::protocol::message::Message;
+use rota_executor::order::OrderId;
+
+/// What to do when the log shows the proposal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    /// Answer this client.
+    Client(RequestId),
+    /// This action of this transition is complete.
+    Action {
+        /// The transition.
+        transition: u64,
+        /// The action.
+        action: ActionId,
+    },
+    /// This action of this transition may begin.
+    Before {
+        /// The transition.
+        transition: u64,
+        /// The action.
+        action: ActionId,
+    },
+    /// The log has forgotten what this order was about, and nobody waits for its answer any more.
+    Void(OrderId),
+    /// It logs this action request.
+    Dispatch(OrderId),
+    /// It declares a lost node down without fencing.
+    AssumeDown(NodeId),
+    /// It was to install a view.
+    View,
+    /// The log forgets what this node did: it has lost its own memory of it.
+    Itself,
+    /// It says what can be counted on of this node's watchdog.
+    Watchdog,
+    /// It dooms a node, or holds the time of its watchdog for over.
+    Starving,
+    /// Nothing further: what the entry says speaks for itself.
+    Plain,
+}
+
+struct Waiting {
+    proposal: Proposal,
+    purpose: Purpose,
+    since: Moment,
+    sent: Option<Moment>,
+    times: u32,
+}
+
+/// Proposals of this life that the log has not shown yet.
+pub struct Proposals {
+    me: NodeId,
+    life: Incarnation,
+    next: u64,
+    waiting: BTreeMap<u64, Waiting>,
+}
+
+impl Proposals {
+    /// No proposals yet.
+    pub fn new(me: NodeId, life: Incarnation) -> Self {
+        Self { me, life, next: 1, waiting: BTreeMap::new() }
+    }
+
+    /// Makes a proposal; it is sent by the next [`Self::send`].
+    pub fn submit(&mut self, now: Now, entry: Entry, purpose: Purpose) {
+        let number = self.next;
+        self.next += 1;
+        let id = ProposalId { node: self.me, life: self.life, number };
+        let proposal = Proposal { id, settled_below: 0, at: now.wall, entry };
+        self.waiting
+            .insert(number, Waiting { proposal, purpose, since: now.moment, sent: None, times: 0 });
+    }
+
+    /// The log has shown this proposal: what it was for, if it was ours and still waited.
+    pub fn settle(&mut self, id: ProposalId) -> Option<Purpose> {
+        if id.node != self.me || id.life != self.life {
+            return None;
+        }
+        self.waiting.remove(&id.number).map(|waiting| waiting.purpose)
+    }
+
+    /// Whether this waits and was sent to a leader just once.
+    pub fn was_sent_once(&self, id: ProposalId) -> bool {
+        let is_own = id.node == self.me && id.life == self.life;
+        is_own && self.waiting.get(&id.number).is_some_and(|waiting| waiting.times == 1)
+    }
+
+    /// How many of them clients asked for.
+    pub fn of_clients(&self) -> usize {
+        let is_asked = |waiting: &&Waiting| matches!(waiting.purpose, Purpose::Client(_));
+        self.waiting.values().filter(is_asked).count()
+    }
+
+    /// Whether nothing waits.
+    pub fn is_empty(&self) -> bool {
+        self.waiting.is_empty()
+    }
+
+    /// Whether something with this purpose waits.
+    pub fn waits_for(&self, purpose: Purpose) -> bool {
+        self.waiting.values().any(|waiting| waiting.purpose == purpose)
+    }
+
+    /// There is a new leader: whatever was sent may be lost, so all is sent again.
+    pub fn leader_changed(&mut self) {
+        for waiting in self.waiting.values_mut() {
+            waiting.sent = None;
+        }
+    }
+
+    /// What was decided as leader of a term that is over is not asked for again: whoever leads now
+    /// decides anew, and numbers its plans anew.
+    pub fn forget_decisions(&mut self) {
+        self.waiting.retain(|_, waiting| match waiting.purpose {
+            Purpose::View
+            | Purpose::Action { .. }
+            | Purpose::Before { .. }
+            | Purpose::Void(_)
+            | Purpose::Dispatch(_)
+            | Purpose::AssumeDown(_)
+            | Purpose::Starving => false,
+            Purpose::Client(_) | Purpose::Itself | Purpose::Watchdog | Purpose::Plain => true,
+        });
+    }
+
+    /// Asks no longer for those entries of clients that are `over`, given since when they wait. Whose they were.
+    pub fn give_up(&mut self, over: impl Fn(&Entry, Moment) -> bool) -> Vec<RequestId> {
+        let mut whose = Vec::new();
+        self.waiting.retain(|_, waiting| {
+            let Purpose::Client(request) = waiting.purpose else { return true };
+            let is_over = over(&waiting.proposal.entry, waiting.since);
+            whose.extend(is_over.then_some(request));
+            !is_over
+        });
+        whose
+    }
+
+    /// Replaces the selected entries, and withdraws those without a replacement. Returns the client
+    /// requests among the withdrawn.
+    pub fn replace(
+        &mut self,
+        select: impl Fn(&Entry) -> bool,
+        replacement: impl Fn(&Entry) -> Option<Entry>,
+    ) -> Vec<RequestId> {
+        let mut withdrawn = Vec::new();
+        self.waiting.retain(|_, Waiting { proposal, purpose, .. }| {
+            if !select(&proposal.entry) {
+                return true;
+            }
+            let new = replacement(&proposal.entry);
+            if let (None, Purpose::Client(request)) = (&new, purpose) {
+                withdrawn.push(*request);
+            }
+            new.map(|new| proposal.entry = new).is_some()
+        });
+        withdrawn
+    }
+
+    /// Whether an operation result waits.
+    pub fn has_results(&self) -> bool {
+        self.waiting.values().any(|waiting| waiting.proposal.result_of().is_some())
+    }
+
+    /// Sends what was not sent yet or not shown for long: into our own log when we lead, else to
+    /// the leader. Without a leader it waits. Whether anything went into our own log.
+    ///
+    /// What this node did before waits until it `is_introduced`: until the log holds what its program understands, all
+    /// is read as by the oldest. (Somebody's memory was lost; what had cost one host its life cost the next one its.)
+    pub fn send<S: LogStore>(
+        &mut self,
+        now: Now,
+        replica: &mut Replica<S>,
+        validation: &mut Validation,
+        is_introduced: bool,
+        todo: &mut Vec<Effect>,
+    ) -> bool {
+        let Some(leader) = replica.leader() else { return false };
+        let mut proposed = false;
+        let settled_below = self.waiting.keys().next().copied().unwrap_or(self.next);
+        // What ended later must not come into the log before what ended earlier, nor be followed by
+        // it: letters get lost.
+        let mut told_of = BTreeSet::new();
+        for waiting in self.waiting.values_mut() {
+            let is_due = waiting.sent.is_none_or(|sent| now.moment.since(sent) >= RESEND_PROPOSAL);
+            let is_next =
+                waiting.proposal.result_of().is_none_or(|what| told_of.insert(what.clone()));
+            if !is_due || (!is_next && leader != self.me) {
+                continue;
+            }
+            let is_of_old =
+                waiting.purpose == Purpose::Itself || waiting.proposal.result_of().is_some();
+            if is_of_old && !is_introduced {
+                continue;
+            }
+            waiting.proposal.settled_below = settled_below;
+            waiting.proposal.at = now.wall;
+            if leader == self.me && Validation::covers(&waiting.proposal.entry) {
+                validation.enqueue(waiting.proposal.clone());
+                waiting.sent = Some(now.moment);
+                waiting.times += 1;
+                continue;
+            }
+            // An entry that cannot be encoded cannot exist; if it did, it would wait for ever
+            // and be seen in the status.
+            let Ok(bytes) = waiting.proposal.encode() else { continue };
+            if leader == self.me {
+                // Busy or deposed meanwhile: it is tried again later.
+                if replica.propose(bytes).is_ok() {
+                    waiting.sent = Some(now.moment);
+                    waiting.times += 1;
+                    proposed = true;
+                }
+            } else {
+                let may_be_so = matches!(
+                    waiting.proposal.entry,
+                    Entry::Change(_) | Entry::Private { .. } | Entry::Dampened(_)
+                );
+                let is_change = may_be_so && matches!(waiting.purpose, Purpose::Client(_));
+                let message = match waiting.times {
+                    0 if is_change => Message::Ask(bytes),
+                    _ => Message::Propose(bytes),
+                };
+                todo.push(Effect::Peer { to: leader, message });
+                waiting.sent = Some(now.moment);
+                waiting.times += 1;
+            }
+        }
+        proposed
+    }
+}

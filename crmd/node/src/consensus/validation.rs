@@ -1,0 +1,78 @@
+//! The leader validates a proposal before it enters the Raft log.
+//!
+//! Replicas do not repeat the validation, so a release can change its rules without changing what
+//! committed entries mean.
+
+use std::collections::VecDeque;
+
+use rota_cib::{Cib, change};
+use rota_replica::{LogIndex, LogStore, Replica};
+
+use crate::protocol::entry::{Entry, Proposal};
+use crate::protocol::level::VALIDATED;
+use crate::state::ClusterState;
+
+/// Proposals beyond this are dropped; their proposers resend them.
+const QUEUE_MAX: usize = 1_024;
+
+/// Proposals that wait for validation on the leader.
+#[derive(Default)]
+pub(crate) struct Validation {
+    queue: VecDeque<Proposal>,
+    /// Validation waits until this index is applied, so that it sees every earlier edit: two edits
+    /// that are each valid may be invalid together.
+    barrier: u64,
+}
+
+impl Validation {
+    /// Whether an entry must go through [`Self::enqueue`] instead of straight into the log.
+    pub fn covers(entry: &Entry) -> bool {
+        match entry {
+            Entry::Change(change) => change.edits_configuration(),
+            other => matches!(other, Entry::Finalize { .. }),
+        }
+    }
+
+    /// Queues a proposal, unless it is queued already.
+    pub fn enqueue(&mut self, proposal: Proposal) {
+        if self.queue.len() < QUEUE_MAX && self.queue.iter().all(|other| other.id != proposal.id) {
+            self.queue.push_back(proposal);
+        }
+    }
+
+    /// Starts over after a change of the Raft role; `last` is the end of the log.
+    pub fn role_changed(&mut self, leads: bool, last: LogIndex) {
+        self.barrier = last.0;
+        if !leads {
+            self.queue.clear();
+        }
+    }
+
+    /// The next proposal, once all earlier ones are applied.
+    pub fn next(&mut self, applied: LogIndex) -> Option<Proposal> {
+        if applied.0 >= self.barrier { self.queue.pop_front() } else { None }
+    }
+
+    /// Appends the proposal or its rejection to the log. Returns whether the log took it.
+    pub fn append<S: LogStore>(
+        &mut self,
+        mut proposal: Proposal,
+        state: &ClusterState,
+        replica: &mut Replica<S>,
+    ) -> bool {
+        if let Entry::Change(change) = &proposal.entry
+            && state.reached >= VALIDATED
+            && let Err(why) = change::apply_live(&mut Cib::clone(&state.cib), change, proposal.at)
+        {
+            proposal.entry = Entry::Rejected { why: shortened(&why.to_string()) };
+        }
+        let position = proposal.encode().ok().and_then(|bytes| replica.propose(bytes).ok());
+        position.inspect(|position| self.barrier = position.index.0).is_some()
+    }
+}
+
+/// The findings of a large change can exceed the size limit of a log entry.
+fn shortened(reason: &str) -> rota_ids::Text {
+    const CHARS_MAX: usize = 65_536;
+    reason.chars().take(CHARS_MAX).collect()
+}

@@ -1,0 +1,112 @@
+//! What a node without quorum has to stop.
+
+use rota_cib::Cib;
+use rota_cib::status::ResourceHistory;
+use rota_cib::zone::Zone;
+use rota_ids::WallTime;
+use rota_instance::RoleSet;
+use rota_transition::Graph;
+
+use super::Execution;
+use crate::planner::unreachable;
+use crate::state::ClusterState;
+use crate::table::Key;
+use crate::{cib, legacy};
+
+impl Execution {
+    /// The transition that `no-quorum-policy` calls for, with every instance on this node in its
+    /// highest possible role. A node that is `leaving` or fenced stops everything.
+    pub(super) fn plan_alone(
+        &mut self,
+        state: &ClusterState,
+        leaving: bool,
+        now: WallTime,
+        zone: &Zone,
+    ) -> Graph {
+        let Some(executor) = &self.executor else {
+            return legacy::plan_alone(
+                state,
+                (&self.name, &mut self.legacy.local),
+                leaving,
+                now,
+                zone,
+            );
+        };
+        let mut cib = Cib::clone(&state.cib);
+        cib.header.have_quorum = Some(false);
+        let own = state.table().zip(state.node_named(&self.name).map(|member| member.id));
+        if let Some((table, node)) = own {
+            for (key, row) in table.services_on(node) {
+                if row.probe_due.is_some() || row.possible() != RoleSet::only(row.presumed) {
+                    cib::replace_history(&mut cib, &self.name, table.at_worst(key, row));
+                }
+            }
+        }
+        // The table lacks these if the store was lost, or the cluster considers the node fenced.
+        for (name, definitions) in &executor.memory().running {
+            let row = own.and_then(|(table, node)| table.get(&Key { node, name: name.clone() }));
+            if let Some(it) =
+                definitions.first().filter(|_| row.is_none_or(|row| !row.may_be_active()))
+            {
+                let (class, provider, agent) =
+                    (Some(it.class.clone()), it.provider.clone(), Some(it.agent.clone()));
+                let identity = ResourceHistory {
+                    id: name.clone(),
+                    class,
+                    provider,
+                    agent,
+                    ..Default::default()
+                };
+                let history = cib::found_as(cib::highest_role(&cib.config, name), identity);
+                cib::replace_history(&mut cib, &self.name, history);
+            }
+        }
+        if leaving || self.is_fenced(state) {
+            cib::stop_without_quorum(&mut cib);
+        }
+        cib::leave_only(&mut cib, &self.name);
+        schedule_alone(&mut cib, now, zone)
+    }
+}
+
+/// Runs the scheduler for a node that cannot fence.
+pub(crate) fn schedule_alone(cib: &mut Cib, now: WallTime, zone: &Zone) -> Graph {
+    unreachable::leave_out(cib);
+    let options = rota_policy::Options { alone: true, zone: zone.clone(), ..Default::default() };
+    rota_policy::plan(cib, now, &options).graph
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rota_transition::Task;
+
+    const CIB: &str = "
+        <cib validate-with='pacemaker-3.9' have-quorum='false'><configuration>
+          <crm_config><cluster_property_set id='p'>
+            <nvpair id='p1' name='no-quorum-policy' value='freeze'/></cluster_property_set></crm_config>
+          <nodes><node id='1' uname='n1'/></nodes>
+          <resources><primitive id='vip' class='ocf' provider='t' type='D'><meta_attributes id='m'>
+            <rule id='r' score='INFINITY'><date_expression id='d' operation='date_spec'>
+              <date_spec id='s' hours='22-23'/></date_expression></rule>
+            <nvpair id='m1' name='target-role' value='Stopped'/></meta_attributes></primitive></resources>
+          <constraints/></configuration>
+        <status><node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member'
+          expected='member'><lrm id='1'><lrm_resources><lrm_resource id='vip' class='ocf' provider='t'
+          type='D'><lrm_rsc_op id='vip_last_0' operation_key='vip_monitor_0' operation='monitor'
+          call-id='1' rc-code='0' op-status='0' interval='0' transition-magic='0:0;1:1:7:x'
+          op-digest='f2317cad3d54cec5d7d7aa7d0bf35cf8'/>
+          </lrm_resource></lrm_resources></lrm></node_state></status></cib>";
+
+    #[test]
+    fn hours_in_rules_are_those_of_the_clocks_here() {
+        let cib = rota_cib::xml::read(CIB.as_bytes()).expect("a good document");
+        let stops = |zone: Zone| {
+            let graph = schedule_alone(&mut cib.clone(), WallTime(21 * 3_600), &zone);
+            let mut tasks = graph.actions.iter().map(|action| &action.task);
+            tasks.any(|task| matches!(task, Task::Resource(op) if op.operation == "stop"))
+        };
+        assert!(!stops(Zone::default()));
+        assert!(stops(Zone::fixed(3_600)));
+    }
+}

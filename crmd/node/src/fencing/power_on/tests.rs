@@ -1,0 +1,313 @@
+//! What is owed, and when it is paid.
+
+use rota_ids::WallTime;
+use rota_replica::LogIndex;
+
+use super::*;
+use rota_executor::order::Token;
+
+const HEARD: Seen = Seen { is_heard: true, ..SILENT };
+const SILENT: Seen = Seen {
+    is_heard: false,
+    is_to_be_off: false,
+    is_unclean: false,
+    is_noted: true,
+    is_supply: false,
+    is_being_shot: false,
+};
+const SUPPLY: Seen = Seen { is_supply: true, ..HEARD };
+
+/// An "off" by another device.
+fn off_by(device: &str) -> Box<DeviceOrder> {
+    let mut order = off(true);
+    order.device = device.into();
+    order
+}
+
+fn off(then_on: bool) -> Box<DeviceOrder> {
+    Box::new(DeviceOrder {
+        attempt: AttemptId(7),
+        token: Token::default(),
+        device: "bmc".into(),
+        agent: "fence_ipmilan".into(),
+        params: Vec::new(),
+        action: Action::Off,
+        target: NodeName::from("n3"),
+        plug: "n3".into(),
+        timeout_ms: 1_000,
+        then_on,
+    })
+}
+
+fn at(seconds: u64) -> Moment {
+    Moment::since_origin(Duration::from_secs(seconds))
+}
+
+fn begun(owed: &mut Owed, seconds: u64) -> Option<AttemptId> {
+    let mut todo = Vec::new();
+    owed.alone(at(seconds), false, |_| SILENT, AttemptId(0), &mut todo);
+    match todo.pop() {
+        Some(Effect::RunDevice(order)) if order.action == Action::On => Some(order.attempt),
+        _ => None,
+    }
+}
+
+#[test]
+fn who_switched_off_switches_on_when_nobody_leads() {
+    let mut owed = Owed::default();
+    owed.switched_off(off(true), at(0));
+    assert_eq!(begun(&mut owed, 1), None, "a leader may yet do it");
+    let attempt = begun(&mut owed, 10).expect("an attempt");
+    assert_eq!(begun(&mut owed, 11), None, "one at a time");
+    assert!(owed.answered(attempt, &Reply::TimedOut { why: "".into() }, at(12)));
+    let again = begun(&mut owed, 60).expect("another attempt");
+    assert!(owed.answered(again, &Reply::On, at(61)));
+    assert_eq!(begun(&mut owed, 600), None, "it is on");
+}
+
+#[test]
+fn what_was_called_off_in_the_middle_is_switched_on_though_somebody_leads() {
+    let begun = |owed: &mut Owed, seconds, is_heard| {
+        let mut todo = Vec::new();
+        let seen = Seen { is_heard, ..SILENT };
+        owed.alone(at(seconds), true, |_| seen, AttemptId(0), &mut todo);
+        todo.len()
+    };
+    let mut owed = Owed::default();
+    owed.switched_off(off(true), at(0));
+    assert_eq!(begun(&mut owed, 600, false), 0, "the leader does it");
+    owed.called_off(off(true), at(600));
+    assert_eq!(begun(&mut owed, 610, false), 1, "the card may have had its order");
+    owed.called_off(off(true), at(700));
+    assert_eq!(begun(&mut owed, 710, true), 0, "it is on");
+    assert_eq!(begun(&mut owed, 770, true), 0, "it is still on");
+    assert_eq!(begun(&mut owed, 780, false), 0, "and may leave later");
+}
+
+#[test]
+fn a_card_may_switch_off_a_host_that_is_on_again_and_heard() {
+    let mut owed = Owed::default();
+    owed.called_off(off(true), at(0));
+    owed.led(&off(true), at(0));
+    let mut todo = Vec::new();
+    owed.alone(at(10), true, |_| HEARD, AttemptId(0), &mut todo);
+    assert_eq!(todo.len(), 0, "it is on");
+    owed.alone(at(20), true, |_| SILENT, AttemptId(0), &mut todo);
+    assert_eq!(todo.len(), 1, "the late order has switched it off");
+}
+
+#[test]
+fn what_a_slow_card_may_do_yet_is_made_good_until_the_target_is_heard() {
+    let mut owed = Owed::default();
+    owed.called_off(off(true), at(0));
+    let times = (1..=60).filter(|minute| {
+        let attempt = begun(&mut owed, minute * 60);
+        attempt.is_some_and(|attempt| owed.answered(attempt, &Reply::On, at(minute * 60)))
+    });
+    assert_eq!(times.count(), 5, "an administrator may have switched it off since");
+}
+
+#[test]
+fn a_node_that_is_to_stay_off_stays_off() {
+    let mut owed = Owed::default();
+    owed.switched_off(off(false), at(0));
+    assert_eq!(begun(&mut owed, 600), None);
+}
+
+/// One supply was late and is off by now; the leader waits for the other one. The host never lost its
+/// power, and both were seen off.
+#[test]
+fn what_a_leader_has_proven_off_is_not_switched_on_meanwhile() {
+    let mut owed = Owed::default();
+    owed.called_off(off(true), at(0));
+    owed.led(&off(true), at(0));
+    owed.switched_off(off(true), at(1));
+    let begun = |owed: &mut Owed, seconds, is_to_be_off| {
+        let (mut todo, seen) = (Vec::new(), Seen { is_to_be_off, ..SILENT });
+        owed.alone(at(seconds), true, |_| seen, AttemptId(0), &mut todo);
+        todo.len()
+    };
+    assert_eq!(begun(&mut owed, 30, true), 0);
+    assert_eq!(begun(&mut owed, 31, false), 1, "it is proven: what the card may do yet is ours");
+}
+
+#[test]
+fn what_no_leader_wants_proven_any_more_is_switched_on() {
+    let mut owed = Owed::default();
+    owed.switched_off(off(true), at(0));
+    let mut todo = Vec::new();
+    let wanted = Seen { is_unclean: true, is_to_be_off: true, ..SILENT };
+    owed.alone(at(30), true, |_| wanted, AttemptId(0), &mut todo);
+    assert_eq!(todo.len(), 0);
+    let given_up = Seen { is_unclean: true, ..SILENT };
+    owed.alone(at(31), true, |_| given_up, AttemptId(0), &mut todo);
+    assert_eq!(todo.len(), 1);
+}
+
+#[test]
+fn what_the_log_never_learns_of_is_switched_on() {
+    let unknown = Seen { is_noted: false, ..SILENT };
+    let begun = |first: Seen| {
+        let (mut owed, mut todo) = (Owed::default(), Vec::new());
+        owed.switched_off(off(true), at(0));
+        owed.alone(at(10), true, |_| first, AttemptId(0), &mut todo);
+        assert_eq!(todo.len(), 0);
+        owed.alone(at(600), true, |_| unknown, AttemptId(0), &mut todo);
+        todo.len()
+    };
+    assert_eq!(begun(Seen { is_to_be_off: true, ..unknown }), 1, "the proof came too late");
+    assert_eq!(begun(SILENT), 0, "a leader has seen to it");
+    assert_eq!(begun(Seen { is_heard: true, ..unknown }), 0, "it was on, and has left since");
+}
+
+#[test]
+fn an_order_that_is_said_again_leaves_the_debt_and_one_to_stay_off_ends_it() {
+    for then_on in [true, false] {
+        let mut owed = Owed::default();
+        owed.switched_off(off(true), at(0));
+        owed.led(&off(then_on), at(4));
+        assert_eq!(begun(&mut owed, 4), None);
+        assert_eq!(begun(&mut owed, 9), None, "the device may be at it");
+        assert_eq!(begun(&mut owed, 20).is_some(), then_on);
+    }
+}
+
+#[test]
+fn a_moment_without_a_leader_switches_nobody_on() {
+    let mut owed = Owed::default();
+    owed.switched_off(off(true), at(0));
+    owed.alone(at(599), true, |_| SILENT, AttemptId(0), &mut Vec::new());
+    assert_eq!(begun(&mut owed, 600), None, "another one is being elected");
+    assert!(begun(&mut owed, 606).is_some(), "there is none");
+}
+
+/// Another node had switched it on. Weeks later it was off for maintenance.
+#[test]
+fn a_node_that_came_back_is_owed_nothing() {
+    let mut owed = Owed::default();
+    owed.switched_off(off(true), at(0));
+    owed.is_back(&"n3".into(), |_| false);
+    assert_eq!(begun(&mut owed, 600), None);
+    assert_eq!(begun(&mut owed, 700), None);
+}
+
+#[test]
+fn nothing_is_done_with_a_device_that_is_another_one_now() {
+    let mut owed = Owed::default();
+    owed.called_off(off(true), at(0));
+    owed.keep(|order| order.device != "bmc");
+    assert_eq!(begun(&mut owed, 600), None);
+}
+
+#[test]
+fn both_supplies_of_a_host_are_switched_on_again() {
+    let mut owed = Owed::default();
+    let strips = ["strip-a", "strip-b"];
+    strips.iter().for_each(|strip| owed.switched_off(off_by(strip), at(0)));
+    assert!(begun(&mut owed, 10).is_none());
+    let mut todo = Vec::new();
+    owed.alone(at(20), false, |_| SILENT, AttemptId(0), &mut todo);
+    assert_eq!(devices(&todo), strips);
+}
+
+/// The fencing was called off with both at work. One did nothing, so the host is heard.
+#[test]
+fn a_supply_that_may_be_off_is_switched_on_though_the_host_is_heard() {
+    let mut owed = Owed::default();
+    let strips = ["strip-a", "strip-b"];
+    strips.iter().for_each(|strip| owed.called_off(off_by(strip), at(0)));
+    let mut todo = Vec::new();
+    owed.alone(at(30), true, |_| SUPPLY, AttemptId(0), &mut todo);
+    assert!(todo.is_empty(), "they may yet be told");
+    owed.alone(at(60), true, |_| SUPPLY, AttemptId(0), &mut todo);
+    assert_eq!(devices(&todo), strips);
+    owed.alone(at(600), true, |_| SILENT, AttemptId(0), &mut todo);
+    assert_eq!(todo.len(), 2, "once");
+}
+
+/// Of two nodes one drove both strips, and nobody led. The host never lost its power, and both were seen off.
+#[test]
+fn a_supply_is_not_switched_on_while_the_other_one_is_waited_for() {
+    let (mut owed, mut todo) = (Owed::default(), Vec::new());
+    owed.switched_off(off_by("strip-a"), at(0));
+    for seconds in [0, 30] {
+        let seen = Seen { is_being_shot: true, ..SILENT };
+        owed.alone(at(seconds), false, |_| seen, AttemptId(0), &mut todo);
+    }
+    assert!(todo.is_empty());
+    assert!(begun(&mut owed, 31).is_some());
+}
+
+#[test]
+fn a_supply_is_asked_until_it_is_on_though_the_host_is_back_by_the_other_one() {
+    let begun = |owed: &mut Owed, seconds| {
+        let mut todo = Vec::new();
+        owed.alone(at(seconds), true, |_| SUPPLY, AttemptId(0), &mut todo);
+        let Some(Effect::RunDevice(order)) = todo.pop() else { return None };
+        Some(order.attempt)
+    };
+    let mut owed = Owed::default();
+    owed.switched_off(off_by("strip-b"), at(0));
+    assert_eq!(begun(&mut owed, 10), None, "it is heard since the other one is not off yet");
+    owed.is_back(&"n3".into(), |_| true);
+    let first = begun(&mut owed, 20).expect("an attempt");
+    owed.answered(first, &Reply::Refused { why: "busy".into() }, at(20));
+    let second = begun(&mut owed, 40).expect("another one");
+    owed.answered(second, &Reply::On, at(40));
+    assert!(owed.is_empty());
+}
+
+/// Somebody had it switched off for good while this node was away.
+#[test]
+fn a_supply_of_a_host_that_was_back_is_not_switched_on_while_it_is_silent() {
+    let mut owed = Owed::default();
+    owed.switched_off(off_by("strip-b"), at(0));
+    owed.is_back(&"n3".into(), |_| true);
+    assert_eq!(begun(&mut owed, 10), None);
+    assert_eq!(begun(&mut owed, 600), None);
+}
+
+#[test]
+fn a_look_at_the_power_ends_no_debt() {
+    let mut owed = Owed::default();
+    owed.switched_off(off(true), at(0));
+    owed.led(&DeviceOrder { action: Action::Status, ..*off(false) }, at(1));
+    assert!(!owed.is_empty());
+}
+
+/// What a daemon leaves that is killed at the second 1000 of the wall, with 50 entries read and a device at work.
+fn left_behind() -> Kept {
+    let mut owed = Owed::default();
+    assert!(owed.keep_with([&*off(true)].into_iter(), LogIndex(50), WallTime(1000)));
+    assert!(!owed.keep_with([&*off(true)].into_iter(), LogIndex(51), WallTime(1001)), "the same");
+    owed.kept().clone()
+}
+
+#[test]
+fn what_the_log_said_before_the_shot_does_not_end_the_debt_of_an_earlier_life() {
+    for (read, is_owed) in [(49, true), (50, false)] {
+        let mut owed = Owed::recalled(left_behind(), at(0), WallTime(1002));
+        owed.has_read(LogIndex(read), at(0));
+        owed.settled(&"n3".into());
+        owed.has_read(LogIndex(read), at(5));
+        assert_eq!(begun(&mut owed, 0), None);
+        assert_eq!(begun(&mut owed, 6).is_some(), is_owed);
+    }
+}
+
+#[test]
+fn a_daemon_that_was_away_for_long_switches_nobody_on() {
+    let mut owed = Owed::recalled(left_behind(), at(0), WallTime(1000 + 3600));
+    owed.has_read(LogIndex(50), at(5));
+    assert!(owed.is_empty());
+}
+
+/// Those that are to switch something on.
+fn devices(todo: &[Effect]) -> Vec<&str> {
+    todo.iter()
+        .map(|effect| match effect {
+            Effect::RunDevice(order) if order.action == Action::On => order.device.as_str(),
+            other => panic!("{other:?}"),
+        })
+        .collect()
+}

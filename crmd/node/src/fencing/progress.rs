@@ -1,0 +1,22 @@
+//! Describes a fencing in progress for status reports.
+
+use rota_fencing::Phase;
+use rota_ids::{NodeName, Text};
+use rota_status::FencingNow;
+
+/// How far the fencing of a node is.
+pub fn progress(target: NodeName, phase: &Phase) -> FencingNow {
+    let (words, stuck): (Text, bool) = match phase {
+        Phase::Delaying { .. } => ("waits out its delay".into(), false),
+        Phase::Trying { level, failures } if failures.is_empty() => {
+            (format!("tries level {level}").into(), false)
+        }
+        Phase::Trying { level, failures } => {
+            (format!("tries level {level}; so far: {failures}").into(), true)
+        }
+        Phase::Exhausted { why, .. } => (why.clone(), true),
+        Phase::TurningOn => ("is off; being switched on again".into(), false),
+        Phase::Ended => ("is over".into(), false),
+    };
+    FencingNow { target, phase: words, stuck }
+}

@@ -1,0 +1,22 @@
+//! The engine below feature level 31, which infers the state of instances from the operation history.
+//!
+//! **Frozen.** It replays the stores of earlier releases and runs clusters whose upgrade is not
+//! finalized, so any change of behaviour would make replicas diverge. Once the instance table is
+//! active its side tables and its executor are empty, and its hooks do nothing.
+
+mod book;
+mod execution;
+pub mod local;
+mod minority;
+mod node;
+mod planning;
+mod recall;
+mod state;
+
+pub(crate) use book::{forget_history, has_settled, is_awaited, may_be_promoted};
+pub(crate) use execution::Execution;
+pub(crate) use minority::plan_alone;
+pub(crate) use planning::assume_success;
+pub(crate) use recall::recall;
+pub(crate) use state::Unversioned;
+pub use state::{Migration, SideTables};

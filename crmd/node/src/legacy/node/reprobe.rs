@@ -1,0 +1,68 @@
+//! After a shutdown every resource on the node is probed again.
+//!
+//! Administrators start and promote services by hand while the cluster is stopped. A committed
+//! departure clears the node's operation history, but the last nodes of a cluster leave without a
+//! quorum, and their return looks like a daemon restart. So the node clears its history itself.
+
+use rota_ids::leaf;
+use rota_replica::LogStore;
+
+use super::Node;
+use crate::consensus::proposals::Purpose;
+use crate::event::Now;
+use crate::legacy::book;
+use crate::legacy::local::Memory;
+use crate::protocol::entry::Entry;
+
+/// The progress of clearing the history from before a shutdown.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Reprobe {
+    /// This daemon is exiting; the next one has to do it.
+    AtNextStart,
+    Due,
+    Proposed,
+    Done,
+}
+
+impl Reprobe {
+    pub fn after(memory: Option<&Memory>) -> Self {
+        if memory.is_some_and(|memory| memory.was_shut_down) { Self::Due } else { Self::Done }
+    }
+
+    pub fn is_due(self) -> bool {
+        self == Self::Due
+    }
+}
+
+impl<S: LogStore> Node<S> {
+    fn set_reprobe(&mut self, reprobe: Reprobe) {
+        self.execution.legacy.reprobe = reprobe;
+        self.execution.legacy.local.remember_anew();
+    }
+
+    pub(crate) fn legacy_reprobe_after_shutdown(&mut self, now: Now) {
+        let (me, cib) = (self.config.me, &self.state.cib);
+        // The result of a stop from before the shutdown would pass for a probe if it came later.
+        if self.execution.legacy.reprobe.is_due()
+            && self.state.is_member(me, self.config.life)
+            && !self.proposals.has_results()
+        {
+            let own = cib.status.nodes.iter().filter(|node| node.id == book::uuid(me));
+            for history in own.flat_map(|node| &node.history) {
+                // An orphan is stopped because of its history, and a shutdown lock is part of it.
+                if cib.config.resource_holding(leaf(&history.id)).is_some()
+                    && history.shutdown_lock.is_none()
+                {
+                    let clear = Entry::Change(book::forget_history(me, &history.id));
+                    self.proposals.submit(now, clear, Purpose::Itself);
+                }
+            }
+            self.execution.legacy.reprobe = Reprobe::Proposed;
+        }
+        if self.execution.legacy.reprobe == Reprobe::Proposed
+            && !self.proposals.waits_for(Purpose::Itself)
+        {
+            self.set_reprobe(Reprobe::Done);
+        }
+    }
+}

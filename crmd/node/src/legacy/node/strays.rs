@@ -1,0 +1,148 @@
+//! Services on this node that nobody else knows of: the memory of what was begun here is lost, or the log has
+//! forgotten what it did and no configuration names it any more.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rota_cib::change::{Change, OperationFilter};
+use rota_cib::resource::Primitive;
+use rota_ids::{Text, leaf};
+use rota_replica::LogStore;
+
+use crate::consensus::proposals::Purpose;
+use crate::event::Now;
+use crate::legacy::book;
+use crate::legacy::local::Suspect;
+use crate::legacy::minority;
+use crate::protocol::entry::{Entry, OperationResult};
+use crate::retries::Retry;
+use crate::state::ClusterState;
+
+use super::Node;
+
+impl<S: LogStore> Node<S> {
+    /// A daemon that has lost the memory of its boot does not know which monitors it is to repeat, and
+    /// the log takes them for running: everything on this node is looked for anew.
+    ///
+    /// What is not configured any more nobody would look for: its history stays, and it is stopped for
+    /// that.
+    /// It does so as soon as this life is a member, be it known by a view or by a snapshot. (A DC that had
+    /// learned of it by one planned nothing any more.)
+    pub(crate) fn legacy_reprobe_after_memory_loss(&mut self, now: Now) {
+        self.execution.legacy.local.awaits(self.state.arrivals_on(&self.config.name));
+        if self.execution.legacy.knows_itself
+            || !self.runs_legacy_engine()
+            || !self.state.is_member(self.config.me, self.config.life)
+        {
+            return;
+        }
+        self.execution.legacy.knows_itself = true;
+        let name = &self.config.name;
+        // Should it be deleted before it is found, it has to be stopped all the same.
+        let (state, zone) = (&self.state, &self.zone);
+        self.execution.legacy.local.learn(minority::to_empty_node(
+            state,
+            name,
+            &self.execution.legacy.local,
+            now.wall,
+            zone,
+        ));
+        let own = self.state.cib.status.nodes.iter().filter(|state| state.uname == name.0);
+        let resources = own.flat_map(|state| &state.history).map(|history| history.id.clone());
+        let is_configured = |id: &Text| self.state.cib.config.resource_holding(leaf(id)).is_some();
+        for resource in resources.filter(is_configured).collect::<Vec<_>>() {
+            self.execution.legacy.local.doubt(&resource);
+            let (node, filter) = (Some(book::uuid(self.config.me)), OperationFilter::All);
+            let change = Change::ForgetOperations { resource, node, filter };
+            self.proposals.submit(now, Entry::Change(change), Purpose::Itself);
+        }
+    }
+
+    /// The state, if this boot may have begun something by it and nobody remembers what.
+    pub(crate) fn legacy_state_before_edit(&self) -> Option<ClusterState> {
+        let (me, state) = (&self.config.me, &self.state);
+        let lives = [state.view.members.get(me), state.unclean.get(me), state.ended.get(me)];
+        let has_served = lives.into_iter().flatten().any(|it| it.boot == self.config.life.boot);
+        (!self.execution.legacy.knows_itself && has_served && self.runs_legacy_engine())
+            .then(|| state.clone())
+    }
+
+    /// What is deleted, or gets other parameters, before [`Self::legacy_reprobe_after_memory_loss`] has its turn may run here as it
+    /// was. (The memory was lost during a start, the resource deleted, and the node said goodbye with it.)
+    ///
+    /// The log may be an old one that is read again, so these are guesses: see [`Self::forget_what_was_seen_to`].
+    pub(crate) fn legacy_keep_old_definitions(&mut self, now: Now, before: Option<ClusterState>) {
+        let Some(before) = before else { return };
+        let name = &self.config.name;
+        let signs = book::signs(&before.cib, name, before.unseen.get(name));
+        let present: BTreeMap<&Text, &Primitive> =
+            self.state.cib.config.all_primitives().map(|it| (&it.id, it)).collect();
+        let is_redefined = |old: &&Primitive| {
+            present.get(&old.id).is_none_or(|new| signs.contains_key(&old.id) && is_other(old, new))
+        };
+        let redefined: BTreeSet<&str> = before
+            .cib
+            .config
+            .all_primitives()
+            .filter(is_redefined)
+            .map(|it| it.id.as_str())
+            .collect();
+        if !redefined.is_empty() {
+            let all = minority::to_empty_node(
+                &before,
+                name,
+                &self.execution.legacy.local,
+                now.wall,
+                &self.zone,
+            );
+            let old = all.into_iter().filter(|it| redefined.contains(leaf(&it.op.resource)));
+            self.execution.legacy.local.learn(old.map(|Suspect { mut op, .. }| {
+                // By this a look knows that it is asked about something else; a stop does not have it.
+                op.digests.start.clone_from(&op.digests.all);
+                Suspect { op, sign: None }
+            }));
+        }
+    }
+
+    /// An earlier life went on obeying after those changes: of an old definition nothing is left where the history has
+    /// no sign of it, or the resource was begun anew. To look by it could find, and stop, what has another name since.
+    pub(crate) fn forget_what_was_seen_to(&mut self, result: &OperationResult) {
+        let was_ordered = result.order.is_some_and(|order| !order.is_own());
+        let is_earlier = !self.execution.legacy.knows_itself && result.life != self.config.life;
+        if !was_ordered || !is_earlier || !self.execution.legacy.local.has_guesses() {
+            return;
+        }
+        let name = &self.config.name;
+        let signs = book::signs(&self.state.cib, name, self.state.unseen.get(name));
+        let is_anew = matches!(
+            result.record.operation.as_str(),
+            "start" | "migrate_from" | "reload-agent" | "reload"
+        );
+        self.execution.legacy.local.forget_guesses(|id| {
+            !signs.contains_key(id) || is_anew && id == leaf(&result.resource)
+        });
+    }
+
+    /// Looks for what was begun here and has neither a definition nor a history: the DC learns of it by the
+    /// result, and stops it. (A history was refreshed, and the resource deleted before anybody had looked
+    /// for it again.)
+    pub(crate) fn legacy_probe_orphans(&mut self, now: Now, quorate: bool) {
+        self.legacy_reprobe_after_memory_loss(now);
+        if !self.is_in_doubt() {
+            self.execution.legacy.local.knows_itself_again();
+        }
+        if !quorate || !self.retries.take_turn(Retry::LookForStrays, now.moment) {
+            return;
+        }
+        let mut entries = Vec::new();
+        for look in self.execution.legacy.local.strays(&self.state.cib) {
+            self.execution.legacy.local.take_alone(now, look, &mut entries, &mut self.todo);
+        }
+        self.propose_all(now, entries);
+    }
+}
+
+/// Whether an agent would be called for something else.
+fn is_other(old: &Primitive, new: &Primitive) -> bool {
+    (&old.class, &old.provider, &old.agent, &old.template, &old.parameters)
+        != (&new.class, &new.provider, &new.agent, &new.template, &new.parameters)
+}

@@ -1,0 +1,41 @@
+//! Writes the operations in flight into the history that the scheduler reads.
+
+use std::collections::BTreeSet;
+
+use rota_cib::Cib;
+use rota_ids::{NodeName, Text, WallTime};
+
+use crate::legacy::book;
+use crate::planner::{Expected, ExpectedEnd};
+
+/// Assumes that they succeed. Returns the promoted instances that await their first monitor.
+pub(crate) fn assume_success(
+    cib: &mut Cib,
+    expected: Vec<&Expected>,
+    now: WallTime,
+) -> BTreeSet<(NodeName, Text)> {
+    let (monitors, steps): (Vec<&Expected>, _) =
+        expected.into_iter().partition(|one| one.is_repeated());
+    steps.into_iter().for_each(|one| one.write_into(cib, now));
+    let settling = book::favour_the_newly_promoted(cib);
+    monitors.into_iter().for_each(|one| one.write_into(cib, now));
+    settling
+}
+
+impl Expected {
+    fn is_repeated(&self) -> bool {
+        matches!(&self.what, ExpectedEnd::Did(op) if op.interval > 0)
+    }
+
+    fn write_into(&self, cib: &mut Cib, now: WallTime) {
+        match &self.what {
+            ExpectedEnd::Did(op) if self.is_there => {
+                book::write_done(cib, &self.node, op, self.order.as_ref(), now);
+            }
+            ExpectedEnd::Did(op) => {
+                book::write_pending(cib, &self.node, op, self.order.as_ref(), now);
+            }
+            ExpectedEnd::Ended(key) => book::write_ended(cib, &self.node, key),
+        }
+    }
+}

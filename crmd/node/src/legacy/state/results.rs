@@ -1,0 +1,109 @@
+//! How operations ended, and who has yet to hear of it.
+
+use rota_cib::change::Change;
+use rota_cib::status::Mark;
+use rota_ids::{NodeId, Text, WallTime, leaf};
+
+use crate::legacy::book;
+use crate::protocol::entry::{Member, OperationResult};
+use crate::protocol::level::{
+    CARRIED, DOUBTS, ENDS, LOCKS, RECOVERIES, RELOADS, ROLES, STAYS, SUCCESSORS,
+};
+
+use crate::state::{ClusterState, Ended, News};
+
+impl ClusterState {
+    /// An operation of a resource, with its name and interval, is repeated no more on a node.
+    pub(crate) fn legacy_cancelled(
+        &mut self,
+        node: NodeId,
+        key: (&Text, &Text, u32),
+        at: WallTime,
+    ) -> Result<(), Text> {
+        let failure = book::ended_failure(&self.cib, node, key).filter(|_| self.level() >= ENDS);
+        let cancelled = book::cancelled(node, key.0, key.1, key.2);
+        let seen = book::keep_settled(&self.cib, node, key.0).filter(|_| self.level() >= DOUBTS);
+        self.change_all(failure.into_iter().chain(seen).chain([cancelled]).collect(), at)
+    }
+
+    pub(crate) fn legacy_result(
+        &mut self,
+        result: &OperationResult,
+        at: WallTime,
+        news: &mut Vec<News>,
+    ) -> Result<Option<Member>, Text> {
+        let node = self
+            .node_named(&result.node)
+            .map(|member| member.id)
+            .ok_or_else(|| Text::from("the result names a node that is not in the cluster"))?;
+        if self.ended.get(&node).is_some_and(|life| life.boot == result.life.boot) {
+            return Err("the result is of a life that was proven over".into());
+        }
+        self.refuse_overtaken_probe(node, result, at)?;
+        let result = &*self.as_it_was_sent(result);
+        let ended = if result.is_unexpected() { Ended::Unexpectedly } else { Ended::Well };
+        self.record_stop_result(result, at);
+        self.track_notifications(result);
+        if let Some(plugs) = &result.listed {
+            self.listed.insert(result.resource.clone(), plugs.clone());
+        }
+        let mut changes = book::changes_of_result(&self.cib, node, result);
+        if self.level() >= RELOADS {
+            book::keep_promoted(&self.cib, &mut changes);
+        }
+        if self.level() >= RECOVERIES {
+            book::keep_recovered(&self.cib, &mut changes);
+        }
+        if self.level() >= ROLES && book::says_too_little(&self.cib, node, result) {
+            changes.clear();
+        }
+        if self.level() >= LOCKS {
+            if book::is_told_again(&self.cib, node, result) {
+                // One failure counts once.
+                changes.retain(|change| matches!(change, Change::RecordOperation(_)));
+            }
+            book::keep_its_place(&self.cib, node, result, &mut changes);
+        }
+        let would_mislead = self.level() >= CARRIED
+            && result.record.is_marked(Mark::Reloaded)
+            && book::reload_would_mislead(&self.cib, &result.node, &result.resource);
+        if would_mislead {
+            changes.clear();
+        } else {
+            self.keep_the_role(node, result, &mut changes);
+            self.note_what_is_seen(result);
+        }
+        if self.level() >= SUCCESSORS
+            && result.record.operation == "promote"
+            && ended == Ended::Well
+        {
+            let is_here = |id| self.view.members.contains_key(&id);
+            changes.extend(book::forget_scores(&self.cib, leaf(&result.resource), is_here));
+        }
+        self.change_all(changes, at)?;
+        self.migration_result(result, at, news)?;
+        news.push(News::Operation {
+            order: result.order,
+            node: result.node.clone(),
+            key: result.record.key.clone().unwrap_or_else(|| result.record.id.clone()),
+            ended,
+        });
+        Ok(None)
+    }
+
+    /// A failure does not make a replica of what may be promoted.
+    fn keep_the_role(&self, node: NodeId, result: &OperationResult, changes: &mut Vec<Change>) {
+        if self.level() >= CARRIED {
+            return book::carry_the_role(&self.cib, node, result, self.unseen_of(result), changes);
+        }
+        if self.level() >= DOUBTS {
+            book::keep_the_doubt(&self.cib, node, changes);
+        }
+        if self.level() >= ROLES
+            && let Some(kept) = book::keep_its_role(&self.cib, node, result)
+            && !(self.level() >= STAYS && book::has_successor(&self.cib, node, &result.resource))
+        {
+            changes.push(kept);
+        }
+    }
+}

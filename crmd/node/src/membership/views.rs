@@ -1,0 +1,336 @@
+//! Who is heard, and which view should come next.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use rota_ids::{Incarnation, Moment, NodeId, NodeName};
+use rota_membership::{Birth, Group, Hearing, Report, Row, View, choose_warily};
+use rota_replica::Members;
+
+use crate::limits::{BACKLOG, GIVEN_UP, RETURNS_AGAIN, STOOD_STILL};
+use crate::membership::following::Following;
+use crate::state::ClusterState;
+use standing::is_being_fenced;
+
+mod deaf;
+mod patience;
+mod standing;
+#[cfg(test)]
+mod tests;
+
+/// What this life knows of a peer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Standing {
+    Heard(Incarnation),
+    Lost,
+    Left(Incarnation),
+    Absent,
+}
+
+/// What is to be done about the membership.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Next {
+    /// Propose this view.
+    Propose(View),
+    /// The best group is without us: somebody in it should lead.
+    HandOver(NodeId),
+}
+
+/// The peers, as the membership layer reports them.
+pub struct Neighbours {
+    me: NodeId,
+    hearing: Hearing,
+    standing: BTreeMap<NodeId, Standing>,
+    /// Peers that are lost and whose heartbeats arrive all the same.
+    talking: BTreeMap<NodeId, Incarnation>,
+    /// Since when each peer is heard.
+    heard_since: BTreeMap<NodeId, Moment>,
+    /// Peers that are not lost yet and whose heartbeats do not arrive.
+    quiet: BTreeSet<NodeId>,
+    /// When a peer that was lost was heard again in the same life, the first of several.
+    returned: Option<Moment>,
+    /// When a peer was lost last, and when the last one of them all was: it is us who were deaf then.
+    lost_one: Option<Moment>,
+    was_deaf: Option<Moment>,
+    /// Since when a survivor would be given up who does not trust newcomers yet.
+    distrusted: Option<Moment>,
+    /// When this node last did something, and when it last did so after a pause.
+    awake: Moment,
+    woke: Option<Moment>,
+    /// When it last came back from a pause in which the others may have given it up.
+    came_back: Option<Moment>,
+}
+
+impl Neighbours {
+    /// Nobody has been heard yet.
+    pub fn new(me: NodeId, life: Incarnation) -> Self {
+        let own = Row::deaf(life);
+        let hearing = Hearing { rows: BTreeMap::from([(me, own)]) };
+        Self {
+            me,
+            hearing,
+            standing: BTreeMap::new(),
+            talking: BTreeMap::new(),
+            heard_since: BTreeMap::new(),
+            quiet: BTreeSet::new(),
+            returned: None,
+            lost_one: None,
+            was_deaf: None,
+            distrusted: None,
+            awake: Moment::default(),
+            woke: None,
+            came_back: None,
+        }
+    }
+
+    /// This node does something; how long it has done nothing before.
+    pub fn is_awake(&mut self, now: Moment) -> Duration {
+        let is_first = self.awake == Moment::default();
+        let slept = now.since(std::mem::replace(&mut self.awake, now));
+        if slept >= STOOD_STILL {
+            self.woke = Some(now);
+        }
+        if slept >= GIVEN_UP && !is_first {
+            self.came_back = Some(now);
+        }
+        slept
+    }
+
+    /// Whether what this node reads now may have waited for it while the others gave it up.
+    pub fn reads_its_backlog(&self, now: Moment) -> bool {
+        self.came_back.is_some_and(|at| now.since(at) < BACKLOG)
+    }
+
+    /// Takes in a report.
+    pub fn hear(&mut self, now: Moment, report: &Report) {
+        match report {
+            Report::PeerHeard { peer, incarnation, birth } => {
+                let is_first = self.returned.is_none_or(|at| now.since(at) >= RETURNS_AGAIN);
+                if *birth == Birth::Returned && is_first {
+                    self.returned = Some(now);
+                }
+                self.heard_since.insert(*peer, now);
+                self.standing.insert(*peer, Standing::Heard(*incarnation));
+            }
+            Report::PeerLost { peer, .. } => {
+                self.lost_one = Some(now);
+                self.standing.insert(*peer, Standing::Lost);
+                let hears_somebody = self.standing.keys().any(|peer| self.hears(*peer));
+                if !hears_somebody && self.standing.len() > 1 {
+                    self.was_deaf = Some(now);
+                }
+            }
+            Report::PeerLeft { peer, incarnation } => {
+                self.standing.insert(*peer, Standing::Left(*incarnation));
+            }
+            Report::PeerAbsent { peer } => {
+                self.standing.insert(*peer, Standing::Absent);
+            }
+            Report::StillTalking(talking) => self.talking = talking.clone(),
+            Report::Quiet(quiet) => self.quiet = quiet.clone(),
+            Report::HearingChanged(hearing) => self.hearing = hearing.clone(),
+            Report::LinkChanged { .. }
+            | Report::BestLinkChanged { .. }
+            | Report::Overslept { .. }
+            | Report::Departed => {}
+        }
+    }
+
+    /// Who hears whom.
+    pub fn hearing(&self) -> &Hearing {
+        &self.hearing
+    }
+
+    /// The lives of peers whose last word was a goodbye.
+    pub fn goodbyes(&self) -> impl Iterator<Item = (NodeId, Incarnation)> {
+        self.standing.iter().filter_map(|(peer, standing)| match standing {
+            Standing::Left(life) => Some((*peer, *life)),
+            Standing::Heard(_) | Standing::Lost | Standing::Absent => None,
+        })
+    }
+
+    /// Whether this node hears the peer now.
+    pub fn hears(&self, peer: NodeId) -> bool {
+        matches!(self.standing.get(&peer), Some(Standing::Heard(_)))
+    }
+
+    /// Whether the peer has fallen silent and is not lost yet, since the detection time is long. It may be off.
+    pub fn is_quiet(&self, peer: NodeId) -> bool {
+        self.quiet.contains(&peer)
+    }
+
+    /// Whether the peer counts as heard, and its heartbeats do arrive.
+    pub fn talks(&self, peer: NodeId) -> bool {
+        self.hears(peer) && !self.is_quiet(peer)
+    }
+
+    /// Whether the peer has said goodbye in this boot.
+    pub fn has_left(&self, peer: NodeId, life: Incarnation) -> bool {
+        matches!(self.standing.get(&peer), Some(Standing::Left(left)) if left.boot == life.boot)
+    }
+
+    /// Members of the present view that are not heard.
+    pub fn silent(&self, state: &ClusterState) -> BTreeSet<NodeId> {
+        let others = state.view.members.keys().filter(|id| **id != self.me);
+        others.copied().filter(|id| !self.talks(*id)).collect()
+    }
+
+    /// Members of the present view that have been given up here.
+    pub fn lost(&self, state: &ClusterState) -> BTreeSet<NodeId> {
+        let is_lost = |id: &NodeId| self.standing.get(id) == Some(&Standing::Lost);
+        state.view.members.keys().copied().filter(is_lost).collect()
+    }
+
+    /// Which life of the peer is heard now.
+    pub fn life_of(&self, peer: NodeId) -> Option<Incarnation> {
+        match self.standing.get(&peer) {
+            Some(Standing::Heard(life)) => Some(*life),
+            Some(Standing::Lost | Standing::Left(_) | Standing::Absent) | None => None,
+        }
+    }
+
+    /// Peers that are heard now.
+    pub fn heard(&self) -> impl Iterator<Item = NodeId> + '_ {
+        self.standing
+            .iter()
+            .filter(|(_, standing)| matches!(standing, Standing::Heard(_)))
+            .map(|(peer, _)| *peer)
+    }
+
+    /// Peers that are heard now, and which life of each.
+    pub fn lives(&self) -> impl Iterator<Item = (NodeId, Incarnation)> + '_ {
+        self.standing.iter().filter_map(|(peer, standing)| match standing {
+            Standing::Heard(life) => Some((*peer, *life)),
+            Standing::Lost | Standing::Left(_) | Standing::Absent => None,
+        })
+    }
+
+    /// Peers that are not off, whatever a device says: also those whose main loop stands still, or that were lost
+    /// a moment ago and are watched. Not those that are merely waited for: a device that shows them off is right.
+    pub fn audible(&self) -> impl Iterator<Item = (NodeId, Incarnation)> + '_ {
+        let lives = self.lives().filter(|(peer, _)| !self.is_quiet(*peer));
+        lives.chain(self.talking.iter().map(|(peer, life)| (*peer, *life)))
+    }
+
+    /// Which life of the peer is heard, be it trusted or not.
+    pub fn audible_life_of(&self, peer: NodeId) -> Option<Incarnation> {
+        let heard = self.life_of(peer).filter(|_| !self.is_quiet(peer));
+        heard.or_else(|| self.talking.get(&peer).copied())
+    }
+
+    /// Whether no heartbeat of this peer arrives any more, here and at a majority.
+    pub fn is_lost_to_most(&self, peer: NodeId, members: &Members) -> bool {
+        let misses = |row: &Row| !row.hears.contains_key(&peer) && !row.wary.contains_key(&peer);
+        let is_deaf = |node| node != peer && self.hearing.rows.get(&node).is_some_and(misses);
+        self.standing.get(&peer) == Some(&Standing::Lost)
+            && !self.talking.contains_key(&peer)
+            && members.is_quorum(is_deaf)
+    }
+
+    /// Our place among the voters that we hear when `gone` is lost: the first campaigns first.
+    pub fn rank_without(&self, gone: NodeId, members: &Members) -> u32 {
+        let before = members
+            .voters
+            .iter()
+            .filter(|&&voter| voter != gone && voter < self.me && self.hears(voter))
+            .count();
+        u32::try_from(before).unwrap_or(u32::MAX)
+    }
+
+    /// Who belongs together, of those that are heard.
+    fn group(&self, hearing: &Hearing, state: &ClusterState, members: &Members) -> Option<Group> {
+        let choose = |hearing: &Hearing| {
+            let of =
+                |hearing| choose_warily(hearing, &members.voters, &state.view.members, self.me);
+            // When a witness and a host that serves are deaf to each other, the witness goes.
+            let serving = |group: &Group| {
+                group.members.keys().filter(|node| !state.is_witness(**node)).count()
+            };
+            let best = of(hearing).ok()?;
+            if state.witnesses.is_empty() {
+                return Some(best);
+            }
+            let mut serves = hearing.clone();
+            serves.rows.retain(|node, _| !state.is_witness(*node));
+            let without = of(&serves).ok().filter(|group| serving(group) > serving(&best));
+            Some(without.unwrap_or(best))
+        };
+        // Members that speak from another machine may be copies of hosts that are merely frozen. When
+        // there is no majority without them, disks were moved while the cluster was down; it was not if
+        // anybody has been up since. (A majority hung, and the copy of one of them was let in.)
+        let mut in_place = hearing.clone();
+        in_place.rows.retain(|node, row| state.displaced_by(*node, row.incarnation).is_none());
+        let was_down = !hearing.rows.iter().any(|(node, row)| {
+            let before = state.view.members.get(node);
+            before.is_some_and(|before| before.boot == row.incarnation.boot)
+        });
+        choose(&in_place).or_else(|| was_down.then(|| choose(hearing)).flatten())
+    }
+
+    /// What the leader should do about the membership, if anything.
+    ///
+    /// Nothing is proposed while a member of the present view is neither heard nor known to be
+    /// gone: after a cold start hosts come up at their own pace, and who is merely slower must
+    /// not be fenced for it. Nor is a node taken back in that is being fenced in that very boot, and
+    /// who is heard and does not follow is as good as not heard (architecture, D15).
+    pub fn next(
+        &mut self,
+        state: &ClusterState,
+        members: &Members,
+        being_fenced: &BTreeSet<NodeName>,
+        following: &Following,
+    ) -> Option<Next> {
+        if self.is_as_it_was(state, members, being_fenced, following) {
+            self.distrusted = None;
+            return None;
+        }
+        let members_then = state.view.members.keys().copied();
+        let present: BTreeSet<NodeId> =
+            members_then.filter(|node| state.roster.contains_key(node)).collect();
+        if present.iter().any(|node| *node != self.me && !self.standing.contains_key(node)) {
+            return None;
+        }
+        let mut hearing = self.hearing.clone();
+        hearing.rows.retain(|node, row| {
+            let is_member = present.contains(node);
+            // Who was lost just now stays until it is settled who hears whom: the next one may be lost some
+            // milliseconds later, and it is us who are deaf.
+            let is_unsettled = is_member && !self.hears(*node);
+            let follows =
+                *node == self.me || is_unsettled || following.may_belong(*node, is_member);
+            state.roster.contains_key(node)
+                && follows
+                && !state.is_copy(*node, row.incarnation)
+                && !is_being_fenced(state, *node, row.incarnation, being_fenced)
+        });
+        let mut group = self.group(&hearing, state, members)?;
+        if present.iter().any(|node| !group.members.contains_key(node)) {
+            let all = self.with_whom_others_hear(&hearing, state, being_fenced);
+            let better = self.group(&all, state, members);
+            let is_larger = |other: &Group| {
+                other.members.len() > group.members.len() && !other.members.contains_key(&self.me)
+            };
+            group = better.filter(is_larger).unwrap_or(group);
+        }
+        if !group.members.contains_key(&self.me) {
+            // A learner cannot lead, and raft says nothing when it is asked to make one.
+            let mut heirs = group.members.keys().filter(|node| members.voters.contains(node));
+            let heir = heirs.find(|node| self.hears(**node));
+            return heir.copied().map(Next::HandOver);
+        }
+        if group.members == state.view.members {
+            // All hear each other: the next time is another one.
+            self.distrusted = None;
+            return None;
+        }
+        let goodbyes = self
+            .standing
+            .iter()
+            .filter_map(|(peer, standing)| match standing {
+                Standing::Left(life) => Some((*peer, *life)),
+                Standing::Heard(_) | Standing::Lost | Standing::Absent => None,
+            })
+            .collect();
+        Some(Next::Propose(state.view.next(group.members, &goodbyes)))
+    }
+}

@@ -1,0 +1,57 @@
+//! Who may stay in a view, or come into one, whoever is heard.
+
+use std::collections::BTreeSet;
+
+use rota_ids::{Incarnation, NodeId, NodeName};
+use rota_replica::Members;
+
+use super::Neighbours;
+use crate::membership::following::Following;
+use crate::state::ClusterState;
+
+impl Neighbours {
+    /// Whether all members hear each other and follow, and nobody else is heard: so it is in nearly every round
+    /// of the loop, and there is no group to look for.
+    pub(super) fn is_as_it_was(
+        &self,
+        state: &ClusterState,
+        members: &Members,
+        being_fenced: &BTreeSet<NodeName>,
+        following: &Following,
+    ) -> bool {
+        let (rows, view) = (&self.hearing.rows, &state.view.members);
+        let stays = |(node, life): (&NodeId, &Incarnation)| {
+            let hears_all = rows.get(node).is_some_and(|row| {
+                let others = view.iter().filter(|(other, _)| *other != node);
+                row.incarnation == *life && row.hears.iter().eq(others)
+            });
+            hears_all
+                && (*node == self.me || self.hears(*node) && following.may_belong(*node, true))
+                && state.roster.contains_key(node)
+                && !state.is_copy(*node, *life)
+                && !is_being_fenced(state, *node, *life, being_fenced)
+        };
+        rows.len() == view.len()
+            && view.iter().all(stays)
+            && members.is_quorum(|node| view.contains_key(&node))
+    }
+}
+
+/// Whether this life is being ended, or was: it is not taken back in.
+pub(super) fn is_being_fenced(
+    state: &ClusterState,
+    node: NodeId,
+    life: Incarnation,
+    being_fenced: &BTreeSet<NodeName>,
+) -> bool {
+    let same_boot = |old: Option<&Incarnation>| old.is_some_and(|old| old.boot == life.boot);
+    let named = state.name_of(node).is_some_and(|name| being_fenced.contains(name));
+    // A goodbye is no sentence: a daemon that was stopped in good order may be started again. It may have
+    // come and gone once more since, without ever being a member.
+    let went_well = state.view.left.get(&node).is_some_and(|old| {
+        let is_of_it = |ended: &Incarnation| ended.boot == old.boot && ended.start <= old.start;
+        old.start < life.start && state.ended.get(&node).is_some_and(is_of_it)
+    });
+    (named && same_boot(state.unclean.get(&node)))
+        || (same_boot(state.ended.get(&node)) && !went_well)
+}

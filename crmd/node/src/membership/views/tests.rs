@@ -1,0 +1,110 @@
+//! Who stays, and who is waited for.
+
+use rota_ids::{BootId, Machine, StartId};
+
+use super::*;
+use crate::limits::HEARS_AGAIN;
+use crate::protocol::entry::Member;
+
+fn on(machine: u16, boot: u64) -> Incarnation {
+    Incarnation { boot: BootId::of(Machine(machine), boot), start: StartId(1) }
+}
+
+/// n1, n2, n3 are members; n1 and n2 are heard in these lives.
+fn is_whole(first: Incarnation, second: Incarnation, is_vouched_for: bool) -> bool {
+    let mut state = ClusterState::default();
+    for n in 1..=3 {
+        let id = NodeId(n);
+        let name = NodeName(format!("n{n}").into());
+        state.roster.insert(id, Member { id, name, links: Vec::new() });
+        state.view.members.insert(id, on(n as u16, 1));
+    }
+    if is_vouched_for {
+        state.ended.insert(NodeId(2), on(2, 1));
+    }
+    let lives = [(NodeId(1), first), (NodeId(2), second)];
+    let row = |(node, life): (NodeId, Incarnation)| {
+        let hears = lives.into_iter().filter(|(other, _)| *other != node).collect();
+        (node, Row { hears, ..Row::deaf(life) })
+    };
+    let hearing = Hearing { rows: lives.into_iter().map(row).collect() };
+    let members = Members { voters: [1, 2, 3].map(NodeId).into(), ..Members::default() };
+    Neighbours::new(NodeId(1), first).group(&hearing, &state, &members).is_some()
+}
+
+/// n1 decides, and gives up n3 for not hearing n2. For how long it is waited for.
+fn waited_for(hears: &[u32]) -> Duration {
+    let lives: BTreeMap<NodeId, Incarnation> =
+        (1..=3).map(|n: u16| (NodeId(n.into()), on(n, 1))).collect();
+    let mut state = ClusterState::default();
+    state.view.members.clone_from(&lives);
+    let mut neighbours = Neighbours::new(NodeId(1), on(1, 1));
+    for (node, life) in &lives {
+        let others = lives.iter().filter(|(other, _)| {
+            *other != node && (*node != NodeId(3) || hears.contains(&other.0))
+        });
+        let hears = others.map(|(node, life)| (*node, *life)).collect();
+        neighbours.hearing.rows.insert(*node, Row { hears, ..Row::deaf(*life) });
+    }
+    let mut view = state.view.clone();
+    view.members.remove(&NodeId(3));
+    let ends = (0..200).map(|step| Moment::from_millis(step * 100));
+    let mut waits = ends.take_while(|now| neighbours.may_trust_soon(*now, &state, &view));
+    Duration::from_millis(100) * u32::try_from(waits.by_ref().count()).unwrap_or(0)
+}
+
+/// A cable was out for 0.4 s. One host had noticed it, and was shot for not hearing the other one yet.
+#[test]
+fn who_hears_some_and_not_all_is_waited_for_and_who_hears_nobody_is_not() {
+    assert_eq!(waited_for(&[1]), HEARS_AGAIN);
+    assert_eq!(waited_for(&[]), Duration::ZERO);
+    assert_eq!(waited_for(&[1, 2]), Duration::ZERO, "that is not why it is given up");
+}
+
+/// The DC's machine was frozen for a moment each night. The second time nobody was patient.
+#[test]
+fn whoever_hears_all_again_is_waited_for_the_next_time_as_well() {
+    let (me, life) = (NodeId(1), on(1, 1));
+    let mut state = ClusterState::default();
+    let mut neighbours = Neighbours::new(me, life);
+    state.roster.insert(me, Member { id: me, name: "n1".into(), links: Vec::new() });
+    state.view.members.insert(me, life);
+    neighbours.distrusted = Some(Moment::default());
+    let members = Members { voters: [me].into(), ..Members::default() };
+    let nobody = BTreeSet::new();
+    assert_eq!(neighbours.next(&state, &members, &nobody, &Following::default()), None);
+    assert_eq!(neighbours.distrusted, None);
+}
+
+/// n1 leads and is a witness; it and n3 do not hear each other.
+#[test]
+fn a_witness_goes_before_a_host_that_serves() {
+    let lives = [1, 2, 3].map(|n: u16| (NodeId(n.into()), on(n, 1)));
+    let row = |(node, life): (NodeId, Incarnation)| {
+        let hears = lives.into_iter().filter(|(other, _)| node.0 + other.0 != 4 || node == *other);
+        (node, Row { hears: hears.collect(), ..Row::deaf(life) })
+    };
+    let hearing = Hearing { rows: lives.into_iter().map(row).collect() };
+    let members = Members { voters: [1, 2, 3].map(NodeId).into(), ..Members::default() };
+    let mut state = ClusterState::default();
+    state.view.members = lives.into();
+    let stays = |state: &ClusterState| {
+        let group = Neighbours::new(NodeId(1), on(1, 1)).group(&hearing, state, &members);
+        group.expect("a majority").members.into_keys().map(|node| node.0).collect::<Vec<_>>()
+    };
+    assert_eq!(stays(&state), [1, 2], "who leads stays");
+    state.witnesses.insert(NodeId(1));
+    assert_eq!(stays(&state), [2, 3]);
+}
+
+/// Two of three hung. A copy of one of them was started beside the third, which took it for the proof that
+/// the original was off.
+#[test]
+fn a_copy_is_no_majority_with_who_has_been_up_all_the_time() {
+    let (up, copy) = (on(1, 1), on(8, 5));
+    assert!(!is_whole(up, copy, false));
+    assert!(is_whole(up, copy, true), "somebody has vouched for it");
+    assert!(is_whole(up, on(2, 5), false), "it is the same machine");
+    // All were down, and a disk was moved.
+    assert!(is_whole(on(1, 7), copy, false));
+}

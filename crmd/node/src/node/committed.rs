@@ -1,0 +1,300 @@
+//! What committed entries made new, and what follows from it here.
+
+use crate::cib;
+use crate::consensus::proposals::Purpose;
+use crate::event::{AgentOutcome, Effect, Now, RunId};
+use crate::limits::REMEMBERED_ORDERS;
+use crate::protocol::entry::{Entry, Proposal};
+use crate::retries::Retry;
+use crate::state::{Answer, Ended, News};
+use crate::story::Story;
+use rota_cib::change::Change;
+use rota_executor::order::{OrderId, Token};
+use rota_fencing::Proof;
+use rota_ids::{NodeId, NodeName};
+use rota_replica::LogStore;
+use rota_transition::AbortReason;
+
+use super::Node;
+
+impl<S: LogStore> Node<S> {
+    /// Applies an entry, and tells whoever waits for it.
+    pub(super) fn committed(&mut self, now: Now, proposal: &Proposal) {
+        let may_redefine = matches!(
+            proposal.entry,
+            Entry::Change(Change::Configure(_) | Change::ReplaceConfig(_))
+        );
+        let before = may_redefine.then(|| self.legacy_state_before_edit()).flatten();
+        let applied = self.state.apply(proposal);
+        self.legacy_keep_old_definitions(now, before);
+        if let Some(order) = proposal.entry.order() {
+            let is_refused = matches!(applied.answer, Some(Answer::Refused(_)));
+            self.order_ended(now, order, proposal.id.node, is_refused);
+        }
+        // What is written to it from here on waits anew.
+        if let Entry::Released { name } = &proposal.entry {
+            self.waits.remove(name);
+        }
+        self.legacy_committed(now, proposal);
+        let changes_table = self.follow_table(proposal, &applied);
+        for news in applied.news {
+            self.news(now, news);
+        }
+        let purpose = self.proposals.settle(proposal.id);
+        match (purpose, applied.answer) {
+            (Some(Purpose::Client(request)), Some(answer)) => self.tell(request, answer),
+            (Some(Purpose::Action { transition, action }), _) => {
+                self.with_controller(now, |c, desk| c.change_made(transition, action, desk));
+            }
+            (Some(Purpose::Before { transition, action }), _) => {
+                self.with_controller(now, |c, desk| c.may_begin(transition, action, desk));
+            }
+            (Some(Purpose::Dispatch(order)), answer) => {
+                self.with_controller(now, |c, desk| c.logged(order, answer, desk));
+            }
+            (Some(Purpose::Void(order)), _) => {
+                self.with_controller(now, |c, desk| c.end_is_void(order, desk));
+            }
+            (Some(Purpose::Client(_) | Purpose::View | Purpose::Itself | Purpose::Plain), _)
+            | (Some(Purpose::Watchdog | Purpose::Starving | Purpose::AssumeDown(_)) | None, _) => {}
+        }
+        if matches!(proposal.entry, Entry::Executor { .. }) {
+            self.with_controller(now, |controller, desk| controller.resume(desk));
+        }
+        if changes_table {
+            self.with_controller(now, |controller, desk| controller.follow_table(desk));
+        }
+    }
+
+    pub(super) fn stale(&mut self, now: Now, why: AbortReason) {
+        self.with_controller(now, |controller, desk| controller.stale(why, desk));
+    }
+
+    pub(super) fn names<'a>(&self, nodes: impl Iterator<Item = &'a NodeId>) -> Vec<NodeName> {
+        nodes.filter_map(|node| self.state.name_of(*node).cloned()).collect()
+    }
+
+    pub(super) fn news(&mut self, now: Now, news: News) {
+        self.fencing.needs_refresh |= !matches!(news, News::Instances(_));
+        match news {
+            News::Instances(_) => {}
+            News::Configuration => {
+                self.owe_by_the_devices_of_now(now);
+                self.let_go_without_proof(now);
+                self.stale(now, AbortReason::Configuration);
+            }
+            News::Status => {
+                if self.is_asked_to_leave() {
+                    self.shutdown.request();
+                }
+                self.stale(now, AbortReason::Status);
+            }
+            News::Doubt | News::FenceTakenBack => self.stale(now, AbortReason::Membership),
+            News::Roster => {
+                self.replica.keep_commit();
+                self.owe_by_the_devices_of_now(now);
+                self.roster_changed();
+                self.seat_everybody();
+                self.stale(now, AbortReason::Membership);
+            }
+            News::View(change) => self.membership_changed(now, &change),
+            News::Operation { order, node, key, ended } => {
+                let unexpected = ended == Ended::Unexpectedly;
+                self.tell_of_the_log(Story::Ended { node, key: key.clone(), unexpected });
+                self.with_controller(now, |controller, desk| {
+                    controller.operation_ended(order, &key, ended, desk);
+                });
+            }
+            News::Ended { node, proof } => self.incarnation_fenced(now, &node, proof),
+            News::LeftOut(names) => self.tell_of_the_log(Story::LeftOut { names }),
+            News::FenceAsked(target) => self.fence_asked(now, &target, true),
+        }
+    }
+
+    /// The log holds the proof that a life is over.
+    fn incarnation_fenced(&mut self, now: Now, node: &NodeName, proof: Proof) {
+        if matches!(proof, Proof::Administrator { .. }) {
+            // Somebody stands beside it, and has perhaps pulled its plug.
+            self.leave_off(node);
+        }
+        self.tell_of_the_log(Story::Proven { target: node.clone(), proof: proof.clone() });
+        let id = self.state.node_named(node).map(|member| member.id);
+        self.end_if_proven_over(now, id);
+        if matches!(proof, Proof::Watchdog { .. }) {
+            self.fencer_step(now, rota_fencing::Event::Waited { target: node.clone(), proof });
+        }
+        // A wish that still stands is for another boot, and nobody would take it up before the next DC.
+        if !self.state.fence_asked.contains_key(node) {
+            self.withdraw(now, node);
+        }
+        self.with_controller(now, |controller, desk| controller.node_ended(node, id, desk));
+    }
+
+    /// If it is this node and its own life, that ends now.
+    pub(super) fn end_if_proven_over(&mut self, now: Now, id: Option<NodeId>) {
+        const REACTION: [&str; 2] = ["fencing-reaction", "fence-reaction"];
+        if !self.was_ended(id) {
+            return;
+        }
+        let reaction = cib::rare_property(&self.state.cib, &REACTION, now.wall, &self.zone);
+        if reaction.is_some_and(|reaction| reaction.eq_ignore_ascii_case("panic")) {
+            self.todo.push(Effect::ResetHost);
+        }
+        let why = "the cluster holds this node's life for proven over: it must not go on";
+        self.todo.push(Effect::Die(why.into()));
+    }
+
+    /// The log names who is here now.
+    fn membership_changed(&mut self, now: Now, change: &rota_membership::ViewChange) {
+        self.tell_of_the_log(Story::View {
+            id: self.state.view.id,
+            members: self.names(self.state.view.members.keys()),
+            lost: self.names(change.lost.iter().map(|(node, _)| node)),
+        });
+        for (node, _) in change.left.iter().chain(&change.lost) {
+            self.fencing.requested.node_gone(*node);
+        }
+        // What a lost node was ordered may be under way there until it is proven off; where
+        // nobody is fenced no proof will come, and silence is taken for death.
+        let awaits_proof = rota_policy::fences(&self.state.cib, now.wall, &self.zone);
+        self.with_controller(now, |controller, desk| {
+            controller.stale(AbortReason::Membership, desk);
+            for (node, _) in &change.left {
+                controller.node_gone(*node, desk);
+            }
+            for (node, _) in &change.lost {
+                if awaits_proof && !desk.state.runs_nothing(*node) {
+                    controller.node_lost(*node, desk);
+                } else {
+                    controller.node_gone(*node, desk);
+                }
+            }
+            for (node, _) in &change.restarted {
+                controller.daemon_restarted(*node, desk.state);
+            }
+        });
+        if self.shutdown.is_requested() && change.left.contains(&(self.config.me, self.config.life))
+        {
+            // All leave, and this is their goodbye.
+            self.shutdown.hand_over(now, None);
+        }
+        if !change.joined.is_empty() {
+            // Whoever was away may have lost its vote meanwhile.
+            self.seat_everybody();
+        }
+        self.begin_as_member(change);
+        self.ask_again_to_leave(now, change);
+        self.legacy_reprobe_after_memory_loss(now);
+        self.reborn(now, change);
+    }
+
+    /// The log holds the end of an order that `node` had, or has refused to hold it.
+    pub(super) fn order_ended(&mut self, now: Now, order: OrderId, node: NodeId, is_refused: bool) {
+        self.ended_orders.insert(order);
+        self.heard.ended(order);
+        if self.ended_orders.len() > REMEMBERED_ORDERS {
+            self.ended_orders.pop_first();
+        }
+        if node == self.config.me {
+            self.execution.legacy.local.close(order);
+        }
+        if is_refused {
+            self.with_controller(now, |controller, desk| controller.end_is_void(order, desk));
+        }
+    }
+
+    /// What the log held before it names this life of ours a member is history: told now it would
+    /// look like news.
+    pub(super) fn tell_of_the_log(&mut self, story: Story) {
+        if self.state.is_member(self.config.me, self.config.life) {
+            self.todo.push(Effect::Tale(story));
+        }
+    }
+
+    /// The end of an agent without what the log holds already: the hosts that a fence device lists again
+    /// and again.
+    pub(super) fn fresh(&self, run: RunId, outcome: AgentOutcome) -> AgentOutcome {
+        let known =
+            self.execution.resource_of(run).and_then(|device| self.state.listed.get(device));
+        let listed = outcome.listed.filter(|hosts| Some(hosts) != known);
+        AgentOutcome { listed, ..outcome }
+    }
+
+    /// Somebody has switched fencing off while a node was lost: no proof will come for what was under way
+    /// there, and nothing would ever be done for it again.
+    fn let_go_without_proof(&mut self, now: Now) {
+        if self.state.unclean.is_empty()
+            || rota_policy::fences(&self.state.cib, now.wall, &self.zone)
+        {
+            return;
+        }
+        let lost: Vec<NodeId> = self.state.unclean.keys().copied().collect();
+        self.with_controller(now, |controller, desk| {
+            lost.iter().for_each(|node| controller.node_gone(*node, desk));
+        });
+    }
+
+    /// The log forgets with a view who wanted to leave. This life still does.
+    fn ask_again_to_leave(&mut self, now: Now, change: &rota_membership::ViewChange) {
+        let me = (self.config.me, self.config.life);
+        if change.joined.contains(&me) || change.restarted.contains(&me) {
+            self.say_that_it_leaves(now);
+        }
+    }
+
+    /// Tells the log, if it is so. What was written without a quorum nobody has heard.
+    pub(super) fn say_that_it_leaves(&mut self, now: Now) {
+        if self.shutdown.is_requested() {
+            let wish = Entry::Change(cib::wants_to_leave(self.config.me, now.wall));
+            self.proposals.submit(now, wish, Purpose::Plain);
+        }
+    }
+
+    /// Our own life was proven over, and yet we live: whoever recovered our resources trusts in
+    /// our being off.
+    pub(super) fn was_ended(&self, id: Option<NodeId>) -> bool {
+        id == Some(self.config.me)
+            && !self.shutdown.is_requested()
+            && self.state.ended.get(&self.config.me).is_some_and(|life| {
+                life.boot == self.config.life.boot && life.start >= self.config.life.start
+            })
+    }
+
+    /// Whether the log holds that this node shall leave, whoever asked: it then also goes when the others
+    /// have gone first and took the quorum along.
+    fn is_asked_to_leave(&self) -> bool {
+        self.state.is_member(self.config.me, self.config.life)
+            && cib::is_asked_to_leave(&self.state.cib, self.config.me)
+    }
+
+    /// Orders of the views before we came in were meant for the life before.
+    pub(super) fn begin_as_member(&mut self, change: &rota_membership::ViewChange) {
+        let me = (self.config.me, self.config.life);
+        // A restarted daemon, too: it may have forgotten which DC it had heard last.
+        if change.joined.contains(&me) || change.restarted.contains(&me) {
+            self.retries.hurry(Retry::TellLevel);
+            self.count_on();
+        }
+        // A DC that its predecessor had left out of a view: nobody asks it what goes on here, as it asks others.
+        if change.joined.contains(&me) {
+            self.adopt_own_actions();
+        }
+    }
+
+    /// Takes no order from before this view, and goes on counting where the log ends.
+    pub(super) fn count_on(&mut self) {
+        let (term, view) = (self.replica.term(), self.state.view.id);
+        self.execution.see(Token { term, view, transition: 0 });
+        self.legacy_continue_calls();
+    }
+
+    pub(super) fn reborn(&mut self, now: Now, change: &rota_membership::ViewChange) {
+        for (node, incarnation) in &change.joined {
+            if let Some(target) = self.state.name_of(*node).cloned() {
+                self.owe_for_one_that_is_back(&target);
+                let incarnation = *incarnation;
+                self.fencer_step(now, rota_fencing::Event::Reborn { target, incarnation });
+            }
+        }
+    }
+}

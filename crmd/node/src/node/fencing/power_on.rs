@@ -1,0 +1,121 @@
+//! Hosts that were switched off for a reboot, and that nobody has switched on again.
+
+use rota_fencing::{AttemptId, DeviceId, Request, RequestDelay, Wish};
+use rota_ids::{NodeName, Text, WallTime};
+use rota_replica::LogStore;
+
+use crate::cib;
+use crate::event::{Effect, Now};
+use crate::fencing::{Seen, configured};
+use crate::limits::ON_AGAIN_WITHIN_S;
+use crate::protocol::message::DeviceOrder;
+use crate::state::ClusterState;
+use crate::story::Story;
+
+use crate::node::Node;
+
+/// Whether a device is one of several that have to be off together.
+fn is_supply(state: &ClusterState, target: &NodeName, device: &Text) -> bool {
+    !configured::topology(state).stands_alone(target, &DeviceId(device.clone()))
+}
+
+impl<S: LogStore> Node<S> {
+    /// An "on" that is owed is asked of the device as it is configured now, or not at all: behind an old address
+    /// may be another host, and an old password locks its user out.
+    pub(in crate::node) fn owe_by_the_devices_of_now(&mut self, now: Now) {
+        if self.fencing.power_on.is_empty() {
+            return;
+        }
+        let (state, devices) =
+            (&self.state, configured::devices(&self.state, now.wall, &self.zone));
+        self.fencing.power_on.keep(|order| {
+            let device = devices.iter().find(|known| known.id.0 == order.device);
+            let device = device.filter(|device| device.switches_on_again());
+            let Some(device) = device.filter(|_| state.node_named(&order.target).is_some()) else {
+                return false;
+            };
+            let Some(plug) = device.targets.plug(&order.target) else { return false };
+            (order.agent, order.params) = (device.agent.clone(), device.params.clone());
+            order.plug = plug;
+            true
+        });
+    }
+
+    /// What this node has not seen of the log may have said that somebody wants a host off.
+    pub(in crate::node) fn owe_by_the_snapshot(&mut self, now: Now) {
+        let asked = self.state.fence_asked.iter().filter(|(_, asked)| asked.wish == Wish::Off);
+        let off = asked.map(|(target, _)| target).chain(&self.state.left_off);
+        for target in off.cloned().collect::<Vec<_>>() {
+            self.leave_off(&target);
+        }
+        self.owe_by_the_devices_of_now(now);
+    }
+
+    /// A host has joined: nothing is owed to it, but for a supply that was not seen to go on.
+    pub(in crate::node) fn owe_for_one_that_is_back(&mut self, target: &NodeName) {
+        self.fencing.power_on.is_back(target, |device| is_supply(&self.state, target, device));
+    }
+
+    /// Whether this node's goodbye has to wait. (Of two one left, and a card that it had told ten seconds before
+    /// switched the other one off for good.)
+    pub(in crate::node) fn waits_for_fence_device(&mut self, now: Now) -> bool {
+        let (state, neighbours) = (&self.state, &self.neighbours);
+        let is_heard = |target: &NodeName| {
+            state.node_named(target).is_some_and(|member| neighbours.talks(member.id))
+        };
+        let stays = self.fencing.power_on.stays_for(now.moment, is_heard);
+        if let Some((target, false)) = &stays {
+            self.todo.push(Effect::Tale(Story::StaysFor { target: target.clone() }));
+        }
+        stays.is_some()
+    }
+
+    /// Switches on what was switched off for a reboot and was left so.
+    pub(in crate::node) fn switch_on_what_is_owed(&mut self, now: Now) {
+        let first = AttemptId(u64::from(self.config.life.start.0) << 32);
+        let (state, neighbours, zone) = (&self.state, &self.neighbours, &self.zone);
+        let driven = &self.fencing.executing;
+        let look = |DeviceOrder { target, device, .. }: &DeviceOrder| Seen {
+            is_heard: state.node_named(target).is_some_and(|member| neighbours.talks(member.id)),
+            is_to_be_off: state.is_to_be_off(target, cib::plans_fence(&state.cib, now.wall, zone)),
+            is_unclean: state.node_named(target).is_some_and(|m| state.unclean.contains_key(&m.id)),
+            is_noted: state.owes_on.contains(target)
+                || state.switched_on.contains_key(target)
+                || state.left_off.contains(target),
+            is_supply: is_supply(state, target, device),
+            is_being_shot: driven.shots().any(|one| one.target == *target && one.device != *device),
+        };
+        self.fencing.power_on.has_read(self.replica.applied(), now.moment);
+        let is_led = self.replica.leader().is_some();
+        self.fencing.power_on.alone(now.moment, is_led, look, first, &mut self.todo);
+        if self.controller.is_none() {
+            return;
+        }
+        let owed = self.state.owed_on().map(|target| (target.clone(), false));
+        // Not weeks later under another DC: somebody may have it open by then.
+        let is_new =
+            |at: WallTime| (0..=ON_AGAIN_WITHIN_S).contains(&now.wall.0.saturating_sub(at.0));
+        let done = self.state.switched_on.iter().filter(|(_, at)| is_new(**at));
+        let done = done.map(|(target, _)| (target.clone(), true));
+        let owed: Vec<(NodeName, bool)> = owed.chain(done).collect();
+        for (target, was_done) in owed {
+            let is_heard =
+                self.state.node_named(&target).is_some_and(|m| self.neighbours.talks(m.id));
+            let is_at_it = self.fencing.fencer.jobs().any(|job| *job.target == target);
+            if is_heard || is_at_it || !self.fencing.power_on.is_due(&target, was_done, now.moment)
+            {
+                continue;
+            }
+            let request = Request {
+                target,
+                incarnation: None,
+                wish: Wish::On,
+                delay: RequestDelay::Skip,
+                anew: false,
+                requested_by: self.config.name.0.clone(),
+                why: "it was switched off for a reboot and is not on again".into(),
+            };
+            self.fence_with(now, request);
+        }
+    }
+}

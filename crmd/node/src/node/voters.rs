@@ -1,0 +1,369 @@
+//! Who leads, who is a member, who has a seat in the log.
+
+use std::collections::BTreeMap;
+
+use rota_fencing::{AttemptId, Fencer, Phase};
+use rota_ids::{NodeId, NodeName};
+use rota_membership::Report;
+use rota_replica as replica;
+use rota_replica::limits::VOTERS_MAX;
+use rota_replica::{LogStore, Refused, Role, Seat};
+
+use crate::consensus::proposals::Purpose;
+use crate::controller::Controller;
+use crate::event::{Effect, Now};
+use crate::fencing::Asked;
+use crate::limits::GIVEN_UP;
+use crate::membership::following::{Following, Log};
+use crate::membership::views::Next;
+use crate::protocol::entry::{Entry, Member};
+use crate::protocol::message::Message;
+use crate::retries::Retry;
+use crate::story::Story;
+
+use super::{Error, Node};
+
+impl<S: LogStore> Node<S> {
+    /// A node's entry in the roster by number.
+    pub fn member(&self, node: NodeId) -> Option<&Member> {
+        self.state.roster.get(&node)
+    }
+
+    /// Tells the edges who the nodes are.
+    pub(super) fn roster_changed(&mut self) {
+        // The newest alone: with an old one, as the log is read again, we are deaf to who joined later.
+        self.todo.retain(|effect| !matches!(effect, Effect::Roster(_)));
+        self.todo.push(Effect::Roster(self.state.roster.values().cloned().collect()));
+    }
+
+    /// A new DC knows what others have in flight when they have answered; what it has itself it
+    /// knows at once. From here on this node takes no order of an older DC either.
+    pub(super) fn take_charge(&mut self, now: Now, term: rota_ids::Term) {
+        let controller = Controller::new(self.config.me, term, now).in_zone(self.zone.clone());
+        self.execution.see(controller.token(&self.state));
+        self.controller = Some(controller);
+        self.adopt_own_actions();
+    }
+
+    /// Has the controller here know of all orders that this node has taken, and whose end the log does not hold.
+    pub(super) fn adopt_own_actions(&mut self) {
+        let Some(controller) = &mut self.controller else { return };
+        let open = self.execution.open_orders();
+        let open = open.filter(|order| !self.ended_orders.contains(&order.id));
+        controller.take_over(self.config.me, open.cloned());
+        controller.adopt_intents(self.config.me, &self.state);
+    }
+
+    pub(super) fn role_changed(
+        &mut self,
+        now: Now,
+        leader: Option<NodeId>,
+        term: rota_ids::Term,
+        role: Role,
+    ) {
+        self.todo.push(Effect::Tale(Story::Leader { leader, term }));
+        self.proposals.leader_changed();
+        // A diverged replica may lead Raft to pass its log on, but it never becomes the DC.
+        let role = if self.is_diverged() { Role::Follower } else { role };
+        let leads = matches!(role, Role::Leader | Role::Elected);
+        self.validation.role_changed(leads, self.replica.last_index());
+        self.fencing.two_node.led_last = leader.or(self.fencing.two_node.led_last);
+        if self.controller.as_ref().is_none_or(|led| role != Role::Leader || led.term() != term) {
+            self.proposals.forget_decisions();
+            self.fencing.deferred.clear();
+        }
+        if !matches!(role, Role::Leader) {
+            self.following = Following::default();
+        }
+        if role == Role::Leader {
+            if self.controller.as_ref().is_none_or(|c| c.term() != term) {
+                self.take_charge(now, term);
+                let first = AttemptId(term.0 << 32);
+                self.fencing.fencer = Fencer::new(self.config.me, first);
+                self.fencing.requested = Asked::default();
+                self.recall_fencing(now);
+                let asked: Vec<NodeName> = self.state.fence_asked.keys().cloned().collect();
+                for target in asked {
+                    self.fence_asked(now, &target, false);
+                }
+            }
+            self.seat_everybody();
+        } else {
+            self.controller = None;
+            self.fencing.fencer = Fencer::new(self.config.me, AttemptId(0));
+            self.fencing.requested = Asked::default();
+        }
+        // Also when it is this node: the question was put to the DC before.
+        if let Some(leader) = leader {
+            for request in 0..self.waiting_for_idle.len() {
+                self.ask_for_idle(self.waiting_for_idle[request], leader);
+            }
+        }
+    }
+
+    /// This node does something. Raft counts ticks, and after a long sleep it would act by a majority that has
+    /// long since given it up.
+    pub(super) fn wake(&mut self, now: Now) {
+        if self.neighbours.is_awake(now.moment) >= GIVEN_UP {
+            self.replica.forget_contacts();
+            self.with_controller(now, Controller::has_overslept);
+        }
+    }
+
+    /// Takes in a letter of raft, but not of somebody whose heartbeats a majority has lost: as a leader it could
+    /// never make a view again, and nobody would be elected while its letters come.
+    pub(super) fn raft_letter(&mut self, from: NodeId, message: Vec<u8>) -> Result<(), Error> {
+        let is_shunned = matches!(self.replica.role(), Role::Follower | Role::Candidate)
+            && self.neighbours.is_lost_to_most(from, &self.replica.members());
+        if self.listens_to(from) && !is_shunned {
+            self.replica.step(replica::Input::Received { from, message })?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn membership(&mut self, now: Now, report: Report) -> Result<(), Error> {
+        let leader = self.replica.leader();
+        self.neighbours.hear(now.moment, &report);
+        match &report {
+            Report::PeerLost { peer, .. }
+            | Report::PeerLeft { peer, .. }
+            | Report::PeerAbsent { peer } => self.peer_silent(*peer)?,
+            Report::PeerHeard { peer, birth, .. } => {
+                // A restarted leader has forgotten that it leads; nobody else would notice soon.
+                let is_anew = matches!(
+                    birth,
+                    rota_membership::Birth::DaemonRestarted | rota_membership::Birth::HostRestarted
+                );
+                if leader == Some(*peer) && is_anew {
+                    self.peer_silent(*peer)?;
+                }
+            }
+            // After a cold start everybody waits for somebody to campaign.
+            Report::HearingChanged(_) if leader.is_none() => {
+                let me = self.config.me;
+                let rank = self.neighbours.rank_without(me, &self.replica.members());
+                self.replica.step(replica::Input::LeaderLost { leader: NodeId(0), rank })?;
+            }
+            Report::Departed
+            | Report::StillTalking(_)
+            | Report::Quiet(_)
+            | Report::HearingChanged(_)
+            | Report::LinkChanged { .. }
+            | Report::BestLinkChanged { .. }
+            | Report::Overslept { .. } => {}
+        }
+        Ok(())
+    }
+
+    /// The detector is sure that a peer is gone: if it led, somebody else has to, at once.
+    pub(super) fn peer_silent(&mut self, peer: NodeId) -> Result<(), Error> {
+        if self.replica.leader() != Some(peer) && self.replica.role() == Role::Leader {
+            return Ok(());
+        }
+        let rank = self.neighbours.rank_without(peer, &self.replica.members());
+        self.replica.step(replica::Input::LeaderLost { leader: peer, rank })?;
+        Ok(())
+    }
+
+    /// A leader looks who follows. One that almost nobody follows is deaf or dumb itself, whatever
+    /// its heartbeats say.
+    pub(super) fn watch_followers(&mut self, now: Now) {
+        if !matches!(self.replica.role(), Role::Leader | Role::Elected) {
+            return;
+        }
+        let (last, committed) = (self.replica.last_index(), self.replica.commit_index());
+        let log = Log { last, committed, more_patience: self.state.more_patience() };
+        let (heard, members) = (self.neighbours.lives(), &self.state.view.members);
+        let fallen = self.following.observe(now, heard, members, &self.replica.followers(), log);
+        if fallen.is_empty() {
+            return;
+        }
+        for (node, why) in fallen {
+            if let Some(node) = self.state.name_of(node).cloned() {
+                self.todo.push(Effect::Tale(Story::NotFollowing { node, why }));
+            }
+        }
+        let fell = self.following.fallen();
+        if !self.replica.members().is_quorum(|node| !fell.contains(&node)) {
+            self.todo.push(Effect::Tale(Story::NobodyFollows));
+            self.replica.step_aside();
+        }
+    }
+
+    /// What goes out now and wants an answer is owed from now on, but by a daemon that is in no view yet:
+    /// it takes nothing before.
+    pub(super) fn note_questions(&mut self) {
+        if self.controller.is_none() {
+            return;
+        }
+        for effect in &self.todo {
+            if let Effect::Peer { to, message } = effect
+                && self.state.view.members.get(to) == self.neighbours.life_of(*to).as_ref()
+            {
+                self.following.sent(*to, message);
+            }
+        }
+    }
+
+    /// The DC moves on; not while who is held for lost may be back in a moment, for then nobody is
+    /// fenced yet.
+    pub(super) fn advance_controller(&mut self, now: Now, quorate: bool) {
+        if !self.consistency.is_trusted() {
+            return;
+        }
+        let members = self.replica.members();
+        let regroup = self.controller.as_ref().is_some_and(|controller| {
+            self.neighbours.are_regrouping(now.moment, controller.began(), &self.state, &members)
+        });
+        let may_act = quorate && !regroup && !self.is_in_doubt();
+        if let Some(controller) = &mut self.controller {
+            let armed = &self.state.watchdogs.armed;
+            let mut silent = self.neighbours.silent(&self.state);
+            silent.extend(armed.iter().filter(|(_, armed)| armed.is_doomed).map(|(node, _)| node));
+            // Who has yet to learn the log, or does not answer it, helps nobody to a majority.
+            let learns = |one: &rota_replica::Follower| one.has.0 == 0 || one.takes_snapshot;
+            let learners = self.replica.followers().into_iter().filter(learns).map(|one| one.node);
+            controller.misses(self.neighbours.lost(&self.state));
+            controller.count_without(silent, learners.chain(self.following.faltering()).collect());
+            let is_stuck = |phase: &Phase| matches!(phase, Phase::Exhausted { .. });
+            let stuck = self.fencing.fencer.jobs().filter(|job| is_stuck(&job.phase));
+            // What no device reaches its watchdog does.
+            let stuck = stuck.filter(|job| self.state.watchdog_of(job.target).is_none());
+            controller.count_on(members, stuck.map(|job| job.target.clone()).collect());
+        }
+        self.with_controller(now, |controller, desk| controller.advance(may_act, desk));
+    }
+
+    pub(super) fn propose_view(&mut self, now: Now) {
+        if self.controller.is_none() || self.proposals.waits_for(Purpose::View) {
+            return;
+        }
+        if self.controller.as_ref().is_some_and(|led| led.may_end_together()) {
+            let goodbyes = &self.state.view.members;
+            let view = self.state.view.next(BTreeMap::new(), goodbyes);
+            return self.proposals.submit(now, Entry::View(view), Purpose::View);
+        }
+        // Whom no device could switch off may come back as it is: else a cable that was pulled for
+        // seconds costs a host for good where no device works.
+        let is_given_up = |phase: &Phase| matches!(phase, Phase::Exhausted { .. });
+        let at_work = self.fencing.fencer.jobs().filter(|job| !is_given_up(&job.phase));
+        let fenced_now = at_work.map(|job| job.target.clone()).collect();
+        let members = self.replica.members();
+        match self.neighbours.next(&self.state, &members, &fenced_now, &self.following) {
+            Some(Next::Propose(view))
+                if self.neighbours.may_return(now.moment, &self.state, &view)
+                    || self.neighbours.may_trust_soon(now.moment, &self.state, &view) => {}
+            Some(Next::Propose(view)) => {
+                self.proposals.submit(now, Entry::View(view), Purpose::View);
+            }
+            Some(Next::HandOver(_)) if self.neighbours.may_be_trusted_soon(now.moment) => {}
+            Some(Next::HandOver(to)) => {
+                // Refused when we no longer lead; then there is nothing to hand over.
+                let _ = self.replica.transfer_leadership(to);
+            }
+            None => {}
+        }
+    }
+
+    /// A node whose store is empty tells everybody until somebody who leads lets it learn.
+    pub(super) fn ask_for_a_seat(&mut self, now: Now) {
+        if !self.replica.members().voters.is_empty()
+            || !self.retries.take_turn(Retry::AskForSeat, now.moment)
+        {
+            return;
+        }
+        let store = self.replica.store_id().0;
+        for to in self.neighbours.heard() {
+            let message = Message::StoreIsNew { store };
+            self.todo.push(Effect::Peer { to, message });
+        }
+    }
+
+    /// The leader sees to it that every node of the roster has a seat in the log, and no other.
+    pub(super) fn seat_everybody(&mut self) {
+        if self.controller.is_none() {
+            return;
+        }
+        let members = self.replica.members();
+        let gone: Vec<NodeId> = members
+            .voters
+            .iter()
+            .chain(&members.learners)
+            .copied()
+            .filter(|node| !self.state.roster.contains_key(node))
+            .collect();
+        for node in gone {
+            // Refused when it would cost the majority; tried again with the next change.
+            let _ = self.replica.remove_member(node);
+        }
+        self.fill_voters_seats();
+    }
+
+    /// A node with an empty store asks to be let learn. It votes when there is a voter's seat left.
+    pub(super) fn seat_again(&mut self, from: NodeId, store: u64) {
+        let Some(without) = self.state.name_of(from).cloned() else { return };
+        let store = replica::StoreId(store);
+        // After a boot nobody knows whether the other one has gone on alone, and lost what it knew since.
+        let was_together = self.state.is_member(self.config.me, self.config.life)
+            && !self.state.is_witness(self.config.me);
+        if was_together {
+            match self.replica.go_on_without(from, store) {
+                Ok(true) => self.todo.push(Effect::Tale(Story::VotesAlone { without })),
+                Err(Refused::StaleStore) => return self.tell_least_store(from),
+                Ok(false) | Err(_) => {}
+            }
+        }
+        if self.controller.is_none() {
+            return;
+        }
+        match self.replica.add_member(from, store, Seat::Voter) {
+            Err(Refused::TooMany) => {
+                // Refused when all seats are taken: the status shows a node that is pending.
+                let _ = self.replica.add_member(from, store, Seat::Learner);
+            }
+            Err(Refused::StaleStore) => self.tell_least_store(from),
+            // Refused when that would cost the majority: it asks again.
+            Ok(()) | Err(Refused::WouldLoseQuorum | Refused::LeaderItself) => {}
+            Err(Refused::NotLeader(_)) => {}
+        }
+    }
+
+    fn tell_least_store(&mut self, to: NodeId) {
+        let least = self.replica.least_store(to).0;
+        self.todo.push(Effect::Peer { to, message: Message::StoreIsStale { least } });
+    }
+
+    /// The number that our empty store was given by our clock is too small: the clock is behind, or
+    /// was ahead once.
+    pub(super) fn renumber_store(&mut self, from: NodeId, least: u64) {
+        if !self.neighbours.hears(from) {
+            return;
+        }
+        if let Err(error) = self.replica.renumber(replica::StoreId(least)) {
+            let why = format!("the empty store cannot take the number {least}: {error}");
+            self.todo.push(Effect::Die(why.into()));
+        }
+        self.retries.hurry(Retry::AskForSeat);
+    }
+
+    /// Gives a vote to whoever was let in when all voters' seats were taken, when one is free again.
+    fn fill_voters_seats(&mut self) {
+        let members = self.replica.members();
+        let free = VOTERS_MAX.saturating_sub(members.meant_to_vote.len());
+        let is_in_view = |node: &&NodeId| self.state.view.members.contains_key(*node);
+        let waiting: Vec<NodeId> = members
+            .learners
+            .iter()
+            .filter(|node| !members.meant_to_vote.contains(node))
+            .filter(is_in_view)
+            .copied()
+            .take(free)
+            .collect();
+        for node in waiting {
+            if let Some(store) = members.stores.get(&node) {
+                // Refused when its store is another one meanwhile: tried again with the next change.
+                let _ = self.replica.add_member(node, *store, Seat::Voter);
+            }
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! The scheduler plans from the table as it will be once the actions in flight have succeeded.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rota_cib::Cib;
+use rota_cib::status::ResourceHistory;
+use rota_executor::order::{Order, OrderId, OrderTask, Token};
+use rota_executor::{AgentOutcome, Now, OperationResult, record};
+use rota_ids::{BootId, Incarnation, NodeId, NodeName, StartId, Text, WallTime};
+use rota_instance::Op;
+use rota_policy::observed::Observations;
+use rota_transition::ResourceOp;
+
+use super::{Expected, ExpectedEnd};
+use crate::cib;
+use crate::protocol::entry::Request;
+use crate::table::{Key, Table};
+
+/// Replaces the histories in `cib`. Returns the facts that go with them, and the promoted instances
+/// that await their first monitor.
+pub(super) fn write(
+    cib: &mut Cib,
+    table: &Table,
+    expected: &[&Expected],
+    now: WallTime,
+) -> (Observations, BTreeSet<(NodeName, Text)>) {
+    let nodes = || cib.status.nodes.iter().filter_map(|it| Some((cib::node_id(&it.id)?, it)));
+    let ids: BTreeMap<Text, NodeId> = nodes().map(|(id, it)| (it.uname.clone(), id)).collect();
+    let online = nodes().filter(|(_, it)| it.crmd.as_deref() == Some("online"));
+    let online: BTreeMap<NodeId, Text> = online.map(|(id, it)| (id, it.uname.clone())).collect();
+    let mut table = table.clone();
+    for (number, one) in (1..).zip(expected).filter(|(_, one)| one.is_there) {
+        let Some(&node) = ids.get(&one.node.0) else { continue };
+        match &one.what {
+            ExpectedEnd::Ended(key) => {
+                table.cancel_monitor(
+                    &Key { node, name: key.resource.clone() },
+                    &key.operation,
+                    key.interval,
+                );
+            }
+            ExpectedEnd::Did(op) => {
+                let (id, task) =
+                    (OrderId { number, ..OrderId::default() }, OrderTask::Run(op.clone()));
+                let order = Order { id, token: Token::default(), task, afterwards: None };
+                if let Some(request) = Request::parse(node, order, |name| ids.get(&name.0).copied())
+                {
+                    assume_success(&mut table, request, (&one.node, op), now);
+                }
+            }
+        }
+    }
+    let mut observations = Observations::new();
+    for state in &mut cib.status.nodes {
+        let Some(node) = cib::node_id(&state.id) else { continue };
+        let observe = |(key, row): (&Key, _)| {
+            (key.name.clone(), table.observe(key, row, |id| online.get(&id).cloned()))
+        };
+        observations.insert(state.uname.clone(), table.rows_on(node).map(observe).collect());
+        if table.is_present(node) {
+            let histories =
+                histories(&table, (node, &NodeName(state.uname.clone())), &state.history);
+            state.history = histories.into_iter().collect();
+        }
+    }
+    let settling = cib::favour_new_primaries(cib, |node, history| {
+        let key = cib::node_id(node).map(|node| Key { node, name: history.id.clone() });
+        key.is_some_and(|key| table.records(&key).awaits_promoted_monitor)
+    });
+    (observations, settling)
+}
+
+/// Shutdown locks are kept in the CIB, because they outlast a reboot.
+fn histories(
+    table: &Table,
+    (node, name): (NodeId, &NodeName),
+    before: &[ResourceHistory],
+) -> Vec<ResourceHistory> {
+    let locked = before.iter().filter(|history| history.shutdown_lock.is_some());
+    let mut locked: BTreeMap<&Text, &ResourceHistory> = locked.map(|it| (&it.id, it)).collect();
+    let mut histories: Vec<_> = table
+        .rows_on(node)
+        .filter(|(key, row)| row.may_be_active() || !table.records(key).is_empty())
+        .map(|(key, row)| ResourceHistory {
+            shutdown_lock: locked.remove(&key.name).and_then(|it| it.shutdown_lock),
+            ..table.scheduler_history(key, row, name)
+        })
+        .collect();
+    histories.extend(locked.into_values().cloned());
+    histories
+}
+
+fn assume_success(
+    table: &mut Table,
+    request: Request,
+    (node, call): (&NodeName, &ResourceOp),
+    now: WallTime,
+) {
+    let Request { key, intent, limits } = request;
+    let (op, row) = (intent.op, table.get(&key));
+    let retained = row.and_then(|row| row.definitions.first());
+    let call = match (op, retained) {
+        (Op::Monitor { .. }, _) if table.admit(&key, op, &limits).is_ok() => {
+            return table.enqueue(&key, intent);
+        }
+        (Op::Monitor { .. } | Op::Probe { .. } | Op::Notify, _) => return,
+        (Op::Start | Op::Reload, _) | (_, None) => call.clone(),
+        (_, Some(definition)) => definition.address(call),
+    };
+    let logged = row.and_then(|row| row.pending.iter().find(|pending| pending.op == op));
+    let id = logged.map_or(intent.id, |logged| logged.id);
+    if id == intent.id {
+        table.enqueue(&key, intent);
+    }
+    let success = AgentOutcome::at_once(Now { wall: now, ..Now::default() }, 0);
+    let record = record::completed(node, &call, None, &success, table.records(&key).sequence + 1);
+    let nobody = Incarnation { boot: BootId(0), start: StartId(0) };
+    table.complete(&key, id, &OperationResult::new(node, nobody, &call, None, record), &[]);
+}

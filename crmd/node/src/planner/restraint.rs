@@ -1,0 +1,68 @@
+//! What the DC's scheduler knows beyond the CIB. Clients need it to explain or predict a transition.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use rota_cib::Cib;
+use rota_cib::status::ResourceHistory;
+use rota_cib::zone::Zone;
+use rota_ids::{NodeName, Text, WallTime, leaf};
+use rota_policy::observed::Observations;
+use rota_policy::{Options, Semantics};
+use serde::{Deserialize, Serialize};
+
+use crate::cib;
+
+/// Where the brake on fencing holds.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Restraint {
+    /// See [`Options::spared`].
+    pub spared: BTreeSet<(Text, NodeName)>,
+    /// See [`Options::needed`].
+    pub needed: BTreeSet<Text>,
+    /// What nodes that are away in peace left running, for it was not managed.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub left_behind: BTreeMap<NodeName, Vec<ResourceHistory>>,
+    /// See [`Options::doubted`].
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub doubted: BTreeSet<(Text, NodeName)>,
+    /// See [`Options::observed`]; only in the saved input of a transition.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub observed: Option<Arc<Observations>>,
+}
+
+impl Restraint {
+    /// The Cib that the DC plans with, which knows what was left running. (`--dry-run` showed a start, and the command
+    /// had a host fenced.)
+    pub fn foreseen<'c>(&self, cib: &'c Cib, now: WallTime, zone: &Zone) -> Cow<'c, Cib> {
+        let mut cib = Cow::Borrowed(cib);
+        if !self.left_behind.is_empty() {
+            let plan = rota_policy::plan(&cib, now, &self.clone().into_options(zone.clone()));
+            cib::protect_left_running(cib.to_mut(), &self.left_behind, &plan.graph, (now, zone));
+        }
+        cib
+    }
+
+    /// That a resource may still run on a node that has left, in words.
+    pub fn left_running(&self, resource: &str) -> Option<Text> {
+        let is_it = |one: &ResourceHistory| leaf(&one.id) == leaf(resource);
+        let (node, _) = self.left_behind.iter().find(|(_, left)| left.iter().any(is_it))?;
+        Some(format!("{node} has left with it running, and it may still run there").into())
+    }
+
+    /// What the DC plans with.
+    pub fn into_options(self, zone: Zone) -> Options {
+        let Self { spared, needed, doubted, observed, .. } = self;
+        Options {
+            explain: true,
+            zone,
+            spared,
+            needed,
+            doubted,
+            observed,
+            semantics: Semantics::Live,
+            ..Options::default()
+        }
+    }
+}

@@ -1,0 +1,81 @@
+//! Log entries about the instance table.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use rota_executor::order::Order;
+use rota_executor::{Definition, Intent};
+use rota_ids::{Incarnation, NodeId, NodeName, Text};
+use rota_instance::{Key, Limits, OcfCode, Op, ProbeCause, Role};
+use rota_transition::ResourceOp;
+use serde::{Deserialize, Serialize};
+
+/// An operation that the DC wants to run.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Request {
+    /// The instance.
+    pub key: Key,
+    /// The operation.
+    pub intent: Intent,
+    /// What the admission check enforces.
+    pub limits: Limits,
+}
+
+impl Request {
+    /// Parses an action of a transition. None if it calls no agent, or names an unknown node.
+    pub fn parse(
+        node: NodeId,
+        order: Order,
+        id_of: impl Fn(&NodeName) -> Option<NodeId>,
+    ) -> Option<Self> {
+        let call = order.operation()?;
+        let op = parse_op(call, id_of)?;
+        let defines = op.observes() || matches!(op, Op::Start | Op::Reload);
+        let definition = (defines && !call.digests.start.is_empty()).then(|| Definition::of(call));
+        let key = Key { node, name: call.resource.clone() };
+        let intent = Intent {
+            id: order.id.into(),
+            op,
+            definition: definition.map(Arc::new),
+            ignores_failure: matches!(order.on_fail(), Some("ignore" | "nothing")),
+            is_stale: false,
+            payload: Arc::new(order),
+        };
+        Some(Self { key, intent, limits: Limits::default() })
+    }
+}
+
+fn parse_op(call: &ResourceOp, id_of: impl Fn(&NodeName) -> Option<NodeId>) -> Option<Op> {
+    Some(match call.operation.as_str() {
+        _ if call.interval > 0 => Op::Monitor { expects: OcfCode::parse(call.expected_rc).role()? },
+        "monitor" if call.is_promotable() => Op::Probe { at_most: Role::Promoted },
+        "monitor" => Op::Probe { at_most: Role::Started },
+        "start" => Op::Start,
+        "stop" => Op::Stop,
+        "promote" => Op::Promote,
+        "demote" => Op::Demote,
+        "reload-agent" => Op::Reload,
+        "notify" => Op::Notify,
+        "migrate_to" => Op::MigrateTo(id_of(call.migrate_target.as_ref()?)?),
+        "migrate_from" => Op::MigrateFrom(id_of(call.migrate_source.as_ref()?)?),
+        _ => return None,
+    })
+}
+
+/// A change of one node's rows that is neither an intent nor its outcome.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum ExecutorEvent {
+    /// A daemon has started. It runs no intent before this is committed.
+    Registered {
+        /// The daemon.
+        incarnation: Incarnation,
+        /// Why all its instances have to be probed, if they do.
+        reprobe: Option<ProbeCause>,
+        /// Running instances that the table lacks, after an upgrade or a restore.
+        running: BTreeMap<Text, Vec<Arc<Definition>>>,
+    },
+    /// This incarnation is lost and fencing is disabled, so its intents are abandoned.
+    AssumedDown(Incarnation),
+    /// The scheduler has no more use for the history of this resource.
+    HistoryDeleted(Text),
+}

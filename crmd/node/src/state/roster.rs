@@ -1,0 +1,159 @@
+//! Who is a node: founding, joining, removing.
+
+use crate::cib;
+use crate::limits::TOKENS_MAX;
+use crate::protocol::entry::Member;
+use crate::protocol::keys::KeySet;
+use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::{ClusterState, News};
+
+/// The answer to a newcomer without a good secret.
+pub const NO_SUCH_TOKEN: &str = "the join line was used already or is too old; make a new one with \
+                                 'rota cluster token' on a member";
+
+impl ClusterState {
+    /// The full node of this name.
+    pub fn node_named(&self, name: &NodeName) -> Option<&Member> {
+        self.roster.values().find(|member| member.name == *name)
+    }
+
+    /// The name of the full node with this number.
+    pub fn name_of(&self, node: NodeId) -> Option<&NodeName> {
+        self.roster.get(&node).map(|member| &member.name)
+    }
+
+    /// Whether the node is a member of the present view with this very life.
+    pub fn is_member(&self, node: NodeId, life: Incarnation) -> bool {
+        self.view.members.get(&node) == Some(&life)
+    }
+
+    /// Whether this was the number of a node that was taken out. Nobody gets it again.
+    pub fn was_removed(&self, node: NodeId) -> bool {
+        !self.roster.is_empty() && !self.roster.contains_key(&node) && node.0 <= self.highest_id
+    }
+
+    /// Whether a join line with this secret was made and not used yet; it may be too old.
+    pub fn knows_token(&self, digest: &[u8; 32]) -> bool {
+        self.tokens.iter().any(|(known, _)| known == digest)
+    }
+
+    pub(crate) fn keep_token(&mut self, digest: [u8; 32], expires: WallTime) {
+        self.tokens.push_back((digest, expires));
+        while self.tokens.len() > TOKENS_MAX {
+            self.tokens.pop_front();
+        }
+    }
+
+    pub(super) fn found(
+        &mut self,
+        cluster: &Text,
+        member: &Member,
+        life: Incarnation,
+        at: WallTime,
+        news: &mut Vec<News>,
+    ) -> Result<Option<Member>, Text> {
+        if !self.roster.is_empty() {
+            return Err("the cluster has been founded already".into());
+        }
+        self.name = cluster.clone();
+        self.cib = Arc::new(cib::first_cib(cluster));
+        self.enroll(member.clone(), at)?;
+        let view = self.view.next(BTreeMap::from([(member.id, life)]), &BTreeMap::new());
+        news.push(News::Roster);
+        self.install(&view, at, news)
+    }
+
+    pub(super) fn admit(
+        &mut self,
+        digest: &[u8; 32],
+        (name, is_witness): (&NodeName, bool),
+        links: &[std::net::SocketAddr],
+        at: WallTime,
+    ) -> Result<Member, Text> {
+        self.tokens.retain(|(_, expires)| *expires > at);
+        let Some(place) = self.tokens.iter().position(|(known, _)| known == digest) else {
+            return Err(NO_SUCH_TOKEN.into());
+        };
+        let links = self.placed(links)?;
+        if let Err(why) = name.check() {
+            return Err(Text::from(format!("{why}; choose another with --node")));
+        }
+        if let Some(known) = self.node_named(name) {
+            return Err(Text::from(format!(
+                "{name} is a node of this cluster already (number {}); choose another name, or \
+                 remove it first with 'rota cluster node remove {name}'",
+                known.id
+            )));
+        }
+        self.tokens.remove(place);
+        let id = NodeId(self.highest_id + 1);
+        let member = Member { id, name: name.clone(), links };
+        // In the same step as it becomes a node: a clone would have an instance there at once.
+        self.witnesses.extend(is_witness.then_some(id));
+        self.enroll(member.clone(), at)?;
+        Ok(member)
+    }
+
+    pub(super) fn enroll(&mut self, member: Member, at: WallTime) -> Result<(), Text> {
+        self.highest_id = self.highest_id.max(member.id.0);
+        let is_witness = self.is_witness(member.id);
+        self.change_all(cib::node_enrolled(member.id, &member.name, is_witness), at)?;
+        self.roster.insert(member.id, member);
+        Ok(())
+    }
+
+    pub(super) fn remove(
+        &mut self,
+        node: NodeId,
+        keys: Option<&KeySet>,
+        at: WallTime,
+        news: &mut Vec<News>,
+    ) -> Result<Option<Member>, Text> {
+        if keys.is_some() {
+            self.may_begin_keys()?;
+        }
+        let may_run = self.unclean.contains_key(&node) && !self.runs_nothing(node);
+        if self.view.members.contains_key(&node) || may_run {
+            return Err("the node is up, or not proven off; stop it first with 'rota cluster \
+                        stop' there, or fence it"
+                .into());
+        }
+        if let Some(left) = self.name_of(node).and_then(|name| self.left_running().remove(name)) {
+            // Nobody would know any more that they may run there, and others would start them.
+            let services: Vec<&str> = left.iter().map(|one| one.id.as_str()).collect();
+            return Err(Text::from(format!(
+                "the node left with services that may still run there ({}); start it, manage them \
+                 again and repeat this, or switch it off with 'rota stonith fence', or vouch for it with 'rota stonith confirm'",
+                services.join(", ")
+            )));
+        }
+        let Some(member) = self.roster.remove(&node) else {
+            return Err("there is no such node".into());
+        };
+        self.ended.remove(&node);
+        self.unclean.remove(&node);
+        self.witnesses.remove(&node);
+        self.watchdogs.armed.remove(&node);
+        self.fence_asked.remove(&member.name);
+        self.owes_on.remove(&member.name);
+        self.left_off.remove(&member.name);
+        self.switched_on.remove(&member.name);
+        self.private.remove(&member.name);
+        self.dampened.values_mut().for_each(|known| drop(known.waiting.remove(&node)));
+        self.legacy_node_removed(&member.name);
+        self.update_table(|table| table.powered_off(node));
+        self.seen.remove(&node);
+        self.seen_before.remove(&node);
+        self.change_all(cib::node_removed(member.id), at)?;
+        self.left_with_keys.get_or_insert_with(|| (member.name.clone(), at));
+        match keys {
+            Some(keys) => self.begin_keys(keys),
+            None => self.go_on_with_keys(),
+        }
+        news.push(News::Roster);
+        Ok(None)
+    }
+}

@@ -1,0 +1,70 @@
+//! Settings that all daemons share.
+
+use std::time::Duration;
+
+use rota_cib::change::{Change, Configure, Edit};
+use rota_ids::{LinkId, NodeName, Text, WallTime};
+use rota_membership::Timing;
+
+use super::{ClusterState, News};
+use crate::protocol::common::Common;
+use crate::protocol::timing::{LOST_AFTER_MAX, LOST_AFTER_MIN};
+
+/// The property by which rules and agents know the cluster's name.
+const NAME_PROPERTY: &str = "cluster-name";
+
+impl ClusterState {
+    /// Takes it over.
+    pub(crate) fn agree(
+        &mut self,
+        common: &Common,
+        at: WallTime,
+        news: &mut Vec<News>,
+    ) -> Result<(), Text> {
+        match common {
+            Common::Name(name) => self.rename(name, at, news),
+            Common::LinkPriority { link, priority } => {
+                self.has_link(*link)?;
+                self.link_priorities.insert(LinkId(*link), *priority);
+                self.link_priorities.retain(|_, priority| *priority > 0);
+                Ok(())
+            }
+            Common::LinkMode(mode) => {
+                self.link_mode = *mode;
+                Ok(())
+            }
+        }
+    }
+
+    fn rename(&mut self, name: &Text, at: WallTime, news: &mut Vec<News>) -> Result<(), Text> {
+        NodeName(name.clone()).check().map_err(|_| {
+            format!("{name:?} is no name for a cluster: take letters, digits, '.', '-' and '_'")
+        })?;
+        let naming =
+            self.cib.config.properties.iter().filter(|set| set.get(NAME_PROPERTY).is_some());
+        let values = vec![(NAME_PROPERTY.into(), name.clone())];
+        let edit = |set| Edit::SetProperties { set, values: values.clone() };
+        let edits = naming.filter_map(|set| set.id.clone()).map(edit).collect();
+        self.asked(&Change::Configure(Configure { edits, ..Configure::default() }), at, news)?;
+        self.name = name.clone();
+        Ok(())
+    }
+
+    /// Somebody wants another detection time; none: that of each host's settings.
+    pub(crate) fn retime(&mut self, lost_after: Option<Duration>) -> Result<(), Text> {
+        if lost_after.is_some_and(|time| !(LOST_AFTER_MIN..=LOST_AFTER_MAX).contains(&time)) {
+            return Err(Text::from(format!(
+                "a node counts as lost after {} ms at the soonest, and after {} s at the latest",
+                LOST_AFTER_MIN.as_millis(),
+                LOST_AFTER_MAX.as_secs()
+            )));
+        }
+        self.lost_after = lost_after;
+        Ok(())
+    }
+
+    /// By how much the detection time is longer than the one that all limits were made for.
+    pub(crate) fn more_patience(&self) -> Duration {
+        self.lost_after.unwrap_or_default().saturating_sub(Timing::default().silence)
+    }
+}

@@ -1,0 +1,147 @@
+//! A row of the table as the operation history that clients know from Pacemaker.
+
+use rota_cib::status::{self, OperationRecord, ResourceHistory, operation_key};
+use rota_executor::Instance;
+use rota_instance::{Key, OcfCode, Role};
+
+use super::Table;
+use super::records::{FailureState, Records};
+use crate::cib;
+
+impl Table {
+    /// The instance's name and agent, without records.
+    pub(crate) fn identity(&self, key: &Key) -> ResourceHistory {
+        let (class, provider, agent) =
+            match self.get(key).and_then(|it| it.possible_definitions().next()) {
+                Some(it) => (Some(it.class.clone()), it.provider.clone(), Some(it.agent.clone())),
+                None => self.records(key).agent.as_ref().map_or((None, None, None), |it| {
+                    (it.class.clone(), it.provider.clone(), it.name.clone())
+                }),
+            };
+        ResourceHistory {
+            id: key.name.clone(),
+            class,
+            provider,
+            agent,
+            ..ResourceHistory::default()
+        }
+    }
+
+    /// A history that shows the instance in its highest possible role.
+    pub(crate) fn at_worst(&self, key: &Key, instance: &Instance) -> ResourceHistory {
+        let mut history = cib::found_as(instance.possible().highest(), self.identity(key));
+        let digest = instance.possible_definitions().last().map(|it| it.digest.clone());
+        history.operations.iter_mut().for_each(|record| record.digest.clone_from(&digest));
+        history
+    }
+
+    /// The records for the CIB's status section. Where Pacemaker's slots would hide a role or a
+    /// recovery from a history reader, a record is added that shows it.
+    pub(crate) fn history(&self, key: &Key) -> Vec<OperationRecord> {
+        let Some(instance) = self.get(key) else { return Vec::new() };
+        let (records, name) = (self.records(key), key.name.as_str());
+        let mut history: Vec<OperationRecord> = Vec::new();
+        let mut put = |record: &OperationRecord| {
+            let id = record.slots(name).pop().unwrap_or_default();
+            history.retain(|old| old.id != id);
+            history.push(OperationRecord { id, ..record.clone() });
+        };
+        records.definition_record(name, instance).iter().for_each(&mut put);
+        if let Some(attempt) = &records.attempt {
+            put(role_record(name, instance, records, attempt).as_ref().unwrap_or(attempt));
+        }
+        let monitors = records.monitors.iter().filter(|(id, _)| instance.intent(*id).is_some());
+        monitors.for_each(|(_, record)| put(record));
+        history.extend(recovery_record(name, instance, records, &history));
+        history.extend(records.failure_record(name));
+        history.shrink_to_fit();
+        history
+    }
+}
+
+impl Records {
+    /// The established record. A reload stands for the operation that led to the role.
+    pub(super) fn definition_record(
+        &self,
+        name: &str,
+        instance: &Instance,
+    ) -> Option<OperationRecord> {
+        let mut record = self.established.as_deref()?.clone();
+        if record.operation == "reload-agent" {
+            record.operation = leading_to(instance.presumed.max(Role::Started)).into();
+            record.key = Some(operation_key(name, &record.operation, 0));
+        }
+        Some(record)
+    }
+
+    pub(super) fn failure_record(&self, name: &str) -> Option<OperationRecord> {
+        let record = OperationRecord::clone(&self.failure.as_ref()?.record);
+        Some(OperationRecord { id: format!("{name}_last_failure_0").into(), ..record })
+    }
+}
+
+/// A failed stop or reload says nothing about the role, so a probe before it does.
+fn role_record(
+    name: &str,
+    instance: &Instance,
+    records: &Records,
+    attempt: &OperationRecord,
+) -> Option<OperationRecord> {
+    let is_shown_anyway = records.failure.as_ref().is_some_and(|it| *it.record == *attempt);
+    let hides_role = matches!(attempt.operation.as_str(), "stop" | "reload-agent");
+    let code = if instance.presumed == Role::Promoted { OcfCode::Promoted } else { OcfCode::Error };
+    (is_shown_anyway && hides_role && instance.settled.contains(Role::Promoted)).then(|| {
+        let like = records.established.as_deref().unwrap_or(attempt);
+        synthetic(name, ("monitor", code), attempt.call_id - 1, like)
+    })
+}
+
+/// The operation that recovered from the failure may have lost its slot.
+fn recovery_record(
+    name: &str,
+    instance: &Instance,
+    records: &Records,
+    shown: &[OperationRecord],
+) -> Option<OperationRecord> {
+    let failure = records.failure.as_ref()?;
+    let FailureState::Recovered(call) = failure.state else { return None };
+    let shows_it = |record: &OperationRecord| {
+        let restarts =
+            matches!(record.operation.as_str(), "start" | "stop" | "promote" | "migrate_from");
+        record.call_id == call
+            || record.call_id > call
+                && (restarts || record.interval_ms > 0 && record.key == failure.record.key)
+    };
+    let like = records.established.as_deref().filter(|_| call > failure.record.call_id)?;
+    let operation = (leading_to(instance.presumed), OcfCode::Success);
+    (!shown.iter().any(shows_it)).then(|| synthetic(name, operation, call, like))
+}
+
+fn synthetic(
+    name: &str,
+    (operation, code): (&str, OcfCode),
+    call_id: i64,
+    like: &OperationRecord,
+) -> OperationRecord {
+    let key = operation_key(name, operation, 0);
+    OperationRecord {
+        id: key.clone(),
+        key: Some(key),
+        operation: operation.into(),
+        call_id,
+        rc: code.number(),
+        op_status: status::DONE,
+        transition_key: None,
+        transition_magic: None,
+        exit_reason: None,
+        ..like.clone()
+    }
+}
+
+const fn leading_to(role: Role) -> &'static str {
+    match role {
+        Role::Stopped => "stop",
+        Role::Started => "start",
+        Role::Promoted => "promote",
+    }
+}

@@ -1,0 +1,242 @@
+//! The operation records and failures of one instance. No role is ever inferred from them.
+
+use std::sync::Arc;
+
+use rota_cib::status::{OperationRecord, ResourceHistory};
+use rota_executor::{Definition, Instance, Intent, OperationResult};
+use rota_ids::Text;
+use rota_instance::{IntentId, OcfCode, Op, ProbeCause, Role};
+use serde::{Deserialize, Serialize};
+
+pub(super) static NONE: Records = Records {
+    agent: None,
+    established: None,
+    attempt: None,
+    failure: None,
+    monitors: Vec::new(),
+    awaits_promoted_monitor: false,
+    sequence: 0,
+};
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Records {
+    pub(super) agent: Option<Arc<Agent>>,
+    /// The latest successful operation that is not recurring. It has the digests of the definition.
+    pub(super) established: Option<Arc<OperationRecord>>,
+    /// A later one that failed or was a `migrate_to`.
+    pub(super) attempt: Option<Arc<OperationRecord>>,
+    /// The latest failure of any kind.
+    pub(super) failure: Option<Failure>,
+    /// The latest success of each monitor.
+    pub(super) monitors: Vec<(IntentId, Arc<OperationRecord>)>,
+    /// It was promoted, and no monitor has reported since.
+    pub awaits_promoted_monitor: bool,
+    /// The number of the latest report.
+    pub sequence: i64,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct Agent {
+    pub class: Option<Text>,
+    pub provider: Option<Text>,
+    pub name: Option<Text>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct Failure {
+    pub record: Arc<OperationRecord>,
+    pub state: FailureState,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) enum FailureState {
+    /// It ends with a stop, start, promotion or arrival, or with this remedy.
+    Open(Remedy),
+    /// It ended with the call of this id.
+    Recovered(i64),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) enum Remedy {
+    /// The same probe or monitor succeeds.
+    Retry,
+    /// That, or a demotion (`on-fail=demote`).
+    Demotion,
+    /// Nothing less (`on-fail=fence`).
+    Restart,
+}
+
+impl Failure {
+    fn open(record: Arc<OperationRecord>, intent: Option<&Intent>) -> Self {
+        let remedy = match intent.and_then(|intent| intent.payload.on_fail()) {
+            Some("demote") => Remedy::Demotion,
+            Some("fence") => Remedy::Restart,
+            _ => Remedy::Retry,
+        };
+        Self { record, state: FailureState::Open(remedy) }
+    }
+
+    fn is_remedied_by(&self, op: Op, success: &OperationRecord) -> bool {
+        match op {
+            Op::Start | Op::Stop | Op::Promote | Op::MigrateFrom(_) => true,
+            Op::Demote => self.state == FailureState::Open(Remedy::Demotion),
+            Op::Probe { .. } | Op::Monitor { .. } => {
+                self.state != FailureState::Open(Remedy::Restart) && self.record.key == success.key
+            }
+            Op::Reload | Op::MigrateTo(_) | Op::Notify => false,
+        }
+    }
+
+    const fn is_open(&self) -> bool {
+        matches!(self.state, FailureState::Open(_))
+    }
+}
+
+impl Records {
+    /// The records of an existing history. `failure` comes with the call that recovered from it.
+    pub fn imported(
+        history: &ResourceHistory,
+        last: Option<OperationRecord>,
+        failure: Option<(OperationRecord, Option<i64>)>,
+    ) -> Self {
+        let last = last.map(Arc::new);
+        let failure = failure.map(|(record, recovery)| Failure {
+            record: Arc::new(record),
+            state: recovery.map_or(FailureState::Open(Remedy::Retry), FailureState::Recovered),
+        });
+        Self {
+            agent: Some(agent_of(history)),
+            established: last.clone().filter(|last| !last.has_failed()),
+            attempt: last.filter(|last| last.has_failed()),
+            failure,
+            sequence: history.operations.iter().map(|op| op.call_id).max().unwrap_or(0),
+            ..Self::default()
+        }
+    }
+
+    /// Adds a result that `instance` has already taken.
+    pub(super) fn add(
+        &mut self,
+        instance: &Instance,
+        op: Op,
+        intent: Option<&Intent>,
+        result: &OperationResult,
+    ) {
+        let (class, name) = (Some(result.class.clone()), Some(result.agent.clone()));
+        self.agent = Some(Arc::new(Agent { class, provider: result.provider.clone(), name }));
+        self.sequence = self.sequence.max(result.record.call_id);
+        self.monitors.retain(|(id, _)| instance.intent(*id).is_some());
+        let mut record = result.record.clone();
+        record.exit_reason = record.exit_reason.as_deref().map(rota_cib::change::readable_reason);
+        // A call under an earlier definition may not know its other digests.
+        if let Some(before) = self.established.as_ref().filter(|it| it.digest == record.digest)
+            && record.restart_digest.is_none()
+        {
+            copy_digests(&mut record, before);
+        }
+        let (has_failed, record) = (record.has_failed(), Arc::new(record));
+        self.awaits_promoted_monitor = op == Op::Promote && !has_failed;
+        if has_failed {
+            self.failure = Some(Failure::open(Arc::clone(&record), intent));
+        } else if op == Op::Stop {
+            self.failure.take_if(|failure| failure.record.key == record.key);
+        }
+        let is_stopped = instance.presumed == Role::Stopped;
+        if let Some(failure) = self.failure.as_mut().filter(|failure| failure.is_open())
+            && (is_stopped || !has_failed && failure.is_remedied_by(op, &record))
+        {
+            failure.state = FailureState::Recovered(record.call_id);
+        }
+        match (op, has_failed) {
+            (Op::Monitor { .. }, true) => {}
+            (Op::Monitor { .. }, false) => {
+                self.monitors.retain(|(_, old)| old.key != record.key);
+                self.monitors.extend(intent.map(|intent| (intent.id, record)));
+            }
+            (Op::Reload, true) if intent.is_some_and(|intent| intent.ignores_failure) => {
+                self.established.iter_mut().for_each(|it| copy_digests(Arc::make_mut(it), &record));
+            }
+            // After a refresh, clients take any record for the result of the probe.
+            (_, false) if instance.probe_due == Some(ProbeCause::Refresh) => self.attempt = None,
+            (_, true) | (Op::MigrateTo(_), _) => {
+                self.established.take_if(|_| is_stopped);
+                self.attempt = Some(record);
+            }
+            (_, false) => (self.established, self.attempt) = (Some(record), None),
+        }
+    }
+
+    /// A monitor has found the instance running under another definition.
+    pub(super) fn redefine(&mut self, definition: &Definition) {
+        let digest = Some(definition.digest.clone());
+        if let Some(record) = self.established.as_mut().filter(|it| it.digest != digest) {
+            copy_digests(Arc::make_mut(record), &OperationRecord { digest, ..Default::default() });
+        }
+    }
+
+    pub(super) fn inject(
+        &mut self,
+        history: &ResourceHistory,
+        record: &OperationRecord,
+        monitor: Option<&Intent>,
+    ) {
+        self.agent.get_or_insert_with(|| agent_of(history));
+        self.failure = Some(Failure::open(Arc::new(record.clone()), monitor));
+    }
+
+    pub(super) fn clear(&mut self) {
+        *self = Self { agent: self.agent.take(), sequence: self.sequence, ..Self::default() };
+    }
+
+    pub(super) fn clear_failure(&mut self) {
+        self.failure = None;
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.established.is_none()
+            && self.attempt.is_none()
+            && self.failure.is_none()
+            && self.monitors.is_empty()
+    }
+
+    /// All failures on record.
+    pub fn failures(&self) -> impl Iterator<Item = &OperationRecord> {
+        self.failed_attempt().into_iter().chain(self.failure.iter().map(|it| &*it.record))
+    }
+
+    /// The failures that still need recovery.
+    pub fn open_failures(&self, instance: &Instance) -> impl Iterator<Item = &OperationRecord> {
+        let attempt = self.failed_attempt().filter(|_| instance.presumed > Role::Stopped);
+        attempt.into_iter().chain(self.open_failure())
+    }
+
+    /// The failure without which the instance has to be probed: a failed action, or a monitor that
+    /// could not rule out a higher role than it expected.
+    pub(super) fn unsettling_failure(&self, instance: &Instance) -> Option<&OperationRecord> {
+        let found_more = |record: &&OperationRecord| {
+            record.interval_ms > 0
+                && instance.settled.contains(Role::Stopped)
+                && OcfCode::parse(record.expected_rc()).role() < Some(instance.settled.highest())
+        };
+        self.failed_attempt().or(self.open_failure().filter(found_more))
+    }
+
+    fn open_failure(&self) -> Option<&OperationRecord> {
+        self.failure.as_ref().filter(|failure| failure.is_open()).map(|failure| &*failure.record)
+    }
+
+    fn failed_attempt(&self) -> Option<&OperationRecord> {
+        self.attempt.as_deref().filter(|record| record.has_failed())
+    }
+}
+
+fn agent_of(history: &ResourceHistory) -> Arc<Agent> {
+    let (class, provider) = (history.class.clone(), history.provider.clone());
+    Arc::new(Agent { class, provider, name: history.agent.clone() })
+}
+
+fn copy_digests(record: &mut OperationRecord, from: &OperationRecord) {
+    record.digest.clone_from(&from.digest);
+    record.restart_digest.clone_from(&from.restart_digest);
+    record.force_restart.clone_from(&from.force_restart);
+}

@@ -1,0 +1,127 @@
+//! Maintenance procedures that administrators know from Pacemaker.
+
+use std::fs;
+
+use crate::cluster::{Cluster, HERE, adding, until};
+
+fn cluster(nodes: &[&str]) -> Cluster {
+    let cluster = Cluster::empty().with(nodes);
+    cluster.sh(&format!("cp '{HERE}/parameter-agent' ocf/resource.d/t/parameters"));
+    cluster
+}
+
+/// One node that runs `db`.
+fn running() -> Cluster {
+    let cluster = cluster(&["n1"]);
+    cluster
+        .settled("resource create db ocf:t:parameters name=a password=old op monitor interval=1s");
+    assert_eq!(take_actions(&cluster), "start n1 a\n");
+    cluster
+}
+
+fn take_actions(cluster: &Cluster) -> String {
+    let actions = fs::read_to_string(cluster.path("services/actions")).unwrap();
+    cluster.sh(": >services/actions");
+    actions
+}
+
+fn failures(cluster: &Cluster) -> String {
+    cluster.status("n1")["failures"].to_string()
+}
+
+fn in_maintenance(cluster: &Cluster, by_hand: &str, command: &str) {
+    cluster.settled("property set maintenance-mode=true");
+    cluster.sh(by_hand);
+    cluster.rota("n1", command);
+    cluster.rota("n1", "wait");
+    cluster.settled("resource refresh db");
+    cluster.settled("property set maintenance-mode=false");
+}
+
+#[test]
+fn a_password_that_is_rotated_in_maintenance_mode_is_adopted() {
+    let cluster = running();
+    in_maintenance(&cluster, "echo new >services/n1.a", "resource update db password=new");
+    assert_eq!((take_actions(&cluster), failures(&cluster)), ("".into(), "[]".into()));
+    cluster.settled("resource disable db");
+    assert!(!cluster.path("services/n1.a").exists());
+}
+
+#[test]
+fn an_edit_and_a_refresh_in_maintenance_mode_cause_no_action() {
+    let cluster = running();
+    in_maintenance(&cluster, "", "resource update db level=2");
+    assert_eq!(take_actions(&cluster), "");
+}
+
+#[test]
+fn a_refresh_leaves_no_copy_under_the_old_definition() {
+    let cluster = running();
+    in_maintenance(&cluster, "", "resource update db name=b");
+    assert_eq!(take_actions(&cluster), "stop n1 a\nstart n1 b\n");
+}
+
+#[test]
+fn a_resource_that_is_deleted_and_refreshed_in_maintenance_mode_is_released() {
+    let mut cluster = running();
+    in_maintenance(&cluster, "", "resource delete db --force");
+    cluster.kill(&["n1"]);
+    cluster.start(&["n1"]);
+    cluster.rota("n1", "wait");
+    assert_eq!(take_actions(&cluster), "");
+    assert_eq!(cluster.status("n1")["resources"].to_string(), "[]");
+}
+
+#[test]
+fn one_cleanup_recovers_from_a_corrected_typo() {
+    let cluster = running();
+    cluster.settled("resource update db password=typo");
+    assert_eq!(take_actions(&cluster), "stop n1 a\nstart n1 a\nstop n1 a\n");
+    cluster.settled("resource update db password=right");
+    cluster.settled("resource cleanup db");
+    assert_eq!((take_actions(&cluster), failures(&cluster)), ("start n1 a\n".into(), "[]".into()));
+}
+
+#[test]
+fn a_failed_reload_is_shown_after_its_recovery() {
+    let cluster = running();
+    cluster.settled("resource update db level=unreloadable");
+    assert_eq!(take_actions(&cluster), "reload-agent n1 a\nstop n1 a\nstart n1 a\n");
+    assert!(failures(&cluster).contains("db_reload-agent_0"), "{}", failures(&cluster));
+}
+
+#[test]
+fn a_resource_that_is_renamed_during_its_start_is_not_active_twice() {
+    let cluster = cluster(&["n1", "n2"]);
+    cluster.settled("node standby n1");
+    cluster.sh("touch services/slow");
+    cluster.rota("n1", "resource create before ocf:t:parameters name=a");
+    until("the start has begun", || cluster.path("services/actions").exists());
+    cluster.rota("n1", "node unstandby n1");
+    let renamed = cluster.rota("n1", "cluster cib").replace("before", "after");
+    fs::write(cluster.path("renamed.xml"), renamed).unwrap();
+    cluster.rota("n1", "cluster cib-push renamed.xml --config");
+    assert!(cluster.try_rota("n1", "wait 2").is_err());
+    assert_eq!(take_actions(&cluster), "start n2 a\n");
+    cluster.sh("rm services/slow");
+    cluster.rota("n1", "wait");
+    assert_eq!(fs::read_to_string(cluster.path("services/active-twice")).unwrap(), "");
+}
+
+#[test]
+fn rules_that_each_refer_twice_to_the_previous_one_do_not_hang_the_scheduler() {
+    let cluster = running();
+    let location = |n: u32| {
+        let body = match n {
+            0 => "<expression id='e' attribute='#uname' operation='defined'/>".to_owned(),
+            _ => format!("<rule id-ref='r{}'/>", n - 1).repeat(2),
+        };
+        format!(
+            "<rsc_location id='l{n}' rsc='db'><rule id='r{n}' score='1'>{body}</rule></rsc_location>"
+        )
+    };
+    let xml = format!("<constraints>{}</constraints>", (0..60).map(location).collect::<String>());
+    cluster.propose("n1", &rota_cib::change::Change::Configure(adding(&xml, false))).unwrap();
+    cluster.sh("rm services/n1.a");
+    until("db is recovered", || cluster.path("services/n1.a").exists());
+}

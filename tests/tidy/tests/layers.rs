@@ -1,0 +1,68 @@
+//! Top-level modules form layers, and the rules of earlier feature levels stay in `legacy`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+
+use crate::source::{sources, top};
+
+/// For each top-level module of a crate, the others that it names. `legacy` extends the types of all
+/// layers, and is left out.
+fn dependencies(crate_dir: &str) -> BTreeMap<String, BTreeSet<String>> {
+    let mut all: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    for source in sources(&top().join(crate_dir).join("src")) {
+        let file = source.name.split_once("/src/").unwrap().1.trim_end_matches(".rs");
+        let place: Vec<&str> = file.trim_end_matches("/mod").split('/').collect();
+        let to_root = "super::".repeat(place.len());
+        let named = source.paths.iter().filter_map(|path| {
+            path.strip_prefix("crate::").or(path.strip_prefix(&to_root))?.split("::").next()
+        });
+        let others = named.filter(|module| *module != place[0] && *module != "legacy");
+        all.entry(place[0].to_owned()).or_default().extend(others.map(str::to_owned));
+    }
+    all
+}
+
+#[test]
+fn top_level_modules_have_no_cycle() {
+    for crate_dir in ["crmd/instance", "crmd/executor", "crmd/node", "crmd/daemon"] {
+        let mut rest = dependencies(crate_dir);
+        assert!(rest.values().any(|used| !used.is_empty()), "{crate_dir} was not read");
+        while let Some(lowest) =
+            rest.iter().find(|(_, used)| used.is_empty()).map(|it| it.0.clone())
+        {
+            rest.remove(&lowest);
+            rest.values_mut().for_each(|used| used.retain(|module| *module != lowest));
+        }
+        assert!(rest.is_empty(), "{crate_dir} has a cycle, or uses an item of its root: {rest:#?}");
+    }
+}
+
+#[test]
+fn history_markers_and_side_tables_are_used_only_by_legacy_code() {
+    const MARKERS: [&str; 2] = ["is_marked(", "Mark::"];
+    const TABLES: [&str; 8] = [
+        "unseen",
+        "left_behind",
+        "early_looks",
+        "migrations",
+        "may_have_arrived",
+        "migrants",
+        "arrivals",
+        "being_sent",
+    ];
+    let mut found = Vec::new();
+    for source in sources(&top().join("crmd")) {
+        if !source.name.contains("/src/") || source.name.contains("/legacy") {
+            continue;
+        }
+        let text: String =
+            fs::read_to_string(top().join(&source.name)).unwrap().split_whitespace().collect();
+        let own = source.name.starts_with("crmd/node/src/state").then_some("self");
+        let owners = ["state", "state()", "legacy"].into_iter().chain(own);
+        let fields = owners.flat_map(|owner| TABLES.map(|table| format!("{owner}.{table}")));
+        let is_used = |name: &String| text.split(name).skip(1).any(|rest| !rest.starts_with('_'));
+        let used = fields.chain(MARKERS.map(str::to_owned)).filter(is_used);
+        found.extend(used.map(|name| format!("{}: {name}", source.name)));
+    }
+    assert_eq!(found, Vec::<String>::new());
+}
