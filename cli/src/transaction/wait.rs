@@ -140,8 +140,9 @@ pub fn stop_first(
     if let Some(one) = going.find(|one| !one.nodes.is_empty() && (one.blocked || !one.managed)) {
         let (id, is) = (leaf(&one.id), if one.blocked { "blocked" } else { "not managed" });
         return Err(Error::Refused(format!(
-            "{id} is {is}, and would not be stopped; nothing has changed. 'rota status {id}' says more; --force \
-             deletes it as it is"
+            "{id} is {is}, and would not be stopped; nothing has changed. 'rota status {id}' says more. --force \
+             deletes it with its options: outside maintenance mode the cluster then stops it, and fences its \
+             node if the stop fails"
         )));
     }
 

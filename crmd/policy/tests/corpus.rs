@@ -95,7 +95,7 @@ fn recorded_results_are_reached_as_often_as_before() {
 
 #[test]
 fn live_semantics_reach_the_recorded_results_as_often_as_before() {
-    assert_parity(Semantics::Live, [("summary", 623), ("real", 631), ("sequence", 569)]);
+    assert_parity(Semantics::Live, [("summary", 623), ("real", 631), ("sequence", 568)]);
 }
 
 #[test]

@@ -32,7 +32,10 @@ fn failures(cluster: &Cluster) -> String {
 fn in_maintenance(cluster: &Cluster, by_hand: &str, command: &str) {
     cluster.settled("property set maintenance-mode=true");
     cluster.sh(by_hand);
-    cluster.rota("n1", command);
+    // A deletion reports with its exit code that the service still runs.
+    if let Err(error) = cluster.try_rota("n1", command) {
+        assert!(error.contains("db still runs on n1"), "{error}");
+    }
     cluster.rota("n1", "wait");
     cluster.settled("resource refresh db");
     cluster.settled("property set maintenance-mode=false");
@@ -106,6 +109,39 @@ fn a_resource_that_is_renamed_during_its_start_is_not_active_twice() {
     cluster.sh("rm services/slow");
     cluster.rota("n1", "wait");
     assert_eq!(fs::read_to_string(cluster.path("services/active-twice")).unwrap(), "");
+}
+
+fn rename_db(cluster: &Cluster) -> Result<String, String> {
+    let renamed = cluster.rota("n1", "cluster cib").replace("id=\"db", "id=\"renamed");
+    fs::write(cluster.path("renamed.xml"), renamed).unwrap();
+    cluster.try_rota("n1", "cluster cib-push renamed.xml --config")
+}
+
+#[test]
+fn a_renamed_resource_is_probed_after_its_orphan_has_stopped() {
+    let cluster = running();
+    cluster.sh("touch services/slow");
+    rename_db(&cluster).unwrap();
+    assert!(cluster.try_rota("n1", "wait 2").is_err());
+    // The next transition finds the stop in flight.
+    cluster.rota("n1", "property set batch-limit=50");
+    assert!(cluster.try_rota("n1", "wait 1").is_err());
+    cluster.sh("rm services/slow");
+    cluster.rota("n1", "wait");
+    assert_eq!(take_actions(&cluster), "stop n1 a\nstart n1 a\n");
+    assert_eq!(failures(&cluster), "[]");
+}
+
+#[test]
+fn a_resource_that_was_left_running_on_a_stopped_node_cannot_be_renamed() {
+    let mut cluster = cluster(&["n1", "n2", "n3"]);
+    cluster.settled("node standby n1 n2");
+    cluster.settled("resource create db ocf:t:parameters name=a");
+    cluster.settled("property set maintenance-mode=true");
+    cluster.stop("n3");
+    until("n3 has left", || cluster.warns("n1", "n3 has left with db"));
+    let refusal = rename_db(&cluster).unwrap_err();
+    assert!(refusal.contains("left running on n3"), "{refusal}");
 }
 
 #[test]

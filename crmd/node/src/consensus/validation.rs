@@ -6,6 +6,7 @@
 use std::collections::VecDeque;
 
 use rota_cib::{Cib, change};
+use rota_ids::{WallTime, leaf};
 use rota_replica::{LogIndex, LogStore, Replica};
 
 use crate::protocol::entry::{Entry, Proposal};
@@ -62,13 +63,37 @@ impl Validation {
     ) -> bool {
         if let Entry::Change(change) = &proposal.entry
             && state.reached >= VALIDATED
-            && let Err(why) = change::apply_live(&mut Cib::clone(&state.cib), change, proposal.at)
+            && let Err(why) = validate(state, change, proposal.at)
         {
-            proposal.entry = Entry::Rejected { why: shortened(&why.to_string()) };
+            proposal.entry = Entry::Rejected { why: shortened(&why) };
         }
         let position = proposal.encode().ok().and_then(|bytes| replica.propose(bytes).ok());
         position.inspect(|position| self.barrier = position.index.0).is_some()
     }
+}
+
+fn validate(state: &ClusterState, change: &change::Change, at: WallTime) -> Result<(), String> {
+    let mut cib = Cib::clone(&state.cib);
+    change::apply_live(&mut cib, change, at).map_err(|why| why.to_string())?;
+    let (before, after) = (&state.cib.config, &cib.config);
+    // A stopped node cannot be probed, so nothing would find its service under a new name.
+    for (node, services) in state.left_running() {
+        let removed = before.all_primitives().filter(|old| {
+            services.iter().any(|it| leaf(&it.id) == old.id)
+                && after.resource_holding(&old.id).is_none()
+        });
+        for old in removed {
+            let mut similar = after.all_primitives().filter(|new| new.agent == old.agent);
+            if let Some(new) = similar.find(|new| before.resource_holding(&new.id).is_none()) {
+                return Err(format!(
+                    "cannot replace {} with {}: it was left running on {node}, and could become \
+                     active twice. Start or fence {node} first",
+                    old.id, new.id
+                ));
+            }
+        }
+    }
+    Ok(())
 }
 
 /// The findings of a large change can exceed the size limit of a log entry.

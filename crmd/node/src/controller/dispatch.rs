@@ -174,7 +174,9 @@ impl Controller {
         // half done.
         let is_orphan_action = |other: &Doing| {
             (other.node == *node || other.operation == "migrate_to")
-                && comes_up(&other.operation)
+                && other.operation != "monitor"
+                && other.resource != op.leaf()
+                && op.class != "stonith"
                 && !self.relations.is_configured(&other.resource)
         };
         op.is_probe && under_way.iter().any(is_orphan_action)

@@ -42,6 +42,7 @@ pub(crate) fn run(world: Assignment<'_>) -> (Assignment<'_>, Actions) {
     let world = world.without(&alone);
     remote::order(&world, &mut acts);
     probe_order::order(&world, &mut acts);
+    probe::order_after_orphans(&world, &mut acts);
 
     acts.settle(&world);
     create::down_in_part(&mut acts);

@@ -3,8 +3,9 @@
 use rota_cib::constraint::Role;
 use rustc_hash::FxHashMap;
 
-use crate::act::actions::{Actions, Extra, Verb, blank};
+use crate::act::actions::{Actions, Extra, Verb, blank, edge};
 use crate::act::places::instance_places;
+use crate::asked::Semantics;
 use crate::assign::Assignment;
 use crate::model::{Discover, Kind, Nid, NodeSort, Rid};
 
@@ -29,6 +30,29 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions) {
         }
         for &rid in &world.turns {
             resource(world, acts, rid, nid, &places);
+        }
+    }
+}
+
+/// A new resource may be an orphan under another name. Probed before the orphan's stop, it would
+/// count as running afterwards.
+pub(crate) fn order_after_orphans(world: &Assignment<'_>, acts: &mut Actions) {
+    if world.asked.semantics != Semantics::Live {
+        return;
+    }
+    let agent = |rid| world.conf(rid).map(|conf| &conf.agent);
+    let is_deleted = |rid: &Rid| {
+        let rsc = &world.rscs[*rid];
+        rsc.orphan && rsc.parent.is_none() && !rsc.running_on.is_empty()
+    };
+    for orphan in world.rscs.ids().filter(is_deleted) {
+        let is_similar = |rid: &Rid| !world.rscs[*rid].orphan && agent(*rid) == agent(orphan);
+        for stop in acts.all(orphan, Verb::Stop) {
+            for rid in world.rscs.ids().filter(is_similar) {
+                if let Some(probe) = acts.find(rid, Verb::Monitor, acts.acts[stop].node) {
+                    acts.order(stop, probe, edge::ORDER);
+                }
+            }
         }
     }
 }
