@@ -63,7 +63,7 @@ pub fn answer(args: &[String]) -> Option<ExitCode> {
     if line.ends_with(char::is_whitespace) {
         words.push("");
     }
-    // Somebody types: without a cluster the grammar alone has to do.
+    // Without a cluster, completion uses only the grammar.
     let cib = Client::connect().and_then(|mut client| client.cib_and_name(Histories::LeftOut));
     let cib = cib.map_or_else(|_| Cib::default(), |(cib, _)| cib);
     let last = words.last().copied().unwrap_or_default();

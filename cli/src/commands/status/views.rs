@@ -61,12 +61,12 @@ fn wait(words: &Words<'_>) -> Result<(), Error> {
     Client::connect()?.wait_idle(timeout)
 }
 
-/// `rota web`: a link by which a browser signs in as whoever runs this.
+/// `rota web`: prints a link that signs a browser in as the calling user.
 fn web() -> Result<(), Error> {
     let (link, fingerprint) = Client::connect()?.web_link()?;
     out!("{link}");
     eprintln!(
-        "It opens once, within five minutes. Whoever opens it may do in the browser what you may do here."
+        "It opens once, within five minutes. Keep it private: it gives the browser all of your permissions."
     );
     if !fingerprint.is_empty() {
         eprintln!(

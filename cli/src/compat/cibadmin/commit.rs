@@ -13,7 +13,7 @@ use crate::host::clock::now;
 /// Makes the edited document the cluster's, or the file's. `call` names what is done.
 ///
 /// # Errors
-/// When it is not valid, or somebody else has changed the document meanwhile.
+/// The document is invalid, or another client has changed it.
 pub fn commit(source: &mut Source, call: &str, old: &Element, mut new: Element) -> Outcome {
     const SCHEMA: &str = "Update does not conform to the configured schema";
     let before = read_known(&old.text())?;
