@@ -124,7 +124,7 @@ suite_clippy() {
 }
 
 suite_model() {
-    ROTA_MODEL_FAULTS=3 cargo test --release --package rota-instance model::a_ -- --nocapture
+    ROTA_MODEL_FAULTS=3 cargo test --release --package rota-instance ::a_ -- --nocapture
 }
 
 suite_quick() { nextest --profile quick; }

@@ -1,5 +1,7 @@
 //! Constraints: where, with whom, in which order, under which ticket.
 
+pub(crate) mod spelling;
+
 use serde::{Deserialize, Serialize};
 
 use crate::rule::Rule;

@@ -43,6 +43,17 @@ impl<'a> Index<'a> {
         index
     }
 
+    /// An index that is sufficient to resolve the cluster properties. They rarely refer to anything, and
+    /// then it costs no walk over the configuration.
+    pub fn for_properties(config: &'a Config) -> Self {
+        let may_refer = |set: &NvSet| {
+            set.id_ref.is_some()
+                || set.rule.is_some()
+                || set.pairs.iter().any(|pair| pair.id_ref.is_some())
+        };
+        if config.properties.iter().any(may_refer) { Self::new(config) } else { Self::default() }
+    }
+
     /// The set itself, or the one that it refers to; none if nothing has that id.
     pub fn set(&self, set: &'a NvSet) -> Option<&'a NvSet> {
         match &set.id_ref {

@@ -66,18 +66,17 @@ pub const REMEMBERED_ORDERS: usize = 4_096;
 /// more than run at once.
 pub const REMEMBERED_ATTEMPTS: usize = 256;
 
-/// Of two nodes that have lost each other the one that goes first waits so long before it has the other one
-/// switched off that has power: a cable may be out for a moment.
-pub const RACE_PATIENCE: Duration = Duration::from_millis(1_500);
+/// When the first slot of a two-node fence race begins.
+pub const RACE_PATIENCE: Duration = rota_fencing::two_node::GRACE;
 
-/// So long waits the other one: a management card takes seconds, and both would be off.
-pub const RACE_HANDICAP: Duration = Duration::from_millis(6_500);
+/// When the second slot begins.
+pub const RACE_HANDICAP: Duration = RACE_PATIENCE.saturating_add(rota_fencing::two_node::SLOT);
 
 /// For so long after the beginning of a race its roll call says that the other one cannot shoot: cables come back.
 pub const ROLL_CALL_HOLDS: Duration = Duration::from_millis(500);
 
-/// [`RACE_HANDICAP`] where a cloud switches the machines: it says yes at once, and does it later.
-pub const RACE_HANDICAP_OF_CLOUDS: Duration = Duration::from_secs(45);
+/// The length of a slot with cloud fence agents.
+pub const RACE_HANDICAP_OF_CLOUDS: Duration = rota_fencing::two_node::CLOUD_SLOT;
 
 /// When no device could prove the other one of two off they are asked again after this pause, which doubles: a card
 /// that is tried ever again locks its users out.

@@ -102,7 +102,9 @@ pub struct Node<S: LogStore> {
 
 impl<S: LogStore> Node<S> {
     /// A node over a replica that has just been opened.
-    pub fn new(config: Config, replica: Replica<S>, now: Now) -> Self {
+    pub fn new(config: Config, mut replica: Replica<S>, now: Now) -> Self {
+        // Until `check_restart` has seen the log.
+        replica.allow_self_election(false);
         let left = config.memory.as_deref();
         let (execution, owed, tales) = Execution::recall(
             left,
@@ -188,7 +190,7 @@ impl<S: LogStore> Node<S> {
             }
             Event::DeviceEnded { attempt, reply } => self.device_ended(now, attempt, reply),
             Event::DevicesLooked(shown) => self.devices_looked(now, shown),
-            Event::CutOff { race, who } => self.fencing.two_node.roll_called(now.moment, race, who),
+            Event::CutOff { race, who } => self.fencing.two_node.arp_checked(now.moment, race, who),
             Event::Asked { request, ask } => self.asked(now, request, ask),
             Event::Followed(followed) => self.followed(now, followed),
             Event::SnapshotWanted => self.snapshot_wanted |= self.replica.applied().0 > 0,
@@ -341,9 +343,11 @@ impl<S: LogStore> Node<S> {
         self.wake(now);
         let quorate = self.is_quorate();
         self.execution.select(now, &self.state, self.config.me, &mut self.todo);
+        self.check_restart(now);
+        self.scale_raft_timeouts(now);
         self.check_consistency(now);
         self.watch_followers(now);
-        self.go_on_with_race(now);
+        self.advance_race(now);
         self.propose_view(now);
         self.advance_fencing(now);
         self.release_what_waited(now);

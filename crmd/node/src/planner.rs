@@ -161,7 +161,7 @@ impl PlanJob {
         now: WallTime,
         zone: Zone,
     ) -> Self {
-        let lost = state.unclean.keys().filter_map(|node| state.name_of(*node));
+        let lost = state.lost_nodes().filter_map(|(node, _)| state.name_of(node));
         Self {
             ticket,
             cib: Arc::clone(&state.cib),

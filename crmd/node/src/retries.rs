@@ -24,6 +24,8 @@ pub enum Retry {
     HandOver,
     /// Look for services that nobody else knows of.
     LookForStrays,
+    /// Ask the peer of a restarted sole voter for the state of its log.
+    QueryLog,
     /// Tell the log what this program understands.
     TellLevel,
     /// Tell the log of devices that switch another host.
@@ -34,7 +36,7 @@ impl Retry {
     const fn pause(self) -> Duration {
         match self {
             Self::AskForIdle | Self::HandOver => RESEND_ORDER,
-            Self::AskForSeat => RESEND_SEAT,
+            Self::AskForSeat | Self::QueryLog => RESEND_SEAT,
             Self::FeedWatchdog => FEED_EVERY,
             Self::LookForStrays => STRAYS_EVERY,
             Self::TellLevel => RESEND_LEVEL,

@@ -16,6 +16,7 @@ use crate::node::Node;
 use crate::protocol::doings::Doings;
 use crate::protocol::entry::OperationResult;
 use crate::state::ClusterState;
+use crate::story::Story;
 
 /// What a node knows at one moment.
 #[derive(Clone, Debug)]
@@ -44,6 +45,10 @@ pub struct Sight {
     pub replicas: BTreeMap<NodeId, ReplicaStatus>,
     /// Without quorum: what this node did by itself and could tell nobody.
     untold: Vec<OperationResult>,
+    /// Whether a two-node fence race is undecided.
+    pub(crate) is_racing: bool,
+    /// Why this node, the only voter, does not elect itself.
+    pub(crate) awaited_peer: Option<Story>,
 }
 
 impl Sight {
@@ -68,6 +73,8 @@ impl Sight {
             zone: node.zone().clone(),
             replicas,
             untold,
+            is_racing: node.is_racing(),
+            awaited_peer: node.awaited_peer(),
         }
     }
 
@@ -91,9 +98,24 @@ impl Sight {
                     rota_cib::change::apply(Arc::make_mut(&mut cib), &change, WallTime::default());
             }
         }
+        for change in self.uncommitted_losses() {
+            let _ = rota_cib::change::apply(Arc::make_mut(&mut cib), &change, WallTime::default());
+        }
         if self.doings.orders.iter().any(|going| going.begun.is_some()) {
             self.doings.write_into(Arc::make_mut(&mut cib));
         }
         cib
+    }
+
+    /// Without quorum no membership records a loss, and clients would see an unclean node as online.
+    fn uncommitted_losses(&self) -> impl Iterator<Item = rota_cib::change::Change> {
+        let is_lost = |node: &&NodeId| {
+            !self.quorum && !self.hearing.rows.contains_key(node) && !self.departed.contains(node)
+        };
+        let lost = self.state.view.members.keys().filter(is_lost);
+        lost.filter_map(|node| {
+            Some(cib::node_lost(*node, self.state.name_of(*node)?, self.state.runs_nothing(*node)))
+        })
+        .flatten()
     }
 }

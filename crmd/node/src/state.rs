@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rota_cib::{Cib, Version};
+use rota_fencing::lifecycle::NodeRecord;
 use rota_fencing::{History, Proof};
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 use rota_membership::{View, ViewChange};
@@ -25,6 +26,7 @@ mod keys;
 mod level;
 mod links;
 mod listed;
+mod nodes;
 mod notifications;
 mod private;
 mod recovery;
@@ -40,11 +42,11 @@ pub(crate) use changes::news_of;
 pub use dampened::Dampened;
 use deduplication::Seen;
 pub use digest::DigestJob;
-pub use fencing::FenceAsked;
 use fencing_cost::Cost;
 pub use private::PrivateAttributes;
 pub use recovery::Gone;
 pub use roster::NO_SUCH_TOKEN;
+pub use rota_fencing::lifecycle::FenceAsked;
 pub use watchdogs::Watchdogs;
 
 use crate::legacy;
@@ -75,20 +77,22 @@ pub struct ClusterState {
     pub witnesses: BTreeSet<NodeId>,
     /// Who belongs together.
     pub view: View,
-    /// Lives that ended without goodbye and are not proven over.
+    /// Node and power state, from feature level 31 on. The next six fields are then its projection.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    nodes: BTreeMap<NodeId, NodeRecord>,
+    /// See [`Self::lost_nodes`].
     pub unclean: BTreeMap<NodeId, Incarnation>,
-    /// For each node the last life that was proven over.
+    /// See [`Self::last_ended`].
     pub ended: BTreeMap<NodeId, Incarnation>,
-    /// Requests for fencing by people, not yet answered by a verdict.
+    /// See [`Self::fence_requests`].
     pub fence_asked: BTreeMap<NodeName, FenceAsked>,
-    /// Nodes that were switched off for a reboot and are not known to be on again.
+    /// Nodes that are owed a power-on; see [`Self::power`].
     #[serde(default)]
     pub owes_on: BTreeSet<NodeName>,
-    /// Nodes that were switched on again and did not join since, and when. A slow card may yet do what an earlier DC
-    /// told it: then it is off once more, and nobody would know.
+    /// Nodes that were powered on and have not joined, with the time; see [`Self::power`].
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub switched_on: BTreeMap<NodeName, WallTime>,
-    /// Nodes that were switched off to stay off, and did not join since.
+    /// Nodes that must stay off; see [`Self::power`].
     #[serde(default)]
     pub left_off: BTreeSet<NodeName>,
     /// What resources that could not be stopped have cost, each by its name.
@@ -327,17 +331,23 @@ impl ClusterState {
             Entry::View(view) => self.regroup(&self.of_nodes(view), at, news),
             Entry::Verdict(verdict) => self.verdict(verdict, at, news),
             Entry::FencingNote(note) => {
-                self.take_note(note, at);
+                self.record_fencing(note, at);
                 Ok(None)
             }
             Entry::FenceAsked { target, wish, by, life } => {
                 // Asked by way of a host that knows nobody yet, it is about the life that is a member.
-                let life = life.or_else(|| self.member_life(target));
-                self.fence_asked(target, FenceAsked { wish: *wish, by: by.clone(), life })?;
+                let life = life.or_else(|| self.member_incarnation(target));
+                self.request_fencing(
+                    target,
+                    &FenceAsked { wish: *wish, by: by.clone(), life },
+                    at,
+                )?;
                 news.push(News::FenceAsked(target.clone()));
                 Ok(None)
             }
-            Entry::FenceTakenBack { target, by } => self.take_back(target, by, at, news),
+            Entry::FenceTakenBack { target, by } => {
+                self.cancel_fencing(target, by, at, news).map(|()| None)
+            }
             Entry::Watchdog { node, boot, word } => {
                 self.watchdog_word(*node, *boot, word);
                 Ok(None)

@@ -78,6 +78,13 @@ pub enum Story {
         /// The other one.
         without: NodeName,
     },
+    /// This node is the only voter in its log, but cannot tell whether that log is current.
+    AwaitsPeer {
+        /// The node that may have been in charge since.
+        peer: NodeName,
+        /// What is known about it.
+        why: Text,
+    },
     /// What an earlier life of this boot left is about another cluster of this host.
     OtherMemory {
         /// This node.
@@ -208,13 +215,14 @@ impl fmt::Display for Story {
                 f.write_str("stepping down as leader: too few nodes acknowledge replication")
             }
             Self::VotesAlone { without } => votes_alone(f, without),
+            Self::AwaitsPeer { peer, why } => awaits_peer(f, peer, why),
             Self::Fencing { target, why } => write!(f, "fencing {target}: {why}"),
             Self::Proven { target, proof } => write!(f, "{target} is off: {proof}"),
             Self::Stuck { target, why } => stuck(f, target, why),
             Self::PlanRefused { why } => write!(f, "transition failed its safety check: {why}"),
             Self::StaysFor { target } => write!(
                 f,
-                "delaying shutdown for up to a minute: a fence device may still power off {target}"
+                "delaying shutdown for up to a minute: {target} may still need to be powered on after fencing"
             ),
             Self::PlanIsSlow { since } => plan_is_slow(f, since.as_secs()),
             Self::QuorumLost => f.write_str("quorum lost"),
@@ -238,6 +246,14 @@ fn votes_alone(f: &mut fmt::Formatter<'_>, without: &NodeName) -> fmt::Result {
     write!(
         f,
         "this node has all committed entries, and is the only voter until {without} has rejoined and caught up"
+    )
+}
+
+fn awaits_peer(f: &mut fmt::Formatter<'_>, peer: &NodeName, why: &Text) -> fmt::Result {
+    write!(
+        f,
+        "waiting for {peer}, which may have newer state: {why}. Start the cluster on {peer}, \
+         or make sure that it is down and run 'rota stonith confirm {peer}'"
     )
 }
 

@@ -77,6 +77,13 @@ impl<'a> Values<'a> {
         }
     }
 
+    /// The cluster properties alone, without indexing the whole configuration.
+    pub fn cluster_properties(cib: &'a Cib, now: i64, zone: &Zone) -> Pairs {
+        let index = Index::for_properties(&cib.config);
+        Self { now, zone: zone.clone(), index, next_change: std::cell::Cell::new(None) }
+            .properties(cib)
+    }
+
     /// The plan may be another one from this moment (seconds since 1970) on: a rule changes its
     /// mind, a failure or a lock expires.
     pub fn wake_at(&self, at: i64) {

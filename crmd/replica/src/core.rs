@@ -33,6 +33,7 @@ mod lead;
 mod open;
 mod quarantine;
 mod receive;
+mod timing;
 
 /// One copy of the log. See the crate's page for the loop.
 pub struct Replica<S: LogStore> {
@@ -42,6 +43,8 @@ pub struct Replica<S: LogStore> {
     raw: RawNode<Disk<S>>,
     elector: Elector,
     quarantine: Option<quarantine::Quarantine>,
+    extension: timing::Extension,
+    may_elect_itself: bool,
     /// The membership in force, and as it was at each index that a snapshot may still name.
     rolls: BTreeMap<u64, Roll>,
     /// The newest of them as others see it, who ask in every round.
@@ -344,6 +347,12 @@ impl<S: LogStore> Replica<S> {
     #[must_use]
     pub fn last_index(&self) -> LogIndex {
         LogIndex(self.raw.raft.raft_log.last_index())
+    }
+
+    /// The term and index of the last entry.
+    #[must_use]
+    pub fn last_position(&self) -> Position {
+        Position { term: Term(self.raw.raft.raft_log.last_term()), index: self.last_index() }
     }
 
     /// Which life of the store this replica runs on.

@@ -59,10 +59,11 @@ impl Elector {
         elector
     }
 
-    /// Others are to campaign first: this replica does not for so many ticks.
-    pub fn hold_back(&mut self) {
+    /// Others are to campaign first: this replica waits for two of their extended election timeouts.
+    pub fn hold_back(&mut self, extension: u64) {
         self.hunt = None;
-        self.held_back = limits::HOLD_BACK_TICKS;
+        self.held_back = limits::HOLD_BACK_TICKS
+            .saturating_add(u32::try_from(2 * extension).unwrap_or(u32::MAX));
     }
 
     /// Others may have to lead. What is due meanwhile is done afterwards.

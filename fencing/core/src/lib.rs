@@ -18,6 +18,7 @@ mod fencer;
 mod history;
 mod job;
 mod leg;
+pub mod lifecycle;
 mod limits;
 mod looks;
 mod merge;
@@ -30,6 +31,7 @@ pub mod roll_call;
 pub mod several;
 mod strangers;
 mod topology;
+pub mod two_node;
 
 pub use device::{Attempts, Delay, Device, DeviceId, Targets, Timeouts};
 pub use executors::{Executor, keeps_session};

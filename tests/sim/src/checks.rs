@@ -137,6 +137,7 @@ impl Checks {
             | Story::Ended { .. }
             | Story::PlanIsSlow { .. }
             | Story::StaysFor { .. }
+            | Story::AwaitsPeer { .. }
             | Story::QuorumBack => false,
         };
         if stirs {

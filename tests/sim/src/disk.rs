@@ -69,6 +69,12 @@ impl SimDisk {
         self.0.borrow_mut().store = MemStore::new(StoreId(id));
     }
 
+    /// An independent copy, as a backup would hold it.
+    pub fn backup(&self) -> Self {
+        let inner = self.0.borrow();
+        Self(Rc::new(RefCell::new(Inner { store: inner.store.clone(), ..*inner })))
+    }
+
     /// From now on there is no room for anything more, or there is again.
     pub fn fill(&self, full: bool) {
         self.0.borrow_mut().full = full;

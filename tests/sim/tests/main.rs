@@ -30,4 +30,5 @@ mod stale;
 mod stories;
 mod timing;
 mod told;
+mod two_nodes;
 mod watchdog;

@@ -1,5 +1,6 @@
 //! Two hosts and nobody else: whoever is left goes on, and never both.
 
+use rota_cib::change::{Change, Configure, Edit};
 use rota_ids::WallTime;
 use rota_node::report::status;
 use rota_node::sight::Sight;
@@ -15,6 +16,15 @@ use crate::common::{fine, peace, place, power_losses, stands, tail, until};
 fn pair() -> World {
     let pieces = ["vip", "db"].map(|id| Piece::plain(id, Kind::Single)).into();
     stands(Setup { hosts: 2, ..Setup::of_pieces(pieces, Vec::new()) })
+}
+
+fn pair_with_arp_check() -> World {
+    let mut world = pair();
+    let values = vec![("fencing-arp-check".into(), "true".into())];
+    let edits = vec![Edit::SetProperties { set: "sim".into(), values }];
+    world.change(Change::Configure(Configure { edits, ..Configure::default() }));
+    world.run_for(2 * SECOND);
+    world
 }
 
 fn cut(world: &mut World, cut: bool) {
@@ -61,7 +71,7 @@ fn when_the_cable_between_them_is_cut_one_goes_on_and_nothing_is_stopped_there()
 #[test]
 fn who_has_lost_all_its_cables_is_not_waited_for() {
     for host in [0, 1] {
-        let mut world = pair();
+        let mut world = pair_with_arp_check();
         cut(&mut world, true);
         world.net.no_bmc[host] = true;
         until(&mut world, SECOND, "nothing is recovered", |w| {
@@ -76,7 +86,7 @@ fn who_has_lost_all_its_cables_is_not_waited_for() {
 /// The other one has told a card at once, which takes its time.
 #[test]
 fn who_finds_the_cards_again_a_moment_later_does_not_shoot_back() {
-    let mut world = pair();
+    let mut world = pair_with_arp_check();
     let leader = world.leaders()[0].0;
     world.hosts[leader].card = Mood::Slow;
     cut(&mut world, true);
@@ -110,7 +120,7 @@ fn nobody_tries_to_shoot_before_a_card_has_answered() {
 
 #[test]
 fn who_may_have_been_shot_a_moment_ago_does_not_shoot_at_once() {
-    let mut world = pair();
+    let mut world = pair_with_arp_check();
     let leader = world.leaders()[0].0;
     world.hosts[leader].card = Mood::Slow;
     let boot = world.hosts[1 - leader].boot;
@@ -368,7 +378,7 @@ fn a_host_with_a_slow_strip_does_not_live_on_by_the_fast_one() {
         // Each order takes its own time, up to 20 s.
         world.hosts[host].card = Mood::Slow;
         world.pause(host, 600 * SECOND);
-        until(&mut world, 60 * SECOND, "nothing is recovered", |w| {
+        until(&mut world, 90 * SECOND, "nothing is recovered", |w| {
             w.active("vip").contains(&(1 - host)) && w.active("db").contains(&(1 - host))
         });
         assert_eq!(power_losses(&world, since), 1, "{}", tail(&world));

@@ -207,3 +207,16 @@ fn without_fencing_a_shorter_time_is_refused_while_somebody_is_silent() {
     let world = lost_after(world, SECOND);
     assert_eq!(world.client.refused, []);
 }
+
+#[test]
+fn a_stall_within_the_detection_time_causes_no_election_and_costs_no_quorum() {
+    let mut world = lost_after(cluster(3, 1), 5 * SECOND);
+    let leaders = world.leaders();
+    for stalled in [vec![leaders[0].0], (0..3).filter(|host| *host != leaders[0].0).collect()] {
+        stalled.iter().for_each(|host| world.hang(*host, 2_800 * MS));
+        let awake = (0..3).find(|host| !stalled.contains(host)).unwrap();
+        let lost = world
+            .run_till(10 * SECOND, |w| !w.hosts[awake].daemon.as_ref().unwrap().node.is_quorate());
+        assert!(!lost && world.leaders() == leaders, "{}", tail(&world));
+    }
+}

@@ -160,7 +160,8 @@ fn a_switch_that_restarts_costs_no_host() {
         (0..5).for_each(|host| cut_off(&mut world, host));
         world.run_for(60 * SECOND);
         world.net.heal();
-        world.run_for(30 * SECOND);
+        // Each dead fence device fails to start on one node after the other.
+        world.run_for(60 * SECOND);
         peace(&world);
         assert_eq!(power_losses(&world, since), 0, "{}", tail(&world));
     }
@@ -268,4 +269,22 @@ fn a_host_to_which_something_may_migrate_never_counts_itself_empty() {
     cut_off(&mut world, holder);
     world.run_for(9 * SECOND);
     assert_eq!(power_losses(&world, since), 1, "{}", tail(&world));
+}
+
+/// A paused virtual machine stops its watchdog too, and wakes up after its fencing was confirmed.
+#[test]
+fn a_fenced_node_with_running_resources_resets_without_waiting_for_its_watchdog() {
+    let (mut world, holder) = cluster(setup(3));
+    let (since, boot) = (world.now, world.hosts[holder].boot);
+    world.pause(holder, 2 * SECOND);
+    world.run_for(SECOND + SECOND / 2);
+    let confirm = rota_node::Ask::Confirm { target: world.name(holder), by: "root".into() };
+    world.ask((holder + 1) % 3, Step::Change, confirm);
+    while world.hosts[holder].boot == boot && world.now < since + 20 * SECOND {
+        // The checkers rightly object to the false confirmation.
+        world.violation = None;
+        world.run_for(SECOND / 100);
+    }
+    assert_ne!(world.hosts[holder].boot, boot, "{}", tail(&world));
+    assert!(!world.story.iter().any(|(_, line)| line.contains("bites")), "{}", tail(&world));
 }

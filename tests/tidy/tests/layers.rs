@@ -40,7 +40,13 @@ fn top_level_modules_have_no_cycle() {
 #[test]
 fn history_markers_and_side_tables_are_used_only_by_legacy_code() {
     const MARKERS: [&str; 2] = ["is_marked(", "Mark::"];
-    const TABLES: [&str; 8] = [
+    const TABLES: [&str; 14] = [
+        "unclean",
+        "ended",
+        "fence_asked",
+        "owes_on",
+        "switched_on",
+        "left_off",
         "unseen",
         "left_behind",
         "early_looks",

@@ -76,6 +76,12 @@ pub const CLUSTER: &[Known] = &[
         "What a node does that hears of its own fencing",
     )
     .also(&["fencing-reaction"]),
+    Known::new(
+        "fencing-arp-check",
+        Truth,
+        "false",
+        "Whether one of two nodes fences at once if its peer does not answer ARP",
+    ),
     Known::new("startup-fencing", Truth, "true", "Whether nodes never seen are fenced"),
     Known::new(
         "priority-fencing-delay",

@@ -142,6 +142,7 @@ fn unparsed_attributes(config: &Config, findings: &mut Findings) {
         let kind = kind.map(|kind| (Text::from("kind"), kind.clone()));
         for (name, value) in other.iter().cloned().chain(kind) {
             let expected = match name.as_str() {
+                _ if crate::constraint::spelling::is_old_role_name(&name, &value) => continue,
                 "score" if parse_score(&value).is_none() => "a whole number or INFINITY",
                 "role" | "rsc-role" | "with-rsc-role" => "Started, Stopped, Promoted or Unpromoted",
                 "kind" => "Optional, Mandatory or Serialize",

@@ -53,7 +53,7 @@ impl Waiter {
         let via = NodeName::from(via);
         loop {
             let sight = inputs.query(Sight::of).await.ok_or_else(shutting_down)?;
-            let is_pending = sight.state.fence_asked.contains_key(&self.target);
+            let is_pending = sight.state.fence_request(&self.target).is_some();
             let entries = self.entries(&sight.state.fencing);
             let done = self.is_done(&entries);
             // Return after the first failed round instead of waiting through retries.

@@ -151,7 +151,7 @@ fn explain(
 
 /// Runs the scheduler as the DC would with no action in flight.
 fn reasons(state: &ClusterState, restraint: Restraint, dc: Option<NodeId>, zone: &Zone) -> Reasons {
-    let lost = state.unclean.keys().filter_map(|node| state.name_of(*node));
+    let lost = state.lost_nodes().filter_map(|(node, _)| state.name_of(node));
     let job = PlanJob {
         ticket: Ticket { term: Term(0), number: 0 },
         cib: Arc::clone(&state.cib),

@@ -52,7 +52,7 @@ pub fn own_address(request: &NeighbourRequest) -> NeighbourReply {
 }
 
 impl ArpCheck {
-    /// Starts the dry runs, which take place while there are exactly two voters.
+    /// Starts the dry runs, which take place while the check is enabled and there are exactly two voters.
     pub fn start(inputs: Inputs, peers: Arc<Peers>, me: NodeId) -> Self {
         let new = Self { inputs, targets: Arc::default() };
         tokio::spawn(new.clone().run_dry_runs(peers, me));
@@ -92,7 +92,10 @@ impl ArpCheck {
                 let are_two = others.remove(&me) && others.len() == 1 && node.is_quorate();
                 Some((others.pop_first().filter(|_| are_two)?, Sight::of(node)))
             });
-            let Some((peer, sight)) = pair.await.flatten() else { continue };
+            let is_enabled = |(_, sight): &(NodeId, Sight)| {
+                fences::uses_arp_check(&sight.state.cib, now().wall, &sight.zone)
+            };
+            let Some((peer, sight)) = pair.await.flatten().filter(is_enabled) else { continue };
             let Ok(found) = timeout(DRY_RUN_INTERVAL, dry_run(&peers, peer, sight)).await else {
                 continue;
             };

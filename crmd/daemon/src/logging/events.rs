@@ -55,6 +55,7 @@ pub fn story(story: &Story, cluster: &ClusterState) {
         | Story::NotFollowing { .. }
         | Story::NobodyFollows
         | Story::VotesAlone { .. }
+        | Story::AwaitsPeer { .. }
         | Story::LeftOut { .. }
         | Story::OtherMemory { .. }
         | Story::MemoryLost { .. }

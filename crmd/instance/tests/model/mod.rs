@@ -6,6 +6,8 @@
 //! between, which covers replication lag and resent reports.
 
 mod cluster;
+mod fence_race;
+mod two_nodes;
 mod weakening;
 
 use stateright::{Checker, HasDiscoveries, Model};

@@ -96,7 +96,7 @@ fn set_attribute(node: Text, name: Text, value: NewValue) -> Change {
 /// The value of a cluster's property at a moment, by the scores and rules of its sets, as plans have it.
 /// Dates without a zone are meant in this one.
 pub fn property(cib: &Cib, name: &str, at: WallTime, zone: &Zone) -> Option<Text> {
-    let index = Index::new(&cib.config);
+    let index = Index::for_properties(&cib.config);
     let context = RuleContext { zone, ..RuleContext::new(at, &index) };
     resolve(&cib.config.properties, Some("cib-bootstrap-options"), &context).get(name).cloned()
 }

@@ -60,6 +60,8 @@ pub(crate) struct Consistency {
     was_compared: bool,
     /// Comparisons begun until then. Each waits longer, in case disks are slow.
     attempts: u32,
+    /// The reachable peers at the last verdict, until a new status or comparison could change it.
+    settled: Option<Reachable>,
 }
 
 impl Consistency {
@@ -75,7 +77,7 @@ impl Consistency {
             forked_stores: Vec::new(),
         };
         let (peers, sent) = Default::default();
-        Self { me, own, peers, sent, round: None, was_compared: false, attempts: 0 }
+        Self { me, own, peers, sent, round: None, was_compared: false, attempts: 0, settled: None }
     }
 
     /// This replica's status.
@@ -87,6 +89,7 @@ impl Consistency {
     pub fn update(&mut self, change: impl FnOnce(&mut ReplicaStatus)) {
         change(&mut self.own);
         self.own.serial += 1;
+        self.settled = None;
         self.sent.clear();
     }
 
@@ -116,6 +119,7 @@ impl Consistency {
         }
         if self.of(from, status.incarnation).is_none_or(|known| known.serial <= status.serial) {
             self.peers.insert(from, status);
+            self.settled = None;
         }
     }
 
@@ -152,6 +156,7 @@ impl Consistency {
     pub fn begin(&mut self, now: Moment, leader: NodeId, index: u64) {
         self.attempts =
             self.attempts.saturating_add(u32::from(leader == self.me && !self.was_compared));
+        self.settled = None;
         self.round = Some(Round { leader, index, began: now, phase: Phase::Applying });
     }
 
@@ -178,7 +183,7 @@ impl Consistency {
         voters: &Members,
         state: &ClusterState,
     ) -> Option<bool> {
-        let round = self.round.as_ref()?;
+        let round = self.round.as_ref().filter(|_| self.settled.as_ref() != Some(all))?;
         let ballot = |(node, status): (NodeId, &ReplicaStatus)| {
             let digest = status.digest.filter(|digest| digest.index == round.index)?.value;
             Some((node, Ballot { digest, diverged: status.diverged, leads: node == round.leader }))
@@ -205,6 +210,7 @@ impl Consistency {
         let is_confirmed = voters.is_quorum(agrees)
             && (state.reached >= VALIDATED || all_answered || diverged.is_some());
         self.was_compared |= is_decided || is_confirmed;
+        self.settled = (self.was_compared && is_complete).then(|| all.clone());
         if let Some(round) = self.round.as_mut().filter(|it| it.phase == Phase::Collecting)
             && is_complete
             && own.is_some()

@@ -369,7 +369,7 @@ pub(super) fn is_probe(op: &ResourceOp) -> bool {
 
 fn expect(node: &NodeName, what: ExpectedEnd, state: &ClusterState) -> Expected {
     let is_there = state.node_named(node).is_some_and(|member| {
-        state.view.members.contains_key(&member.id) && !state.unclean.contains_key(&member.id)
+        state.view.members.contains_key(&member.id) && !state.is_lost(member.id)
     });
     Expected { node: node.clone(), what, order: None, is_there }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
+use rota_ids::{Moment, NodeId, NodeName, Text};
 use rota_replica::Members;
 use rota_transition::{AbortReason, Action, FenceAction, OpKey, Task};
 
@@ -143,7 +143,7 @@ impl Controller {
         // Who is being shot is nobody to count on. (A plan held all for doomed, and told nobody of the primary's end.)
         let doomed = guard.fencing.iter().filter_map(|name| guard.alive.get(name));
         guard.of_no_help.extend(doomed);
-        let members = state.view.members.keys().filter(|id| !state.unclean.contains_key(id));
+        let members = state.view.members.keys().filter(|id| !state.is_lost(**id));
         let names = members.filter_map(|id| state.name_of(*id));
         let is_needed =
             |name: &&NodeName| !guard.alive.contains_key(*name) || guard.is_needed(name);
@@ -219,10 +219,7 @@ pub(super) struct QuorumGuard {
 impl QuorumGuard {
     /// As things are now.
     pub fn of(controller: &Controller, state: &ClusterState) -> Self {
-        let is_there = |(id, life): &(&NodeId, &Incarnation)| {
-            !state.unclean.contains_key(id)
-                && state.ended.get(id).is_none_or(|ended| ended.boot != life.boot)
-        };
+        let is_there = |(id, _): &(&NodeId, _)| state.node_state(**id).live().is_some();
         let members = state.view.members.iter().filter(is_there);
         let named = |(id, _): (&NodeId, _)| Some((state.name_of(*id)?.clone(), *id));
         let there: BTreeMap<NodeName, NodeId> = members.filter_map(named).collect();
@@ -243,7 +240,7 @@ impl QuorumGuard {
         let waiting =
             controller.executor.iter().flat_map(rota_transition::Executor::fencing_waiting);
         // Whom somebody has asked to have switched off is about to be.
-        let asked = state.fence_asked.iter().filter(|(_, asked)| asked.wish.needs_off());
+        let asked = state.fence_requests().filter(|(_, asked)| asked.wish.needs_off());
         let doomed =
             asked.map(|(name, _)| name).filter(is_at_it).filter_map(|name| there.get(name));
         Self {

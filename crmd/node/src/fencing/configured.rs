@@ -190,6 +190,12 @@ pub const fn wish(action: FenceAction) -> Wish {
     }
 }
 
+/// Whether the ARP reachability check may shorten a two-node fence race.
+pub fn uses_arp_check(cib: &rota_cib::Cib, now: WallTime, zone: &Zone) -> bool {
+    let value = crate::cib::rare_property(cib, &["fencing-arp-check"], now, zone);
+    value.is_some_and(|value| rota_cib::value::parse_bool(&value) == Some(true))
+}
+
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;

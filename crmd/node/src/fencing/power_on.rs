@@ -173,22 +173,26 @@ impl Owed {
         self.driven.is_empty()
     }
 
-    /// For whom this node, which may leave, stays: a slow card may yet switch that one off, and who else would switch it
-    /// on? Not for longer than one card may take, and for all of that: the silence of whom it stays for is what
-    /// it has waited for. (It left at that moment, and the host stayed off.) Also says whether it has stayed before.
+    /// The host for which this node delays its shutdown, and whether it was delayed before: a host that its
+    /// power-off may still hit, or has hit. `is_inherited` says whether a later DC powers a host on.
     pub fn stays_for(
         &mut self,
         now: Moment,
-        is_heard: impl Fn(&NodeName) -> bool,
+        in_flight: Option<&NodeName>,
+        is_reachable: impl Fn(&NodeName) -> bool,
+        is_inherited: impl Fn(&NodeName) -> bool,
     ) -> Option<(NodeName, bool)> {
-        let may_act = |debt: &Debt| debt.may_act_until.is_some_and(|until| now < until);
-        let mut debts = self.driven.iter().filter(|(_, debt)| may_act(debt));
-        let has_stayed = self.stays_since.is_some();
-        let Some(((target, _), _)) = debts.find(|((target, _), _)| has_stayed || is_heard(target))
-        else {
+        let is_open = |debt: &&Debt| {
+            let target = &debt.order.target;
+            debt.may_act_until.is_some_and(|until| now < until)
+                || debt.stage != Stage::Back && !is_reachable(target) && !is_inherited(target)
+        };
+        let owed = self.driven.values().find(is_open).map(|debt| &debt.order.target);
+        let Some(target) = in_flight.or(owed) else {
             self.stays_since = None;
             return None;
         };
+        let has_stayed = self.stays_since.is_some();
         let since = *self.stays_since.get_or_insert(now);
         (now.since(since) < SLOW_CARD_MAX).then(|| (target.clone(), has_stayed))
     }

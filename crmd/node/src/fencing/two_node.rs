@@ -1,92 +1,96 @@
-//! Two nodes that have lost each other: whoever proves the other one off goes on alone.
+//! A fence race between two nodes that have lost contact: the node that fences its peer continues alone.
 //!
-//! When the cable between them is cut, both try. One goes first, the other one waits for longer than a management
-//! card takes. Neither waits when the devices say that the other one has no power, or a roll call that it cannot
-//! reach them.
+//! Each node waits for its [`Turn`], unless the devices report that the peer is already off, or the
+//! optional ARP check shows that the peer cannot reach them.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use rota_fencing::roll_call::CutOff;
+use rota_fencing::two_node::{GRACE, Turn};
 use rota_fencing::{
     AttemptId, Chance, Event, Fencer, Mistaken, Reply, Request, RequestDelay, Wish,
 };
 use rota_ids::{Incarnation, Moment, NodeId, NodeName};
 
-use crate::limits::{RACE_HANDICAP, RACE_PATIENCE, ROLL_CALL_HOLDS};
+use crate::limits::{RACE_HANDICAP, ROLL_CALL_HOLDS};
 
-/// One such race, as one of the two runs it.
+/// The attempt numbers that are reserved for power status queries.
+const QUERIES_MAX: u64 = 64;
+
+/// When the contact between the two nodes ended.
+#[derive(Clone, Copy)]
+pub struct Split {
+    /// When either node lost the other. Both nodes count their slots from here.
+    pub began: Moment,
+    /// When this node lost its peer, which is later if the split began in one direction.
+    pub peer_lost: Moment,
+}
+
+/// One node's side of a race.
 pub struct Race {
     name: NodeName,
-    life: Incarnation,
+    incarnation: Incarnation,
     since: Moment,
-    /// When a device answered first: its turn counts from then, where devices can tell.
-    /// (Two had both been trying to shoot when the network
-    /// of the devices came back, and both were off.)
-    reached: Option<Moment>,
-    /// How long it waits before it shoots whom it cannot see to have no power.
-    waits: Duration,
-    /// Somebody wants the other one off, and not on again.
+    /// When a device first responded. A power-off sent before would hit whenever the network returns.
+    responded: Option<Moment>,
+    turn: Turn,
+    /// Whether the peer stays off, in place of a reboot.
     stays_off: bool,
     has_begun: bool,
-    /// Its first attempt, by which its roll call is known.
+    /// The first attempt, which also identifies the ARP check.
     first: AttemptId,
-    /// What that has shown.
+    /// The result of the ARP check.
     cut_off: Option<CutOff>,
-    /// What each device says of the other one's power.
-    looks: BTreeMap<AttemptId, Option<Reply>>,
+    /// The peer's power status according to each device.
+    queries: BTreeMap<AttemptId, Option<Reply>>,
     fencer: Fencer,
 }
 
 impl Race {
-    /// The other one is lost since now. `waits` is how long this node leaves it to the other one, `stays_off` when
-    /// somebody wants the other one off; `first` names its attempts.
+    /// A race against this incarnation of the peer. Its attempts are numbered from `first`.
     pub fn new(
-        (name, life): (NodeName, Incarnation),
+        (name, incarnation): (NodeName, Incarnation),
         me: NodeId,
-        (waits, stays_off): (Duration, bool),
+        (turn, stays_off): (Turn, bool),
         first: AttemptId,
         now: Moment,
     ) -> Self {
-        let fencer = Fencer::new(me, AttemptId(first.0 + LOOKS_MAX));
-        let looks = BTreeMap::new();
-        let (has_begun, cut_off, reached) = (false, None, None);
         Self {
             name,
-            life,
+            incarnation,
             since: now,
-            reached,
-            waits,
+            responded: None,
+            turn,
             stays_off,
-            has_begun,
+            has_begun: false,
             first,
-            cut_off,
-            looks,
-            fencer,
+            cut_off: None,
+            queries: BTreeMap::new(),
+            fencer: Fencer::new(me, AttemptId(first.0 + QUERIES_MAX)),
         }
     }
 
-    /// It waits for this answer of a device about the other one's power.
-    pub fn looks(&mut self, attempt: AttemptId, device: &rota_fencing::Device) {
+    /// Records a power status query.
+    pub fn await_status(&mut self, attempt: AttemptId, device: &rota_fencing::Device) {
         if !device.knows_silence() {
-            self.reached = Some(self.since);
+            self.responded = Some(self.since);
         }
-        self.looks.insert(attempt, None);
+        self.queries.insert(attempt, None);
     }
 
-    /// The roll call of some race has shown this.
-    pub fn roll_called(&mut self, race: AttemptId, who: CutOff) {
+    /// Records the result of an ARP check, if it belongs to this race.
+    pub fn arp_checked(&mut self, race: AttemptId, who: CutOff) {
         if race == self.first {
             self.cut_off.get_or_insert(who);
         }
     }
 
-    /// Whether the other one is to be switched on again.
+    /// Whether the peer is to be powered on again.
     pub fn reboots(&self) -> bool {
         !self.stays_off
     }
 
-    /// A device has answered.
+    /// Takes a device's reply.
     pub fn answered(
         &mut self,
         attempt: AttemptId,
@@ -94,74 +98,79 @@ impl Race {
         now: Moment,
         todo: &mut Vec<rota_fencing::Effect>,
     ) {
-        match self.looks.get_mut(&attempt) {
-            Some(look) => {
+        match self.queries.get_mut(&attempt) {
+            Some(status) => {
                 if !matches!(reply, Reply::Unreachable { .. } | Reply::TimedOut { .. }) {
-                    self.reached.get_or_insert(now);
+                    self.responded.get_or_insert(now);
                 }
-                *look = Some(reply);
+                *status = Some(reply);
             }
             None => self.fencer.step(now, Event::Replied { attempt, reply }, todo),
         }
     }
 
-    /// What became of a look, when all have ended and none has reached its device.
-    pub fn reaches_nobody(&self) -> Option<&Reply> {
-        let is_so =
-            !self.has_begun && self.reached.is_none() && self.looks.values().all(Option::is_some);
-        self.looks.values().flatten().next().filter(|_| is_so)
+    /// One of the errors, if all queries have ended without reaching their device.
+    pub fn devices_unreachable(&self) -> Option<&Reply> {
+        let is_so = !self.has_begun
+            && self.responded.is_none()
+            && self.queries.values().all(Option::is_some);
+        self.queries.values().flatten().next().filter(|_| is_so)
     }
 
-    /// Time has passed, or the world has changed: `world` is what the fencer has to know of it. `is_audible` says that
-    /// heartbeats of the other one arrive, though it is lost.
-    pub fn go_on(
+    /// Whether the peer may be fenced now. `is_alive` says that its heartbeats still arrive.
+    pub fn is_due(&self, now: Moment, split: Split, is_alive: bool) -> bool {
+        let is_off =
+            !self.queries.is_empty() && self.queries.values().all(|it| *it == Some(Reply::Off));
+        let is_cut_off =
+            self.cut_off == Some(CutOff::Rival) && now.since(self.since) < ROLL_CALL_HOLDS;
+        if !is_alive && (is_off || is_cut_off) {
+            return true;
+        }
+        let responded = if self.queries.is_empty() { Some(self.since) } else { self.responded };
+        responded.is_some_and(|at| {
+            // The peer may have sent its power-off at once, because this node failed the ARP check.
+            let gives_way =
+                self.cut_off == Some(CutOff::Caller) && now.since(at) < 2 * RACE_HANDICAP;
+            !gives_way
+                && now.since(split.peer_lost) >= GRACE
+                && self.turn.is_due(now.since(split.began), now.since(at))
+        })
+    }
+
+    /// Passes the current devices and nodes to the fencer, and starts the fencing if `may_begin`.
+    pub fn advance(
         &mut self,
         now: Moment,
         world: [Event; 3],
-        (may_shoot, is_audible): (bool, bool),
+        may_begin: bool,
         todo: &mut Vec<rota_fencing::Effect>,
     ) {
         for event in world {
             self.fencer.step(now, event, todo);
         }
-        let has_no_power = !is_audible
-            && !self.looks.is_empty()
-            && self.looks.values().all(|look| *look == Some(Reply::Off));
-        let cannot_shoot = !is_audible
-            && self.cut_off == Some(CutOff::Rival)
-            && now.since(self.since) < ROLL_CALL_HOLDS;
-        // The other one may have shot at once: who was first lets it go ahead.
-        let gives_way = self.cut_off == Some(CutOff::Caller) && self.waits <= RACE_PATIENCE;
-        let waits = if gives_way { self.waits + 2 * RACE_HANDICAP } else { self.waits };
-        let from = if self.looks.is_empty() { Some(self.since) } else { self.reached };
-        let is_due =
-            has_no_power || cannot_shoot || from.is_some_and(|from| now.since(from) >= waits);
-        if self.has_begun || !is_due || !may_shoot {
+        if self.has_begun || !may_begin {
             return self.fencer.step(now, Event::Woken, todo);
         }
         self.has_begun = true;
         let request = Request {
             target: self.name.clone(),
-            incarnation: Some(self.life),
+            incarnation: Some(self.incarnation),
             wish: if self.stays_off { Wish::Off } else { Wish::Reboot },
             delay: RequestDelay::Skip,
             anew: false,
-            requested_by: "the other one of two nodes".into(),
-            why: "it is lost, and one of two goes on alone when the other one is proven off".into(),
+            requested_by: "its peer".into(),
+            why: "it was lost in a two-node cluster".into(),
         };
         self.fencer.step(now, Event::Asked { request, chance: Chance(0) }, todo);
     }
 
-    /// Devices that have switched another host than the other one.
+    /// Devices that have powered off another host than the peer.
     pub fn strangers(&self) -> impl Iterator<Item = Mistaken> {
         self.fencer.strangers()
     }
 
-    /// Nobody is to be shot any more.
-    pub fn call_off(&mut self, now: Moment, todo: &mut Vec<rota_fencing::Effect>) {
+    /// Cancels the fencing.
+    pub fn cancel(&mut self, now: Moment, todo: &mut Vec<rota_fencing::Effect>) {
         self.fencer.step(now, Event::Withdrawn { target: self.name.clone() }, todo);
     }
 }
-
-/// Numbers of attempts that are left for looks.
-const LOOKS_MAX: u64 = 64;

@@ -5,6 +5,7 @@ mod left_behind;
 mod level_zero;
 mod looks;
 mod migrations;
+mod nodes;
 mod results;
 mod unseen;
 

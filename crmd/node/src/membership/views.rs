@@ -154,6 +154,12 @@ impl Neighbours {
         matches!(self.standing.get(&peer), Some(Standing::Heard(_)))
     }
 
+    /// Whether this node and the peer each receive the other's heartbeats.
+    pub fn is_mutual(&self, peer: NodeId) -> bool {
+        self.hears(peer)
+            && self.hearing.rows.get(&peer).is_some_and(|row| row.hears.contains_key(&self.me))
+    }
+
     /// Whether the peer has fallen silent and is not lost yet, since the detection time is long. It may be off.
     pub fn is_quiet(&self, peer: NodeId) -> bool {
         self.quiet.contains(&peer)

@@ -11,6 +11,7 @@ use crate::event::{Ask, Effect, NOT_WRITTEN_ALONE, Now, RequestId, Told};
 use crate::fencing::configured;
 use crate::limits::{CLIENTS_MAX, FENCE_WISH_HOLDS};
 use crate::protocol::entry::Entry;
+use crate::protocol::level::INSTANCES;
 use crate::protocol::message::Message;
 use crate::retries::Retry;
 use crate::state::{Answer, NO_SUCH_TOKEN};
@@ -40,7 +41,12 @@ impl<S: LogStore> Node<S> {
 
     pub(super) fn asked(&mut self, now: Now, request: RequestId, ask: Ask) {
         let entry = match ask {
-            Ask::Change(change) => Entry::Change(change),
+            Ask::Change(mut change) => {
+                if self.state.level() < INSTANCES {
+                    change.modernize_roles();
+                }
+                Entry::Change(change)
+            }
             Ask::Private { node, name, value } => Entry::Private { node, name, value },
             Ask::Dampened(asked) => Entry::Dampened(asked),
             // The wish would outlive whoever has it, and be carried out when somebody makes a device.
@@ -52,13 +58,7 @@ impl<S: LogStore> Node<S> {
                 Entry::FenceAsked { target, wish, by, life }
             }
             Ask::TakeBack { target, by } => Entry::FenceTakenBack { target, by },
-            Ask::Confirm { target, by } => match self.confirmation(&target, by) {
-                Ok(verdict) => {
-                    self.is_vouched_for(now, &verdict.target);
-                    Entry::Verdict(verdict)
-                }
-                Err(why) => return self.refuse(request, why),
-            },
+            Ask::Confirm { target, by } => return self.confirm_fencing(now, request, &target, by),
             Ask::Token { digest, expires } => Entry::TokenMade { digest, expires },
             // Anybody on the network may ask this: nothing of it gets further without a good secret.
             Ask::Admit { digest, .. } if !self.state.knows_token(&digest) => {
@@ -101,6 +101,21 @@ impl<S: LogStore> Node<S> {
             }
         };
         self.submit_of_client(now, request, entry);
+    }
+
+    fn confirm_fencing(&mut self, now: Now, request: RequestId, target: &NodeName, by: Text) {
+        let was_awaited = self.confirm_peer_down(target);
+        match self.confirmation(target, by) {
+            Ok(verdict) => {
+                self.continue_without(now, &verdict.target);
+                self.submit_of_client(now, request, Entry::Verdict(verdict));
+            }
+            // The log already has the node as stopped or fenced.
+            Err(_) if was_awaited => {
+                self.tell(request, Answer::Done(self.state.cib.header.version))
+            }
+            Err(why) => self.refuse(request, why),
+        }
     }
 
     /// What those who are away have to go by as well.

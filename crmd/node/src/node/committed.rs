@@ -124,7 +124,7 @@ impl<S: LogStore> Node<S> {
             self.fencer_step(now, rota_fencing::Event::Waited { target: node.clone(), proof });
         }
         // A wish that still stands is for another boot, and nobody would take it up before the next DC.
-        if !self.state.fence_asked.contains_key(node) {
+        if self.state.fence_request(node).is_none() {
             self.withdraw(now, node);
         }
         self.with_controller(now, |controller, desk| controller.node_ended(node, id, desk));
@@ -137,10 +137,11 @@ impl<S: LogStore> Node<S> {
             return;
         }
         let reaction = cib::rare_property(&self.state.cib, &REACTION, now.wall, &self.zone);
-        if reaction.is_some_and(|reaction| reaction.eq_ignore_ascii_case("panic")) {
+        let is_panic = reaction.is_some_and(|reaction| reaction.eq_ignore_ascii_case("panic"));
+        if is_panic || self.awaits_watchdog_reset() {
             self.todo.push(Effect::ResetHost);
         }
-        let why = "the cluster holds this node's life for proven over: it must not go on";
+        let why = "the cluster has fenced this node, which must not continue";
         self.todo.push(Effect::Die(why.into()));
     }
 
@@ -223,12 +224,10 @@ impl<S: LogStore> Node<S> {
     /// Somebody has switched fencing off while a node was lost: no proof will come for what was under way
     /// there, and nothing would ever be done for it again.
     fn let_go_without_proof(&mut self, now: Now) {
-        if self.state.unclean.is_empty()
-            || rota_policy::fences(&self.state.cib, now.wall, &self.zone)
-        {
+        let lost: Vec<NodeId> = self.state.lost_nodes().map(|(node, _)| node).collect();
+        if lost.is_empty() || rota_policy::fences(&self.state.cib, now.wall, &self.zone) {
             return;
         }
-        let lost: Vec<NodeId> = self.state.unclean.keys().copied().collect();
         self.with_controller(now, |controller, desk| {
             lost.iter().for_each(|node| controller.node_gone(*node, desk));
         });
@@ -255,7 +254,7 @@ impl<S: LogStore> Node<S> {
     pub(super) fn was_ended(&self, id: Option<NodeId>) -> bool {
         id == Some(self.config.me)
             && !self.shutdown.is_requested()
-            && self.state.ended.get(&self.config.me).is_some_and(|life| {
+            && self.state.last_ended(self.config.me).is_some_and(|life| {
                 life.boot == self.config.life.boot && life.start >= self.config.life.start
             })
     }

@@ -112,7 +112,7 @@ impl<S: LogStore> Node<S> {
     /// Without fencing, the DC gives up the intents of a lost node, so that they do not run on its return.
     fn assume_lost_nodes_down(&mut self, now: Now) {
         let Some(table) = self.state.table().filter(|_| self.controller.is_some()) else { return };
-        for (&node, &incarnation) in &self.state.unclean {
+        for (node, incarnation) in self.state.lost_nodes() {
             if table.rows_on(node).any(|(_, row)| !row.pending.is_empty())
                 && !self.proposals.waits_for(Purpose::AssumeDown(node))
                 && !rota_policy::fences(&self.state.cib, now.wall, &self.zone)

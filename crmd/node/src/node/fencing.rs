@@ -2,6 +2,7 @@
 
 mod confirmed;
 mod power_on;
+mod restart;
 mod turns;
 mod two_node;
 mod unfencing;
@@ -10,6 +11,7 @@ pub(super) use two_node::Races;
 
 use std::collections::BTreeSet;
 
+use rota_fencing::lifecycle::PowerState;
 use rota_fencing::{AttemptId, Chance, HistoryEntry, Outcome, Request, RequestDelay, Verdict};
 use rota_ids::{Incarnation, NodeId, NodeName, Text};
 use rota_replica::LogStore;
@@ -17,7 +19,7 @@ use rota_transition::FenceAction;
 
 use crate::consensus::proposals::Purpose;
 use crate::event::{Effect, Now};
-use crate::fencing::configured as fences;
+use crate::fencing::{RestartCheck, configured as fences};
 use crate::hash::fnv;
 use crate::protocol::entry::Entry;
 use crate::protocol::message::{DeviceOrder, Message};
@@ -48,6 +50,8 @@ pub(super) struct Fencing {
     pub power_on: crate::fencing::Owed,
     pub unfencing: crate::fencing::Doors,
     pub two_node: Races,
+    /// None once this node may elect itself as the only voter.
+    pub restart: Option<RestartCheck>,
     /// The state has changed since the fencer last read it.
     pub needs_refresh: bool,
     /// Effects of the fencer that wait for the quorum.
@@ -64,6 +68,7 @@ impl Fencing {
             power_on: crate::fencing::Owed::recalled(owed, now.moment, now.wall),
             unfencing: Default::default(),
             two_node: Races::default(),
+            restart: Some(RestartCheck::new(config.life, now.moment)),
             needs_refresh: false,
             deferred: Vec::new(),
         }
@@ -93,7 +98,7 @@ impl<S: LogStore> Node<S> {
 
     /// Somebody asks by hand; or did, and a new DC takes it over with all that was found out since.
     pub(super) fn fence_asked(&mut self, now: Now, target: &NodeName, is_new: bool) {
-        let Some(asked) = self.state.fence_asked.get(target).cloned() else { return };
+        let Some(asked) = self.state.fence_request(target).cloned() else { return };
         if asked.wish == rota_fencing::Wish::Off {
             self.leave_off(target);
         }
@@ -176,8 +181,8 @@ impl<S: LogStore> Node<S> {
             .map(|job| job.target.clone())
             .filter(|t| {
                 !wanted.contains(t)
-                    && !self.state.fence_asked.contains_key(t)
-                    && !self.state.owes_on.contains(t)
+                    && self.state.fence_request(t).is_none()
+                    && self.state.power(t) != PowerState::OnOwed
             })
             .collect();
         for target in unwanted {
@@ -253,8 +258,8 @@ impl<S: LogStore> Node<S> {
 
     pub(super) fn life_of(&self, target: &NodeName) -> Option<Incarnation> {
         let id = self.state.node_named(target)?.id;
-        let unclean = self.state.unclean.get(&id);
-        let present = unclean.or_else(|| self.state.view.members.get(&id)).copied();
+        let unclean = self.state.node_state(id).lost();
+        let present = unclean.or_else(|| self.state.view.members.get(&id).copied());
         present.or_else(|| self.state.life_left_behind(id))
     }
 
@@ -302,7 +307,7 @@ impl<S: LogStore> Node<S> {
                 }
             }
             E::Proven(verdict) => {
-                self.spare_a_race(now, &verdict);
+                self.adopt_verdict_of_dc(now, &verdict);
                 self.proposals.submit(now, Entry::Verdict(verdict), Purpose::Plain);
             }
             // Without any device that is the usual way to the watchdog, and no failure.
@@ -378,6 +383,9 @@ impl<S: LogStore> Node<S> {
             return;
         }
         let Some((asker, order)) = self.fencing.executing.ended(attempt, &reply) else { return };
+        if let Some(check) = &mut self.fencing.restart {
+            check.device_replied(attempt, &reply, now.moment);
+        }
         match reply {
             rota_fencing::Reply::ProvenOff { .. } => {
                 self.fencing.power_on.switched_off(order, now.moment)
@@ -410,7 +418,7 @@ impl<S: LogStore> Node<S> {
     /// Takes an order for a device, ours or that of another leader.
     pub(super) fn drive(&mut self, now: Now, asker: rota_ids::NodeId, mut order: Box<DeviceOrder>) {
         // The leader may have sent it for an older request, before it had read this one.
-        let asked = self.state.fence_asked.get(&order.target);
+        let asked = self.state.fence_request(&order.target);
         order.then_on &= asked.is_none_or(|asked| asked.wish != rota_fencing::Wish::Off);
         self.fencing.power_on.take_up();
         self.fencing.power_on.led(&order, now.moment);

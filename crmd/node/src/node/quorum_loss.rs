@@ -36,7 +36,7 @@ impl<S: LogStore> Node<S> {
     fn is_expected(&self) -> bool {
         let me = self.config.me;
         let of_this_boot = |life: &Incarnation| life.boot == self.config.life.boot;
-        let is_over = self.state.ended.get(&me).is_some_and(of_this_boot);
+        let is_over = self.state.has_ended(me, self.config.life.boot);
         let is_known = self.state.view.members.get(&me).is_some_and(of_this_boot);
         self.replica.is_quorate() && is_known && !is_over
     }

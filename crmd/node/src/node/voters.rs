@@ -67,7 +67,7 @@ impl<S: LogStore> Node<S> {
         let role = if self.is_diverged() { Role::Follower } else { role };
         let leads = matches!(role, Role::Leader | Role::Elected);
         self.validation.role_changed(leads, self.replica.last_index());
-        self.fencing.two_node.led_last = leader.or(self.fencing.two_node.led_last);
+        self.fencing.two_node.last_leader = leader.or(self.fencing.two_node.last_leader);
         if self.controller.as_ref().is_none_or(|led| role != Role::Leader || led.term() != term) {
             self.proposals.forget_decisions();
             self.fencing.deferred.clear();
@@ -82,7 +82,8 @@ impl<S: LogStore> Node<S> {
                 self.fencing.fencer = Fencer::new(self.config.me, first);
                 self.fencing.requested = Asked::default();
                 self.recall_fencing(now);
-                let asked: Vec<NodeName> = self.state.fence_asked.keys().cloned().collect();
+                let asked: Vec<NodeName> =
+                    self.state.fence_requests().map(|(target, _)| target.clone()).collect();
                 for target in asked {
                     self.fence_asked(now, &target, false);
                 }
@@ -108,6 +109,16 @@ impl<S: LogStore> Node<S> {
             self.replica.forget_contacts();
             self.with_controller(now, Controller::has_overslept);
         }
+    }
+
+    /// Extends Raft's timeouts along with the detection time, so that a slow node causes no election.
+    pub(super) fn scale_raft_timeouts(&mut self, now: Now) {
+        let (more, me) = (self.state.more_patience(), self.config.me);
+        // An isolated node must notice that at once, and so must any node that nothing will fence.
+        let keeps_quorum = !more.is_zero()
+            && self.replica.members().is_quorum(|node| node == me || self.neighbours.talks(node))
+            && rota_policy::fences(&self.state.cib, now.wall, &self.zone);
+        self.replica.extend_timeouts(more, if keeps_quorum { more } else { Default::default() });
     }
 
     /// Takes in a letter of raft, but not of somebody whose heartbeats a majority has lost: as a leader it could

@@ -70,6 +70,13 @@ impl<S: LogStore> Node<S> {
             || self.own_watchdog().is_some() && !matches!(self.watchdog.shows, Some(Ok(_)))
     }
 
+    /// Whether the watchdog of this fenced node is going to reset it. Until then its resources would run twice.
+    pub(super) fn awaits_watchdog_reset(&self) -> bool {
+        self.watchdog.fed_with.is_some()
+            && matches!(self.watchdog.shows, Some(Ok(_)))
+            && self.execution.may_run_a_service()
+    }
+
     fn own_watchdog(&self) -> Option<Armed> {
         self.state.watchdogs.of(self.config.me, self.config.life.boot)
     }
@@ -270,7 +277,7 @@ impl<S: LogStore> Node<S> {
             });
             // Who has just come back is still wanted fenced until the next plan is there.
             let is_last_means = matches!(job.phase, Phase::Exhausted { .. })
-                && (self.state.fence_asked.contains_key(job.target)
+                && (self.state.fence_request(job.target).is_some()
                     || self.controller.as_ref().is_some_and(|led| led.has_fresh_plan()));
             match armed.starves_since {
                 _ if !is_meant => None,
@@ -290,7 +297,7 @@ impl<S: LogStore> Node<S> {
     /// The verdict on a lost node whose watchdog has had its time. One that is heard may have stopped everything;
     /// unless its loop stands still: then it has stopped nothing, and was not reset either.
     fn waited_out(&self, now: Now, name: &NodeName, node: NodeId, armed: Armed) -> Option<Verdict> {
-        let life = *self.state.unclean.get(&node)?;
+        let life = self.state.node_state(node).lost()?;
         let (since, from) = *self.watchdog.starving.get(&node)?;
         let waited = now.moment.since(from);
         let heard = self.neighbours.audible_life_of(node);

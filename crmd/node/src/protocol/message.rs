@@ -1,5 +1,6 @@
 //! What nodes say to each other beside raft and heartbeats.
 
+use rota_fencing::two_node::LogState;
 use rota_fencing::{Action, AttemptId, Reply};
 use rota_ids::{Incarnation, NodeName, Term, Text};
 use serde::{Deserialize, Serialize};
@@ -101,6 +102,10 @@ pub enum Message {
         /// The index.
         index: u64,
     },
+    /// From a sole voter that has just started: report the state of your Raft log.
+    QueryLog,
+    /// The answer.
+    LogState(LogState),
 }
 
 /// A run of a fence device.
@@ -132,7 +137,7 @@ pub struct DeviceOrder {
 impl Message {
     /// Whether it is also sent to peers whose release may not know it.
     pub const fn is_optional(&self) -> bool {
-        matches!(self, Self::ReplicaStatus { .. } | Self::CompareState { .. })
+        matches!(self, Self::ReplicaStatus { .. } | Self::CompareState { .. } | Self::QueryLog)
     }
 
     /// The message as bytes: MessagePack with field names.

@@ -1,6 +1,7 @@
 //! What `rota status` warns of in matters of fencing.
 
 use rota_cib::resource::{AgentClass, Primitive};
+use rota_fencing::lifecycle::NodeState;
 use rota_fencing::{Outcome, Proof};
 use rota_ids::{NodeName, Text, WallTime};
 
@@ -56,11 +57,10 @@ pub(super) fn mistaken(sight: &Sight, now: WallTime) -> impl Iterator<Item = Tex
 pub(super) fn off_and_heard(sight: &Sight) -> impl Iterator<Item = Text> {
     let state = &sight.state;
     state.roster.values().filter_map(|member| {
-        let ended = state.ended.get(&member.id)?;
+        let NodeState::Fenced(ended) = state.node_state(member.id) else { return None };
         let heard = sight.hearing.rows.get(&member.id)?.incarnation;
-        let said_goodbye = state.view.left.get(&member.id) == Some(ended);
         let name = &member.name;
-        if heard.boot != ended.boot || said_goodbye || state.view.members.contains_key(&member.id) {
+        if heard.boot != ended.boot || state.view.members.contains_key(&member.id) {
             return None;
         }
         let (cause, cure) = match state.last_of_fencing(name).map(|last| &last.outcome) {
@@ -93,7 +93,7 @@ pub(super) fn still_wanted(state: &ClusterState) -> impl Iterator<Item = Text> {
         state.node_named(target).is_some_and(|node| state.view.members.contains_key(&node.id))
     };
     let failed =
-        state.fence_asked.iter().filter(move |(target, _)| has_failed(target) && is_member(target));
+        state.fence_requests().filter(move |(target, _)| has_failed(target) && is_member(target));
     failed.map(|(target, asked)| {
         Text::from(format!(
             "{} wants {target} fenced, and that is done as soon as a device can. If it is wanted no \

@@ -48,8 +48,11 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     // All else would be said of a cluster that this host does not know.
     let knows_nobody = report.nodes.is_empty();
     let left_alone = left_alone(sight, now);
-    report.warnings =
-        if knows_nobody { vec![NO_LOG.into()] } else { warnings(&report, left_alone.is_some()) };
+    report.warnings = if knows_nobody {
+        vec![NO_LOG.into()]
+    } else {
+        warnings(sight, &report, left_alone.is_some())
+    };
     // What nobody acts upon stands in the configuration, and is ignored.
     let ignored = rota_cib::validate::closed::closed(&state.cib.config);
     report.warnings.extend(ignored.into_iter().map(|f| format!("ignored: {f}").into()));
@@ -150,7 +153,7 @@ fn condition(
     // Nobody waits for a proof that a witness is off.
     let is_harmless = state.runs_nothing(id);
     let lost = if is_harmless { NodeCondition::Offline } else { NodeCondition::Unclean };
-    if state.unclean.contains_key(&id) && !is_harmless {
+    if state.is_lost(id) && !is_harmless {
         return lost;
     }
     let heard = sight.hearing.rows.get(&id).map(|row| row.incarnation);
@@ -284,7 +287,7 @@ impl ClusterState {
     /// Why a plan has a node fenced, as people read it.
     pub(crate) fn why_fenced(&self, target: &NodeName) -> &'static str {
         match self.node_named(target).map(|member| member.id) {
-            Some(id) if self.unclean.contains_key(&id) => "it was lost without a goodbye",
+            Some(id) if self.is_lost(id) => "it was lost without a goodbye",
             Some(id) if self.view.members.contains_key(&id) => {
                 "a service has failed there, and may still run"
             }

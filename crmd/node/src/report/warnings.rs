@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use rota_ids::{NodeName, Text};
 
+use crate::sight::Sight;
+
 use super::{NodeCondition, StatusReport, votes};
 
 pub(super) const NO_LOG: &str = "this host has no log: it waits for a member that leads, and learns from it. If the others \
@@ -23,8 +25,22 @@ impl StatusReport {
     }
 }
 
+fn no_quorum(sight: &Sight) -> Text {
+    if let Some(awaited) = &sight.awaited_peer {
+        return format!("this node has no quorum yet: {awaited}").into();
+    }
+    if sight.is_racing {
+        return "this node has no quorum until its peer returns or is fenced. It keeps its resources and starts no \
+                others; configuration changes wait"
+            .into();
+    }
+    "this node has no quorum: it starts no resources and applies no-quorum-policy. It needs a majority of the \
+     nodes; check the links and the other nodes"
+        .into()
+}
+
 /// `is_left_alone`: the whole cluster is in maintenance.
-pub(super) fn warnings(report: &StatusReport, is_left_alone: bool) -> Vec<Text> {
+pub(super) fn warnings(sight: &Sight, report: &StatusReport, is_left_alone: bool) -> Vec<Text> {
     let mut warnings: Vec<Text> = Vec::new();
     let stuck: BTreeMap<&NodeName, &Text> =
         report.fencing_now.iter().filter(|f| f.stuck).map(|f| (&f.target, &f.phase)).collect();
@@ -38,13 +54,7 @@ pub(super) fn warnings(report: &StatusReport, is_left_alone: bool) -> Vec<Text> 
     } else if report.lacks_fencer() {
         warnings.push(NO_FENCER.into());
     }
-    if !report.quorum {
-        warnings.push(
-            "this node has no quorum: it starts nothing, and stops what no-quorum-policy says. \
-             It needs a majority of the nodes; look at the links and at the others"
-                .into(),
-        );
-    }
+    warnings.extend((!report.quorum).then(|| no_quorum(sight)));
     warnings.extend(votes::warnings(&report.nodes, report.quorum));
     for node in report.nodes.iter().filter(|n| n.state == NodeCondition::Unclean) {
         let name = &node.name;

@@ -78,7 +78,7 @@ impl ClusterState {
 
     /// Lost nodes on which a stop had failed: when they are proven off, it has cost a node.
     pub(crate) fn lost_with_a_failed_stop(&self) -> impl Iterator<Item = &NodeName> {
-        self.unclean.keys().filter_map(|node| self.name_of(*node)).filter(|name| {
+        self.lost_nodes().filter_map(|(node, _)| self.name_of(node)).filter(|name| {
             let states = self.cib.status.nodes.iter().filter(|state| state.uname == name.0);
             states
                 .flat_map(|state| &state.history)

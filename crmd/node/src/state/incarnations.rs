@@ -1,8 +1,9 @@
-//! Whose life began, and whose is proven over: views and verdicts.
+//! Applies memberships and fencing verdicts.
 
 use crate::cib;
 use crate::protocol::entry::Member;
 use crate::protocol::level::{DISPLACED, LEFT_RUNNING, ROLES, VERDICTS};
+use rota_fencing::lifecycle::{NodeEvent, NodeState};
 use rota_fencing::{HistoryEntry, Proof, Verdict};
 use rota_ids::{Incarnation, NodeId, Text, WallTime};
 use rota_membership::View;
@@ -16,9 +17,8 @@ impl ClusterState {
         let mut view = view.clone();
         view.members.retain(|node, life| {
             // Who left with a goodbye comes back as a later start.
-            let is_over =
-                |ended: &Incarnation| ended.boot == life.boot && ended.start >= life.start;
-            self.roster.contains_key(node) && !self.ended.get(node).is_some_and(is_over)
+            let is_over = |ended: Incarnation| ended.boot == life.boot && ended.start >= life.start;
+            self.roster.contains_key(node) && !self.last_ended(*node).is_some_and(is_over)
         });
         view
     }
@@ -46,10 +46,8 @@ impl ClusterState {
         self.view = view.clone();
         for (node, life) in &change.lost {
             let Some(name) = self.name_of(*node).cloned() else { continue };
-            let is_proven = self.ended.get(node).is_some_and(|ended| ended.boot == life.boot);
-            if !is_proven {
-                self.unclean.insert(*node, *life);
-            }
+            let is_proven = self.has_ended(*node, life.boot);
+            self.node_event(*node, NodeEvent::Lost(*life), at);
             // Who is back in the same life has missed what happened meanwhile. (A replica that had stood still
             // for a promotion went on following the old primary.)
             if is_proven || self.level() < ROLES {
@@ -65,7 +63,7 @@ impl ClusterState {
         }
         for (node, life) in &change.left {
             let Some(name) = self.name_of(*node).cloned() else { continue };
-            self.ended.insert(*node, *life);
+            self.node_event(*node, NodeEvent::Left(*life), at);
             self.drop_notifications_for(&name);
             if self.update_table(|table| table.departed(*node)).is_none() {
                 self.legacy_keep_left_running(&name);
@@ -79,7 +77,7 @@ impl ClusterState {
         for (node, life) in &change.restarted {
             self.update_table(|table| table.joined(*node, life.boot));
             let Some(name) = self.name_of(*node).cloned() else { continue };
-            self.unclean.remove(node);
+            self.node_event(*node, NodeEvent::Restarted(*life), at);
             self.change_all(cib::node_joined(*node, &name, true), at)?;
         }
         self.legacy_abandon_lost_sources(at, news)?;
@@ -97,31 +95,18 @@ impl ClusterState {
         news: &mut Vec<News>,
     ) -> Result<(), Text> {
         let Some(name) = self.name_of(node).cloned() else { return Ok(()) };
-        self.owes_on.remove(&name);
-        self.left_off.remove(&name);
-        self.switched_on.remove(&name);
-        // A request to fence is about the life of its moment; it must not hit the next one.
-        let other_life = |asked: &FenceAsked| asked.life.map(|old| old.boot) != Some(life.boot);
-        if self.fence_asked.get(&name).is_some_and(other_life) {
-            self.fence_asked.remove(&name);
-        }
-        // Whoever left with a goodbye may come back without a new boot; its life goes on.
-        let said_goodbye = self.ended.get(&node).is_some_and(|old| old.boot == life.boot);
-        if said_goodbye {
-            self.ended.remove(&node);
-        } else {
+        if !self.has_ended(node, life.boot) {
             self.legacy.powered_off(&name);
         }
-        let returned = self.unclean.get(&node).is_some_and(|old| old.boot == life.boot);
+        let lost = self.node_state(node).lost();
+        let returned = lost.is_some_and(|old| old.boot == life.boot);
+        self.node_event(node, NodeEvent::Joined(life), at);
         if !returned {
             self.legacy.rejoined(&name);
             self.drop_notifications_for(&name);
         }
-        if let Some(old) = self.unclean.remove(&node)
-            && !returned
-        {
+        if lost.is_some() && !returned {
             self.note_what_it_cost(&name, at);
-            self.ended.insert(node, old);
             let proof = Proof::NewBoot { seen: life };
             news.push(News::Ended { node: name.clone(), proof });
         }
@@ -137,7 +122,7 @@ impl ClusterState {
     /// Whether this life of a node began on another machine than the one that was lost and is not
     /// proven off: a copy of its disk runs, and the original may wake up with all it held.
     pub(crate) fn is_copy(&self, node: NodeId, life: Incarnation) -> bool {
-        let lost = self.unclean.get(&node).copied().or_else(|| self.life_left_behind(node));
+        let lost = self.node_state(node).lost().or_else(|| self.life_left_behind(node));
         lost.is_some_and(|lost| life.boot.is_elsewhere(lost.boot))
     }
 
@@ -145,8 +130,7 @@ impl ClusterState {
     /// quorum nobody has written down that it was lost, and it may be frozen, or on the other side of a cut.
     pub(crate) fn displaced_by(&self, node: NodeId, life: Incarnation) -> Option<Incarnation> {
         let old = *self.view.members.get(&node)?;
-        let is_over = self.ended.get(&node).is_some_and(|ended| ended.boot == old.boot);
-        (life.boot.is_elsewhere(old.boot) && !is_over).then_some(old)
+        (life.boot.is_elsewhere(old.boot) && !self.has_ended(node, old.boot)).then_some(old)
     }
 
     pub(super) fn verdict(
@@ -160,19 +144,19 @@ impl ClusterState {
             return Err(Text::from(format!("{target} is not a node of this cluster")));
         };
         self.check_wait(node, verdict)?;
-        let present = self.view.members.get(&node);
+        let present = self.view.members.get(&node).copied();
         let Some(life) = verdict.incarnation else {
             return self.no_life_ended(node, verdict, at, news);
         };
         // A word was given by what was seen then. Who has come back in that very life since is
         // alive, and a history that is forgotten would be recovered elsewhere.
         let is_word = matches!(verdict.proof, Proof::Administrator { .. });
-        let meant = self.unclean.get(&node).copied().or_else(|| self.life_left_behind(node));
+        let meant = self.node_state(node).lost().or_else(|| self.life_left_behind(node));
         // A silent member in whose place another machine speaks.
         let stands_in = verdict.in_place_of.filter(|_| self.level() >= DISPLACED);
         let is_displaced =
             |life: &Incarnation| stands_in.is_some_and(|new| new.boot.is_elsewhere(life.boot));
-        let meant = meant.or(present.copied().filter(is_displaced));
+        let meant = meant.or(present.filter(is_displaced));
         if is_word && meant.is_none_or(|meant| meant.boot != life.boot) {
             return Err(Text::from(format!(
                 "{target} is not unclean any more: there is nothing to confirm ('rota status' \
@@ -181,8 +165,8 @@ impl ClusterState {
         }
         if self.is_about_an_old_life(node, life) {
             let is_it = |asked: &FenceAsked| asked.life.map(|old| old.boot) == Some(life.boot);
-            if self.fence_asked.get(target).is_some_and(is_it) {
-                self.fencing_is_answered(verdict, at);
+            if self.fence_request(target).is_some_and(is_it) {
+                self.node_event(node, NodeEvent::Answered(verdict), at);
             }
             return Ok(None);
         }
@@ -190,14 +174,15 @@ impl ClusterState {
         if present.is_none_or(|now| now.boot == life.boot) {
             self.note_what_it_cost(target, at);
             self.drop_notifications_for(target);
-            self.unclean.remove(&node);
+            self.node_event(node, NodeEvent::Fenced(life), at);
             self.legacy.powered_off(target);
             self.update_table(|table| table.powered_off(node));
             self.change_all(cib::node_ended(node, target), at)?;
             self.legacy_end_migrations_from(target, at, news)?;
+        } else {
+            self.node_event(node, NodeEvent::Fenced(life), at);
         }
-        self.ended.insert(node, life);
-        self.fencing_is_answered(verdict, at);
+        self.node_event(node, NodeEvent::Answered(verdict), at);
         if let Proof::Administrator { who } = &verdict.proof {
             self.fencing.push(
                 at,
@@ -220,10 +205,9 @@ impl ClusterState {
     /// running: whoever proved the old one over may have been cut off since. What waits for the end of the new one
     /// has to go on waiting.
     fn is_about_an_old_life(&self, node: NodeId, life: Incarnation) -> bool {
-        let newer = self.unclean.get(&node).or_else(|| self.view.members.get(&node));
+        let newer = self.node_state(node).lost().or_else(|| self.view.members.get(&node).copied());
         let left = self.life_left_behind(node).filter(|_| self.level() >= LEFT_RUNNING);
-        self.level() >= VERDICTS
-            && newer.copied().or(left).is_some_and(|newer| newer.boot != life.boot)
+        self.level() >= VERDICTS && newer.or(left).is_some_and(|newer| newer.boot != life.boot)
     }
 
     /// A node of which no life was known was found off. A life that has begun since, perhaps while
@@ -236,10 +220,10 @@ impl ClusterState {
         news: &mut Vec<News>,
     ) -> Result<Option<Member>, Text> {
         let target = &verdict.target;
-        if self.fence_asked.get(target).is_some_and(|asked| asked.life.is_none()) {
-            self.fencing_is_answered(verdict, at);
+        if self.fence_request(target).is_some_and(|asked| asked.life.is_none()) {
+            self.node_event(node, NodeEvent::Answered(verdict), at);
         }
-        if !self.view.members.contains_key(&node) && !self.unclean.contains_key(&node) {
+        if !self.view.members.contains_key(&node) && !self.is_lost(node) {
             self.change_all(cib::node_ended(node, target), at)?;
             news.push(News::Ended { node: target.clone(), proof: verdict.proof.clone() });
         }
@@ -250,14 +234,15 @@ impl ClusterState {
 impl ClusterState {
     /// The incarnation with which a node left, if it left resources running.
     pub fn life_left_behind(&self, node: NodeId) -> Option<Incarnation> {
-        let life = self.ended.get(&node)?;
-        self.left_running().contains_key(self.name_of(node)?).then_some(*life)
+        let life = self.last_ended(node)?;
+        self.left_running().contains_key(self.name_of(node)?).then_some(life)
     }
 
     /// Whether the cluster considers this boot of a node fenced.
     pub(crate) fn is_fenced(&self, node: NodeId, boot: rota_ids::BootId) -> bool {
-        self.ended
-            .get(&node)
-            .is_some_and(|life| life.boot == boot && self.view.left.get(&node) != Some(life))
+        match self.node_state(node) {
+            NodeState::Left(_) => false,
+            _ => self.has_ended(node, boot),
+        }
     }
 }

@@ -204,7 +204,7 @@ impl ClusterState {
                 }
             }
             ExecutorEvent::AssumedDown(incarnation)
-                if self.unclean.get(&node) == Some(incarnation) =>
+                if self.node_state(node).lost() == Some(*incarnation) =>
             {
                 self.table_mut()?.abandon_intents(node);
             }

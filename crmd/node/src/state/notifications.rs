@@ -33,8 +33,8 @@ impl ClusterState {
         let counts_all = self.level() < DISPLACED;
         let is_member = |node: &NodeName| {
             let member = self.node_named(node);
-            let is_there = |id| {
-                let may_return = self.level() >= ROLES && self.unclean.contains_key(id);
+            let is_there = |id: &rota_ids::NodeId| {
+                let may_return = self.level() >= ROLES && self.is_lost(*id);
                 self.view.members.contains_key(id) || may_return
             };
             counts_all || member.is_some_and(|member| is_there(&member.id))

@@ -45,11 +45,12 @@ impl ClusterState {
         at: WallTime,
     ) -> Result<(Self, Vec<Gone>), CodecError> {
         let mut state = Self::of_log(snapshot, entries)?;
-        let own = state.view.members.get(&me).or_else(|| state.unclean.get(&me)).copied();
+        let own = state.view.members.get(&me).copied().or_else(|| state.node_state(me).lost());
         let members = own.map(|life| (me, life)).into_iter().collect();
         state.view = state.view.next(members, &BTreeMap::new());
         state.view.left.clear();
-        state.unclean.clear();
+        // Also for this node, which the others may have fenced.
+        state.forget_incarnations();
         for member in state.roster.clone().into_values() {
             state.legacy.powered_off(&member.name);
             if member.id != me {
@@ -57,8 +58,6 @@ impl ClusterState {
             }
         }
         state.watchdogs = super::Watchdogs::default();
-        // Somebody may have held this node for off. It lives, and nobody is left to shoot it.
-        state.ended.clear();
         let others = state.roster.values().filter(|member| member.id != me).cloned();
         let with_entry = |member: Member| {
             let id = cib::uuid(member.id);

@@ -115,7 +115,7 @@ impl ClusterState {
         if keys.is_some() {
             self.may_begin_keys()?;
         }
-        let may_run = self.unclean.contains_key(&node) && !self.runs_nothing(node);
+        let may_run = self.is_lost(node) && !self.runs_nothing(node);
         if self.view.members.contains_key(&node) || may_run {
             return Err("the node is up, or not proven off; stop it first with 'rota cluster \
                         stop' there, or fence it"
@@ -130,17 +130,12 @@ impl ClusterState {
                 services.join(", ")
             )));
         }
+        self.forget_node(node);
         let Some(member) = self.roster.remove(&node) else {
             return Err("there is no such node".into());
         };
-        self.ended.remove(&node);
-        self.unclean.remove(&node);
         self.witnesses.remove(&node);
         self.watchdogs.armed.remove(&node);
-        self.fence_asked.remove(&member.name);
-        self.owes_on.remove(&member.name);
-        self.left_off.remove(&member.name);
-        self.switched_on.remove(&member.name);
         self.private.remove(&member.name);
         self.dampened.values_mut().for_each(|known| drop(known.waiting.remove(&node)));
         self.legacy_node_removed(&member.name);

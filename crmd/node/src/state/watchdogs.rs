@@ -39,7 +39,7 @@ impl ClusterState {
     /// Whether this boot of a node may feed its watchdog now.
     pub(crate) fn may_feed(&self, node: NodeId, boot: BootId) -> bool {
         self.view.members.get(&node).is_some_and(|life| life.boot == boot)
-            && self.ended.get(&node).is_none_or(|life| life.boot != boot)
+            && !self.has_ended(node, boot)
             && !self.watchdogs.of(node, boot).is_some_and(|armed| armed.is_doomed)
     }
 
@@ -71,7 +71,7 @@ impl ClusterState {
     /// A view was installed: who is lost starves, who is back does not, and who has left or booted has to say it
     /// anew.
     pub(super) fn note_who_starves(&mut self) {
-        let (view, unclean) = (&self.view, &self.unclean);
+        let (view, unclean) = (&self.view, BTreeMap::from_iter(self.lost_nodes()));
         self.watchdogs.unusable.retain(|node, _| view.members.contains_key(node));
         self.watchdogs.armed.retain(|node, armed| {
             let member = view.members.get(node);
@@ -87,7 +87,7 @@ impl ClusterState {
     /// A wait counts for a node that is lost, and has been without a lease all the time.
     pub(super) fn check_wait(&self, node: NodeId, verdict: &Verdict) -> Result<(), Text> {
         let Proof::Watchdog { since, .. } = verdict.proof else { return Ok(()) };
-        let lost = self.unclean.get(&node).filter(|life| Some(**life) == verdict.incarnation);
+        let lost = self.node_state(node).lost().filter(|life| Some(*life) == verdict.incarnation);
         let armed = lost.and_then(|life| self.watchdogs.of(node, life.boot));
         match armed.and_then(|armed| armed.starves_since) == Some(since) {
             true => Ok(()),

@@ -11,7 +11,7 @@ use crate::values::Values;
 /// Whether nodes are fenced at all (`stonith-enabled`): else silence is taken for death. `zone` is where
 /// dates in rules are meant.
 pub fn fences(cib: &Cib, now: WallTime, zone: &Zone) -> bool {
-    options::FENCING_ENABLED.of(&Values::new(cib, now.0, zone).properties(cib))
+    options::FENCING_ENABLED.of(&Values::cluster_properties(cib, now.0, zone))
 }
 
 /// How long a plan holds at most although nothing happens: `cluster-recheck-interval`, 15 minutes
@@ -19,6 +19,6 @@ pub fn fences(cib: &Cib, now: WallTime, zone: &Zone) -> bool {
 /// dates in rules are meant.
 pub fn recheck_interval(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Duration> {
     let interval =
-        options::CLUSTER_RECHECK_INTERVAL.of(&Values::new(cib, now.0, zone).properties(cib));
+        options::CLUSTER_RECHECK_INTERVAL.of(&Values::cluster_properties(cib, now.0, zone));
     (!interval.is_zero()).then_some(interval)
 }

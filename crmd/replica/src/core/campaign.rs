@@ -8,10 +8,24 @@ use crate::elect::Situation;
 use crate::{Error, LogStore};
 
 impl<S: LogStore> Replica<S> {
+    /// Whether this replica is the only voter.
+    #[must_use]
+    pub fn is_sole_voter(&self) -> bool {
+        self.is_alone()
+    }
+
+    /// Sets whether this replica campaigns while it is the only voter. By default it does.
+    pub const fn allow_self_election(&mut self, is_allowed: bool) {
+        self.may_elect_itself = is_allowed;
+    }
+
     pub(super) fn tick(&mut self) -> Result<(), Error> {
         self.ticks += 1;
         if self.follows_since.0 != self.raw.raft.term {
             self.follows_since = (self.raw.raft.term, self.ticks);
+        }
+        if !self.is_election_tick() {
+            self.raw.raft.election_elapsed = self.raw.raft.election_elapsed.saturating_sub(1);
         }
         self.raw.tick();
         self.limit_commit_lag();
@@ -36,7 +50,8 @@ impl<S: LogStore> Replica<S> {
     }
 
     fn campaign_if_due(&mut self, ticked: bool) -> Result<(), Error> {
-        let is_forbidden = self.quarantine_forbids_campaign(ticked);
+        let is_forbidden =
+            self.quarantine_forbids_campaign(ticked) || self.is_alone() && !self.may_elect_itself;
         let raft = &self.raw.raft;
         // Alone it would lead at once, and raft-rs ends the process of a new leader with entries that are not written.
         if self.is_alone() && raft.raft_log.persisted < raft.raft_log.last_index() {

@@ -127,7 +127,7 @@ impl<S: LogStore> Replica<S> {
 
     /// No ticks were given for a long time: whoever was heard before that has to be heard again.
     pub fn forget_contacts(&mut self) {
-        self.ticks += u64::from(self.config.lease_ticks) + 1;
+        self.ticks += self.lease_ticks() + 1;
     }
 
     /// Whether the leader that this replica follows has agreed on anything with a majority, or may yet. (The
@@ -135,7 +135,8 @@ impl<S: LogStore> Replica<S> {
     /// ever.)
     fn leads_to_something(&self) -> bool {
         let (term, since) = self.follows_since;
-        let is_new = term != self.raw.raft.term || self.ticks - since < limits::LEADS_WITHIN_TICKS;
+        let is_new = term != self.raw.raft.term
+            || self.ticks - since < limits::LEADS_WITHIN_TICKS + self.extension.lease;
         is_new || self.raw.raft.commit_to_current_term()
     }
 
@@ -233,7 +234,7 @@ impl<S: LogStore> Replica<S> {
         if raft.state == StateRole::Leader {
             let term = raft.term;
             raft.become_follower(term, raft::INVALID_ID);
-            self.elector.hold_back();
+            self.elector.hold_back(self.extension.election);
         }
     }
 
@@ -258,7 +259,7 @@ impl<S: LogStore> Replica<S> {
     }
 
     pub(super) fn is_heard(&self, node: u64) -> bool {
-        let lease = u64::from(self.config.lease_ticks);
+        let lease = self.lease_ticks();
         node == self.me || self.heard.get(&node).is_some_and(|tick| self.ticks - tick <= lease)
     }
 

@@ -78,6 +78,8 @@ impl<S: LogStore> Replica<S> {
         let mut replica = Replica {
             elector: Elector::new(config.seed, config.election_ticks),
             quarantine: None,
+            extension: super::timing::Extension::default(),
+            may_elect_itself: true,
             me,
             store_id,
             raw,

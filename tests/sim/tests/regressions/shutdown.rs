@@ -122,3 +122,22 @@ fn a_node_powers_on_what_a_slow_bmc_powered_off_even_without_quorum() {
         shut_down_during_a_late_power_off(s)
     });
 }
+
+#[test]
+fn a_node_that_shuts_down_after_a_late_power_off_still_powers_its_peer_on() {
+    check(&Setup { hosts: 2, ..with(db()) }, |s| {
+        s.hosts[N2].card = Mood::Slow;
+        s.command(Step::Fence(N2));
+        require(s.until_power_off_sent(N2)? == N1)?;
+        s.hosts[N2].card = Mood::Refusing;
+        s.run_for(8_500 * MS);
+        require(s.is_on(N2))?;
+        s.command(Step::TakeBack(N2));
+        s.until(|s| !s.is_on(N2))?;
+        s.command(Step::Leave(N1));
+        s.run_for(4 * SECOND);
+        s.hosts[N2].card = Mood::Good;
+        s.assert_soon(|s| s.is_on(N2));
+        Ok(())
+    });
+}

@@ -6,6 +6,8 @@ use quick_xml::XmlVersion;
 use quick_xml::events::attributes::AttrError;
 
 use super::doc::{Doc, Element, Read, excerpt};
+use crate::constraint::Role;
+use crate::constraint::spelling::is_old_role_name;
 use crate::value::{parse_bool, parse_score};
 use crate::xml::error::{Fault, Problem};
 use crate::xml::is_forbidden;
@@ -188,6 +190,18 @@ impl<'e> Attrs<'e> {
         let meaning = parse(&self.list[index].1)?;
         self.list.remove(index);
         Some(meaning)
+    }
+
+    /// Takes out a role. An old role name also stays for [`Self::rest`], so that it reads back as written.
+    pub(super) fn role(&mut self, name: &str) -> Option<Role> {
+        match self
+            .list
+            .iter()
+            .find(|(known, value)| *known == name && is_old_role_name(name, value))
+        {
+            Some((_, value)) => Role::parse(value),
+            None => self.word_if(name, Role::parse),
+        }
     }
 
     /// Takes out the score.

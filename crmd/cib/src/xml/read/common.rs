@@ -3,7 +3,7 @@
 use super::super::error::Problem;
 use super::doc::{Doc, Element, Read};
 use crate::Text;
-use crate::constraint::Role;
+use crate::constraint::spelling::is_old_role_name;
 use crate::nvset::{NvPair, NvSet};
 use crate::rule::{AttributeTest, BooleanOp, Comparison, Condition, DateTest, Rule, ValueKind};
 
@@ -88,13 +88,20 @@ fn nv_pair<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<NvPair> {
 
 /// One rule with all inside.
 pub(super) fn rule<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Rule> {
+    let mut rule = location_rule(doc, element)?;
+    rule.other.retain(|(name, value)| !is_old_role_name(name, value));
+    Ok(rule)
+}
+
+/// The same for a rule of a location constraint, whose role reads back as written.
+pub(super) fn location_rule<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Rule> {
     let mut a = doc.attributes(element)?;
     let mut rule = Rule {
         id: a.optional_id(doc)?,
         id_ref: a.text("id-ref"),
         score: a.score()?,
         score_attribute: a.text("score-attribute"),
-        role: a.word_if("role", Role::parse),
+        role: a.role("role"),
         boolean_op: a.word("boolean-op", "'and' or 'or'", BooleanOp::parse)?,
         conditions: Vec::new(),
         other: a.rest(),

@@ -1,9 +1,9 @@
 //! The `constraints` section.
 
-use super::common::rule;
+use super::common::{location_rule, rule};
 use super::doc::{Doc, Element, Read};
 use crate::constraint::{
-    Colocation, Constraint, Location, LossPolicy, Order, OrderKind, ResourceSet, Role, Ticket,
+    Colocation, Constraint, Location, LossPolicy, Order, OrderKind, ResourceSet, Ticket,
 };
 use crate::rule::Rule;
 use crate::value::parse_score;
@@ -37,7 +37,7 @@ fn location<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Location> {
         id: a.id(doc)?,
         rsc: a.text("rsc"),
         rsc_pattern: a.text("rsc-pattern"),
-        role: a.word_if("role", Role::parse),
+        role: a.role("role"),
         node: a.text("node"),
         score: a.word_if("score", parse_score),
         discovery: a.text("resource-discovery"),
@@ -47,7 +47,7 @@ fn location<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Location> {
     doc.children(element, |doc, child| {
         match child.name() {
             "resource_set" => location.sets.push(resource_set(doc, &child)?),
-            "rule" => location.rules.push(rule(doc, &child)?),
+            "rule" => location.rules.push(location_rule(doc, &child)?),
             "lifetime" => lifetime(doc, &child, &mut location.lifetime)?,
             _ => doc.unknown(&child, "rsc_location", "it holds rules and resource sets")?,
         }
@@ -61,10 +61,10 @@ fn colocation<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Colocation> 
     let mut colocation = Colocation {
         id: a.id(doc)?,
         rsc: a.text("rsc"),
-        rsc_role: a.word_if("rsc-role", Role::parse),
+        rsc_role: a.role("rsc-role"),
         rsc_instance: a.text("rsc-instance"),
         with_rsc: a.text("with-rsc"),
-        with_rsc_role: a.word_if("with-rsc-role", Role::parse),
+        with_rsc_role: a.role("with-rsc-role"),
         with_rsc_instance: a.text("with-rsc-instance"),
         score: a.word_if("score", parse_score),
         node_attribute: a.text("node-attribute"),
@@ -120,7 +120,7 @@ fn ticket<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Ticket> {
         id: a.id(doc)?,
         ticket: a.required("ticket")?,
         rsc: a.text("rsc"),
-        rsc_role: a.word_if("rsc-role", Role::parse),
+        rsc_role: a.role("rsc-role"),
         loss_policy: a.word_if("loss-policy", LossPolicy::parse),
         ..Ticket::default()
     };
@@ -144,7 +144,7 @@ fn resource_set<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<ResourceSe
         require_all: a.truth("require-all"),
         ordering: a.text("ordering"),
         action: a.text("action"),
-        role: a.word_if("role", Role::parse),
+        role: a.role("role"),
         score: a.word_if("score", parse_score),
         kind: a.word_if("kind", OrderKind::parse),
         ..ResourceSet::default()

@@ -2,6 +2,8 @@
 
 use super::out::Out;
 use super::sections::rule;
+use crate::Text;
+use crate::constraint::spelling::{is_old_role_name, role_as_written};
 use crate::constraint::{
     Colocation, Constraint, Location, LossPolicy, Order, OrderKind, ResourceSet, Role, Ticket,
 };
@@ -26,8 +28,15 @@ pub(super) fn constraint(out: &mut Out, constraint: &Constraint) {
     }
 }
 
-fn role(out: &mut Out, name: &str, role: Option<Role>) {
-    out.opt_number(name, role.map(Role::as_str));
+pub(super) fn role(out: &mut Out, name: &str, role: Option<Role>, other: &[(Text, Text)]) {
+    out.opt_number(name, role.map(|role| role_as_written(name, role, other)));
+}
+
+/// The attributes without a field, except the role names that [`role`] writes.
+pub(super) fn other_attributes(out: &mut Out, other: &[(Text, Text)]) {
+    for attribute in other.iter().filter(|(name, value)| !is_old_role_name(name, value)) {
+        out.attrs(std::slice::from_ref(attribute));
+    }
 }
 
 fn location(out: &mut Out, c: &Location) {
@@ -35,11 +44,11 @@ fn location(out: &mut Out, c: &Location) {
     out.attr("id", &c.id);
     out.opt("rsc", &c.rsc);
     out.opt("rsc-pattern", &c.rsc_pattern);
-    role(out, "role", c.role);
+    role(out, "role", c.role, &c.other);
     out.opt("node", &c.node);
     out.score(c.score);
     out.opt("resource-discovery", &c.discovery);
-    out.attrs(&c.other);
+    other_attributes(out, &c.other);
     sets(out, &c.sets);
     for one in &c.rules {
         rule(out, one);
@@ -52,15 +61,15 @@ fn colocation(out: &mut Out, c: &Colocation) {
     out.start("rsc_colocation");
     out.attr("id", &c.id);
     out.opt("rsc", &c.rsc);
-    role(out, "rsc-role", c.rsc_role);
+    role(out, "rsc-role", c.rsc_role, &c.other);
     out.opt("rsc-instance", &c.rsc_instance);
     out.opt("with-rsc", &c.with_rsc);
-    role(out, "with-rsc-role", c.with_rsc_role);
+    role(out, "with-rsc-role", c.with_rsc_role, &c.other);
     out.opt("with-rsc-instance", &c.with_rsc_instance);
     out.score(c.score);
     out.opt("node-attribute", &c.node_attribute);
     out.opt_bool("influence", c.influence);
-    out.attrs(&c.other);
+    other_attributes(out, &c.other);
     lifetime(out, &c.lifetime);
     sets(out, &c.sets);
     out.end("rsc_colocation");
@@ -80,7 +89,7 @@ fn order(out: &mut Out, c: &Order) {
     out.score(c.score);
     out.opt_bool("symmetrical", c.symmetrical);
     out.opt_bool("require-all", c.require_all);
-    out.attrs(&c.other);
+    other_attributes(out, &c.other);
     lifetime(out, &c.lifetime);
     sets(out, &c.sets);
     out.end("rsc_order");
@@ -90,10 +99,10 @@ fn ticket(out: &mut Out, c: &Ticket) {
     out.start("rsc_ticket");
     out.attr("id", &c.id);
     out.opt("rsc", &c.rsc);
-    role(out, "rsc-role", c.rsc_role);
+    role(out, "rsc-role", c.rsc_role, &c.other);
     out.attr("ticket", &c.ticket);
     out.opt_number("loss-policy", c.loss_policy.map(LossPolicy::as_str));
-    out.attrs(&c.other);
+    other_attributes(out, &c.other);
     sets(out, &c.sets);
     out.end("rsc_ticket");
 }
@@ -107,10 +116,10 @@ fn sets(out: &mut Out, sets: &[ResourceSet]) {
         out.opt_bool("require-all", set.require_all);
         out.opt("ordering", &set.ordering);
         out.opt("action", &set.action);
-        role(out, "role", set.role);
+        role(out, "role", set.role, &set.other);
         out.score(set.score);
         out.opt_number("kind", set.kind.map(OrderKind::as_str));
-        out.attrs(&set.other);
+        other_attributes(out, &set.other);
         for resource in &set.resources {
             out.start("resource_ref");
             out.attr("id", resource);

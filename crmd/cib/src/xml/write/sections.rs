@@ -1,9 +1,9 @@
 //! Sets of names and values, rules, and the smaller sections.
 
+use super::constraints::{other_attributes, role};
 use super::out::Out;
 use crate::Text;
 use crate::acl::{Acls, Alert, Select};
-use crate::constraint::Role;
 use crate::fencing::{Level, LevelTarget};
 use crate::node::{Node, NodeKind};
 use crate::nvset::NvSet;
@@ -39,9 +39,9 @@ pub(super) fn rule(out: &mut Out, rule: &Rule) {
     out.opt("id-ref", &rule.id_ref);
     out.score(rule.score);
     out.opt("score-attribute", &rule.score_attribute);
-    out.opt_number("role", rule.role.map(Role::as_str));
+    role(out, "role", rule.role, &rule.other);
     out.opt_number("boolean-op", rule.boolean_op.map(BooleanOp::as_str));
-    out.attrs(&rule.other);
+    other_attributes(out, &rule.other);
     for condition in &rule.conditions {
         self::condition(out, condition);
     }

@@ -113,12 +113,12 @@ impl Neighbours {
     ) -> bool {
         let heard = members.voters.iter().filter(|v| **v == self.me || self.hears(**v)).count();
         let is_alone = heard * 2 <= members.voters.len();
-        let is_at_the_door = |(node, lost): (&NodeId, &Incarnation)| {
-            self.life_of(*node).is_some_and(|life| life.boot == lost.boot)
+        let is_at_the_door = |(node, lost): (NodeId, Incarnation)| {
+            self.life_of(node).is_some_and(|life| life.boot == lost.boot)
         };
-        let comes_together = is_alone || state.unclean.iter().any(is_at_the_door);
+        let comes_together = is_alone || state.lost_nodes().any(is_at_the_door);
         let is_news = |at: Moment| now.since(at) < REGROUPS;
-        !state.unclean.is_empty()
+        state.lost_nodes().next().is_some()
             && (comes_together && (is_news(led_since) || self.lost_one.is_some_and(is_news))
                 || self.somebody_returned(now))
     }

@@ -44,14 +44,14 @@ pub(super) fn is_being_fenced(
     life: Incarnation,
     being_fenced: &BTreeSet<NodeName>,
 ) -> bool {
-    let same_boot = |old: Option<&Incarnation>| old.is_some_and(|old| old.boot == life.boot);
+    let same_boot = |old: Option<Incarnation>| old.is_some_and(|old| old.boot == life.boot);
     let named = state.name_of(node).is_some_and(|name| being_fenced.contains(name));
     // A goodbye is no sentence: a daemon that was stopped in good order may be started again. It may have
     // come and gone once more since, without ever being a member.
     let went_well = state.view.left.get(&node).is_some_and(|old| {
-        let is_of_it = |ended: &Incarnation| ended.boot == old.boot && ended.start <= old.start;
-        old.start < life.start && state.ended.get(&node).is_some_and(is_of_it)
+        let is_of_it = |ended: Incarnation| ended.boot == old.boot && ended.start <= old.start;
+        old.start < life.start && state.last_ended(node).is_some_and(is_of_it)
     });
-    (named && same_boot(state.unclean.get(&node)))
-        || (same_boot(state.ended.get(&node)) && !went_well)
+    (named && same_boot(state.node_state(node).lost()))
+        || (same_boot(state.last_ended(node)) && !went_well)
 }

@@ -20,7 +20,9 @@ fn is_whole(first: Incarnation, second: Incarnation, is_vouched_for: bool) -> bo
         state.view.members.insert(id, on(n as u16, 1));
     }
     if is_vouched_for {
-        state.ended.insert(NodeId(2), on(2, 1));
+        let fenced = rota_fencing::lifecycle::NodeState::Fenced(on(2, 1));
+        let record = rota_fencing::lifecycle::NodeRecord { state: fenced, ..Default::default() };
+        state.project_record(NodeId(2), &record);
     }
     let lives = [(NodeId(1), first), (NodeId(2), second)];
     let row = |(node, life): (NodeId, Incarnation)| {

@@ -17,15 +17,15 @@ impl<S: LogStore> Node<S> {
             return Err(format!("{target} is not a node; 'rota status' lists them").into());
         };
         let heard = self.neighbours.audible_life_of(member.id);
-        let unclean = self.state.unclean.get(&member.id).copied();
+        let unclean = self.state.node_state(member.id).lost();
         let displaced = heard.and_then(|heard| self.state.displaced_by(member.id, heard));
         let left = || self.state.life_left_behind(member.id);
-        let rival = self.life_of_rival(member.id);
+        let rival = self.incarnation_of_rival(member.id);
         let Some(life) = unclean.or_else(left).or(displaced).or(rival) else {
             if heard.is_none() && !self.is_quorate() {
                 return Err(format!(
-                    "{target} is not unclean by the log, which takes no word without a quorum. Switch a lost \
-                     node on; if most are gone for good: 'rota cluster recover'"
+                    "cannot confirm fencing of {target}: this partition has no quorum. Start another node, or run \
+                     'rota cluster recover' if the majority is permanently lost"
                 )
                 .into());
             }

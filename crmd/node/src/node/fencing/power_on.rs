@@ -1,5 +1,6 @@
 //! Hosts that were switched off for a reboot, and that nobody has switched on again.
 
+use rota_fencing::lifecycle::PowerState;
 use rota_fencing::{AttemptId, DeviceId, Request, RequestDelay, Wish};
 use rota_ids::{NodeName, Text, WallTime};
 use rota_replica::LogStore;
@@ -43,8 +44,9 @@ impl<S: LogStore> Node<S> {
 
     /// What this node has not seen of the log may have said that somebody wants a host off.
     pub(in crate::node) fn owe_by_the_snapshot(&mut self, now: Now) {
-        let asked = self.state.fence_asked.iter().filter(|(_, asked)| asked.wish == Wish::Off);
-        let off = asked.map(|(target, _)| target).chain(&self.state.left_off);
+        let asked = self.state.fence_requests().filter(|(_, asked)| asked.wish == Wish::Off);
+        let held = self.state.power_changes().filter(|(_, power)| *power == PowerState::HeldOff);
+        let off = asked.map(|(target, _)| target).chain(held.map(|(target, _)| target));
         for target in off.cloned().collect::<Vec<_>>() {
             self.leave_off(&target);
         }
@@ -56,14 +58,19 @@ impl<S: LogStore> Node<S> {
         self.fencing.power_on.is_back(target, |device| is_supply(&self.state, target, device));
     }
 
-    /// Whether this node's goodbye has to wait. (Of two one left, and a card that it had told ten seconds before
-    /// switched the other one off for good.)
+    /// Whether this node has to delay its shutdown, because no other node would power a fenced host on.
     pub(in crate::node) fn waits_for_fence_device(&mut self, now: Now) -> bool {
-        let (state, neighbours) = (&self.state, &self.neighbours);
-        let is_heard = |target: &NodeName| {
+        let (state, neighbours, has_successor) =
+            (&self.state, &self.neighbours, self.can_be_spared());
+        let is_reachable = |target: &NodeName| {
             state.node_named(target).is_some_and(|member| neighbours.talks(member.id))
         };
-        let stays = self.fencing.power_on.stays_for(now.moment, is_heard);
+        let is_inherited =
+            |target: &NodeName| has_successor && state.power(target) != PowerState::On;
+        let in_flight = self.fencing.executing.shots().find(|order| order.then_on);
+        let in_flight = in_flight.map(|order| &order.target);
+        let stays =
+            self.fencing.power_on.stays_for(now.moment, in_flight, is_reachable, is_inherited);
         if let Some((target, false)) = &stays {
             self.todo.push(Effect::Tale(Story::StaysFor { target: target.clone() }));
         }
@@ -78,10 +85,8 @@ impl<S: LogStore> Node<S> {
         let look = |DeviceOrder { target, device, .. }: &DeviceOrder| Seen {
             is_heard: state.node_named(target).is_some_and(|member| neighbours.talks(member.id)),
             is_to_be_off: state.is_to_be_off(target, cib::plans_fence(&state.cib, now.wall, zone)),
-            is_unclean: state.node_named(target).is_some_and(|m| state.unclean.contains_key(&m.id)),
-            is_noted: state.owes_on.contains(target)
-                || state.switched_on.contains_key(target)
-                || state.left_off.contains(target),
+            is_unclean: state.node_named(target).is_some_and(|m| state.is_lost(m.id)),
+            is_noted: state.power(target) != PowerState::On,
             is_supply: is_supply(state, target, device),
             is_being_shot: driven.shots().any(|one| one.target == *target && one.device != *device),
         };
@@ -91,13 +96,15 @@ impl<S: LogStore> Node<S> {
         if self.controller.is_none() {
             return;
         }
-        let owed = self.state.owed_on().map(|target| (target.clone(), false));
         // Not weeks later under another DC: somebody may have it open by then.
         let is_new =
             |at: WallTime| (0..=ON_AGAIN_WITHIN_S).contains(&now.wall.0.saturating_sub(at.0));
-        let done = self.state.switched_on.iter().filter(|(_, at)| is_new(**at));
-        let done = done.map(|(target, _)| (target.clone(), true));
-        let owed: Vec<(NodeName, bool)> = owed.chain(done).collect();
+        let owed = self.state.power_changes().filter_map(|(target, power)| match power {
+            PowerState::OnOwed => Some((target.clone(), false)),
+            PowerState::Booting(at) if is_new(at) => Some((target.clone(), true)),
+            PowerState::On | PowerState::Booting(_) | PowerState::HeldOff => None,
+        });
+        let owed: Vec<(NodeName, bool)> = owed.collect();
         for (target, was_done) in owed {
             let is_heard =
                 self.state.node_named(&target).is_some_and(|m| self.neighbours.talks(m.id));

@@ -1,66 +1,67 @@
-//! Which of two that have lost each other shoots first.
+//! Which of two nodes that have lost contact fences first.
 
 use std::cmp::Ordering;
 use std::time::Duration;
 
+use rota_fencing::two_node::{CLOUD_SLOT, SLOT, Turn};
 use rota_fencing::{AttemptId, Chance, Device, roll_call};
 use rota_ids::{NodeId, NodeName};
 use rota_replica::LogStore;
 
 use crate::event::{Effect, Now};
 use crate::fencing::configured;
-use crate::limits::{RACE_HANDICAP, RACE_HANDICAP_OF_CLOUDS, RACE_PATIENCE};
 use crate::node::Node;
+use crate::protocol::level::INSTANCES;
 
 impl<S: LogStore> Node<S> {
-    /// How long this one of two waits before it shoots. Both come to the same order: whom `pcmk_delay_base` spares,
-    /// else what is more important with `priority-fencing-delay`, else who led.
-    ///
-    /// Whoever comes second leaves the other one the time that its devices need to act, and what `pcmk_delay_base` says.
-    pub(super) fn waits_for(&self, now: Now, rival: &NodeName) -> Duration {
-        let own_devices = |name: &NodeName| {
+    /// This node's turn. The preferred node is the one that `pcmk_delay_base` protects, else the one that
+    /// `priority-fencing-delay` favours, else the one with the lower ID.
+    pub(super) fn turn(&self, now: Now, (peer, peer_name): (NodeId, &NodeName)) -> Turn {
+        let devices_of = |name: &NodeName| {
             let devices = self.race_devices(now, name).into_iter();
             devices.filter(|device| device.fences(name)).collect::<Vec<_>>()
         };
-        let spared = |name: &NodeName| {
-            let delays =
-                own_devices(name).into_iter().map(|device| device.delay.before(name, Chance(0)));
+        let protection = |name: &NodeName| {
+            let delays = devices_of(name).into_iter().map(|it| it.delay.before(name, Chance(0)));
             delays.max().unwrap_or_default()
         };
-        let priority = rota_policy::priority_fencing(&self.state.cib, now.wall, &self.zone);
-        let weight = |name| priority.weights.get(name).copied().unwrap_or_default();
         let own = &self.config.name;
-        let by_weight = weight(own).cmp(&weight(rival)).reverse();
-        let by_weight = if priority.delay.is_zero() { Ordering::Equal } else { by_weight };
-        let by_delay = spared(rival).cmp(&spared(own));
-        let has_led = self.fencing.two_node.led_last == Some(self.config.me);
-        // What runs where may have changed with the last entry, of which one of the two had not heard: by weight
-        // both would go first.
-        let is_first = match (by_delay, by_weight) {
-            (Ordering::Equal, Ordering::Equal | Ordering::Less) => has_led,
-            (Ordering::Equal, Ordering::Greater) => false,
-            (by_delay, _) => by_delay == Ordering::Less,
+        let priority = rota_policy::priority_fencing(&self.state.cib, now.wall, &self.zone);
+        let weight =
+            |name| priority.weights.get(name).copied().filter(|_| !priority.delay.is_zero());
+        let by_weight = weight(own).unwrap_or_default().cmp(&weight(peer_name).unwrap_or_default());
+        let by_delay = protection(own).cmp(&protection(peer_name));
+        let (is_preferred, owns_even_slots) = if self.state.level() >= INSTANCES {
+            let by_id = peer.cmp(&self.config.me);
+            (by_delay.then(by_weight).then(by_id).is_gt(), by_id.is_gt())
+        } else {
+            // Earlier releases break the tie in favour of the last DC, which then uses the first slot.
+            let was_dc = self.fencing.two_node.last_leader == Some(self.config.me);
+            let is_first = by_delay.is_gt() || by_delay.is_eq() && by_weight.is_ge() && was_dc;
+            (is_first, is_first)
         };
-        if is_first {
-            return RACE_PATIENCE;
+        let has_cloud_agent =
+            [own, peer_name].into_iter().flat_map(devices_of).any(|it| it.acts_later());
+        let slot = if has_cloud_agent { CLOUD_SLOT } else { SLOT };
+        if is_preferred {
+            return Turn::preferred(owns_even_slots, slot);
         }
-        let acts_later = own_devices(own).iter().any(Device::acts_later);
-        let acts = if acts_later { RACE_HANDICAP_OF_CLOUDS } else { RACE_HANDICAP };
-        let is_lighter = by_weight == Ordering::Greater;
-        let delay = if is_lighter { priority.delay } else { Duration::ZERO };
-        let waits = acts.max(RACE_PATIENCE + spared(rival).max(delay));
-        if is_lighter && has_led && by_delay == Ordering::Equal { waits + acts } else { waits }
+        let by_priority = if by_weight == Ordering::Less { priority.delay } else { Duration::ZERO };
+        Turn::second(owns_even_slots, slot, protection(peer_name).max(by_priority))
     }
 
-    /// Has it found out whether one of the two cannot shoot at all; not where people have said who is to wait.
-    pub(super) fn call_the_roll(&mut self, now: Now, race: AttemptId, rival: NodeId) {
+    /// Starts the ARP reachability check, if it is enabled and no delay selects the survivor.
+    pub(super) fn start_arp_check(&mut self, now: Now, race: AttemptId, rival: NodeId) {
+        if !configured::uses_arp_check(&self.state.cib, now.wall, &self.zone) {
+            return;
+        }
         let devices = configured::devices(&self.state, now.wall, &self.zone);
         let names = || self.state.roster.values().map(|member| &member.name);
-        let spares =
+        let delays =
             |one: &Device| names().any(|name| !one.delay.before(name, Chance(0)).is_zero());
         let priority = rota_policy::priority_fencing(&self.state.cib, now.wall, &self.zone);
         if priority.delay.is_zero()
-            && !devices.iter().any(|device| spares(device) || device.acts_later())
+            && !devices.iter().any(|device| delays(device) || device.acts_later())
             && let Some(devices) = roll_call::addresses(&devices)
         {
             self.todo.push(Effect::RollCall { race, rival, devices });

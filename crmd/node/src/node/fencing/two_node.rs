@@ -1,12 +1,12 @@
-//! Of two that vote, the one that is left goes on alone.
+//! Lets one of two voters continue alone once its peer has left or is fenced.
 //!
-//! It may when nothing can have been agreed on without it: it has been together with the other one in this
-//! life, and that one has ended, as a device has proven, or as its goodbye said. After a boot it has to meet
-//! the other one first: that one may have gone on alone meanwhile.
+//! [`rota_fencing::two_node`] has the rules that make this safe.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rota_fencing::lifecycle::PowerState;
 use rota_fencing::roll_call::CutOff;
+use rota_fencing::two_node::may_take_over;
 use rota_fencing::{
     Action, AttemptId, Device, Effect as Step, Event, Mistaken, Outcome, Proof, Reply, Verdict,
     Wish,
@@ -18,7 +18,7 @@ use rota_status::FencingNow;
 use crate::cib;
 use crate::consensus::proposals::Purpose;
 use crate::event::{Effect, Now};
-use crate::fencing::{Race, configured, strangers};
+use crate::fencing::{Race, Split, configured, strangers};
 use crate::limits::{RACE_AGAIN, RACE_AGAIN_MAX, RACE_HANDICAP, RACE_IS_LONG, RACE_LOOKS_AGAIN};
 use crate::protocol::entry::Entry;
 use crate::state::FenceAsked;
@@ -27,80 +27,87 @@ use rota_executor::order::Token;
 
 use crate::node::Node;
 
-/// What a node remembers of races.
+/// This node's state in two-node fence races.
 #[derive(Default)]
 pub(in crate::node) struct Races {
     lost: Option<Lost>,
     now: Option<Race>,
     count: u64,
-    /// When a roll call showed last that this node was cut off: a device may have been told to switch it off then.
+    /// Since when the two voters have not received each other's heartbeats in both directions.
+    split_since: Option<Moment>,
+    /// When this node last failed the ARP check. Its peer may have sent a power-off then.
     was_cut_off: Option<Moment>,
-    /// Whose end was proven last: nobody is shot twice for the same life.
-    over: Option<(NodeId, Incarnation)>,
-    /// Devices that have switched another host in a race, or show a node off that is heard: the log may not know it.
+    /// The incarnation that this node fenced last, which the log may not have yet.
+    fenced: Option<(NodeId, Incarnation)>,
+    /// Devices that have powered off the wrong host, or report a running node as off.
     pub mistaken: Vec<Mistaken>,
-    /// Who led last, as far as this node has heard.
-    pub led_last: Option<NodeId>,
+    /// The last Raft leader that this node knew.
+    pub last_leader: Option<NodeId>,
 }
 
 impl Races {
-    /// A roll call has shown who is cut off.
-    pub fn roll_called(&mut self, at: Moment, race: AttemptId, who: CutOff) {
+    /// Takes the result of an ARP check.
+    pub fn arp_checked(&mut self, at: Moment, race: AttemptId, who: CutOff) {
         if who == CutOff::Caller {
             self.was_cut_off = Some(at);
         }
         if let Some(now) = &mut self.now {
-            now.roll_called(race, who);
+            now.arp_checked(race, who);
         }
     }
 }
 
-/// The other one of two, as long as it is to be proven off.
+/// The peer, until its fencing is confirmed.
 struct Lost {
     node: NodeId,
     since: Moment,
-    /// Whether nobody takes over what runs here before this node is proven off.
+    /// Whether the peer has to fence this node before it recovers this node's resources.
     is_safe: bool,
-    /// How often no device could do it, and when they are asked again.
+    /// How often all devices have failed, and when they are tried again.
     failures: u32,
     again: Moment,
-    /// What the devices said then.
+    /// Their last error.
     why: Text,
 }
 
-/// How the end of the other one of two can be proven.
+/// How the peer's fencing can be confirmed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Means {
-    /// By fence devices. What runs here goes on meanwhile: nobody takes it over unless this node is proven off.
+    /// By a fence device. This node's resources keep running meanwhile.
     Device,
-    /// By somebody who vouches for it; in maintenance nobody is shot, and nothing is stopped.
-    Patience,
-    /// The same where no device can prove it. Then each is a minority like any other, and stops its services.
-    Word,
+    /// Only manually, because of maintenance mode. Resources keep running.
+    Maintenance,
+    /// Only manually, because no device can. Both nodes apply `no-quorum-policy`.
+    Manual,
 }
 
-/// How the other one of two is.
+/// The state of the peer.
 #[derive(Clone, Copy)]
 enum Rival {
-    /// Nobody hears it, and what it ran may still run.
+    /// It is unreachable, and may run resources.
     Lost(Incarnation, Means),
     /// It runs nothing and decides nothing.
     Gone,
 }
 
 impl<S: LogStore> Node<S> {
-    /// The other one of two that vote, when this node may go on without it.
-    fn rival(&self, now: Now) -> Option<(NodeId, Rival)> {
+    /// The other voter, if there are exactly two.
+    fn other_voter(&self) -> Option<NodeId> {
         let me = self.config.me;
         let members = self.replica.members();
         let are_two =
             members.voters.len() == 2 && !members.is_joint() && members.voters.contains(&me);
-        let other = members.voters.iter().copied().find(|node| *node != me).filter(|_| are_two)?;
+        members.voters.iter().copied().find(|node| *node != me).filter(|_| are_two)
+    }
+
+    /// The other voter, if this node may continue without it.
+    fn rival(&self, now: Now) -> Option<(NodeId, Rival)> {
+        let (me, other) = (self.config.me, self.other_voter()?);
         if !self.state.roster.contains_key(&other) && self.state.roster.contains_key(&me) {
-            // It was taken out, and went before its vote did.
+            // It was removed, and stopped before it had lost its vote.
             return Some((other, Rival::Gone));
         }
-        let was_together = self.state.is_member(me, self.config.life);
+        let was_together = may_take_over(self.state.node_state(me), self.config.life);
         let goes = self.shutdown.is_requested() || self.shutdown.is_departing();
         if !self.replica.may_vote_alone(other)
             || !was_together
@@ -113,9 +120,9 @@ impl<S: LogStore> Node<S> {
         }
         let life = self.state.view.members.get(&other).copied();
         let is_over = |life: &Incarnation| {
-            self.state.ended.get(&other).is_some_and(|ended| ended.boot == life.boot)
+            self.state.has_ended(other, life.boot)
                 || self.neighbours.has_left(other, *life)
-                || self.fencing.two_node.over == Some((other, *life))
+                || self.fencing.two_node.fenced == Some((other, *life))
         };
         match life.filter(|life| !is_over(life) && !self.state.is_witness(other)) {
             None => Some((other, Rival::Gone)),
@@ -123,20 +130,20 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// What may be done about the other one of two.
+    /// How the fencing of the peer can be confirmed.
     fn means(&self, now: Now, other: NodeId) -> Means {
         if !rota_policy::fences(&self.state.cib, now.wall, &self.zone) {
-            return Means::Word;
+            return Means::Manual;
         }
         if cib::is_maintenance_mode(&self.state.cib, now.wall, &self.zone) {
-            return Means::Patience;
+            return Means::Maintenance;
         }
         let proves = |name| self.race_devices(now, name).iter().any(|device| device.fences(name));
-        if self.state.name_of(other).is_some_and(proves) { Means::Device } else { Means::Word }
+        if self.state.name_of(other).is_some_and(proves) { Means::Device } else { Means::Manual }
     }
 
-    /// The devices whose word ends a race for a node: who is only shut out of its disks or its network lives on
-    /// and holds what it has, and some devices have switched another host before.
+    /// The devices that can decide a race. Storage and network fencing leave the peer running, and a device
+    /// that has hit the wrong host is not trusted.
     pub(super) fn race_devices(&self, now: Now, target: &NodeName) -> Vec<Device> {
         let known = strangers::known(&self.state, now.wall, &self.zone);
         let is_stranger = |device: &Device| {
@@ -148,45 +155,48 @@ impl<S: LogStore> Node<S> {
         devices
     }
 
-    /// Letters arrive before heartbeats count again from one that was lost repeatedly.
+    /// After repeated losses, Raft messages arrive before heartbeats count again.
     fn hears_rival(&self, other: NodeId) -> bool {
         self.neighbours.hears(other) || self.replica.hears_letters_of(other)
     }
 
-    /// Whether what runs here goes on though there is no majority, since the other one of two is to be proven off.
-    pub(in crate::node) fn is_racing(&self) -> bool {
+    /// Whether this node keeps its resources without quorum, because its peer would have to fence it first.
+    pub(crate) fn is_racing(&self) -> bool {
         self.fencing.two_node.lost.as_ref().is_some_and(|lost| lost.is_safe)
     }
 
-    /// The other one of two that is to be proven off, for people.
+    /// The race, for the status.
     pub(in crate::node) fn race_now(&self) -> Option<FencingNow> {
         let lost = self.fencing.two_node.lost.as_ref()?;
         let target = self.state.name_of(lost.node)?.clone();
         let phase = match lost.why.is_empty() {
-            true => "no device has proven it off yet".into(),
+            true => "no device has confirmed the power-off yet".into(),
             false => lost.why.clone(),
         };
         Some(FencingNow { target, phase, stuck: true })
     }
 
-    /// Begins a race, goes on with it, or calls it off.
-    pub(in crate::node) fn go_on_with_race(&mut self, now: Now) {
+    /// Begins, advances or cancels the race.
+    pub(in crate::node) fn advance_race(&mut self, now: Now) {
+        let is_split = self.other_voter().is_some_and(|peer| !self.neighbours.is_mutual(peer));
+        let since = &mut self.fencing.two_node.split_since;
+        *since = is_split.then(|| since.unwrap_or(now.moment));
         match self.rival(now) {
             None => {
                 self.fencing.two_node.lost = None;
-                self.call_off_race(now);
+                self.cancel_race(now);
             }
             Some((other, Rival::Gone)) => {
                 self.fencing.two_node.lost = None;
-                self.call_off_race(now);
-                self.go_on_alone(other);
+                self.cancel_race(now);
+                self.become_sole_voter(other);
             }
             Some((other, Rival::Lost(life, means))) => {
                 let (since, again) = (now.moment, now.moment);
                 let why = Text::default();
                 let new = Lost { node: other, since, is_safe: false, failures: 0, again, why };
                 let lost = self.fencing.two_node.lost.get_or_insert(new);
-                lost.is_safe = means != Means::Word;
+                lost.is_safe = means != Means::Manual;
                 let (since, again) = (lost.since, lost.again);
                 if now.moment.since(since) >= RACE_IS_LONG {
                     self.refuse_what_ends_with_this_boot();
@@ -201,12 +211,14 @@ impl<S: LogStore> Node<S> {
                 nodes.retain(|node| node.id == self.config.me);
                 let (nodes_heard, copies) = (self.heard_in_their_lives(), BTreeSet::new());
                 let is_audible = nodes_heard.contains(name);
+                let began = self.fencing.two_node.split_since.unwrap_or(since);
                 let Some(race) = &mut self.fencing.two_node.now else { return };
-                // One whose main loop stands still goes on talking, and is shot: the device is to be the right one.
+                let is_due = race.is_due(now.moment, Split { began, peer_lost: since }, is_audible);
+                // A peer whose main loop hangs still sends heartbeats, which shows whether the device hit it.
                 let heard = Event::Heard { nodes: nodes_heard, copies };
                 let world = [Event::Devices { devices, topology }, Event::Nodes(nodes), heard];
                 let mut steps = Vec::new();
-                race.go_on(now.moment, world, (means == Means::Device, is_audible), &mut steps);
+                race.advance(now.moment, world, means == Means::Device && is_due, &mut steps);
                 self.take_race_steps(now, steps);
             }
         }
@@ -220,24 +232,24 @@ impl<S: LogStore> Node<S> {
             | ((self.fencing.two_node.count % (1 << 16)) << 16);
         let is_off = |asked: &FenceAsked| asked.wish == Wish::Off;
         let action = cib::property(&self.state.cib, "stonith-action", now.wall, &self.zone);
-        let stays_off = self.state.left_off.contains(&name)
-            || self.state.fence_asked.get(&name).is_some_and(is_off)
+        let stays_off = self.state.power(&name) == PowerState::HeldOff
+            || self.state.fence_request(&name).is_some_and(is_off)
             || matches!(action.as_deref(), Some("off" | "poweroff"));
-        let whom = (self.waits_for(now, &name), stays_off);
+        let whom = (self.turn(now, (other, &name)), stays_off);
         let rival = (name.clone(), life);
         let mut race = Race::new(rival, self.config.me, whom, AttemptId(first), now.moment);
         if self.fencing.two_node.was_cut_off.is_some_and(|at| now.moment.since(at) < RACE_HANDICAP)
         {
-            race.roll_called(AttemptId(first), CutOff::Caller);
+            race.arp_checked(AttemptId(first), CutOff::Caller);
         }
-        let looking = self.race_devices(now, &name).into_iter().enumerate();
-        for (number, device) in looking.filter(|_| means == Means::Device) {
+        let devices = self.race_devices(now, &name).into_iter().enumerate();
+        for (number, device) in devices.filter(|_| means == Means::Device) {
             let Some(plug) = device.targets.plug(&name).filter(|_| device.fences(&name)) else {
                 continue;
             };
             let attempt = AttemptId(first + number as u64);
-            race.looks(attempt, &device);
-            let look = Step::Run {
+            race.await_status(attempt, &device);
+            let query = Step::Run {
                 attempt,
                 executor: self.config.me,
                 timeout: device.timeouts.status,
@@ -246,40 +258,41 @@ impl<S: LogStore> Node<S> {
                 target: name.clone(),
                 plug,
             };
-            self.take_race_steps(now, vec![look]);
+            self.take_race_steps(now, vec![query]);
         }
         if means == Means::Device {
-            self.call_the_roll(now, AttemptId(first), other);
+            self.start_arp_check(now, AttemptId(first), other);
         }
         if means == Means::Device
             && self.fencing.two_node.lost.as_ref().is_none_or(|lost| lost.why.is_empty())
         {
-            let why = "it is lost, and one of two goes on alone when the other one is off";
+            let why = "it was lost in a two-node cluster";
             self.todo.push(Effect::Tale(Story::Fencing { target: name, why: why.into() }));
         }
         self.fencing.two_node.now = Some(race);
     }
 
-    fn call_off_race(&mut self, now: Now) {
+    fn cancel_race(&mut self, now: Now) {
         if let Some(mut race) = self.fencing.two_node.now.take() {
             let mut steps = Vec::new();
-            race.call_off(now.moment, &mut steps);
+            race.cancel(now.moment, &mut steps);
             self.take_race_steps(now, steps);
         }
     }
 
-    /// A device has answered; whether that was for the race.
+    /// Passes a device's reply to the race.
     pub(in crate::node) fn race_answered(&mut self, now: Now, attempt: AttemptId, reply: &Reply) {
         let Some(race) = &mut self.fencing.two_node.now else { return };
         let mut steps = Vec::new();
         race.answered(attempt, reply.clone(), now.moment, &mut steps);
-        if let (Some(reply), Some(lost)) = (race.reaches_nobody(), &mut self.fencing.two_node.lost)
+        if let (Some(reply), Some(lost)) =
+            (race.devices_unreachable(), &mut self.fencing.two_node.lost)
         {
             let why = Text::from(format!("no fence device answers: {reply}"));
             let target = self.state.name_of(lost.node).filter(|_| lost.why.is_empty()).cloned();
             (lost.why, lost.again) = (why.clone(), now.moment + RACE_LOOKS_AGAIN);
             self.todo.extend(target.map(|target| Effect::Tale(Story::Stuck { target, why })));
-            return self.call_off_race(now);
+            return self.cancel_race(now);
         }
         self.take_race_steps(now, steps);
     }
@@ -301,7 +314,7 @@ impl<S: LogStore> Node<S> {
                 }
                 Step::Cancel { attempt, .. } => self.take_back_device(now, attempt),
                 Step::Proven(verdict) => self.has_won(now, verdict),
-                // Of what failed there would be more each minute.
+                // Failures repeat, and would pile up without a quorum.
                 Step::Note(entry) if matches!(entry.outcome, Outcome::Proven(_)) => {
                     self.proposals.submit(now, Entry::FencingNote(entry), Purpose::Plain);
                 }
@@ -319,25 +332,25 @@ impl<S: LogStore> Node<S> {
             let strangers: Vec<_> =
                 self.fencing.two_node.now.iter().flat_map(Race::strangers).collect();
             self.fencing.two_node.mistaken.extend(strangers);
-            // Then from the start, with all its waiting: when what had failed works again it does so for both.
+            // The next race waits for its turn again, because the devices recover for both nodes at once.
             if let Some(lost) = &mut self.fencing.two_node.lost {
                 let pause = RACE_AGAIN.saturating_mul(1 << lost.failures.min(8));
                 lost.again = now.moment + pause.min(RACE_AGAIN_MAX);
                 lost.failures += 1;
             }
-            self.call_off_race(now);
+            self.cancel_race(now);
         }
     }
 
-    /// The DC of two has had the other one switched off. The log cannot take that proof without its vote, and it was
-    /// switched off once more for being lost, in the middle of its boot.
-    pub(super) fn spare_a_race(&mut self, now: Now, verdict: &Verdict) {
+    /// The DC has fenced its peer. The verdict cannot be committed without the peer's vote, and a race would
+    /// power the peer off again while it boots.
+    pub(super) fn adopt_verdict_of_dc(&mut self, now: Now, verdict: &Verdict) {
         let Proof::PoweredOff { devices } = &verdict.proof else { return };
         let other = self.state.node_named(&verdict.target).map(|member| member.id);
         let Some(other) = other.filter(|other| self.replica.may_vote_alone(*other)) else { return };
         let trusted = self.race_devices(now, &verdict.target);
         if devices.iter().all(|proof| trusted.iter().any(|device| device.id == proof.device)) {
-            self.fencing.two_node.over = verdict.incarnation.map(|life| (other, life));
+            self.fencing.two_node.fenced = verdict.incarnation.map(|life| (other, life));
         }
     }
 
@@ -345,33 +358,33 @@ impl<S: LogStore> Node<S> {
         let Some(other) = self.state.node_named(&verdict.target).map(|member| member.id) else {
             return;
         };
-        self.fencing.two_node.over = verdict.incarnation.map(|life| (other, life));
+        self.fencing.two_node.fenced = verdict.incarnation.map(|life| (other, life));
         self.proposals.submit(now, Entry::Verdict(verdict), Purpose::Plain);
-        self.go_on_alone(other);
+        self.become_sole_voter(other);
         self.fencing.two_node.now = None;
     }
 
-    /// An administrator vouches that the other one of two is off: the log has to know that it is lost before.
-    pub(in crate::node) fn is_vouched_for(&mut self, now: Now, target: &NodeName) {
+    /// An administrator confirms that the peer is off. The log has to record its loss first.
+    pub(in crate::node) fn continue_without(&mut self, now: Now, target: &NodeName) {
         let Some(other) = self.state.node_named(target).map(|member| member.id) else { return };
-        if self.life_of_rival(other).is_none() {
+        if self.incarnation_of_rival(other).is_none() {
             return;
         }
         let mut members = self.state.view.members.clone();
         members.remove(&other);
         let view = self.state.view.next(members, &BTreeMap::new());
         self.proposals.submit(now, Entry::View(view), Purpose::Plain);
-        self.call_off_race(now);
-        self.go_on_alone(other);
+        self.cancel_race(now);
+        self.become_sole_voter(other);
     }
 
-    /// The life of the other one of two that this node tries to prove off.
-    pub(in crate::node) fn life_of_rival(&self, node: NodeId) -> Option<Incarnation> {
+    /// The incarnation of the peer that this node is trying to fence.
+    pub(in crate::node) fn incarnation_of_rival(&self, node: NodeId) -> Option<Incarnation> {
         let is_it = self.fencing.two_node.lost.as_ref().is_some_and(|lost| lost.node == node);
         self.state.view.members.get(&node).copied().filter(|_| is_it)
     }
 
-    fn go_on_alone(&mut self, other: NodeId) {
+    fn become_sole_voter(&mut self, other: NodeId) {
         if !self.replica.vote_alone(other) {
             return;
         }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use rota_cib::change::NewValue;
+use rota_fencing::lifecycle::PowerState;
 use rota_fencing::{Action, AttemptId, Device, HistoryEntry, Mistaken, Outcome, Reply, Wish};
 use rota_ids::{NodeName, Text};
 use rota_replica::LogStore;
@@ -39,7 +40,8 @@ impl<S: LogStore> Node<S> {
     /// What the DCs before this one have found out of devices that switch another host, and whom they have
     /// switched off to stay off.
     pub(in crate::node) fn recall_fencing(&mut self, now: Now) {
-        for target in self.state.left_off.clone() {
+        let held = self.state.power_changes().filter(|(_, power)| *power == PowerState::HeldOff);
+        for target in held.map(|(target, _)| target.clone()).collect::<Vec<_>>() {
             self.fencer_step(now, rota_fencing::Event::LeftOff { target });
         }
         let known = strangers::known(&self.state, now.wall, &self.zone).into_iter();

@@ -1,0 +1,195 @@
+//! What the cluster records about each node: its membership, its power, and a manual fencing request.
+//!
+//! [`NodeRecord::step`] is the only way to change a record. Replicas apply it to committed entries, so
+//! any change of its behaviour needs a feature level.
+
+use rota_ids::{Incarnation, Text, WallTime};
+use serde::{Deserialize, Serialize};
+
+use crate::{HistoryEntry, Outcome, Proof, Verdict, Wish};
+
+/// The state of a node's latest incarnation.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum NodeState {
+    /// It has never been a member.
+    #[default]
+    Unknown,
+    /// It is in the membership.
+    Member(Incarnation),
+    /// It is unclean: it may run resources, and recovery waits for its fencing.
+    Lost(Incarnation),
+    /// It has shut down gracefully.
+    Left(Incarnation),
+    /// Its fencing is confirmed.
+    Fenced(Incarnation),
+}
+
+impl NodeState {
+    /// The incarnation that may still act.
+    pub const fn live(self) -> Option<Incarnation> {
+        match self {
+            Self::Member(it) | Self::Lost(it) => Some(it),
+            Self::Unknown | Self::Left(_) | Self::Fenced(_) => None,
+        }
+    }
+
+    /// The incarnation that is unclean.
+    pub const fn lost(self) -> Option<Incarnation> {
+        if let Self::Lost(it) = self { Some(it) } else { None }
+    }
+
+    /// The incarnation that has left or was fenced.
+    pub const fn ended(self) -> Option<Incarnation> {
+        if let Self::Left(it) | Self::Fenced(it) = self { Some(it) } else { None }
+    }
+}
+
+/// What fencing has done to a node's power since it last joined.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum PowerState {
+    /// Nothing.
+    #[default]
+    On,
+    /// It was powered off for a reboot. Every DC retries the power-on.
+    OnOwed,
+    /// It was powered on at this time. A slow device may still execute an earlier power-off.
+    Booting(WallTime),
+    /// It was powered off, and must stay off.
+    HeldOff,
+}
+
+/// A manual fencing request.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct FenceAsked {
+    /// Off, reboot or on.
+    pub wish: Wish,
+    /// The user or node that made it.
+    pub by: Text,
+    /// The incarnation at the time of the request. A later boot is not fenced for it.
+    pub life: Option<Incarnation>,
+}
+
+/// A committed fact about one node.
+#[derive(Clone, Copy, Debug)]
+pub enum NodeEvent<'a> {
+    /// It has entered the membership.
+    Joined(Incarnation),
+    /// A member's daemon has restarted within the same boot.
+    Restarted(Incarnation),
+    /// It has dropped out of the membership.
+    Lost(Incarnation),
+    /// It has shut down gracefully.
+    Left(Incarnation),
+    /// Its fencing is confirmed.
+    Fenced(Incarnation),
+    /// A manual request.
+    Requested(&'a FenceAsked),
+    /// The manual request is withdrawn.
+    Cancelled,
+    /// A verdict that may complete the manual request.
+    Answered(&'a Verdict),
+    /// The result of a fencing job.
+    Reported(&'a HistoryEntry),
+}
+
+/// The record of one node.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct NodeRecord {
+    /// Its latest incarnation.
+    pub state: NodeState,
+    /// While it is a member or lost: the last boot before, whose late messages are refused.
+    pub previous: Option<Incarnation>,
+    /// Its power.
+    pub power: PowerState,
+    /// The pending manual request.
+    pub request: Option<FenceAsked>,
+}
+
+impl NodeRecord {
+    /// The last incarnation that is known to have ended.
+    pub fn ended(&self) -> Option<Incarnation> {
+        self.state.ended().or(self.previous)
+    }
+
+    /// Applies an event that was committed at this time.
+    pub fn step(&mut self, event: NodeEvent<'_>, at: WallTime) {
+        self.power = self.next_power(event, at);
+        if self.ends_request(event) {
+            self.request = None;
+        } else if let NodeEvent::Requested(request) = event {
+            self.request = Some(request.clone());
+        }
+        let next = next_state(self.state, event);
+        self.previous = next.live().and_then(|now| {
+            let known = [self.state.live(), self.ended()];
+            known.into_iter().flatten().find(|old| old.boot != now.boot)
+        });
+        self.state = next;
+    }
+
+    fn next_power(&self, event: NodeEvent<'_>, at: WallTime) -> PowerState {
+        use PowerState::{Booting, HeldOff, On, OnOwed};
+        match (self.power, event) {
+            (_, NodeEvent::Joined(_)) => On,
+            (HeldOff, NodeEvent::Requested(request)) if request.wish != Wish::Off => On,
+            (power, NodeEvent::Reported(job)) => match (power, &job.outcome, job.wish) {
+                // The end of a reboot that began before the request to stay off.
+                (HeldOff, _, Wish::Reboot) => HeldOff,
+                (_, Outcome::Proven(Proof::PoweredOff { .. }), Wish::Reboot) => OnOwed,
+                (_, Outcome::Proven(Proof::PoweredOff { .. }), Wish::Off) => HeldOff,
+                // The first power-on starts the period in which it is repeated.
+                (On | OnOwed | HeldOff, Outcome::TurnedOn, _) => Booting(at),
+                _ => power,
+            },
+            (power, NodeEvent::Answered(verdict)) if self.ends_request(event) => {
+                let is_member = matches!(self.state, NodeState::Member(_));
+                match (power, &verdict.proof, self.request.as_ref().map(|it| it.wish)) {
+                    (_, Proof::PoweredOff { .. }, Some(Wish::Off)) => HeldOff,
+                    // The previous DC may just have powered off the new boot.
+                    (On | Booting(_), Proof::NewBoot { .. }, Some(Wish::Reboot)) if !is_member => {
+                        Booting(at)
+                    }
+                    _ => power,
+                }
+            }
+            (power, _) => power,
+        }
+    }
+
+    fn ends_request(&self, event: NodeEvent<'_>) -> bool {
+        let Some(request) = &self.request else { return false };
+        match event {
+            NodeEvent::Cancelled => true,
+            NodeEvent::Joined(new) => request.life.is_none_or(|meant| meant.boot != new.boot),
+            // An administrator and a watchdog speak of the host, whichever boot it is in.
+            NodeEvent::Answered(verdict) => {
+                let boots = request.life.zip(verdict.incarnation);
+                !(request.wish.needs_off()
+                    && matches!(verdict.proof, Proof::PoweredOff { .. } | Proof::NewBoot { .. })
+                    && boots.is_some_and(|(meant, ended)| meant.boot != ended.boot))
+            }
+            // A power-on has no verdict, so one attempt completes it.
+            NodeEvent::Reported(job) => {
+                request.wish == Wish::On
+                    && !matches!(job.outcome, Outcome::Proven(_) | Outcome::Exhausted { .. })
+            }
+            _ => false,
+        }
+    }
+}
+
+fn next_state(state: NodeState, event: NodeEvent<'_>) -> NodeState {
+    use NodeState::{Fenced, Left, Lost, Member};
+    match (state, event) {
+        (_, NodeEvent::Joined(new)) | (Member(_), NodeEvent::Restarted(new)) => Member(new),
+        // A member can be fenced before the membership drops it.
+        (Fenced(old) | Left(old), NodeEvent::Lost(it)) if old.boot == it.boot => state,
+        (_, NodeEvent::Lost(it)) => Lost(it),
+        (_, NodeEvent::Left(it)) => Left(it),
+        // A late confirmation says nothing about a later boot.
+        (Member(now) | Lost(now), NodeEvent::Fenced(it)) if now.boot != it.boot => state,
+        (Left(old), NodeEvent::Fenced(it)) if old == it => state,
+        (_, NodeEvent::Fenced(it)) => Fenced(it),
+        _ => state,
+    }
+}

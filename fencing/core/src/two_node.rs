@@ -1,0 +1,104 @@
+//! The rules that let one of two nodes continue without the other, and never both.
+
+use std::time::Duration;
+
+use rota_ids::{Incarnation, Term};
+use serde::{Deserialize, Serialize};
+
+use crate::lifecycle::NodeState;
+
+/// The time before the first slot, so that a short interruption costs no node.
+pub const GRACE: Duration = Duration::from_millis(1_500);
+
+/// The length of a slot.
+pub const SLOT: Duration = Duration::from_secs(5);
+
+/// The same with cloud fence agents, which act long after they accept a request. It is an odd multiple
+/// of [`SLOT`], so the nodes alternate even if only one of them knows of the agent.
+pub const CLOUD_SLOT: Duration = Duration::from_secs(45);
+
+/// The start of a slot, in which a power-off may be sent. The rest is left for it to take effect.
+pub const WINDOW: Duration = Duration::from_secs(2);
+
+/// When a node may power off its peer after a split.
+///
+/// Time since the split is divided into slots. One node owns the even slots and the other the odd
+/// ones, by a fact that cannot change. The configuration only selects a node's first slot, so the
+/// nodes never fence at once even if they disagree about it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Turn {
+    first: u32,
+    slot: Duration,
+}
+
+impl Turn {
+    /// The turn of the preferred node: the earliest slot that it owns.
+    pub fn preferred(owns_even_slots: bool, slot: Duration) -> Self {
+        Self { first: u32::from(!owns_even_slots), slot }
+    }
+
+    /// The turn of the other node: after the preferred node's, and no sooner than `delay`.
+    pub fn second(owns_even_slots: bool, slot: Duration, delay: Duration) -> Self {
+        let delayed = delay.as_millis().div_ceil(slot.as_millis().max(1));
+        let least = u32::try_from(delayed).unwrap_or(u32::MAX - 1).max(1);
+        Self { first: least.saturating_add(u32::from((least % 2 == 0) != owns_even_slots)), slot }
+    }
+
+    /// How long the node waits after the fence device has first responded.
+    pub fn delay(self) -> Duration {
+        self.slot.saturating_mul(self.first)
+    }
+
+    /// Whether the node may send a power-off. Counting the delay from the device's first response keeps
+    /// the preference when the devices become reachable only after the split.
+    pub fn is_due(self, since_split: Duration, since_response: Duration) -> bool {
+        let Some(time) = since_split.checked_sub(GRACE) else { return false };
+        let (time, slot) = (time.as_millis(), self.slot.as_millis().max(1));
+        since_response >= self.delay()
+            && time / slot >= u128::from(self.first)
+            && time / slot % 2 == u128::from(self.first % 2)
+            && time % slot < WINDOW.as_millis()
+    }
+}
+
+/// Whether one of two voters may become the only voter once its peer is off.
+///
+/// Only a node that has been a member in its current incarnation has every committed entry. After a
+/// restart, its peer may have continued alone in the meantime.
+pub fn may_take_over(own: NodeState, incarnation: Incarnation) -> bool {
+    own == NodeState::Member(incarnation)
+}
+
+/// Whether a log with this state of the node was written by its previous daemon. Any other log may have
+/// been restored from a backup.
+pub fn is_own_latest_log(own: NodeState, incarnation: Incarnation) -> bool {
+    match own {
+        NodeState::Member(it) => it.boot == incarnation.boot,
+        NodeState::Left(it) => {
+            it.boot == incarnation.boot && it.start.0.saturating_add(1) == incarnation.start.0
+        }
+        NodeState::Unknown | NodeState::Lost(_) | NodeState::Fenced(_) => false,
+    }
+}
+
+/// What a node tells a sole voter that has just started.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct LogState {
+    /// The term and index of its last Raft entry.
+    pub last: (Term, u64),
+    /// Whether it is the only voter in its own log.
+    pub is_sole_voter: bool,
+    /// Whether it leads, or may elect itself at any moment.
+    pub is_in_charge: bool,
+}
+
+impl LogState {
+    /// Whether the sole voter with this log may elect itself, given its peer's log.
+    ///
+    /// A genuine sole voter has written every entry since its peer lost the vote, so the peer's log
+    /// cannot be newer.
+    pub fn supersedes(self, peer: Self, wins_ties: bool) -> bool {
+        let is_tie_won = self.last == peer.last && (wins_ties || !peer.is_sole_voter);
+        !peer.is_in_charge && (self.last > peer.last || is_tie_won)
+    }
+}
