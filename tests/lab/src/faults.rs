@@ -38,7 +38,7 @@ pub(crate) struct Faults(Vec<Fault>);
 pub(crate) enum Fault {
     /// Nothing passes this port.
     Cut(String),
-    /// Nothing passes between these two ports.
+    /// Nothing passes from the first port to the second.
     Apart(String, String),
     /// This many percent are lost at this port, each way.
     Loss(String, u8),
@@ -71,9 +71,7 @@ impl Faults {
                 Fault::Cut(port) | Fault::Loss(port, 100..) => {
                     format!("iifname \"{port}\" drop\noifname \"{port}\" drop\n")
                 }
-                Fault::Apart(a, b) => format!(
-                    "iifname \"{a}\" oifname \"{b}\" drop\niifname \"{b}\" oifname \"{a}\" drop\n"
-                ),
+                Fault::Apart(from, to) => format!("iifname \"{from}\" oifname \"{to}\" drop\n"),
                 Fault::Loss(port, percent) => format!(
                     "iifname \"{port}\" numgen random mod 100 < {percent} drop\n\
                      oifname \"{port}\" numgen random mod 100 < {percent} drop\n"

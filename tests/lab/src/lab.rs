@@ -212,8 +212,20 @@ impl Lab {
     /// # Errors
     /// The rules are not taken.
     pub fn part(&self, a: &Host, b: &Host) -> Result<()> {
+        self.drop_ring_traffic(&[(a, b), (b, a)])
+    }
+
+    /// Drops the ring traffic from the first host of each pair to the second.
+    ///
+    /// # Errors
+    /// The rules are not taken.
+    pub fn drop_ring_traffic(&self, directions: &[(&Host, &Host)]) -> Result<()> {
         self.change(|faults| {
-            [Link::Ring0, Link::Ring1].map(|link| faults.add(Fault::apart(a, b, link)))
+            for (from, to) in directions {
+                for link in [Link::Ring0, Link::Ring1] {
+                    faults.add(Fault::apart(from, to, link));
+                }
+            }
         })
     }
 

@@ -58,9 +58,7 @@ fn cuts(life: &Life<'_>) {
         moves(life, "power-cut", cut_power);
         mended();
     }
-    // Whoever has gone on alone leads, and would have the first shot.
     for _ in 0..3 {
-        std::thread::sleep(REHEARSED);
         moves(life, "isolation", isolate);
         mended();
     }
@@ -103,6 +101,7 @@ fn only_who_is_gone_from_the_network_of_the_bmcs_is_not_waited_for() {
     }
     let lab = Lab::up(2).unwrap();
     let life = begin(&lab);
+    life.run(life.host(1), "property set fencing-arp-check=true");
     let found = |host: &Host, what: &str| {
         let has = || Ok(host.sh(&format!("grep -rqF '{what}' /var/log/rota")).is_ok());
         rota_lab::wait_until(what, SOON, has).unwrap();
@@ -144,6 +143,72 @@ fn two_hosts() {
     waits_alone(&life, stale);
     life.whole();
     assert!(life.has(stale, 12));
+}
+
+#[test]
+fn two_hosts_survive_twenty_splits_with_reachable_bmcs() {
+    if skipped() {
+        return;
+    }
+    let lab = Lab::up(2).unwrap();
+    let life = begin(&lab);
+    let (a, b) = (life.host(1), life.host(2));
+    let on = || lab.hosts().iter().filter(|host| host.is_on()).collect::<Vec<_>>();
+    for round in 0..20 {
+        let (from, to) = if round % 2 == 0 { (a, b) } else { (b, a) };
+        let kind = ["both ways", "one way", "one way, then both"][round % 3];
+        match kind {
+            "both ways" => lab.part(a, b).unwrap(),
+            _ => lab.drop_ring_traffic(&[(from, to)]).unwrap(),
+        }
+        if kind == "one way, then both" {
+            std::thread::sleep(Duration::from_millis(300 * round as u64));
+            lab.part(a, b).unwrap();
+        }
+        rota_lab::wait_until("one node is off", SOON, || Ok(on().len() < 2)).unwrap();
+        // A power-off in the other direction would have taken effect by then.
+        std::thread::sleep(Duration::from_secs(2));
+        let [survivor] = on()[..] else { panic!("round {round}, {kind}: both nodes are off") };
+        rota_lab::wait_until("the survivor serves", SOON, || Ok(life.holds(survivor))).unwrap();
+        println!("split {round}, {kind}: {} survived", survivor.name());
+        lab.heal().unwrap();
+        life.whole();
+    }
+}
+
+#[test]
+fn a_restored_sole_voter_waits_for_its_running_peer() {
+    if skipped() {
+        return;
+    }
+    let lab = Lab::up(2).unwrap();
+    let life = begin(&lab);
+    let (restored, current) = (life.host(1), life.host(2));
+    let stop = |host: &Host| life.run(host, "cluster stop --force");
+    stop(current);
+    stop(restored);
+    restored.sh("cp -a /var/lib/rota /var/lib/rota.image").unwrap();
+    life.blackout();
+    life.whole();
+    life.write(current, 11);
+
+    stop(restored);
+    restored.sh("rm -r /var/lib/rota && mv /var/lib/rota.image /var/lib/rota").unwrap();
+    restored.power_off().unwrap();
+    lab.part(restored, current).unwrap();
+    restored.power_on().unwrap();
+    let waits = || {
+        let status = life.cluster.status(restored).unwrap_or_default();
+        Ok(status["warnings"].to_string().contains("it is powered on, but does not respond"))
+    };
+    rota_lab::wait_until("the restored node says why it waits", SOON, waits).unwrap();
+    assert!(life.holds(current) && !life.holds(restored));
+
+    let boots = lab.boots();
+    lab.heal().unwrap();
+    life.whole();
+    assert!(life.has(restored, 11) && life.has(current, 11));
+    assert_eq!(lab.boots(), boots, "a node was fenced");
 }
 
 #[test]
