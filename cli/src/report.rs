@@ -44,7 +44,7 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
     };
     let archive = archive(target);
     if Path::new(&archive).exists() && !words.has("--overwrite") {
-        return Err(Error::File(format!("{archive} is there already; use --overwrite")));
+        return Err(Error::File(format!("{archive} already exists; use --overwrite")));
     }
     let place = directory(words.value("--config"));
     write(&archive, &place, words.value("--from"), words.value("--to"))
@@ -78,8 +78,8 @@ pub fn write(
     std::fs::remove_dir_all(&folder).map_err(explain)?;
     packed?;
     out!(
-        "{archive}: configuration without passwords, status, log of this host; others have theirs. The log holds \
-         what agents said: read it before you pass it on"
+        "{archive}: this host's configuration (without passwords), status and log. The log contains the output of \
+         agents: review it before you share it"
     );
     Ok(())
 }

@@ -181,7 +181,7 @@ fn slow_hosts_are_founded_stopped_and_started_from_one_of_them() {
     // While one runs none forgets the cluster, and once all have left all do.
     hosts.good("n1", "cluster stop --force");
     let (code, said) = hosts.run("n1", "cluster destroy --all --yes");
-    assert!(code != 0 && said.contains("the daemon runs"), "{said}");
+    assert!(code != 0 && said.contains("the daemon is running"), "{said}");
     assert!(hosts.path("n1/rotad.toml").exists(), "it could not be repeated");
     hosts.good("n2", "cluster destroy --all --force");
     for host in ["n1", "n2", "n3"] {
@@ -230,7 +230,7 @@ fn slow_a_node_and_the_cluster_get_other_names_and_lose_nothing() {
         ("cluster node rename n3 n4 --force", "another host"),
         ("cluster node rename-cib n3 m3 --force", "could not be fenced"),
         ("cluster node rename-cib nn3 m3", "nothing names nn3"),
-        ("cluster rename a/b", "no name"),
+        ("cluster rename a/b", "not a valid"),
     ] {
         let (code, said) = hosts.run("n1", line);
         assert!(code != 0 && said.contains(why), "{line}: {said}");
@@ -294,7 +294,7 @@ fn a_lost_host_stays_to_be_fenced(hosts: &Hosts) {
         lines.any(|line| line.contains("uname=\"n3\"") && line.contains("in_ccm=\"false\""))
     });
     let (code, said) = hosts.run("n1", &undo);
-    assert!(code != 0 && said.contains("n3 may still run what ran there"), "{said}");
+    assert!(code != 0 && said.contains("n3 may still be running resources"), "{said}");
     hosts.good("n1", &format!("{undo} --force"));
     hosts.good("n3", "cluster start --wait=60");
 }
@@ -410,7 +410,7 @@ fn slow_whoever_has_the_last_log_is_told_so() {
         hosts.good(host, "cluster start");
     }
     hosts.until("n3", "status", |said| said.contains("n1 and n2 have lost their logs"));
-    hosts.until("n1", "status", |said| said.contains("this host has no log"));
+    hosts.until("n1", "status", |said| said.contains("this node has no Raft log"));
     let (_, said) = hosts.run("n1", "status");
     assert!(!said.contains("fence device"), "{said}");
 }
@@ -609,7 +609,7 @@ fn slow_what_a_node_leaves_running_is_known_to_all_who_foretell() {
     assert!(hosts.good("n1", "status").contains("3 of 3 nodes online"));
     hosts.good("n1", "cluster stop n3");
     for line in ["status", "resource why u"] {
-        hosts.until("n2", line, |said| said.contains("n3 has left with it running"));
+        hosts.until("n2", line, |said| said.contains("n3 left the cluster without stopping it"));
     }
     let foretold = hosts.good("n2", "resource manage u --dry-run");
     assert!(foretold.contains("Fence") && foretold.contains("n3"), "{foretold}");

@@ -167,7 +167,7 @@ fn an_empty_document_deletes_nothing_in_silence() {
     cluster.good("resource create a ocf:pacemaker:Dummy --disabled --force");
     std::fs::write(cluster.path("empty.xml"), "<cib/>").unwrap();
     for words in ["cib replace empty.xml", "cib replace empty.xml --force"] {
-        cluster.bad(words, "holds no configuration");
+        cluster.bad(words, "contains no configuration");
     }
     cluster.good("cluster cib bare.xml");
     cluster.good("-f bare.xml resource delete a");
@@ -329,7 +329,7 @@ fn slow_a_daemon_that_stands_still_is_not_waited_for_for_ever() {
         .output()
         .unwrap();
     let said = String::from_utf8_lossy(&done.stderr);
-    assert!(said.contains("has stood still for 10 s"), "{:?}: {said}", done.status);
+    assert!(said.contains("has been unresponsive for 10 s"), "{:?}: {said}", done.status);
 }
 
 /// clients.md 5: they stayed listed, and no command took them away.

@@ -187,7 +187,7 @@ fn slow_a_host_without_power_is_fenced_and_its_service_moves() {
     sandbox.say(&["cut", &host]);
     sandbox.say(&["cut", &host]);
     let told = sandbox.say(&["kill", &host]);
-    assert!(told.contains("Nobody fences"), "{told}");
+    assert!(told.contains("is not fenced"), "{told}");
     sandbox.say(&["power", &host, "on"]);
     sandbox.say(&["mend"]);
     sandbox.until_all_are_back();
@@ -307,7 +307,7 @@ fn slow_a_lost_witness_holds_up_nobody_and_its_vote_counts() {
 
     sandbox.say(&["kill", "n3"]);
     let deadline = Instant::now() + PATIENCE;
-    while !status().contains("n3, a witness, is away") {
+    while !status().contains("the witness n3 is offline") {
         assert!(Instant::now() < deadline, "{}", status());
         std::thread::sleep(Duration::from_millis(100));
     }

@@ -166,10 +166,10 @@ def what_is_old_is_said_to_be_old(page: Page) -> None:
     page.keyboard.press("1")
     verdict = page.locator("#verdict")
     page.route("**/status.json", lambda route: route.abort())
-    expect(verdict).to_have_text(re.compile(r"^What follows is \d+ s old: the daemon does not answer"))
+    expect(verdict).to_have_text(re.compile(r"^This status is \d+ s old: the daemon does not answer"))
     expect(verdict).to_have_class("bad")
     page.unroute("**/status.json")
-    expect(verdict).not_to_contain_text("What follows")
+    expect(verdict).not_to_contain_text("This status is")
 
 
 def a_power_cut_is_seen(page: Page, host: str) -> None:

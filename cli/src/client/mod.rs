@@ -319,7 +319,8 @@ fn answer(status: tonic::Status) -> Error {
     match status.code() {
         // Not a refusal: that promises that nothing was changed.
         _ if is_cut_short(&status) => Error::NoDaemon(format!(
-            "the daemon has gone before it answered ({}). The request may have been applied: see 'rota status'",
+            "the daemon closed the connection before it answered ({}). The request may have been applied: see 'rota \
+             status'",
             status.message()
         )),
         tonic::Code::Unavailable => Error::NoDaemon(status.message().to_owned()),

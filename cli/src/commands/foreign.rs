@@ -59,7 +59,7 @@ pub(super) const OLD: &[Command] = &[
     Command::unsupported("constraint rule", "write: rota constraint location ID rule EXPRESSION"),
     Command::unsupported(
         "config checkpoint",
-        "'rota history' has each change, 'rota history undo' takes it back",
+        "'rota history' lists the changes, and 'rota history undo' reverts one",
     ),
     Command::unsupported("config export", "write: rota config --output-format cmd"),
     Command::renamed("property get", "property config"),
@@ -155,7 +155,7 @@ pub(super) const PCS: &[Command] = &[
     Command::unnecessary("stonith history cleanup", HISTORY),
     Command::unsupported(
         "stonith sbd",
-        "watchdogs need no sbd here: rota property set stonith-watchdog-timeout=30s; or use the hosts' \
-         power switches: rota stonith create ID fence_ipmilan …",
+        "watchdogs need no sbd: rota property set stonith-watchdog-timeout=30s; or use power fencing: rota stonith \
+         create ID fence_ipmilan …",
     ),
 ];

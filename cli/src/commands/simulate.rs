@@ -90,7 +90,7 @@ fn plan_id(text: &str) -> Result<PlanId, Error> {
     let numbers = text.split_once('/').map(|(term, number)| (term.parse(), number.parse()));
     let Some((Ok(term), Ok(number))) = numbers else {
         return Err(Error::Usage(format!(
-            "'{text}' names no plan; write --plan 3/17, as 'rota history plan' has them"
+            "'{text}' is not a valid transition; write --plan 3/17, as listed by 'rota history plan'"
         )));
     };
     Ok(PlanId { term, number })
@@ -111,7 +111,7 @@ fn show(args: &[String], format: Format, past: Option<PlanId>) -> Result<(), Err
     };
     let (cib, now) = prepared_for_simulation(args, live).map_err(Error::Refused)?;
     if kept.is_some() {
-        return Err(Error::Usage("--plan excludes a file; give one of both".to_owned()));
+        return Err(Error::Usage("--plan and --xml-file are mutually exclusive".to_owned()));
     }
     let scores = format == Format::Json;
     let zone = rota_settings::system_zone();

@@ -92,7 +92,7 @@ fn refresh() -> Outcome {
     let kept = Source::cluster()?.client().map(Client::private).transpose()?.unwrap_or_default();
     for name in kept.waiting.iter().map(|waits| &waits.name).collect::<BTreeSet<_>>() {
         eprintln!(
-            "Warning: {name} goes on waiting for its delay; this ends that: {TOOL} -n {name} -Y -d 0"
+            "Warning: {name} is still waiting for its delay; to end that: {TOOL} -n {name} -Y -d 0"
         );
     }
     Ok(())
@@ -139,7 +139,7 @@ fn delay(args: &Args, command: &str) -> Result<Option<Duration>, Failure> {
         return Ok(None);
     };
     let delay = parse_duration(word);
-    let odd = || Failure::new(USAGE, format!("{TOOL}: --delay {word} is no length of time"));
+    let odd = || Failure::new(USAGE, format!("{TOOL}: --delay {word} is not a valid duration"));
     delay.map(Some).ok_or_else(odd)
 }
 

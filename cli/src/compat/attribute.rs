@@ -128,7 +128,7 @@ fn places<'c>(cib: &'c Cib, scope: &Scope, filter: &Filter) -> Vec<(&'c NvSet, &
 /// What is refused where a value stands in several places: which of them counts depends on scores and rules,
 /// and a change of another one would change nothing.
 pub fn several(tool: &str, name: &str, found: &[(&NvSet, &NvPair)]) -> Failure {
-    let mut words = format!("{tool}: '{name}' stands in several places; name one by its id:");
+    let mut words = format!("{tool}: '{name}' is set in several places; select one by its id:");
     for (set, pair) in found {
         let [set, id] = [&set.id, &pair.id].map(|id| id.as_deref().unwrap_or_default());
         let value = pair.value.as_deref().unwrap_or_default();

@@ -27,7 +27,7 @@ pub fn run(words: &[String]) -> Outcome {
     if args.has("cib") && args.has("no-version") {
         return Err(Failure::new(
             super::fail::USAGE,
-            "crm_diff: --cib and --no-version exclude each other",
+            "crm_diff: --cib and --no-version are mutually exclusive",
         ));
     }
     let mut original = read(args.value("original"), args.value("original-text"), "first")?;

@@ -78,7 +78,7 @@ pub fn is_member(node: &NodeReport) -> bool {
 
 fn me(report: &StatusReport) -> Result<&NodeReport, Failure> {
     let found = report.nodes.iter().find(|node| node.name == report.via);
-    found.ok_or_else(|| Failure::new(NO_SUCH, "crm_node: this node is no member"))
+    found.ok_or_else(|| Failure::new(NO_SUCH, "crm_node: this node is not a member"))
 }
 
 fn remove(source: &mut Source, node: &str, force: bool) -> Outcome {

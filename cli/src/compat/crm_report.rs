@@ -24,7 +24,7 @@ pub fn run(words: &[String]) -> Outcome {
     let args = Args::parse(TOOL, words, SPECS)?;
     let usage = |what: &str| Err(Failure::new(USAGE, format!("{TOOL}: {what}")));
     if args.has("nodes") {
-        return usage("a report is of one host; leave --nodes out, and run it on each");
+        return usage("a report covers one host; omit --nodes, and run it on each");
     }
     let archive = match (args.value("dest"), args.words.as_slice()) {
         (Some(target), []) => report::archive(target),
@@ -33,7 +33,7 @@ pub fn run(words: &[String]) -> Outcome {
         _ => return usage("name one destination"),
     };
     if Path::new(&archive).exists() {
-        let words = format!("{TOOL}: {archive} is there already; name another destination");
+        let words = format!("{TOOL}: {archive} already exists; name another destination");
         return Err(Failure::new(UNWRITABLE, words));
     }
     Ok(report::write(&archive, &host::directory(None), args.value("from"), args.value("to"))?)

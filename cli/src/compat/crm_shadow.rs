@@ -212,8 +212,8 @@ fn upload(name: &str) -> Outcome {
     ) {
         apply(&mut new, &changes).map_err(|refused| {
             let words = format!(
-                "Could not commit shadow instance '{name}' to the CIB: the cluster has changed \
-                 since it was made ({refused}). 'crm_shadow --reset {name}' begins anew"
+                "Could not commit shadow instance '{name}' to the CIB: the cluster has changed since it was created \
+                 ({refused}). Start again with 'crm_shadow --reset {name}'"
             );
             Failure::new(OLD, words)
         })?;

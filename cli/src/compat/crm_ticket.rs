@@ -153,7 +153,7 @@ fn actions(args: &Args) -> Result<Vec<TicketAction>, Failure> {
     }
     match (name, value) {
         (None, None) => Ok(actions),
-        _ => Err(Failure::new(USAGE, "crm_ticket: -S NAME and -v VALUE belong together")),
+        _ => Err(Failure::new(USAGE, "crm_ticket: -S NAME and -v VALUE must be used together")),
     }
 }
 
@@ -165,7 +165,7 @@ fn attribute(name: &str, value: Option<&str>) -> Result<TicketAction, Failure> {
         "granted" => TicketAction::Revoke,
         "standby" => TicketAction::Standby(is_true),
         "id" | "last-granted" => {
-            let words = format!("crm_ticket: '{name}' is written by the cluster alone");
+            let words = format!("crm_ticket: only the cluster can set '{name}'");
             return Err(Failure::new(USAGE, words));
         }
         _ => TicketAction::Attribute(name.into(), value.map(Into::into)),

@@ -17,7 +17,7 @@ pub fn run(words: &[String]) -> Outcome {
         _ => return Err(usage()),
     };
     let made = links(Path::new(directory), people)?;
-    out!("{made} links made in {directory}");
+    out!("{made} links created in {directory}");
     Ok(())
 }
 
@@ -27,8 +27,9 @@ fn usage() -> Failure {
 
 /// The same without a word; how many links were missing.
 pub fn links(directory: &Path, people: Option<&'static str>) -> Result<usize, Failure> {
-    let program = std::env::current_exe()
-        .map_err(|error| Failure::new(ERROR, format!("where this program is: {error}")))?;
+    let program = std::env::current_exe().map_err(|error| {
+        Failure::new(ERROR, format!("could not find the path of this program: {error}"))
+    })?;
     std::fs::create_dir_all(directory)
         .map_err(|error| Failure::new(ERROR, format!("{}: {error}", directory.display())))?;
     let mut missing = Vec::new();
@@ -40,8 +41,8 @@ pub fn links(directory: &Path, people: Option<&'static str>) -> Result<usize, Fa
             Err(error) if error.kind() == ErrorKind::NotFound => missing.push((link, false)),
             Ok(_) | Err(_) => {
                 let words = format!(
-                    "{} is there and is not Rota's; nothing was changed. Remove it, or give \
-                     another directory and put it first in PATH",
+                    "{} exists and is not Rota's; nothing was changed. Remove it, or give another directory and put \
+                     it first in PATH",
                     link.display()
                 );
                 return Err(Failure::new(EXISTS, words));

@@ -35,7 +35,7 @@ const OF_CONTROLD: &[&str] = &[
 /// `pacemaker-based`.
 pub fn based(words: &[String]) -> Outcome {
     let options = CLUSTER.iter().filter(|known| OF_BASED.contains(&known.name));
-    describe("pacemaker-based", "Options of the configuration's keeper", options, words)
+    describe("pacemaker-based", "Options of the CIB manager", options, words)
 }
 
 /// `pacemaker-controld`.

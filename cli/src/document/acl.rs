@@ -42,7 +42,7 @@ pub fn writable(stored: &str, edited: String) -> Result<String, Error> {
 }
 
 fn denied(action: &str) -> Error {
-    Error::Forbidden(format!("your roles do not let you {action}"))
+    Error::Forbidden(format!("your ACL roles do not let you {action}"))
 }
 
 fn visible(rights: &Rights, whole: &Element) -> Result<Element, Error> {

@@ -40,7 +40,7 @@ pub fn of_edits(edits: &[Edit], back: &[Edit]) -> String {
                     let _ = writeln!(text, "+ {name}={value}");
                 }
             }
-            Edit::ReplaceAll(_) => text += "  all of it was replaced\n",
+            Edit::ReplaceAll(_) => text += "  the whole configuration was replaced\n",
         }
     }
     text

@@ -124,7 +124,7 @@ fn permit(work: &mut Work<'_>, id: &str, words: &[&str]) -> Result<(), UserError
                 if !work.ids().has(what) {
                     return Err(UserError::refused(
                         format!("nothing has the id '{what}'"),
-                        "'rota cib query' shows what there is",
+                        "'rota cib query' shows the existing ids",
                     ));
                 }
                 "reference"
@@ -242,7 +242,7 @@ fn assign(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
     let (id, at) = pair(work, words, "to")?;
     let subject = &mut work.config.acls.subjects[at];
     if subject.roles.iter().any(|role| role == id) {
-        let advice = "'rota acl' shows who has which";
+        let advice = "'rota acl' shows the assigned roles";
         return Err(UserError::refused(
             format!("'{}' has the role '{id}' already", subject.id),
             advice,

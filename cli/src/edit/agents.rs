@@ -73,8 +73,8 @@ impl AgentInfo {
             return None;
         }
         Some(format!(
-            "warning: this host starts '{agent}' at each boot, beside the one that the cluster runs, and \
-             then both are stopped; run this on each host: {command}"
+            "warning: this host starts '{agent}' at boot, outside the cluster's control, and the cluster then stops \
+             both copies; run this on each host: {command}"
         ))
     }
 }

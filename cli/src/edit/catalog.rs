@@ -31,7 +31,7 @@ fn list(work: &mut Work<'_>, classes: &[&str], words: &[&str]) -> Result<(), Use
     if found.is_empty() {
         return Err(UserError::refused(
             format!("no agent here has '{filter}' in its name"),
-            "leave the filter out to see all",
+            "omit the filter to list all agents",
         ));
     }
     let only_names = work.has("--nodesc");
@@ -134,7 +134,7 @@ pub(super) fn agents(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErro
     };
     let names: Vec<String> = all.filter(is_meant).map(|agent| agent.agent).collect();
     if names.is_empty() {
-        let advice = "'rota resource standards' and 'providers' say what there is";
+        let advice = "'rota resource standards' and 'providers' list the valid values";
         return Err(UserError::refused("there are no such agents here", advice));
     }
     names.iter().for_each(|name| work.line(name));

@@ -73,7 +73,8 @@ fn variable(id: &str, name: &str) -> String {
 
 /// What stands in the configuration, and in no command.
 fn not_written(id: &str, what: &str) -> String {
-    format!("# not written: {id}: {what}; no command makes that, take its XML").replace('\n', " ")
+    format!("# not exported: {id}: {what}; no command creates that, so use its XML")
+        .replace('\n', " ")
 }
 
 fn description(id: &str, text: &Option<Text>) -> Option<String> {
@@ -98,7 +99,7 @@ fn conditional(id: &str, places: &[&[NvSet]]) -> Vec<String> {
 
 /// Parameters for all that is inside.
 fn no_parameters(id: &str, sets: &[NvSet]) -> Option<String> {
-    (!sets.is_empty()).then(|| not_written(id, "its parameters for what is inside"))
+    (!sets.is_empty()).then(|| not_written(id, "its parameters for its members"))
 }
 
 /// Parameters as words, and passwords as variables that the shell must be given.
@@ -226,7 +227,7 @@ fn location(c: &Location) -> Vec<String> {
     }
     let rules = c.rules.iter().map(|rule| {
         let Some(expression) = expression(rule) else {
-            return not_written(&c.id, "a location with a rule that has no words");
+            return not_written(&c.id, "a location with a rule that has no command syntax");
         };
         let words = ["constraint", "location", &resource, "rule"].map(str::to_owned);
         let options = [

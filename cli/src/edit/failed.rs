@@ -82,7 +82,7 @@ impl<'a> Meant<'a> {
         };
         let failed: BTreeSet<String> = records.into_iter().map(said).collect();
         Some(format!(
-            "warning: no '{}' is on record as failed; what has failed stays: {}",
+            "warning: no failed '{}' is recorded; these failures remain: {}",
             typed(name, interval_ms),
             Vec::from_iter(failed).join(", ")
         ))

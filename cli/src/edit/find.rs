@@ -75,13 +75,13 @@ pub(super) fn no_resource(config: &Config, id: &str) -> UserError {
     if config.templates.iter().any(|template| template.id == id) {
         return UserError::refused(
             format!("'{id}' is a template, and this takes a resource"),
-            "name one that is made of it; the template itself is changed in a file: rota cluster cib FILE",
+            "name a resource that uses it; to change the template, edit the CIB: rota cluster cib FILE",
         );
     }
     if let Some(tag) = config.tags.iter().find(|tag| tag.id == id) {
         return UserError::refused(
             format!("'{id}' is a tag, and this takes a resource"),
-            format!("name what it stands for: {}", tag.references.join(", ")),
+            format!("name its members: {}", tag.references.join(", ")),
         );
     }
     UserError::not_found("resource", id, config.resources.iter().flat_map(Resource::ids))
@@ -101,7 +101,7 @@ pub(super) fn expand_tags(config: &Config, names: &[&str]) -> Result<Vec<Text>, 
             ids.extend(tag.references.iter().filter(|id| exists(config, id)).cloned());
             if ids.len() == before {
                 return Err(UserError::refused(
-                    format!("the tag '{name}' stands for no resource that there is"),
+                    format!("the tag '{name}' contains no existing resource"),
                     format!("see: rota tag config {name}"),
                 ));
             }

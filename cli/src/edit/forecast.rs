@@ -57,8 +57,8 @@ impl Forecast {
         if self.is_safe && !others.is_empty() {
             let others: Vec<&str> = others.iter().map(Text::as_str).collect();
             return Err(UserError::refused(
-                format!("this would also touch {}", others.join(", ")),
-                "leave --safe out to do it anyway, or see with --simulate what would happen",
+                format!("this would also affect {}", others.join(", ")),
+                "omit --safe to do it anyway, or preview the effect with --simulate",
             ));
         }
         if !self.shows {
@@ -133,7 +133,7 @@ fn affected(plan: &Plan, strict: bool) -> BTreeSet<Text> {
 /// A plan for people.
 fn shown(plan: &Plan) -> String {
     if plan.summary.is_empty() {
-        return "Nothing would change where things run.\n".to_owned();
+        return "No resource would start, stop or move.\n".to_owned();
     }
     let lines = plan.summary.iter().map(|line| format!("  {line}\n"));
     format!("What would change:\n{}", lines.collect::<String>())

@@ -42,14 +42,13 @@ impl<'c> Lost<'c> {
 
     /// Why a node is left out.
     pub fn why(node: &str) -> String {
-        format!("{node} is lost and not proven off: its resource history is kept")
+        format!("{node} is lost and not fenced yet: its resource history is kept")
     }
 
     /// What ends that.
     pub fn way_out(node: &str) -> String {
         format!(
-            "have it fenced (rota stonith fence {node}), or say that you have seen it off (rota stonith \
-             confirm {node})"
+            "fence it (rota stonith fence {node}), or confirm that it is off (rota stonith confirm {node})"
         )
     }
 }

@@ -7,20 +7,20 @@ use super::work::Work;
 
 /// Names, with what counts instead.
 pub const IDLE: [(&str, &str); 14] = [
-    ("cluster-delay", "an action has its own timeout, wherever it runs"),
-    ("dc-deadtime", "who leads is agreed on within a second"),
-    ("election-timeout", "who leads is agreed on within a second"),
+    ("cluster-delay", "each action uses only its own timeout"),
+    ("dc-deadtime", "Raft elects a DC within a second"),
+    ("election-timeout", "Raft elects a DC within a second"),
     ("enable-startup-probes", "a joining node is always probed"),
-    ("interval-origin", "an operation is repeated from when it was first due"),
-    ("join-finalization-timeout", "joining is a change of the log"),
-    ("join-integration-timeout", "joining is a change of the log"),
-    ("load-threshold", "'batch-limit' bounds how much is done at once"),
-    ("pe-error-series-max", "old plans are not counted by kind"),
-    ("pe-input-series-max", "old plans are not counted by kind"),
-    ("pe-warn-series-max", "old plans are not counted by kind"),
-    ("shutdown-escalation", "a node that leaves waits for 20 minutes at most"),
+    ("interval-origin", "a recurring operation runs at intervals from its first run"),
+    ("join-finalization-timeout", "a node joins through the Raft log"),
+    ("join-integration-timeout", "a node joins through the Raft log"),
+    ("load-threshold", "'batch-limit' limits the concurrent actions"),
+    ("pe-error-series-max", "saved transitions are not limited by kind"),
+    ("pe-input-series-max", "saved transitions are not limited by kind"),
+    ("pe-warn-series-max", "saved transitions are not limited by kind"),
+    ("shutdown-escalation", "a shutdown waits for at most 20 minutes"),
     ("stonith_enabled", "write stonith-enabled"),
-    ("transition-delay", "what happens meanwhile changes the plan that is under way"),
+    ("transition-delay", "new events update the running transition"),
 ];
 
 /// Says which of the given options have no effect.

@@ -36,9 +36,9 @@ pub fn objection(cib: &Cib, wanted: &Config, now: WallTime) -> Option<String> {
         nodes.iter().filter(|node| node.unclean).map(|node| node.name.as_str()).collect();
     let first = lost.first()?;
     Some(format!(
-        "{} may still run what ran there: with {switch}=false that is started elsewhere at once, and \
-         data that two write are lost. Have it fenced (rota stonith fence {first}), or say that you \
-         have seen it off (rota stonith confirm {first})",
+        "{} may still be running resources: with {switch}=false they are started elsewhere at once, which can \
+         corrupt data. Fence it (rota stonith fence {first}), or confirm that it is off (rota stonith confirm \
+         {first})",
         lost.join(", ")
     ))
 }

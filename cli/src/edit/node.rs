@@ -112,7 +112,10 @@ fn named(work: &Work<'_>, nodes: &[&str], name: &str) -> Result<Vec<String>, Use
             return Err(UserError::refused("no node is named", "name nodes, or use --all"));
         }
         (_, true, _) => {
-            return Err(UserError::refused("--all excludes names of nodes", "give one of both"));
+            return Err(UserError::refused(
+                "--all and node names are mutually exclusive",
+                "give only one of them",
+            ));
         }
         (nodes, false, _) => nodes.iter().map(|node| (*node).to_owned()).collect(),
     })
@@ -126,8 +129,8 @@ fn unstandby(work: &mut Work<'_>, nodes: &[&str]) -> Result<(), UserError> {
     for node in named(work, nodes, "standby")? {
         if failed.iter().any(|failed| failed.as_str() == node) {
             work.remark(format!(
-                "warning: {node} stays in standby, since something has failed there (on-fail=standby): \
-                 rota resource cleanup node={node}"
+                "warning: {node} stays in standby because of a failure (on-fail=standby): rota resource cleanup \
+                 node={node}"
             ));
         }
     }

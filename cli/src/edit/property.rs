@@ -137,8 +137,8 @@ fn remark_on_watchdogs(work: &mut Work<'_>, pairs: &[(&str, &str)]) {
     let set = pairs.iter().filter(|(name, _)| watchdog::OPTION.contains(name));
     for wait in set.filter_map(|(_, value)| watchdog::wait_of(value)) {
         work.remark(format!(
-            "each node arms its watchdog: one that runs services is reset {} s after it has lost the cluster, and \
-             they are recovered after {} s (never less than {}). 'rota status' shows whose is armed",
+            "each node arms its watchdog: a node that runs resources is reset {} s after it loses the cluster, and \
+             they are recovered after {} s (at least {}). 'rota status' shows which are armed",
             watchdog::timeout_for(wait),
             wait.as_secs(),
             watchdog::WAIT_MIN.as_secs(),

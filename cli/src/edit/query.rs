@@ -37,9 +37,7 @@ pub(super) fn resource(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserEr
     let is_stale =
         work.context.local_node.is_some() && work.context.cib.header.have_quorum == Some(false);
     if is_stale && matches!(*question, "is-state" | "get-nodes") {
-        work.remark(
-            "warning: there is no quorum here: this is the last known state, and may be stale",
-        );
+        work.remark("warning: this node has no quorum, so this state may be out of date");
     }
     let parents = find::parents(&work.config, id);
     let is_in = |kind: &str| {

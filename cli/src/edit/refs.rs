@@ -132,7 +132,7 @@ pub(super) fn demote(config: &mut Config, id: &Text) -> Vec<String> {
         };
         if is_void {
             remarks.push(format!(
-                "removed the constraint '{}': nothing is promoted there any more",
+                "removed the constraint '{}': the resource is no longer promotable",
                 constraint.id()
             ));
         }

@@ -100,7 +100,7 @@ fn tokens<'a>(words: &[&'a str]) -> Vec<&'a str> {
 }
 
 fn refused(word: &str, advice: &str) -> UserError {
-    UserError::refused(format!("the rule is not understood at '{word}'"), advice)
+    UserError::refused(format!("syntax error in the rule at '{word}'"), advice)
 }
 
 struct Reader<'t, 'a> {
@@ -121,7 +121,7 @@ impl<'a> Reader<'_, 'a> {
 
     fn next(&mut self, expected: &str) -> Result<&'a str, UserError> {
         let word = self.peek().ok_or_else(|| {
-            UserError::refused("the rule ends too early", format!("add {expected}"))
+            UserError::refused("the rule is incomplete", format!("add {expected}"))
         })?;
         self.at += 1;
         Ok(word)
@@ -233,7 +233,7 @@ impl<'a> Reader<'_, 'a> {
         let mut options: Vec<(Text, Text)> = Vec::new();
         while let Some((name, value)) = self.peek().and_then(|word| word.split_once('=')) {
             if !known.contains(&name) {
-                return Err(refused(name, &format!("known ones are {}", known.join(", "))));
+                return Err(refused(name, &format!("valid names are {}", known.join(", "))));
             }
             if options.iter().any(|(given, _)| given == name) {
                 return Err(refused(name, "give it once"));

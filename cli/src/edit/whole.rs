@@ -147,9 +147,9 @@ fn quorum(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
     let policy = value(&work.config.properties, "no-quorum-policy").map_or(default, |set| set);
     let policy = policy.to_owned();
     let (voters, majority) = (votes::voters(count), votes::majority(count));
-    work.line(format!("Nodes: {count}; {voters} vote, and {majority} of them decide"));
+    work.line(format!("Nodes: {count}; {voters} vote, and quorum needs {majority}"));
     if voters == 2 {
-        work.line("One goes on alone when the other one has left, or is proven off");
+        work.line("One node continues alone after the other has left or is fenced");
     }
     work.line(format!("Without them: no-quorum-policy={policy}"));
     Ok(())
@@ -177,7 +177,7 @@ fn verify(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
     }
     let errors: String = errors.iter().map(|finding| format!("\n  {finding}")).collect();
     Err(UserError::refused(
-        format!("the configuration is wrong:{errors}\n"),
+        format!("the configuration is invalid:{errors}\n"),
         "fix that, then verify again",
     ))
 }

@@ -197,7 +197,10 @@ impl<'a> Work<'a> {
         known.iter().copied().find(|format| name(*format) == asked).ok_or_else(|| {
             let known: Vec<&str> = known.iter().map(|format| name(*format)).collect();
             let advice = format!("use {}", known.join(", "));
-            UserError::refused(format!("the format '{asked}' is not written here"), advice)
+            UserError::refused(
+                format!("this command does not support the format '{asked}'"),
+                advice,
+            )
         })
     }
 

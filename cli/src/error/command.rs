@@ -67,7 +67,7 @@ pub enum UserError {
     },
     /// These words ask the living cluster, and were given a file.
     #[error(
-        "'rota {0}' asks a running cluster, not a file; run it on a cluster node, without -f and CIB_file"
+        "'rota {0}' needs a running cluster, not a file; run it on a cluster node, without -f and CIB_file"
     )]
     OnlyLive(String),
     /// What only `--force` allows.

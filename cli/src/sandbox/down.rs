@@ -17,7 +17,7 @@ pub fn down() -> Result<(), Error> {
     }
     kill_all(Whose::Below(&dir))?;
     if !check_ours(&dir)? {
-        out!("No sandbox is there.");
+        out!("There is no sandbox.");
         return Ok(());
     }
     // Only what `up` made is deleted: the variable may name a directory by mistake.

@@ -17,7 +17,7 @@ use crate::error::Error;
 pub fn kill(place: &Place, host: Host) -> Result<(), Error> {
     if power::is_off(place, host) {
         return Err(Error::Refused(format!(
-            "{} is off already; '{} power {} on' presses its button",
+            "{} is already off; '{} power {} on' powers it on",
             host.name(),
             called(),
             host.name()
@@ -31,7 +31,7 @@ pub fn kill(place: &Place, host: Host) -> Result<(), Error> {
     match ends {
         Ends::Fenced(_) => say_it_rejoins(),
         _ => out!(
-            "Nobody fences a witness, or who had not rejoined; '{} power {} on' presses its button.",
+            "A witness, or a node that had not rejoined, is not fenced; '{} power {} on' powers it on.",
             called(),
             host.name()
         ),
@@ -45,7 +45,7 @@ fn ends_of_loss(place: &Place, host: Host) -> Ends {
 }
 
 fn say_it_rejoins() {
-    out!("It is switched on again now and rejoins; '{} status' shows it.", called());
+    out!("It is powered on again now and rejoins; '{} status' shows it.", called());
 }
 
 /// Stops all processes of a host, as when its kernel hangs.
@@ -72,7 +72,7 @@ pub fn freeze(place: &Place, host: Host) -> Result<(), Error> {
     match ends {
         Ends::Fenced(_) => say_it_rejoins(),
         _ => out!(
-            "Nobody fences a witness, or who had not rejoined; '{} thaw {}' lets it go on.",
+            "A witness, or a node that had not rejoined, is not fenced; '{} thaw {}' resumes it.",
             called(),
             host.name()
         ),
@@ -86,7 +86,7 @@ pub fn freeze(place: &Place, host: Host) -> Result<(), Error> {
 /// None in practice.
 pub fn thaw(place: &Place, host: Host) -> Result<(), Error> {
     signal(&find(Whose::Of(&place.host_dir(host))), Signal::SIGCONT);
-    out!("{} goes on, if it was not fenced meanwhile.", host.name());
+    out!("{} resumes, unless it was fenced meanwhile.", host.name());
     Ok(())
 }
 
@@ -103,7 +103,7 @@ pub fn cut(place: &Place, what: &str, rest: &[&str]) -> Result<(), Error> {
         let both = [a, b].into_iter().all(|host| show::would_be_fenced(place, host));
         let pair: Vec<Cut> = links.iter().map(|link| wires::between(a, b, *link)).collect();
         wires::set(place, true, &pair)?;
-        out!("{} and {} do not hear each other any more.", a.name(), b.name());
+        out!("{} and {} can no longer reach each other.", a.name(), b.name());
         let ends = if all_links && both { Ends::FencedAny } else { Ends::Quiet };
         return follow.until(&ends);
     }
@@ -115,7 +115,7 @@ pub fn cut(place: &Place, what: &str, rest: &[&str]) -> Result<(), Error> {
         return follow.until(&Ends::Quiet);
     }
     out!(
-        "The cables of {} are pulled. (Clients still reach it: theirs is another network.)",
+        "The cables of {} are pulled. (Clients use another network, and still reach it.)",
         host.name()
     );
     follow.until(&ends)?;
@@ -136,7 +136,7 @@ pub fn mend(place: &Place, words: &[&str]) -> Result<(), Error> {
     };
     let cuts: Vec<Cut> = hosts.into_iter().flat_map(|host| wires::all_of(host, &all)).collect();
     let left = wires::set(place, false, &cuts)?;
-    out!("{}", if left.is_empty() { "All cables are whole." } else { "Others are still cut." });
+    out!("{}", if left.is_empty() { "All cables are connected." } else { "Others are still cut." });
     Ok(())
 }
 
@@ -182,7 +182,7 @@ pub fn fail(place: &Place, name: &str) -> Result<(), Error> {
     });
     let Some((host, pid)) = running else {
         return Err(Error::Refused(format!(
-            "'{name}' runs nowhere; there are address, web and cache"
+            "'{name}' is not running; the services are address, web and cache"
         )));
     };
     let follow = Follow::begin(place);
@@ -197,7 +197,7 @@ fn links(words: &[&str]) -> Result<Vec<u8>, Error> {
         [] => Ok((0..LINKS).collect()),
         [word] => match word.parse() {
             Ok(link) if link < LINKS => Ok(vec![link]),
-            _ => Err(Error::Usage(format!("'{word}' is no link; there are 0 and 1"))),
+            _ => Err(Error::Usage(format!("'{word}' is not a link; the links are 0 and 1"))),
         },
         _ => Err(Error::Usage("rota sandbox cut HOST [0|1]".to_owned())),
     }

@@ -50,7 +50,7 @@ impl Host {
     /// When there is none.
     pub fn named(name: &str) -> Result<Self, Error> {
         Self::ALL.into_iter().find(|host| host.name() == name).ok_or_else(|| {
-            Error::Usage(format!("there is no host '{name}' here; there are n1, n2 and n3"))
+            Error::Usage(format!("there is no host '{name}'; the hosts are n1, n2 and n3"))
         })
     }
 
@@ -78,10 +78,9 @@ impl Crew {
         match words {
             ["--hosts", "3"] | ["--hosts=3"] => Ok(Self::Three),
             ["--hosts", "2+1"] | ["--hosts=2+1"] => Ok(Self::TwoAndWitness),
-            _ => Err(Error::Usage(
-                "--hosts: give 3, or 2+1 for two hosts and a witness; there are no others here"
-                    .to_owned(),
-            )),
+            _ => {
+                Err(Error::Usage("--hosts: give 3, or 2+1 for two hosts and a witness".to_owned()))
+            }
         }
     }
 
@@ -137,8 +136,7 @@ impl Place {
         let dir = Self::directory();
         if dir.as_os_str().len() > SOCKET_PATH_MAX || !dir.is_absolute() {
             return Err(Error::Usage(format!(
-                "{} is too long or no absolute path (sockets lie there): set {VARIABLE} to a \
-                 short one",
+                "{} is too long for socket paths, or is not absolute: set {VARIABLE} to a short path",
                 dir.display()
             )));
         }
@@ -151,7 +149,7 @@ impl Place {
             .map_err(|error| file("creating", &dir, &error))?;
         let (network, claim) = free_network().ok_or_else(|| {
             Error::Refused(
-                "no network below 127.0.0.0/8 is free: do many sandboxes run here?".to_owned(),
+                "no network in 127.0.0.0/8 is free: too many sandboxes are running".to_owned(),
             )
         })?;
         let place = Self { dir, network };

@@ -91,7 +91,7 @@ fn serve(
 }
 
 fn parse(address: &str) -> Result<SocketAddr, Error> {
-    address.parse().map_err(|_| Error::Usage(format!("'{address}' is no address with a port")))
+    address.parse().map_err(|_| Error::Usage(format!("'{address}' is not an address with a port")))
 }
 
 /// Enough of HTTP for curl and browsers.

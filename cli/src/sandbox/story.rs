@@ -125,7 +125,7 @@ impl Follow {
             if began.elapsed() > PATIENCE {
                 self.stop();
                 return Err(Error::TimedOut(format!(
-                    "after {} s it is not over; '{} status' shows how it stands",
+                    "the cluster has not settled after {} s; see '{} status'",
                     PATIENCE.as_secs(),
                     super::up::called()
                 )));
@@ -157,7 +157,7 @@ impl Follow {
         let address = self.place.service();
         // Two questions are up to one patience apart on a busy machine.
         if seen.outage < PROBE_EVERY * 4 {
-            return format!("http://{address} was answered all the time, now by {now}.");
+            return format!("http://{address} stayed available, and is now served by {now}.");
         }
         format!(
             "http://{address} was away for {:.2} s; now {now} answers.",

@@ -50,8 +50,8 @@ pub fn up(crew: Crew) -> Result<(), Error> {
     let (place, _claim) = Place::create()?;
     build(&place, crew).map_err(|error| {
         Error::Refused(format!(
-            "the sandbox does not come up: {error}\n'rota sandbox log' shows what its daemons \
-             say, 'rota sandbox down' ends it"
+            "the sandbox failed to start: {error}\n'rota sandbox log' shows the daemon logs, and 'rota sandbox down' \
+             removes it"
         ))
     })?;
     out!("Up after {:.1} s.\n", began.elapsed().as_secs_f64());
@@ -150,7 +150,7 @@ fn start_part(
         return Ok(());
     }
     Err(Error::File(format!(
-        "{name} does not start; {} says why",
+        "{name} failed to start; see {}",
         place.dir().join(format!("{name}.log")).display()
     )))
 }
@@ -177,7 +177,7 @@ fn join_line(place: &Place) -> Result<String, Error> {
     told.split_whitespace()
         .find(|word| word.starts_with("rota1-"))
         .map(str::to_owned)
-        .ok_or_else(|| Error::Refused(format!("'rota cluster token' printed no line: {told}")))
+        .ok_or_else(|| Error::Refused(format!("'rota cluster token' printed no token: {told}")))
 }
 
 /// Runs `rota WORDS` and gives back what it printed.
@@ -229,7 +229,7 @@ fn until(what: &str, is_so: impl Fn() -> bool) -> Result<(), Error> {
     while !is_so() {
         if Instant::now() > deadline {
             return Err(Error::TimedOut(format!(
-                "in {} s it has not come about that {what}",
+                "timed out after {} s waiting until {what}",
                 PATIENCE.as_secs()
             )));
         }
@@ -244,9 +244,12 @@ fn what_next(place: &Place, crew: Crew) -> String {
     let mut tries = vec![
         (format!("curl http://{}", place.service()), format!("{at} answers")),
         (format!("{me} kill {at}"), "cut its power: it is fenced, and its services move".into()),
-        (format!("{me} freeze {at}"), "the same with a kernel that hangs".into()),
+        (
+            format!("{me} freeze {at}"),
+            "hang its kernel: it is fenced, and its services move".into(),
+        ),
         (format!("{me} cut {at} 0"), "pull one of its two cables: nothing happens".into()),
-        (format!("{me} cut {at}"), "pull both: it is fenced, nobody knows what it does".into()),
+        (format!("{me} cut {at}"), "pull both: it is isolated, and is fenced".into()),
         (format!("{me} mend"), "plug all cables in again".into()),
         (format!("{me} crash {at}"), "kill its daemon: the services do not notice".into()),
         (format!("{me} fail web"), "kill the service itself".into()),
@@ -257,7 +260,13 @@ fn what_next(place: &Place, crew: Crew) -> String {
     if crew == Crew::TwoAndWitness {
         let lost = "cut the witness's power: nothing stops, and services still move";
         tries.insert(1, (format!("{me} kill n3"), lost.into()));
-        tries.insert(2, (format!("{me} power n3 on"), "nobody else switches it on again".into()));
+        tries.insert(
+            2,
+            (
+                format!("{me} power n3 on"),
+                "power it on again, which the cluster does not do".into(),
+            ),
+        );
     }
     let width = tries.iter().map(|(command, _)| command.len()).max().unwrap_or(0);
     let mut out = "Three hosts, each with two cables and a BMC. What to try next:".to_owned();
@@ -266,7 +275,7 @@ fn what_next(place: &Place, crew: Crew) -> String {
     }
     let page = place.page(Host(1));
     out.push_str(&format!(
-        "\nIn a browser: http://{page}/ ('{me} exec n1 web' prints a link to it that may do things)"
+        "\nIn a browser: http://{page}/ ('{me} exec n1 web' prints a sign-in link for making changes)"
     ));
     out
 }

@@ -22,7 +22,7 @@ impl From<Unmerged> for Error {
     fn from(why: Unmerged) -> Self {
         Self::Refused(match why {
             Unmerged::Both(ids) => format!(
-                "others have changed the same meanwhile: {ids}. Nothing was changed; read the configuration \
+                "another client has changed the same objects: {ids}. Nothing was changed; read the configuration \
                  again and repeat your change"
             ),
             Unmerged::Refused(why) => why,

@@ -57,8 +57,8 @@ impl Restart {
         put.remove(client)?;
         ended.map_err(|error| {
             Error::TimedOut(format!(
-                "{error}. The restart is called off: what has begun to stop starts again, the rest is not \
-                 restarted; give it more time with --wait=SECONDS"
+                "{error}. The restart is cancelled: instances that began to stop start again, and the others are not \
+                 restarted; allow more time with --wait=SECONDS"
             ))
         })?;
         if !self.is_there(&report?) {

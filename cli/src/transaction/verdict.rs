@@ -320,7 +320,7 @@ impl Asked<'_> {
             }
             ("ban", Some(target)) if is_on(target) => Some(format!("is still on {target}")),
             ("move" | "move-with-constraint" | "ban", None) if now == before => {
-                Some(format!("is where it was, on {list}"))
+                Some(format!("did not move, and runs on {list}"))
             }
             _ => None,
         }
@@ -475,7 +475,7 @@ mod tests {
         assert_eq!(asked.left_running(&now, &restraint), None);
         restraint.left_behind.insert("n2".into(), now.cib.status.nodes[0].history.to_vec());
         let told = asked.left_running(&now, &restraint).unwrap();
-        assert!(told.starts_with("web: n2 has left with it running"), "{told}");
+        assert!(told.starts_with("web: n2 left the cluster without stopping it"), "{told}");
     }
 
     /// `cleanup --wait` ended with 0 while the start that it had brought about failed again.
@@ -524,7 +524,7 @@ mod tests {
         assert_eq!(judge("enable web --wait", &runs), Ok(vec!["web runs on n1.".to_owned()]));
         assert_eq!(judge("move web n1", &runs), Ok(vec!["web runs on n1.".to_owned()]));
         assert_eq!(judge("move web n2", &runs), Err("web is not on n2, but on n1".to_owned()));
-        assert_eq!(judge("move web", &runs), Err("web is where it was, on n1".to_owned()));
+        assert_eq!(judge("move web", &runs), Err("web did not move, and runs on n1".to_owned()));
         assert_eq!(judge("disable web", &runs), Err("web still runs on n1".to_owned()));
         assert_eq!(
             judge("update web ip=1", &view("Stopped", 0)).unwrap_err(),

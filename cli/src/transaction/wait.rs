@@ -75,8 +75,8 @@ pub fn wait_and_remove(
         Err(_) if check(client).is_ok() => return put.remove(client),
         Err(error) => {
             return Err(Error::TimedOut(format!(
-                "{error}. The move goes on, and its constraint outlasts it (by up to {} minutes, if \
-                 no lifetime was given); when it is done: rota constraint delete {}",
+                "{error}. The move continues, and its constraint remains (for up to {} minutes, if no lifetime was \
+                 given); afterwards run: rota constraint delete {}",
                 PASSING.as_secs() / 60,
                 constraints.join(" ")
             )));
@@ -96,7 +96,8 @@ fn give_up_a_failed_role(client: &mut Client, put: &Temporary) -> Result<(), Err
     let nodes = nodes.join(", ");
     put.take_back(client)?;
     Err(Error::Unsettled(format!(
-        "{id} has failed to be promoted on {nodes}, and the move is given up: the role goes by the scores again, unless that failure blocks it   -> rota status {id}"
+        "promoting {id} failed on {nodes}, and the move is cancelled: the role follows the promotion scores again, \
+         unless that failure blocks it   -> rota status {id}"
     )))
 }
 
@@ -106,7 +107,7 @@ fn tell_who_holds_up(client: &mut Client, told: &mut BTreeSet<NodeName>) {
     for name in nodes.filter(|node| node.state == NodeCondition::Unclean).map(|node| node.name) {
         if told.insert(name.clone()) {
             eprintln!(
-                "Still waiting, and {name} is lost and not proven off: 'rota status' says why, and the way out."
+                "Still waiting: {name} is lost and not fenced yet. 'rota status' shows the cause and the next step."
             );
         }
     }
@@ -174,8 +175,8 @@ pub fn stop_first(
     }
     let why = ended.err().map_or_else(|| "it still runs".to_owned(), |error| error.to_string());
     Err(Error::Unsettled(format!(
-        "{why}. So it is disabled and tied to nothing else, and still configured: fix that and delete it again, or \
-         with --force as it is (--dry-run shows whether that has a node fenced); 'rota history undo' restores it"
+        "{why}. It is now disabled and has no constraints, but is still configured. Fix the cause and delete it \
+         again, or use --force (--dry-run shows whether that fences a node); 'rota history undo' restores it"
     )))
 }
 

@@ -40,8 +40,8 @@ const TICK: Duration = Duration::from_secs(1);
 /// When there is no terminal.
 pub fn run() -> Result<(), Error> {
     if !std::io::stdout().is_terminal() || !std::io::stdin().is_terminal() {
-        let text = "'rota monitor' wants a terminal; 'rota status' prints once, 'rota events --follow' \
-                    goes on";
+        let text =
+            "'rota monitor' needs a terminal; use 'rota status' or 'rota events --follow' instead";
         return Err(Error::Usage(text.to_owned()));
     }
     // It also has a panic give the terminal back before it says what went wrong.

@@ -47,7 +47,7 @@ fn head(screen: &Screen, size: Size, age: Duration, look: Look) -> Vec<Line<'sta
     let why = screen.silence.as_deref();
     if why.is_some() || (screen.report.is_some() && age > FRESH) {
         let since = match screen.report {
-            Some(_) => format!("What follows is {} s old", age.as_secs()),
+            Some(_) => format!("This status is {} s old", age.as_secs()),
             None => "Nothing is known".to_owned(),
         };
         let text = format!("{since}: {}", why.unwrap_or("the daemon does not answer"));
@@ -168,7 +168,7 @@ fn window(all: usize, chosen: usize, room: usize) -> Range<usize> {
 fn help(look: Look) -> Vec<Line<'static>> {
     let mut lines = vec![look.title("Keys".to_owned())];
     for (keys, does) in [
-        ("Tab", "from the resources to the nodes and back"),
+        ("Tab", "switch between resources and nodes"),
         ("up down PgUp PgDn", "choose one"),
         ("/", "show only resources with this in their line: a name, a node, 'stopped'"),
         ("f", "show only resources that need attention"),
@@ -178,7 +178,7 @@ fn help(look: Look) -> Vec<Line<'static>> {
         lines.push(Line::from(format!("  {keys:<18} {does}")));
     }
     for (list, of) in [(List::Nodes, "node"), (List::Resources, "resource")] {
-        lines.push(look.title(format!("With a {of} chosen; the plan comes first")));
+        lines.push(look.title(format!("With a {of} selected; a preview is shown first")));
         let keys = verbs::of(list);
         lines
             .extend(keys.map(|verb| Line::from(format!("  {:<18} rota {}", verb.key, verb.words))));
@@ -194,8 +194,8 @@ fn command(
     look: Look,
 ) -> Vec<Line<'static>> {
     let (text, ask) = match stage {
-        Stage::Planning => ("working out what would follow ...", ""),
-        Stage::Planned(plan) => (plan.as_str(), "Enter does it, Esc leaves it"),
+        Stage::Planning => ("computing the preview ...", ""),
+        Stage::Planned(plan) => (plan.as_str(), "Enter confirms, Esc cancels"),
         Stage::Doing => ("...", ""),
         Stage::Done(said) => {
             (if said.trim().is_empty() { "done" } else { said.as_str() }, "Esc goes back")

@@ -78,8 +78,8 @@ fn what_is_wrong_comes_first_with_the_command_that_mends_it() {
         "\
 Cluster shop seen from n1: has quorum, DC is n1
 1 of 3 nodes online, 1 in standby, 2 of 3 resources active
-! n2 is lost: what ran there waits until it is proven off
-    rota stonith confirm n2   (once you see that it is off)
+! n2 is lost: its resources are not recovered until it is fenced
+    rota stonith confirm n2   (after verifying that it is off)
 Nodes (3)
   n1               online
   n2               UNCLEAN
@@ -137,7 +137,7 @@ fn the_plan_comes_before_the_deed() {
     // Nothing is done before the plan is there.
     assert_eq!(press(&mut screen, "\n"), []);
     screen.step(answered("node standby n1 --dry-run", "  web moves to n3", true), &mut Vec::new());
-    assert!(text(&screen, WIDE).contains("web moves to n3\n\nEnter does it, Esc leaves it"));
+    assert!(text(&screen, WIDE).contains("web moves to n3\n\nEnter confirms, Esc cancels"));
     assert_eq!(press(&mut screen, "\n"), [Effect::Run(words("node standby n1"))]);
     screen.step(answered("node standby n1", "", true), &mut Vec::new());
     assert!(text(&screen, WIDE).contains("rota node standby n1\ndone"));
@@ -155,7 +155,7 @@ fn what_is_refused_cannot_be_done() {
 #[test]
 fn a_state_that_grows_old_is_said_to_be_old() {
     let lines = page(&seen(shop(0)), WIDE, Duration::from_secs(9), Look::Plain);
-    assert_eq!(lines[0].to_string(), "What follows is 9 s old: the daemon does not answer");
+    assert_eq!(lines[0].to_string(), "This status is 9 s old: the daemon does not answer");
     let mut screen = Screen::new();
     screen.step(Event::Silent("rotad is not there".to_owned()), &mut Vec::new());
     assert!(text(&screen, WIDE).starts_with("Nothing is known: rotad is not there\n"));

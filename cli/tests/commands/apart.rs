@@ -36,11 +36,11 @@ fn a_board_is_for_one_host() {
         ("resource update f1 pcmk_host_list=n1,n2".to_owned(), "n1, n2"),
     ] {
         let refused = said(&command).expect_err(&command);
-        assert!(refused.contains(&format!("cannot be for {hosts}")), "{command}: {refused}");
+        assert!(refused.contains(&format!("cannot fence {hosts}")), "{command}: {refused}");
         assert!(said(&format!("{command} --force")).is_ok(), "{command}");
     }
     let one = said(&format!("{create} pcmk_host_list=n2"));
-    assert_eq!(one.as_deref(), Ok("'f2' is for n2\nno fence device is for n3 yet"));
+    assert_eq!(one.as_deref(), Ok("'f2' is for n2\nno fence device is configured for n3 yet"));
     // One outlet or two: both are the node's own.
     let strip = "stonith create pdu fence_apc ip=10.0.0.9 pcmk_host_map=n1:1;n2:2,4;n3:3";
     assert_eq!(said(strip).as_deref(), Ok("'pdu' is for n1, n2, n3"));
@@ -63,8 +63,8 @@ fn what_the_fencer_would_not_understand_is_refused() {
     for (parameter, problem) in [
         ("pcmk_off_timeout=soon", "not a time"),
         ("pcmk_off_retries=often", "not a number"),
-        ("pcmk_host_check=sometimes", "is none of"),
-        ("pcmk_reboot_action=cycle", "only 'off' changes it"),
+        ("pcmk_host_check=sometimes", "is not one of"),
+        ("pcmk_reboot_action=cycle", "the only other value is 'off'"),
         ("pcmk_host_map=n2", "not of the form"),
     ] {
         let refused = said(&format!("{create} {parameter}")).expect_err(parameter);

@@ -182,7 +182,7 @@ fn names_stand_for_what_serves_and_configurations_for_what_would_follow() {
     assert_eq!(members_of(&cib.config, "b"), Ok(vec!["b".into()]));
     assert!(members_of(&cib.config, "c").is_err());
     let same = consequences(&cib, &cib.config, WallTime(0));
-    assert!(same.contains("Nothing would change"), "{same}");
+    assert!(same.contains("No resource would start"), "{same}");
 }
 
 /// The page has `rota` run, and nobody reads there what an option is called by now.

@@ -92,7 +92,7 @@ fn forgotten(state: &str, class: &str, did: (&str, u8), words: &str) -> Result<S
 
 #[test]
 fn what_a_lost_node_ran_is_not_forgotten() {
-    let kept = "1; warning: n2 is lost and not proven off: its resource history is kept";
+    let kept = "1; warning: n2 is lost and not fenced yet: its resource history is kept";
     for (state, class, did, words, expected) in [
         (LOST, "lsb", ("start", 0), "resource refresh web", kept),
         (LOST, "lsb", ("start", 0), "resource refresh", kept),
@@ -116,11 +116,11 @@ fn a_cleanup_of_an_operation_that_has_not_failed_says_what_has() {
     assert_eq!(said("resource cleanup web operation=start"), "all");
     assert_eq!(
         said("resource cleanup web operation=strat"),
-        "all; warning: no 'strat' is on record as failed; what has failed stays: start"
+        "all; warning: no failed 'strat' is recorded; these failures remain: start"
     );
     assert_eq!(said("resource cleanup web operation=start interval=0"), "all");
     assert_eq!(
         said("resource cleanup web operation=start interval=5s"),
-        "all; warning: no 'start interval=5s' is on record as failed; what has failed stays: start"
+        "all; warning: no failed 'start interval=5s' is recorded; these failures remain: start"
     );
 }

@@ -236,7 +236,7 @@ fn a_clean_up_reaches_the_whole_group_and_what_was_deleted() {
     );
     assert!(!cleaned("crm_resource -C -r disk --force", "site"));
     assert!(cleaned("crm_resource -C -r old", "old") && cleaned("crm_resource -C", "old"));
-    let warns = |line| run(&words(line), &[], &cib, false).contains("is on record as failed");
+    let warns = |line| run(&words(line), &[], &cib, false).contains("is recorded");
     assert!(warns("crm_resource -C -r old -n strat") && warns("crm_resource -C -n strat"));
     assert!(!warns("crm_resource -C -r old") && !warns("crm_resource --refresh -n strat"));
 }

@@ -11,7 +11,7 @@ $ crm_attribute -D -n ''
 $ crm_attribute -n stonith-enabled -s second -v false
   rc=0
 $ crm_attribute -n stonith-enabled -v false
-  err: crm_attribute: 'stonith-enabled' stands in several places; name one by its id:
+  err: crm_attribute: 'stonith-enabled' is set in several places; select one by its id:
   err:   -i cib-bootstrap-options-stonith-enabled (in cib-bootstrap-options, value=true)
   err:   -i second-stonith-enabled (in second, value=false)
   rc=109
@@ -25,12 +25,12 @@ $ crm_attribute -N alpha -n standby -s other -v off
 $ crm_attribute -N alpha -n standby -s night -v off
   rc=0
 $ crm_standby -N alpha -v on
-  err: crm_attribute: 'standby' stands in several places; name one by its id:
+  err: crm_attribute: 'standby' is set in several places; select one by its id:
   err:   -i other-standby (in other, value=off)
   err:   -i night-standby (in night, value=off)
   rc=109
 $ crm_standby -N alpha -D
-  err: crm_attribute: 'standby' stands in several places; name one by its id:
+  err: crm_attribute: 'standby' is set in several places; select one by its id:
   err:   -i other-standby (in other, value=off)
   err:   -i night-standby (in night, value=off)
   rc=109
@@ -50,7 +50,7 @@ $ crm_failcount -D -r nope -N beta
   err: crm_failcount: there is no resource 'nope', and no failure of one
   rc=105
 $ crm_resource -C vip
-  err: crm_resource: 'vip' belongs to no option; a resource is named with -r
+  err: crm_resource: unexpected argument 'vip'; name a resource with -r
   rc=64
 $ crm_resource -r vip -m -p target-role -v Started -s one
   out: Set 'vip' option: id=one-target-role set=one name=target-role value=Started
@@ -59,17 +59,17 @@ $ crm_resource -r vip -m -p target-role -v Started -s two
   out: Set 'vip' option: id=two-target-role set=two name=target-role value=Started
   rc=0
 $ crm_resource -r vip -m -p target-role -v Stopped
-  err: crm_resource: 'target-role' stands in several places; name one by its id:
+  err: crm_resource: 'target-role' is set in several places; select one by its id:
   err:   -i one-target-role (in one, value=Started)
   err:   -i two-target-role (in two, value=Started)
   rc=109
 $ crm_resource -r vip -m -d target-role
-  err: crm_resource: 'target-role' stands in several places; name one by its id:
+  err: crm_resource: 'target-role' is set in several places; select one by its id:
   err:   -i one-target-role (in one, value=Started)
   err:   -i two-target-role (in two, value=Started)
   rc=109
 $ crm_resource -r vip --restart
-  err: crm_resource: a file runs nothing that could restart
+  err: crm_resource: --restart needs a running cluster, not a file
   rc=1
 $ crm_ticket -t T -g --force
   rc=0
@@ -93,10 +93,10 @@ $ crm_ticket -t T -G standby
   out: false
   rc=0
 $ crm_ticket -t T -S owner
-  err: crm_ticket: -S NAME and -v VALUE belong together
+  err: crm_ticket: -S NAME and -v VALUE must be used together
   rc=64
 $ crm_ticket -t T -D last-granted
-  err: crm_ticket: 'last-granted' is written by the cluster alone
+  err: crm_ticket: only the cluster can set 'last-granted'
   rc=64
 $ crm_simulate -LS -d nobody
   err: crm_simulate: there is no node 'nobody'

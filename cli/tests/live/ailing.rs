@@ -36,7 +36,7 @@ fn that_nothing_can_fence_is_said_first_and_by_all_who_verify() {
     }
     cluster
         .good("stonith create f fence_rota_ipmi ip=127.0.0.1 pcmk_host_list=n1 --disabled --force");
-    until_status(&cluster, "no fence device reaches n1", true);
+    until_status(&cluster, "no fence device is configured for n1", true);
     cluster.good("stonith delete f --force");
     cluster.good("property set stonith-enabled=false --force");
     assert!(asked.iter().all(|words| !cluster.good(words).contains("no fence device")));
@@ -73,7 +73,7 @@ fn an_alert_that_tells_nobody_is_told_of_until_it_works() {
     let said = cluster.good(&format!("alert create id=ear path={}", agent.display()));
     assert!(said.contains("is not an executable on this host"), "{said}");
     cluster.good("resource create web ocf:test:None --force");
-    until_status(&cluster, "alert ear has told nobody when it was last called on n1", true);
+    until_status(&cluster, "the last call of alert ear failed on n1", true);
     rota_test_programs::write_program(&agent, "#!/bin/sh\n");
     cluster.good("resource create db ocf:test:None --force");
     until_status(&cluster, "alert ear", false);
@@ -91,8 +91,7 @@ fn a_degraded_service_is_told_of_as_long_as_it_is() {
     rota_test_programs::write_program(&folder.join("Disk"), &script);
     let Some(cluster) = Cluster::with_settings(&format!("ocf_root = '{root}'\n")) else { return };
     cluster.good("resource create disk ocf:test:Disk op monitor interval=1s --force --wait=30");
-    let (ill, told) =
-        (agents.path().join("ill"), "disk is degraded on n1, says its agent: one disk of two");
+    let (ill, told) = (agents.path().join("ill"), "disk is degraded on n1: one disk of two");
     std::fs::write(&ill, "").unwrap();
     until_status(&cluster, told, true);
     std::fs::remove_file(&ill).unwrap();

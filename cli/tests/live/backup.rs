@@ -11,8 +11,8 @@ fn the_detection_time_is_the_clusters_in_our_words_and_those_of_pcs() {
     let Some(cluster) = Cluster::start() else { return };
     assert!(cluster.good("cluster timing").contains("400ms of silence, as this host's"));
     assert!(cluster.good("cluster timing 5s").contains("5s of silence, on all nodes"));
-    cluster.bad("cluster timing 31s", "30 s at the latest");
-    cluster.bad("cluster config update totem token=100", "200 ms at the soonest");
+    cluster.bad("cluster timing 31s", "and 30 s");
+    cluster.bad("cluster config update totem token=100", "between 200 ms");
     cluster.bad("cluster config update totem token=3000 join=50", "Nothing was changed");
     assert!(cluster.good("cluster config --config etc").contains("token: 5000"));
     assert!(cluster.good("cluster config update totem token=1500").contains("1.5s"));

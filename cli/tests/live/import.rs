@@ -15,7 +15,7 @@ fn what_a_document_says_of_strangers_is_not_lost_without_a_word() {
     let all = all.replace("</nodes>", n2).replace(" epoch=\"", " epoch=\"9");
     std::fs::write(cluster.path("all.xml"), all).unwrap();
     let told = cluster.good("cluster cib-push all.xml");
-    assert!(told.contains("no nodes of this cluster: n2"), "{told}");
+    assert!(told.contains("are not in this cluster: n2"), "{told}");
 }
 
 /// A Pacemaker cluster of n1, n2 and a remote node, whose `web` runs on one of the two.

@@ -20,7 +20,8 @@ fn case_is_ignored() {
     assert_eq!(cluster.good("stonith level verify"), "");
     let status = cluster.run("status").1;
     assert!(
-        !status.contains("no fence device reaches") && !status.contains("matches no node"),
+        !status.contains("no fence device is configured for")
+            && !status.contains("matches no node"),
         "{status}"
     );
     for name in ["n1", "N1"] {

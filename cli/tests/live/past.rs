@@ -20,7 +20,7 @@ fn a_plan_of_the_past_is_made_again() {
     };
     assert!(again.contains("probe gone on n1"), "{again}");
     assert!(cluster.good("simulate --explain -x then.xml").contains("probe gone on n1"));
-    cluster.bad(&format!("simulate --plan {plan} -x then.xml"), "one of both");
+    cluster.bad(&format!("simulate --plan {plan} -x then.xml"), "mutually exclusive");
     cluster.bad("simulate --plan 99/1", "does not have what plan 99/1");
     cluster.bad("simulate --plan 7", "[usage] '7' names no plan");
 }

@@ -17,7 +17,7 @@ fn a_restart_that_is_not_waited_for_bans_nothing() {
         "resource create d ocf:pacemaker:Dummy op_sleep=3 state={} --wait=60",
         state.display()
     ));
-    cluster.bad("resource restart d --wait=1", "The restart is called off");
+    cluster.bad("resource restart d --wait=1", "The restart is cancelled");
     assert!(!cluster.good("constraint --full").contains("cli-restart"));
     cluster.good("wait --timeout=60");
     assert!(cluster.good("resource status d").contains("Started n1"));

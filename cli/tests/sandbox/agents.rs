@@ -124,7 +124,7 @@ fn slow_a_role_is_moved_with_a_word_on_its_score_and_not_to_where_promotions_fai
     assert!(moved.contains("master-db on n2 is now 100"), "{moved}");
 
     let failed = said("resource move db-clone n3 --promoted --wait=60");
-    assert!(failed.contains("db has failed to be promoted on n3"), "{failed}");
+    assert!(failed.contains("promoting db failed on n3"), "{failed}");
     assert!(on_n1("wait --timeout=60").status.success());
     let status = said("resource status db-clone");
     assert!(status.contains(" Promoted n2"), "{status}");
@@ -157,7 +157,7 @@ fn slow_a_node_that_leaves_says_what_it_leaves_running() {
     assert!(sandbox.dir.join("modes.log.on-n2").exists(), "it was stopped after all");
     let why = sandbox.run(&["exec", "n1", "resource", "why", "m-clone"]);
     let why = String::from_utf8_lossy(&why.stderr);
-    assert!(why.contains("n2 has left with it running"), "{why}");
+    assert!(why.contains("n2 left the cluster without stopping it"), "{why}");
 }
 
 /// "Not installed" was taken for "stopped": it was started elsewhere as well.

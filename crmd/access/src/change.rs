@@ -17,7 +17,7 @@ pub struct Forbidden {
 
 impl fmt::Display for Forbidden {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "your roles do not let you change <{}", self.element)?;
+        write!(f, "your ACL roles do not permit changes to <{}", self.element)?;
         if let Some(id) = &self.id {
             write!(f, " id=\"{id}\"")?;
         }

@@ -23,7 +23,8 @@ impl std::fmt::Display for Unknown {
         let Self { device, parameter } = self;
         write!(
             f,
-            "{device}: '{VEIL}' stands for a {parameter} that was hidden, and that is not for {device}: give it"
+            "{device}: '{VEIL}' is the placeholder for a redacted {parameter} of another device: give the real value \
+             for {device}"
         )
     }
 }
@@ -45,8 +46,8 @@ impl std::fmt::Display for Exposed {
         let Self { device, parameter } = self;
         write!(
             f,
-            "{device} takes its {parameter} from where others than root can read it: give it one of \
-             its own, or refer to the {parameter} of another fence device"
+            "{device} takes its {parameter} from a place that other users than root can read: give it its own, or \
+             refer to the {parameter} of another fence device"
         )
     }
 }

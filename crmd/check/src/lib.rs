@@ -116,9 +116,9 @@ impl fmt::Display for Finding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Malformed(id) => write!(f, "action {id} is malformed"),
-            Self::Circle(id) => write!(f, "action {id} waits for itself"),
+            Self::Circle(id) => write!(f, "action {id} depends on itself"),
             Self::NotOnline { action, node } => {
-                write!(f, "action {action} on {node}, which is not there")
+                write!(f, "action {action} on {node}, which is offline")
             }
             Self::StartOnFenced { action, node } => {
                 write!(f, "start {action} on {node}, which is to be fenced")
@@ -133,9 +133,9 @@ impl fmt::Display for Finding {
                 write!(f, "start {action} on {node}, which is in standby")
             }
             Self::WrongCompany { action, constraint, node } => {
-                write!(f, "start {action} on {node} is against colocation {constraint}")
+                write!(f, "start {action} on {node} violates colocation {constraint}")
             }
-            Self::OrderLost { constraint } => write!(f, "order {constraint} is not kept"),
+            Self::OrderLost { constraint } => write!(f, "order {constraint} is violated"),
         }
     }
 }

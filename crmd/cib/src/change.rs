@@ -152,7 +152,7 @@ pub enum Refused {
     #[error("the change would make the configuration invalid: {}", summary(.0))]
     Invalid(Vec<Finding>),
     /// A text that no document can hold.
-    #[error("no document can hold this, leave it out: {0}")]
+    #[error("this cannot be stored as XML: {0}")]
     Unwritable(crate::xml::Unwritable),
     /// What nobody would act upon, whether forced or not.
     #[error("refused: {}", summary(.0))]

@@ -75,7 +75,7 @@ impl Kind {
             Self::Truth => "'true' or 'false'".to_owned(),
             Self::Integer => "a whole number".to_owned(),
             Self::Score => "a whole number, INFINITY or -INFINITY".to_owned(),
-            Self::Duration => "a length of time such as 30s, 5min or PT1H".to_owned(),
+            Self::Duration => "a duration such as 30s, 5min or PT1H".to_owned(),
             Self::Percentage => "a percentage such as 80%".to_owned(),
             Self::Choice(words) => format!("one of {}", words.join(", ")),
             Self::Text => "a text".to_owned(),

@@ -16,16 +16,16 @@ pub struct Pattern(Regex);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PatternError {
     /// A group, a bracket or an interval is not closed.
-    #[error("something is not closed")]
+    #[error("a bracket or parenthesis is not closed")]
     Open,
     /// `*`, `+`, `?` or an interval has nothing before it.
     #[error("nothing to repeat")]
     NothingToRepeat,
     /// An interval, a range or the name of a class means nothing.
-    #[error("an interval, a range or a class means nothing")]
+    #[error("an interval, range or class is invalid")]
     Meaningless,
     /// `\1` and its like.
-    #[error("references back to groups are not supported")]
+    #[error("backreferences are not supported")]
     BackReference,
     /// It would take too much room.
     #[error("it is too large")]

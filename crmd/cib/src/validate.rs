@@ -108,7 +108,7 @@ impl fmt::Display for Problem {
         match self {
             Self::DuplicateId => f.write_str("the id is in use already, choose another one"),
             Self::BadId => f.write_str(
-                "ids begin with a letter or '_' and go on with letters, digits, '-', '_' and '.'",
+                "ids begin with a letter or '_', followed by letters, digits, '-', '_' and '.'",
             ),
             Self::Dangling { kind, target, near } => {
                 write!(f, "refers to the {kind} '{target}', which does not exist")?;
@@ -116,17 +116,17 @@ impl fmt::Display for Problem {
             }
             Self::Missing { what } => write!(f, "needs {what}"),
             Self::BadValue { name, value, expected } => {
-                write!(f, "'{value}' is no value for '{name}', give {expected}")
+                write!(f, "'{value}' is not a valid value for '{name}', give {expected}")
             }
             Self::NotBuilt { what } => {
-                write!(f, "{what} is not built yet, nothing would act on it; leave it out")
+                write!(f, "{what} is not supported; remove it")
             }
             Self::UnknownOption { name, near } => {
                 write!(f, "unknown option '{name}'")?;
                 did_you_mean(f, near)
             }
             Self::OrderCycle { resources } => {
-                write!(f, "the order goes in a circle: {}", resources.join(" -> "))
+                write!(f, "the ordering constraints form a cycle: {}", resources.join(" -> "))
             }
             Self::Conflict { with, why } => write!(f, "{why} (see '{with}')"),
         }

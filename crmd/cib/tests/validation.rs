@@ -52,7 +52,7 @@ fn an_order_that_waits_for_itself_is_shown_as_a_circle() {
     let found = constraint(
         "<rsc_order id=\"o1\" first=\"web\" then=\"db\"/><rsc_order id=\"o2\" first=\"db\" then=\"web\"/>",
     );
-    assert_eq!(found, ["Warning 'o1': the order goes in a circle: db -> web -> db"]);
+    assert_eq!(found, ["Warning 'o1': the ordering constraints form a cycle: db -> web -> db"]);
     let optional = constraint(
         "<rsc_order id=\"o1\" first=\"web\" then=\"db\"/>\
          <rsc_order id=\"o2\" first=\"db\" then=\"web\" kind=\"Optional\"/>",
@@ -71,7 +71,7 @@ fn an_order_against_that_of_a_group_is_a_circle() {
         let resources = format!("<group id=\"g\">{meta}{DUMMIES}</group>{other}");
         findings(&resources, &format!("<constraints>{orders}</constraints>")).join("\n")
     };
-    let circle = "the order goes in a circle";
+    let circle = "the ordering constraints form a cycle";
     assert_eq!(found("", &[("db", "web")]), format!("Warning 'db-web': {circle}: db -> web -> db"));
     assert_eq!(
         found("", &[("g", "x"), ("x", "web")]),
@@ -97,10 +97,10 @@ fn options_are_known_and_their_values_make_sense() {
         found,
         [
             "Warning 'web': unknown option 'migration-treshold'; did you mean 'migration-threshold'?",
-            "Warning 'web': 'perhaps' is no value for 'is-managed', give 'true' or 'false'",
-            "Warning 'o1': 'soon' is no value for 'timeout', give a length of time such as 30s, \
+            "Warning 'web': 'perhaps' is not a valid value for 'is-managed', give 'true' or 'false'",
+            "Warning 'o1': 'soon' is not a valid value for 'timeout', give a duration such as 30s, \
              5min or PT1H",
-            "Warning 'o2': two 'monitor' operations have the same interval, and neither is carried out (see 'o1')",
+            "Warning 'o2': two 'monitor' operations have the same interval, and neither is executed (see 'o1')",
         ]
     );
 }
@@ -111,8 +111,10 @@ fn a_pattern_that_cannot_be_read_is_an_error() {
         constraint("<rsc_location id=\"l\" rsc-pattern=\"!^(w\" node=\"n1\" score=\"-1\"/>");
     assert_eq!(
         found,
-        ["Error 'l': '^(w' is no value for 'rsc-pattern', give an extended regular expression \
-          (something is not closed)"]
+        [
+            "Error 'l': '^(w' is not a valid value for 'rsc-pattern', give an extended regular expression \
+          (a bracket or parenthesis is not closed)"
+        ]
     );
 }
 
@@ -127,7 +129,7 @@ fn a_fencing_level_names_fence_devices() {
     };
     assert_eq!(
         level("web"),
-        ["Error 'f': the device of a fencing level is no fence device (see 'web')"]
+        ["Error 'f': the device of a fencing level is not a fence device (see 'web')"]
     );
     assert_eq!(
         level("ipmi"),
@@ -145,14 +147,13 @@ fn who_needs_corosync_is_named() {
     );
     assert_eq!(found.len(), 2, "{found:?}");
     assert!(found[0].starts_with("Warning 'dlm': needs Corosync itself"), "{found:?}");
-    assert!(found[1].starts_with("Warning 'disk': needs the daemon sbd on each host"), "{found:?}");
+    assert!(found[1].starts_with("Warning 'disk': needs the sbd daemon on each host"), "{found:?}");
 }
 
 #[test]
 fn a_class_that_nobody_runs_is_told() {
     let found = findings("<primitive id=\"a\" class=\"sytemd\" type=\"x\"/>", "");
-    let told =
-        "Warning 'a': 'sytemd' is no value for 'class', give ocf, systemd, lsb, service or stonith";
+    let told = "Warning 'a': 'sytemd' is not a valid value for 'class', give ocf, systemd, lsb, service or stonith";
     assert_eq!(found, [told]);
 }
 

@@ -74,7 +74,7 @@ impl PlanInputs {
         thread::Builder::new().name("plan-inputs".into()).spawn(move || {
             for (plan, input) in inputs {
                 if let Err(error) = self.write(plan, &input) {
-                    tracing::debug!(%error, "the input of a plan is not kept");
+                    tracing::debug!(%error, "could not save the input of a transition");
                 }
             }
         })?;
@@ -93,8 +93,8 @@ impl PlanInputs {
         run_blocking(move || {
             let input = self.read((term, number)).map_err(|error| {
                 Status::not_found(format!(
-                    "this node does not have what plan {term}/{number} was made from ({error}). The node \
-                     that made a plan keeps that for a while: 'rota history show' names it"
+                    "this node does not have the input of transition {term}/{number} ({error}). The DC that computed \
+                     it keeps it for a while: 'rota history show' names that node"
                 ))
             })?;
             let odd = |error: &dyn std::error::Error| Status::internal(error.to_string());

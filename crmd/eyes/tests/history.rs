@@ -173,13 +173,13 @@ fn services_come_and_go_with_their_causes() {
     assert_eq!(past.text(step), ["start of f on n2 done"]);
     let step = past.small.ended(2, ("web", "monitor", 10_000), 7, 0);
     let failed = "monitor of web on n2 (every 10 s) not running";
-    assert_eq!(past.text(step), [failed.to_owned(), format!("web serves no more ({failed})")]);
+    assert_eq!(past.text(step), [failed.to_owned(), format!("web became unavailable ({failed})")]);
     let step = past.small.ended(2, ("web", "stop", 0), 0, 0);
     assert_eq!(past.text(step), ["stop of web on n2 done"]);
     let step = past.small.ended(3, ("web", "start", 0), 0, 0);
     past.keep(step);
     let step = past.small.members(&[1, 2]);
-    assert_eq!(past.text(step), ["n3 was lost", "web serves no more (n3 was lost)"]);
+    assert_eq!(past.text(step), ["n3 was lost", "web became unavailable (n3 was lost)"]);
 }
 
 #[test]
@@ -296,7 +296,7 @@ fn what_ran_on_behind_a_cut_serves_again_when_its_node_is_back() {
     let step = past.small.ended(2, ("web", "start", 0), 0, 0);
     past.keep(step);
     let step = past.small.members(&[1, 3]);
-    assert_eq!(past.text(step), ["n2 was lost", "web serves no more (n2 was lost)"]);
+    assert_eq!(past.text(step), ["n2 was lost", "web became unavailable (n2 was lost)"]);
     let step = past.small.members(&[1, 2, 3]);
     assert_eq!(past.text(step), ["n2 became a member", "web serves (n2 is back)"]);
     let step = past.small.ended(2, ("web", "monitor", 10_000), 7, 0);
@@ -314,7 +314,7 @@ fn who_was_only_cut_off_is_missed_from_then_on() {
     let step = past.small.members(&[2, 3]);
     let then = step.proposal.at.0 * 1_000;
     let records = past.keep(step);
-    assert_eq!(records[1].what.to_string(), "web serves no more (n1 was lost)");
+    assert_eq!(records[1].what.to_string(), "web became unavailable (n1 was lost)");
     assert_eq!(records[1].at_ms, then);
 }
 
@@ -340,7 +340,7 @@ fn when_all_were_away_services_ended_when_this_host_was_last_awake() {
     let step = past.small.log(1, Entry::View(view));
     let at: Vec<(i64, String)> =
         past.keep(step).iter().map(|record| (record.at_ms, record.what.to_string())).collect();
-    assert!(at.contains(&(20_000, "web serves no more (n2 was lost)".to_owned())), "{at:?}");
+    assert!(at.contains(&(20_000, "web became unavailable (n2 was lost)".to_owned())), "{at:?}");
     let came = at.iter().filter(|(ms, _)| *ms != 20_000).map(|(_, text)| text.as_str());
     assert_eq!(
         came.collect::<Vec<_>>(),
@@ -358,11 +358,11 @@ fn what_was_lost_with_the_quorum_is_missed_from_then_on() {
     let seen = Seen::Missing(past.small.missing(&[2, 3]));
     let then = Clock { now_ms: 30_000, ..CLOCK };
     let records = past.keeper.records(&seen, past.small.watcher.state(), then);
-    assert_eq!(records[0].what.to_string(), "n2 is not heard, and there is no quorum");
+    assert_eq!(records[0].what.to_string(), "n2 is unreachable, and there is no quorum");
     let step = past.small.members(&[1, 3]);
     let lost = past.keep(step).pop().unwrap();
     assert_eq!(
         (lost.at_ms, lost.what.to_string()),
-        (30_000, "web serves no more (n2 was lost)".into())
+        (30_000, "web became unavailable (n2 was lost)".into())
     );
 }

@@ -87,7 +87,7 @@ impl Caller {
             if lane.dropped.fetch_add(1, Ordering::Relaxed) == 0 {
                 tracing::warn!(
                     alert = %target.alert, recipient = %target.recipient,
-                    "its agent is too slow: {CALLS_WAITING_MAX} calls wait; more are left out"
+                    "its agent is too slow: {CALLS_WAITING_MAX} calls are queued, and further ones are dropped"
                 );
             }
             self.counters.alert(&target.alert, "dropped");
@@ -104,7 +104,7 @@ impl Caller {
             drop(place);
             let left_out = lane.dropped.swap(0, Ordering::Relaxed);
             if left_out > 0 {
-                tracing::warn!(%alert, left_out, "calls were left out");
+                tracing::warn!(%alert, left_out, "calls were dropped");
             }
             counters.alert(&alert, if ended.is_ok() { "ok" } else { "failed" });
             health.ended(&target, ended.as_ref().err().map(|failed| failed.how.as_str()));
@@ -154,7 +154,7 @@ struct Failed {
 
 /// Runs an agent, and ends it with all its children if it takes too long.
 async fn run(mut command: Command, timeout: Duration) -> Result<(), Failed> {
-    let unrun = |error| Failed { how: format!("it cannot be run: {error}"), said: String::new() };
+    let unrun = |error| Failed { how: format!("could not run it: {error}"), said: String::new() };
     let mut child = command.spawn().map_err(unrun)?;
     let group = child.id().and_then(|id| i32::try_from(id).ok()).map(Pid::from_raw);
     let (mut stderr, mut words) = (child.stderr.take(), Vec::new());
@@ -173,7 +173,7 @@ async fn run(mut command: Command, timeout: Duration) -> Result<(), Failed> {
         Ok(Err(error)) => error.to_string(),
         Err(_) => {
             end(&mut child, group).await;
-            format!("it has not ended within {} s", timeout.as_secs())
+            format!("it timed out after {} s", timeout.as_secs())
         }
     };
     // Children of it may hold its output open for ever.

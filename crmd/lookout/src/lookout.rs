@@ -70,7 +70,7 @@ impl Lookout {
             // A large history takes a while to open; the log waits in its queue.
             match Past::open(&config.history, config.key.clone()) {
                 Ok(past) => Watch::new(config, shared.get_or_init(|| past).clone()).run(&log),
-                Err(error) => tracing::error!(%error, "nobody keeps watch on this node"),
+                Err(error) => tracing::error!(%error, "the history, alerts and metrics of this node are not running"),
             }
         })?;
         Ok(Self { queue, next: AtomicU64::new(0), past })
@@ -137,7 +137,7 @@ impl Watch {
                 }
             };
             if number != next {
-                tracing::warn!(missed = number - next, "entries of the log were not looked at");
+                tracing::warn!(missed = number - next, "the history skipped some Raft log entries");
                 let Some(state) = (self.state)() else { return };
                 self.take(state);
             }

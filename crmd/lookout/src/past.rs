@@ -108,7 +108,7 @@ impl Past {
     pub fn read(&self, wanted: Wanted) -> Result<Vec<(Place, Vec<u8>)>, String> {
         let archive = self.archive.read().unwrap_or_else(PoisonError::into_inner).clone();
         let Some(archive) = archive else {
-            return Err("this node's history cannot be used now; its log says why".to_owned());
+            return Err("the history is unavailable on this node; see the daemon log".to_owned());
         };
         let events = archive.range(key(wanted.from)..);
         let read = |event: Result<(Vec<u8>, Vec<u8>), Error>| {
@@ -150,7 +150,7 @@ fn open(dir: &Path, key: Option<Key>) -> Option<Archive> {
     match Archive::open(dir) {
         Ok(archive) => Some(archive.sealed_with(key)),
         Err(error) => {
-            tracing::warn!(%error, "there is no history for now");
+            tracing::warn!(%error, "the history is unavailable");
             None
         }
     }
@@ -243,7 +243,7 @@ impl Writer {
         let mut shared = self.archive.write().unwrap_or_else(PoisonError::into_inner);
         let Some(archive) = shared.as_mut() else { return };
         if let Err(error) = act(archive) {
-            tracing::warn!(%error, "the history cannot be written; all else goes on");
+            tracing::warn!(%error, "could not write the history; the cluster is not affected");
             *shared = None;
             self.failed = Some(Instant::now());
         }

@@ -234,7 +234,7 @@ impl PlanJob {
         // That they are not managed is true of this plan alone.
         let stuck = stuck.chain(left_alone.unwrap_or_default());
         let refused = refusal.iter().flat_map(|it| &it.left_alone);
-        let why = || Text::from("a plan for it was refused by its checker");
+        let why = || Text::from("its transition failed the safety check");
         let stuck = stuck.chain(refused.map(|id| (id.clone(), why())));
         let reasons = Reasons {
             actions: plan.explained.iter().map(|e| e.text.as_str().into()).collect(),

@@ -90,7 +90,7 @@ fn nobody_gets_another_address_while_a_node_is_away() {
         })
     };
     let why = refused().expect("it is refused");
-    assert!(why.contains("n2 is away, and would look for n1"), "{why}");
+    assert!(why.contains("n2 is offline, and would use the old address of n1"), "{why}");
 }
 
 /// A host left while an agent hung on it, and came back in the same boot. The end of the agent was told

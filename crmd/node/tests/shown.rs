@@ -106,7 +106,7 @@ fn a_standby_is_not_hidden_by_maintenance() {
             "<node id='1' uname='n1'><instance_attributes id='a'><nvpair id='a1' name='maintenance' value='on'/>
             <nvpair id='a2' name='standby' value='{standby}'/></instance_attributes></node>"
         );
-        warnings_with(&[("<node id='1' uname='n1'/>", &node)]).contains("n1 is in standby as well")
+        warnings_with(&[("<node id='1' uname='n1'/>", &node)]).contains("n1 is also in standby")
     };
     assert_eq!([is_said("off"), is_said("on")], [false, true]);
 }

@@ -183,6 +183,6 @@ fn without_quorum_no_other_node_is_blamed_for_a_stop() {
 #[test]
 fn the_last_of_a_group_may_be_why_the_first_one_moves() {
     let text = cause_of_stop("last-of-a-group", "a");
-    assert!(text.contains("d, which must be with it, cannot be there"), "{text}");
+    assert!(text.contains("d, which is colocated with it, cannot run there"), "{text}");
     assert!(text.contains("it failed once"), "{text}");
 }

@@ -112,7 +112,7 @@ fn an_agent_that_ran_cannot_pretend_that_it_was_not_executed() {
         ([1, 4, 0], "killed by signal 9"),
         ([1, 4, 0], ""),
         ([1, 4, 0], "Input/output error (os error 5)"),
-        ([1, 2, 0], "did not end within its timeout"),
+        ([1, 2, 0], "timed out"),
     ];
     for (numbers, why) in ends {
         let failed = op("last_failure_0", "stop", 2, numbers, why);
@@ -132,7 +132,7 @@ fn what_has_cost_a_node_does_not_cost_the_next_one() {
     let plan = explained(&plain, spared("a"));
     assert_eq!(fenced(&plan), [""; 0]);
     let line = stuck(&plan);
-    assert!(line.contains("it has cost a node already"), "{line}");
+    assert!(line.contains("it has already caused a fencing"), "{line}");
     assert!(line.contains("-> rota resource cleanup a"), "{line}");
     assert_eq!(fenced(&explained(&plain, spared("b"))), ["n1"], "another one's debt");
     // Also where people ask for fencing, and for instances of a clone by the primitive's name.

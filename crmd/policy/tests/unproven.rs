@@ -83,5 +83,5 @@ fn pacemaker_leaves_everything_alone() {
 fn a_start_that_waits_for_a_person_says_so() {
     let plan = plan(&read(LOST), NOW, &Options { explain: true, ..Options::default() });
     let start = plan.explained.iter().map(|one| &one.text).find(|text| text.starts_with("a moves"));
-    assert!(start.unwrap().contains("waits for somebody to confirm"), "{start:?}");
+    assert!(start.unwrap().contains("waits for a manual confirmation"), "{start:?}");
 }

@@ -14,7 +14,7 @@ pub enum Error {
     #[error("store is inconsistent: {0}")]
     Inconsistent(String),
     /// A leader sent another entry for a place that is committed here. Nothing was changed.
-    #[error("log differs from the leader's at committed index {0}")]
+    #[error("the Raft log differs from the leader's at committed index {0}")]
     Diverged(u64),
     /// raft refused its own state. Nothing can be said about memory; the disk is as last synced.
     #[error("raft refused: {0}")]
@@ -54,13 +54,13 @@ pub enum Refused {
     NotLeader(#[from] NotLeader),
     /// A store with this number or a newer one was seen under that node id: a node that was removed
     /// or lost its disk comes back with an empty, newer store.
-    #[error("a newer store of this node is known; come back with an empty one")]
+    #[error("a newer store of this node is known; restart with an empty one")]
     StaleStore,
     /// The leader does not remove itself: transfer leadership first.
     #[error("leader cannot remove itself; transfer leadership first")]
     LeaderItself,
     /// Without that node the voters that answer are no majority.
-    #[error("without this node the reachable voters are no majority")]
+    #[error("without this node the reachable voters are not a majority")]
     WouldLoseQuorum,
     /// See [`crate::limits::VOTERS_MAX`] and [`crate::limits::MEMBERS_MAX`].
     #[error("too many members")]

@@ -41,7 +41,7 @@ pub enum Error {
         source: getrandom::Error,
     },
     /// The join line is not one.
-    #[error("the join line cannot be used: {why}; copy it whole from 'rota cluster token'")]
+    #[error("the join token is invalid: {why}; copy all of it from 'rota cluster token'")]
     JoinLine {
         /// What is wrong with it.
         why: String,
@@ -109,7 +109,7 @@ impl Directory {
         if let Some(name) = strays {
             return Err(Error::Damaged {
                 path: self.settings_path(),
-                why: format!("'{name}' stands in the table [agent_env]: write it above all tables"),
+                why: format!("'{name}' is inside the table [agent_env]: move it above all tables"),
             });
         }
         Ok(settings)

@@ -58,9 +58,9 @@ impl FromStr for JoinLine {
             .ok_or_else(|| Error::JoinLine { why: format!("it does not begin with '{PREFIX}'") })?;
         let bytes = URL_SAFE_NO_PAD
             .decode(body)
-            .map_err(|_| Error::JoinLine { why: "it was cut off or changed".to_owned() })?;
+            .map_err(|_| Error::JoinLine { why: "it is truncated or modified".to_owned() })?;
         rmp_serde::from_slice(&bytes)
-            .map_err(|_| Error::JoinLine { why: "it was cut off or changed".to_owned() })
+            .map_err(|_| Error::JoinLine { why: "it is truncated or modified".to_owned() })
     }
 }
 

@@ -18,13 +18,13 @@ const SECRETS: [(&str, u32, &str); 8] = [
     ("node.key", 0o077, ROTATE),
     ("link.key", 0o077, ROTATE),
     ("keys.ring", 0o077, ROTATE),
-    ("store.key", 0o077, "with it a copy of the log shows the passwords of fence devices"),
-    ("web.key", 0o007, "remove web.key and web.pem, and the next start makes others"),
+    ("store.key", 0o077, "it decrypts the fence device passwords in the Raft log"),
+    ("web.key", 0o007, "delete web.key and web.pem; the next start creates new ones"),
     (SETTINGS, 0o007, PASSWORDS),
     (LAST_SETTINGS, 0o007, PASSWORDS),
 ];
 const SETTINGS: &str = "rotad.toml";
-const ROTATE: &str = "'rota cluster keys rotate' makes a copy of it worthless";
+const ROTATE: &str = "run 'rota cluster keys rotate' to invalidate any copy";
 const PASSWORDS: &str = "change the passwords in [agent_env]";
 
 /// Shuts a host's secrets for everybody else: a backup that was put back may have opened them. Says of each
@@ -44,7 +44,7 @@ pub fn secrets(of: &Directory, settings: &Settings) -> Result<Vec<String>, Error
         }
         fs::set_permissions(&path, Permissions::from_mode(mode & 0o777 & !others))
             .map_err(|source| Error::File { doing: "shutting", path: path.clone(), source })?;
-        open.push(format!("others on this host could read {}: {advice}", path.display()));
+        open.push(format!("other users on this host could read {}: {advice}", path.display()));
     }
     Ok(open)
 }

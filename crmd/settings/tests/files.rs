@@ -113,7 +113,7 @@ fn a_setting_among_the_variables_of_agents_is_no_variable() {
     text += "metrics = \"127.0.0.1:9611\"\n";
     std::fs::write(directory.settings_path(), text).unwrap();
     let refused = directory.settings().unwrap_err().to_string();
-    assert!(refused.contains("'metrics' stands in the table [agent_env]"), "{refused}");
+    assert!(refused.contains("'metrics' is inside the table [agent_env]"), "{refused}");
 }
 
 #[test]

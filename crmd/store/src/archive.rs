@@ -35,7 +35,7 @@ impl Archive {
         match guarded(|| Self::start(dir)) {
             Err(error @ Error::Damaged(_)) => {
                 let moved_to = beside(dir);
-                tracing::warn!(%error, moved_to = %moved_to.display(), "history is begun anew");
+                tracing::warn!(%error, moved_to = %moved_to.display(), "starting a new history");
                 // Two of them would be two more than anybody reads.
                 let _ = fs::remove_dir_all(&moved_to);
                 fs::rename(dir, &moved_to)?;

@@ -21,12 +21,13 @@ pub enum Error {
     OtherFormat(String),
     /// It is whole, and sealed with another key than the one at hand. It was left as it is.
     #[error(
-        "the store is sealed with a key that this host does not have, and is left as it is. Put store.key back \
-         beside rotad.toml; or, if the others have a quorum, move the store away: it is learnt anew"
+        "the store is encrypted with a key that this host does not have, and is left unchanged. Restore store.key \
+         beside rotad.toml. Alternatively, if the other nodes have quorum, move the store away, and this node \
+         resynchronises"
     )]
     OtherKey,
     /// There are [`crate::limits::DAMAGED_MAX`] damaged stores already.
-    #[error("too many damaged stores are kept; look at the disk, then remove them")]
+    #[error("too many damaged stores are kept; check the disk, then delete them")]
     TooManyDamaged,
 }
 

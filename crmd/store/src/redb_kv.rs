@@ -61,7 +61,7 @@ impl Kv for RedbKv {
         if std::fs::metadata(&path)?.len() > limits::SHRINK_OVER_BYTES
             && let Err(error) = db.compact()
         {
-            tracing::warn!(%error, "the log stays larger than it need be");
+            tracing::warn!(%error, "could not compact the Raft log file");
             drop(db);
             db = builder().open(&path).map_err(opening)?;
         }

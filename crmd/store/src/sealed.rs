@@ -36,7 +36,7 @@ impl Key {
         getrandom::fill(&mut nonce).map_err(std::io::Error::from)?;
         let sealed = self.0.encrypt(XNonce::from_slice(&nonce), Payload { msg: plain, aad: place });
         let sealed =
-            sealed.map_err(|_| std::io::Error::other("a record is too long to be sealed"))?;
+            sealed.map_err(|_| std::io::Error::other("a record is too long to be encrypted"))?;
         Ok(value::with_head(SEALED, 0, &[&nonce, sealed.as_slice()].concat()).0)
     }
 

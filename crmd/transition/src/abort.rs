@@ -50,7 +50,7 @@ impl fmt::Display for AbortReason {
             Self::UnexpectedResult { key } => write!(f, "{key} ended unasked"),
             Self::Status => f.write_str("the status changed"),
             Self::Fenced(node) => write!(f, "node {node} was fenced"),
-            Self::Time => f.write_str("the time came to look again"),
+            Self::Time => f.write_str("the recheck timer expired"),
             Self::NotLeader => f.write_str("this node is no longer the DC"),
         }
     }

@@ -107,8 +107,8 @@ pub(crate) struct Attempt {
 }
 
 /// Why a device is not asked to switch a node off that is heard from another machine.
-const HAS_MOVED: &str = "not asked, for the node is heard from another machine, which may be the one that it \
-                         switches by now: see that the old one is off, then 'rota stonith confirm'";
+const HAS_MOVED: &str = "not used, because the node now runs on different hardware, which the device may control: \
+     verify that the old host is off, then run 'rota stonith confirm'";
 
 /// What the attempts of a job share.
 #[derive(Debug)]
@@ -250,7 +250,7 @@ impl Leg {
             if !gone && now < deadline {
                 return;
             }
-            let what = if gone { "left the cluster meanwhile" } else { "did not answer in time" };
+            let what = if gone { "left the cluster meanwhile" } else { "did not respond in time" };
             ledger.note(format!("{} by node {executor}: {what}", self.device));
             self.leave_running(around);
         }
@@ -277,14 +277,14 @@ impl Leg {
             return self.give_up(ledger, "no such device");
         };
         let Some(plug) = device.targets.plug(&ledger.target) else {
-            return self.give_up(ledger, "is not known to reach this node (pcmk_host_list)");
+            return self.give_up(ledger, "is not configured for this node (pcmk_host_list)");
         };
         if self.action == Action::Off && around.copies.contains(&ledger.target) {
             return self.give_up(ledger, HAS_MOVED);
         }
         let Some(executor) = self.next_executor(&device, ledger, around) else {
             if self.asked.is_empty() {
-                self.give_up(ledger, "no node can drive it");
+                self.give_up(ledger, "no node is allowed to use it");
             }
             self.stage = Stage::Failed;
             return;

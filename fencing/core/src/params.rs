@@ -98,7 +98,7 @@ impl Device {
 }
 
 const DECEIVES: &str =
-    "it is left out: with the network of a machine cut its power would be taken for off";
+    "it is ignored: a host whose network is down would be reported as powered off";
 
 fn is_for_the_shell(name: &str) -> bool {
     FOR_THE_SHELL.contains(&name) || (name.ends_with("_action") && name != "pcmk_reboot_action")
@@ -131,7 +131,7 @@ impl Hosts<'_> {
             Some("none") => Ok(Targets::Any(self.named)),
             Some("status") => Ok(Targets::Asked(self.named)),
             Some(other) => {
-                Err(format!("\"{other}\" is none of static-list, dynamic-list, status, none"))
+                Err(format!("\"{other}\" is not one of static-list, dynamic-list, status, none"))
             }
         }
     }
@@ -171,7 +171,7 @@ fn take(device: &mut Device, hosts: &mut Hosts<'_>, name: &str, value: &str) -> 
             "off" => device.stays_off = true,
             "reboot" => {}
             _ => {
-                return Err("a reboot is off, verified, then on here: only 'off' changes it".into());
+                return Err("a reboot is always a verified power-off followed by a power-on; the only other value is 'off'".into());
             }
         },
         "pcmk_off_timeout" => limit(&mut device.timeouts.off, value)?,

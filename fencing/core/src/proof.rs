@@ -106,10 +106,10 @@ impl std::fmt::Display for Proof {
                 Ok(())
             }
             Self::Administrator { who } => write!(f, "confirmed by {who}"),
-            Self::NewBoot { seen } => write!(f, "seen again as boot {}", seen.boot),
+            Self::NewBoot { seen } => write!(f, "it has rebooted (boot {})", seen.boot),
             Self::Watchdog { timeout_s, waited_s, .. } => write!(
                 f,
-                "reset by its watchdog of {timeout_s} s unless it had stopped everything; {waited_s} s were waited"
+                "reset by its watchdog ({timeout_s} s) unless it had stopped all resources; waited {waited_s} s"
             ),
         }
     }

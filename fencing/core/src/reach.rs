@@ -59,7 +59,7 @@ pub fn judged(reply: Reply, target: &NodeName, heard: [Option<BootId>; 2]) -> Re
     match reply {
         Reply::Off if is_heard => Reply::Refused {
             why: format!(
-                "it says that {target} is off, which is heard: this device switches another host"
+                "it reports {target} as off while that node is sending heartbeats: this device controls another host"
             )
             .into(),
         },

@@ -144,11 +144,10 @@ impl Stranger {
 fn reason(device: &Device, target: &NodeName, is_doubtful: bool) -> String {
     let id = &device.id;
     let then = match is_doubtful {
-        true => "it is not asked while that may be a mistake".to_owned(),
+        true => "it is not used until it reports the node as on".to_owned(),
         false => format!(
-            "it switches another host, and is not asked again before it is corrected ('rota stonith update \
-             {id}')"
+            "it controls another host, and is not used again until it is corrected ('rota stonith update {id}')"
         ),
     };
-    format!("{id} said that {target} was off while it was heard: {then}")
+    format!("{id} reported {target} as off while it was sending heartbeats: {then}")
 }

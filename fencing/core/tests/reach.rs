@@ -72,7 +72,7 @@ fn one_that_is_left_is_named() {
     let lost = looks.iter_mut().find(|look| look.node == "n3".into() && look.device.0 == "f-n1");
     lost.unwrap().reply = unreachable();
     let found = reach(&devices, &Topology::new(), &nodes, &looks);
-    assert_eq!(found.verdict, "every node can be fenced by another one");
+    assert_eq!(found.verdict, "every node can be fenced by one other node");
     let said = "only n2 could fence n1 now: f-n1 from n3: unreachable: no answer.";
     assert!(found.troubles[0].starts_with(said), "{}", found.troubles[0]);
 }
@@ -82,10 +82,14 @@ fn a_node_without_a_device_is_told_of_and_one_not_yet_tried_is_no_trouble() {
     let (mut devices, nodes, looks) = all_well();
     devices.pop();
     let found = reach(&devices, &Topology::new(), &nodes, &looks);
-    assert!(found.troubles[0].starts_with("no fence device is for n3"), "{:?}", found.troubles);
+    assert!(
+        found.troubles[0].starts_with("no fence device is configured for n3"),
+        "{:?}",
+        found.troubles
+    );
     let (devices, nodes, _) = all_well();
     let found = reach(&devices, &Topology::new(), &nodes, &[]);
-    assert_eq!(found.verdict, "not known yet of n1, n2, n3: 'rota stonith check' tries it");
+    assert_eq!(found.verdict, "not tested yet for n1, n2, n3: run 'rota stonith check'");
     assert_eq!(found.troubles, Vec::<&str>::new());
 }
 
@@ -175,8 +179,8 @@ fn a_device_that_was_changed_is_tried_anew() {
 fn a_level_that_is_never_used_is_named() {
     let (devices, nodes, looks) = all_well();
     for (level, why) in [
-        (vec!["f-n2", "f-n1"], "f-n1 is not for n2"),
-        (vec!["gone"], "gone is disabled, or no fence device"),
+        (vec!["f-n2", "f-n1"], "f-n1 is not configured for n2"),
+        (vec!["gone"], "gone is disabled, or is not a fence device"),
     ] {
         let mut topology = Topology::new();
         topology.add("n2".into(), 1, level.into_iter().map(DeviceId::from));
@@ -208,7 +212,10 @@ fn boards_of_two_hosts_with_one_address_are_named() {
     for agent in ["fence_rota_ipmi", "fence_ipmilan"] {
         let found = troubles(agent);
         assert_eq!(found.len(), 2, "{found:?}");
-        assert!(found[0].starts_with("f-n1 is for n1 and has the address of f-n2"), "{found:?}");
+        assert!(
+            found[0].starts_with("f-n1 is configured for n1 but has the address of f-n2"),
+            "{found:?}"
+        );
     }
     assert_eq!(troubles("fence_apc"), Vec::<&str>::new(), "it has outlets");
 }
@@ -240,6 +247,6 @@ fn a_witness_needs_no_device_and_can_fence_others() {
     assert!(found.is_whole() && found.troubles.is_empty(), "{found:?}");
     assert_eq!(found.verdict, "every node that runs resources can be fenced by 2 others");
     let without_n1 = check(&devices[..2], &nodes[1..]).about(Some("n2"), None);
-    assert_eq!(without_n1.verdict, "n2 can be fenced by another one");
+    assert_eq!(without_n1.verdict, "n2 can be fenced by one other node");
     assert_eq!(check(&devices[..], &nodes[..]).covers.len(), 3, "a configured device is checked");
 }

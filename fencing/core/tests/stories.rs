@@ -243,7 +243,7 @@ fn a_target_that_no_device_knows_is_exhausted_at_once() {
     );
     assert_eq!(
         w.ask(request("n3", Wish::Off, 7))[0],
-        "exhausted n3 until 2000: no fence device is known to reach this node"
+        "exhausted n3 until 2000: no fence device is configured for this node"
     );
 }
 
@@ -254,7 +254,7 @@ fn a_topology_naming_a_device_of_another_host_does_not_shoot_that_host() {
     let mut w = World::new(vec![device("bmc-n4", "n4")], topology, vec![node(1, &[])]);
     assert_eq!(
         w.ask(request("n3", Wish::Off, 7))[0],
-        "exhausted n3 until 2000: bmc-n4: is not known to reach this node (pcmk_host_list)"
+        "exhausted n3 until 2000: bmc-n4: is not configured for this node (pcmk_host_list)"
     );
 }
 
@@ -366,7 +366,7 @@ fn a_node_that_came_back_is_not_shot_for_the_old_ones_sins() {
     assert_eq!(
         w.send(seen(8)),
         [
-            "PROVEN n3 boot 7: seen again as boot 0000000000000008",
+            "PROVEN n3 boot 7: it has rebooted (boot 0000000000000008)",
             "note n3 boot 7 Reboot by policy: proven",
             "cancel 1 on n1"
         ]
@@ -615,7 +615,10 @@ fn a_device_that_has_switched_another_host_is_not_believed_and_not_asked_again()
     assert_eq!(w.at(8_000), next);
     assert_eq!(w.reply(3, unreachable()), ["run 4 on n1: strip off n3"]);
     let stuck = w.reply(4, unreachable());
-    assert!(stuck[0].contains("bmc-n3 said that n3 was off while it was heard"), "{stuck:?}");
+    assert!(
+        stuck[0].contains("bmc-n3 reported n3 as off while it was sending heartbeats"),
+        "{stuck:?}"
+    );
     assert_eq!(w.at(10_000), ["run 5 on n1: strip off n3"], "the next round is without it");
     w.reply(5, unreachable());
     w.reply(6, unreachable());
@@ -634,7 +637,7 @@ fn who_asks_by_hand_gets_a_device_that_was_wrong() {
     w.send(heard(&["n3"]));
     w.ask(request("n3", Wish::Off, 7));
     w.reply(1, off_reply());
-    assert!(w.looking_till(8_000)[1].contains("it switches another host"));
+    assert!(w.looking_till(8_000)[1].contains("it controls another host"));
     assert_eq!(w.at(60_000).len(), 2, "no device is asked: exhausted, and a note");
     let by_hand =
         Request { anew: true, requested_by: "root".into(), ..request("n3", Wish::Off, 7) };

@@ -109,7 +109,7 @@ fn no_device_is_asked_for_a_node_that_is_heard_from_another_machine() {
     let mut w = World::new(devices(&[]), Topology::new(), vec![node(1, &[])]);
     w.send(hear(&["n1"], &["n3"]));
     let lost = w.ask(request("n3", Wish::Reboot, 7));
-    assert!(lost[0].contains("heard from another machine"), "{lost:?}");
+    assert!(lost[0].contains("runs on different hardware"), "{lost:?}");
     assert_eq!(w.send(heard(&["n1"])), ["run 1 on n1: bmc off n3"], "it is gone again");
 }
 

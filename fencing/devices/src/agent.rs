@@ -27,8 +27,8 @@ use crate::{Error, Params};
 const STATUS_OFF: i32 = 2;
 
 /// Why an agent's "off" is no proof.
-pub(crate) const NO_STATUS: &str = "has no action 'status' (nor names pcmk_status_action another one that says whether a host is \
-     on): nobody can see that a host is off, so that none counts as off by its word";
+pub(crate) const NO_STATUS: &str = "has no 'status' action, and pcmk_status_action names no other action that \
+     reports the power: it cannot confirm that a host is off";
 
 /// Agents of hypervisors. A machine whose memory was saved passes for off there, and "on" wakes it with all
 /// its services running, which others have taken over by then.
@@ -145,8 +145,8 @@ impl Agent<'_> {
         let agent = &self.call.agent;
         if agents::buries(agent) {
             let why = format!(
-                "{agent} switches nothing off, and starts a host's instances elsewhere whether it is off \
-                 or not: have an alert do it when the host is fenced"
+                "{agent} powers nothing off, and evacuates a host's instances even if it is still running: call it \
+                 from a fencing alert instead"
             );
             return Reply::Refused { why: why.into() };
         }
@@ -167,21 +167,21 @@ impl Agent<'_> {
             return Reply::Works;
         }
         if agents::hears_a_crash(agent) {
-            let how = format!("{agent}: the host has crashed and writes its memory down");
+            let how = format!("{agent}: the host has crashed and is writing a crash dump");
             return Reply::ProvenOff { how: how.into() };
         }
         if !self.metadata.can("status") && self.call.params.get("pcmk_status_action").is_none() {
-            let why = format!("off ended well, but {agent} {NO_STATUS}");
+            let why = format!("off succeeded, but {agent} {NO_STATUS}");
             return Reply::Refused { why: why.into() };
         }
         match self.status().await {
             Reply::Off => {
-                let how = format!("{agent}: off ended well, then status said off");
+                let how = format!("{agent}: off succeeded, and status confirmed it");
                 Reply::ProvenOff { how: how.into() }
             }
-            Reply::On => {
-                Reply::Refused { why: "off ended well, but status says that it is on".into() }
-            }
+            Reply::On => Reply::Refused {
+                why: "off succeeded, but status reports that the power is on".into(),
+            },
             other => other,
         }
     }
@@ -203,7 +203,8 @@ impl Agent<'_> {
                 Reply::Works => {}
                 failed => {
                     let why = format!(
-                        "it was off already and may only sleep; it could not be woken to end that: {failed}"
+                        "it was already off but may only be suspended, and could not be resumed to power it off: \
+                         {failed}"
                     );
                     return Some(Reply::Unreachable { why: why.into() });
                 }
@@ -264,7 +265,7 @@ impl Agent<'_> {
         let ended = child::run(self.path, &[], &input, socket, self.deadline).await;
         match &ended.end {
             End::TimedOut => {
-                let why = format!("{action}: the agent was killed at its deadline");
+                let why = format!("{action}: the agent timed out and was killed");
                 Err(Reply::TimedOut { why: why.into() })
             }
             End::Failed(why) => {

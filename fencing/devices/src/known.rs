@@ -61,8 +61,8 @@ impl Registry {
             return Ok(());
         }
         let why = format!(
-            "{} acts on the same host with these parameters, whichever it is asked for, and was told \
-             of several: make one device for each",
+            "with these parameters {} acts on the same host for every target, but it is configured for several: \
+             create one device for each",
             call.agent
         );
         Err(Reply::Refused { why: why.into() })
@@ -83,7 +83,7 @@ impl Registry {
 
     async fn has_a_state(&self, call: &DeviceCall, deadline: Duration) -> Result<(), Reply> {
         let unknown = |why: Text| -> Text {
-            format!("the device knows no state of {}: {why}", call.plug).into()
+            format!("the device reports no status for {}: {why}", call.plug).into()
         };
         match self.act(call, Action::Status, deadline).await {
             Reply::On | Reply::Off | Reply::Works | Reply::ProvenOff { .. } => Ok(()),
@@ -101,9 +101,8 @@ impl Registry {
             // Perhaps it would have had a state.
             Reply::TimedOut { why } => Err(Reply::TimedOut { why }),
             Reply::On | Reply::Off | Reply::Works | Reply::ProvenOff { .. } => {
-                let why = "pcmk_host_check=status does not fit: the device does not tell hosts \
-                           apart, it has a state for one that nobody has. Name its host in \
-                           pcmk_host_list";
+                let why = "pcmk_host_check=status cannot be used: the device reports a status even for a host that \
+                     does not exist. Name its host in pcmk_host_list";
                 Err(Reply::Refused { why: why.into() })
             }
         }

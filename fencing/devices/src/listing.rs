@@ -66,8 +66,8 @@ impl Listing {
         let map: Vec<String> = self.doubtful.iter().map(map).collect();
         (!map.is_empty()).then(|| {
             format!(
-                "it lists hosts more than once, and fences none of those: if all these outlets are \
-                 theirs, say pcmk_host_map={}",
+                "it lists some hosts more than once, and does not fence those: if all these outlets are theirs, set \
+                 pcmk_host_map={}",
                 map.join(";")
             )
         })

@@ -33,8 +33,8 @@ impl From<Reply> for Looked {
 }
 
 /// What BMCs that take cipher suite 0 are told of.
-pub(crate) const ZERO: &str = "the BMC takes cipher suite 0: whoever reaches it can switch this host \
-                               off without a password. Forbid that suite in the BMC's settings";
+pub(crate) const ZERO: &str = "the BMC accepts cipher suite 0, so anyone who can reach it can power this host off \
+     without a password. Disable that suite in the BMC's settings";
 
 /// The parameter that names the action which says whether a host is on.
 const STATUS: &str = "pcmk_status_action";
@@ -88,12 +88,12 @@ impl Registry {
         let mut looked = Looked::from(self.run(call, action, end - Instant::now()).await);
         let is_set = |name: &&str| call.params.get(name).is_some_and(|value| !is_no(value));
         if let Some(name) = BLIND.iter().find(|name| is_set(name)) {
-            looked.concerns.push(format!("any certificate is taken for the BMC's ({name})").into());
+            looked.concerns.push(format!("the BMC's certificate is not verified ({name})").into());
         }
         if is_set(&MISSING) {
             let why = format!(
-                "a host that the device does not know passes for off ({MISSING}): one that was renamed or \
-                 has moved would be recovered while it runs"
+                "a host that the device does not know counts as off ({MISSING}): a renamed or moved host would be \
+                 recovered while it is running"
             );
             looked.concerns.push(why.into());
         }

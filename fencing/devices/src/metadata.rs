@@ -165,7 +165,7 @@ impl Kind {
                 .then(|| "is not a time in seconds".into()),
             Self::Select(values) => (!values.iter().any(|known| known == value)).then(|| {
                 let values: Vec<&str> = values.iter().map(Text::as_str).collect();
-                format!("is none of {}", values.join(", "))
+                format!("is not one of {}", values.join(", "))
             }),
         }
     }

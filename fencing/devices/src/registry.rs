@@ -179,7 +179,7 @@ impl Registry {
         // Aside, for the disk may be slow.
         let looking = spawn_blocking(move || registry.file(&name));
         let Ok(Ok(found)) = timeout_at(end, looking).await else {
-            let problem = "its file could not be looked at in time".into();
+            let problem = "timed out while checking its file".into();
             return Err(Error::Agent { agent: agent.into(), problem });
         };
         let (path, changed) = found?;
@@ -224,9 +224,9 @@ async fn describe(agent: &str, path: &Path, end: Instant) -> Result<Metadata, Er
     let ended = child::run(path, &["-o", "metadata"], &input, None, end).await;
     match ended.end {
         End::Exited(0) => Metadata::parse(&ended.stdout).map_err(failed),
-        End::TimedOut => Err(failed("killed at its deadline".into())),
+        End::TimedOut => Err(failed("timed out and was killed".into())),
         End::Failed(why) => Err(failed(format!("could not be run: {why}"))),
-        _ => Err(failed("did not describe itself".into())),
+        _ => Err(failed("printed no metadata".into())),
     }
 }
 

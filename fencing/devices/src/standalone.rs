@@ -140,7 +140,9 @@ fn options(arguments: &[String]) -> Result<Params, String> {
             None => return Err("give the parameters on standard input".into()),
         };
         if name.starts_with("passw") {
-            return Err("give the password on standard input: arguments can be read by all".into());
+            return Err(
+                "give the password on standard input: other users can read arguments".into()
+            );
         }
         params.set(&name, value);
     }

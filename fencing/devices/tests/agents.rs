@@ -45,7 +45,7 @@ async fn off(registry: &Registry) -> Reply {
 async fn off_is_proven_by_a_status_afterwards() {
     let directory = tempfile::tempdir().unwrap();
     let registry = agent(directory.path(), HONEST);
-    assert_eq!(proven(&off(&registry).await), "fence_test: off ended well, then status said off");
+    assert_eq!(proven(&off(&registry).await), "fence_test: off succeeded, and status confirmed it");
     let all = std::fs::read_to_string(directory.path().join("all")).unwrap();
     let actions: Vec<&str> = all.lines().filter(|l| l.starts_with("action=")).collect();
     assert_eq!(actions, ["action=off", "action=status"]);
@@ -78,7 +78,7 @@ async fn a_virtual_machine_that_may_only_sleep_is_woken_and_switched_off() {
 async fn off_with_success_on_a_host_that_is_on_is_not_believed() {
     let directory = tempfile::tempdir().unwrap();
     let registry = agent(directory.path(), "exit 0");
-    assert!(refused(&off(&registry).await).contains("status says that it is on"));
+    assert!(refused(&off(&registry).await).contains("status reports that the power is on"));
 }
 
 /// An agent of this name that can switch and cannot say whether a host is on; all it does ends well.
@@ -104,7 +104,7 @@ async fn who_cannot_say_whether_a_host_is_on_has_not_proven_it_off() {
         registry.run(&call(name, params), Action::Off, LONG).await
     };
     let unknown = off("fence_blind", Params::default()).await;
-    assert!(refused(&unknown).contains("no action 'status'"), "{unknown}");
+    assert!(refused(&unknown).contains("no 'status' action"), "{unknown}");
     assert_eq!(off("fence_heuristics_ping", Params::default()).await, Reply::Works);
     // Its word is that of the crash kernel.
     proven(&off("fence_kdump", Params::default()).await);
@@ -129,7 +129,7 @@ async fn who_needs_corosync_has_not_proven_a_host_off() {
     std::fs::rename(path("fence_test"), path("fence_sbd")).unwrap();
     let call = call("fence_sbd", params());
     let reply = registry.run(&call, Action::Off, LONG).await;
-    assert!(refused(&reply).contains("runs with Corosync only"), "{reply}");
+    assert!(refused(&reply).contains("runs only with Corosync"), "{reply}");
     // Said before it is needed, too.
     refused(&registry.look(&call, LONG).await.reply);
 }
@@ -346,14 +346,14 @@ async fn a_device_that_is_to_know_its_hosts_by_status_fences_those_alone() {
     );
     proven(&registry.run(&of("3"), Action::Off, LONG).await);
     let reply = registry.run(&of("4"), Action::Off, LONG).await;
-    let words = "unreachable: the device knows no state of 4: ";
+    let words = "unreachable: the device reports no status for 4: ";
     assert!(reply.to_string().starts_with(words), "{reply}");
     // One that has a state for whatever it is asked would shoot its host in place of any other.
     let directory = tempfile::tempdir().unwrap();
     let registry = agent(directory.path(), HONEST);
     for action in [Action::Monitor, Action::Off] {
         let reply = registry.run(&of("3"), action, LONG).await;
-        assert!(refused(&reply).contains("does not tell hosts apart"), "{reply}");
+        assert!(refused(&reply).contains("even for a host that does not exist"), "{reply}");
     }
     let all = std::fs::read_to_string(directory.path().join("all")).unwrap();
     assert!(!all.contains("action=off"), "{all}");

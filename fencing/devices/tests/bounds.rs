@@ -15,10 +15,10 @@ async fn a_board_that_was_told_of_several_hosts_switches_none_off() {
     let registry = Registry::default();
     for action in [Action::Monitor, Action::Off] {
         let reply = registry.run(&call(NAME, params.clone()), action, LONG).await;
-        assert!(refused(&reply).contains("make one device for each"), "{reply}");
+        assert!(refused(&reply).contains("create one device for each"), "{reply}");
     }
     let looked = registry.look(&call(NAME, params), LONG).await;
-    assert!(refused(&looked.reply).contains("make one device for each"));
+    assert!(refused(&looked.reply).contains("create one device for each"));
     let alone = registry.run(&call(NAME, login(address)), Action::Status, LONG).await;
     assert_eq!(alone, Reply::On);
 }

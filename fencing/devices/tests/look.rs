@@ -44,7 +44,7 @@ async fn a_user_who_may_look_and_not_switch_is_not_enough() {
     let (_bmc, address) = bmc(Behaviour::default()).await;
     let reader = [("username", "ro"), ("password", "readonly"), ("privlvl", "user")];
     let looked = ipmi::look(&with(login(address), &reader), LONG).await;
-    assert!(refused(&looked.reply).contains("not switch it"), "{}", looked.reply);
+    assert!(refused(&looked.reply).contains("not change it"), "{}", looked.reply);
 }
 
 #[tokio::test]
@@ -64,5 +64,5 @@ async fn an_agent_is_asked_for_the_status_and_its_bmc_for_the_hole() {
     assert_eq!(looked.concerns.len(), 2, "{:?}", looked.concerns);
     let params = with(params, &[("missing_as_off", "1")]);
     let looked = registry.look(&call("fence_x", params), LONG).await;
-    assert!(looked.concerns[1].contains("does not know passes for off"), "{:?}", looked.concerns);
+    assert!(looked.concerns[1].contains("does not know counts as off"), "{:?}", looked.concerns);
 }

@@ -207,10 +207,12 @@ async fn a_chassis_may_be_asked_whether_it_knows_a_host_and_a_single_machine_may
         Registry::default().run(&call, Action::Off, LONG).await
     };
     let chassis = serve(Behaviour { systems: vec!["n1", "n2"], ..Behaviour::default() }).await;
-    assert!(refused(&off(&chassis.params, "n3").await).contains("knows no state of n3"));
+    assert!(refused(&off(&chassis.params, "n3").await).contains("reports no status for n3"));
     assert!(proven(&off(&chassis.params, "n2").await).contains("for n2"));
     let idrac = serve(Behaviour::default()).await;
-    assert!(refused(&off(&idrac.params, "n3").await).contains("does not tell hosts apart"));
+    assert!(
+        refused(&off(&idrac.params, "n3").await).contains("even for a host that does not exist")
+    );
     assert_eq!(idrac.bmc.log().resets, [""; 0]);
 }
 
@@ -246,12 +248,12 @@ async fn a_power_state_that_the_bmc_does_not_know_is_neither_on_nor_off() {
 async fn without_a_free_session_the_password_goes_along_and_the_proof_says_so() {
     let idrac = serve(Behaviour { sessions_max: 0, ..Behaviour::default() }).await;
     let reply = run(&with(idrac.params, &[("auth", "session")]), Action::Off).await;
-    let words = "basic login, for no session was to be had: 503 (IDRAC.2.8.RAC0218";
+    let words = "basic authentication, because no session could be opened: 503 (IDRAC.2.8.RAC0218";
     assert!(proven(&reply).contains(words), "{reply}");
     // A service root without a place for them: nobody is asked for one.
     let idrac = serve(fated("GET", [Fate::Says("{}")])).await;
     let reply = run(&with(idrac.params, &[("auth", "session")]), Action::Off).await;
-    assert!(proven(&reply).ends_with("the BMC names no place for sessions"), "{reply}");
+    assert!(proven(&reply).ends_with("the BMC offers no sessions"), "{reply}");
     assert_eq!((idrac.bmc.log().sessions, idrac.bmc.log().strangers), (0, 0));
 }
 

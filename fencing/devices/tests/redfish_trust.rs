@@ -21,7 +21,7 @@ async fn a_certificate_that_nobody_vouches_for_is_refused_before_the_password_is
     let pinned = |print: &str| with(idrac.strict.clone(), &[("tls_fingerprint", print)]);
     let another = pinned(&"0".repeat(64));
     for (params, why) in
-        [(&idrac.strict, "nobody known here signed it"), (&another, "the pinned one")]
+        [(&idrac.strict, "its issuer is unknown on this host"), (&another, "the pinned one")]
     {
         let reply = run(params, Action::Off).await;
         assert!(refused(&reply).contains(why), "{reply}");
@@ -78,7 +78,7 @@ async fn a_redirect_is_followed_within_the_bmc_and_nowhere_else() {
     let outside = serve(always("GET", Fate::SentTo(place.clone()))).await;
     let reply = run(&outside.params, Action::Off).await;
     assert!(
-        refused(&reply).contains(&format!("sends us to {place}, where we do not go")),
+        refused(&reply).contains(&format!("redirects to {place}, which is not followed")),
         "{reply}"
     );
     let visit = std::future::poll_fn(|context| thief.poll_accept(context).map(drop));
@@ -97,9 +97,9 @@ async fn bad_answer(fate: Fate, why: &str) {
 #[tokio::test]
 async fn one_bad_answer_is_asked_for_again_and_many_have_a_cause() {
     tokio::join!(
-        bad_answer(Fate::BrokenOff, "broke off in the middle of its answer"),
+        bad_answer(Fate::BrokenOff, "closed the connection during its response"),
         bad_answer(Fate::Endless, "answers without end"),
-        bad_answer(Fate::Says("{\"Power"), "answered with something that is no JSON"),
+        bad_answer(Fate::Says("{\"Power"), "sent a response that is not JSON"),
     );
 }
 
@@ -145,7 +145,10 @@ async fn what_is_no_http_is_no_bmc() {
     {
         let params = [("plain_http", "1"), ("login_timeout", "1")];
         let reply = run(&with(says(words).await, &params), Action::Status).await;
-        assert!(matches!(&reply, Reply::Unreachable { why } if why.contains("no HTTP")), "{reply}");
+        assert!(
+            matches!(&reply, Reply::Unreachable { why } if why.contains("not HTTP")),
+            "{reply}"
+        );
     }
 }
 

@@ -28,7 +28,7 @@ pub struct Group {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NoGroup {
     /// The best group does not hold the majority.
-    #[error("the largest group that hears itself has {votes} of {needed} votes")]
+    #[error("the largest fully connected group has {votes} of {needed} votes")]
     NoMajority {
         /// The best group that there is.
         members: BTreeSet<NodeId>,
@@ -38,7 +38,7 @@ pub enum NoGroup {
         needed: usize,
     },
     /// More nodes speak than a cluster may have.
-    #[error("{0} nodes speak, more than a cluster may have")]
+    #[error("{0} nodes send heartbeats, more than a cluster may have")]
     TooMany(usize),
 }
 

@@ -19,8 +19,8 @@ impl fmt::Display for BadNodeName {
         let shown: String = self.0.chars().take(NODE_NAME_MAX).collect();
         write!(
             f,
-            "{shown:?} cannot be the name of a node: it takes letters, digits, '.', '-' and '_', a \
-             letter or digit first, at most {NODE_NAME_MAX} in all"
+            "{shown:?} is not a valid node name: use up to {NODE_NAME_MAX} letters, digits, '.', '-' and '_', \
+             beginning with a letter or digit"
         )
     }
 }

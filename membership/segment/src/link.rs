@@ -66,7 +66,7 @@ impl Link {
 fn refusal_of(name: &str, kind: u16) -> Option<String> {
     let is_infiniband = kind == libc::ARPHRD_INFINIBAND;
     is_infiniband.then(|| {
-        format!("{name} is InfiniBand, where this agent cannot tell neighbours: use ocf:heartbeat:IPaddr2")
+        format!("{name} is InfiniBand, where this agent cannot announce the address: use ocf:heartbeat:IPaddr2")
     })
 }
 

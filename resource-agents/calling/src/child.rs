@@ -121,7 +121,7 @@ pub async fn run_with_input(
     let mut doomed = KilledWhenDropped(Some(group));
     // Before it is told what to do. Where there can be none, a host must be fenced all the same.
     let _guard = Guard::post(group, deadline).await.inspect_err(|error| {
-        tracing::warn!(%error, "an agent has no guard: it would go on if this process were killed");
+        tracing::warn!(%error, "an agent has no guard process, and would keep running if this process were killed");
     });
     let mut feeding = pin!(feed(child.stdin.take(), input.as_bytes()));
     let end = loop {
@@ -280,7 +280,7 @@ pub fn members(group: Pid) -> impl Iterator<Item = PathBuf> {
 pub fn signal_group(group: Pid, signal: Signal) {
     // ESRCH: everybody is gone already, which is what we want.
     if let Err(error) = killpg(group, signal) {
-        tracing::debug!(%group, %signal, %error, "process group not signalled");
+        tracing::debug!(%group, %signal, %error, "could not signal the process group");
     }
 }
 

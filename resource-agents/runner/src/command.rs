@@ -164,8 +164,8 @@ pub(crate) fn outcome(
         }
         End::TimedOut => {
             let text = match last_words(&ended.stderr) {
-                said if said.is_empty() => "did not end within its timeout".to_owned(),
-                said => format!("did not end within its timeout; it said last: {said}"),
+                said if said.is_empty() => "timed out".to_owned(),
+                said => format!("timed out; its last output was: {said}"),
             };
             (OcfCode::UnknownError, Status::TimedOut, text)
         }
@@ -173,7 +173,7 @@ pub(crate) fn outcome(
         End::Lost => (
             OcfCode::UnknownError,
             Status::Lost,
-            "it ended while the daemon was away, nobody knows how".into(),
+            "it ended while rotad was not running, and its result is unknown".into(),
         ),
         End::Failed(why) => {
             let why = format!("could not be executed: {why}");

@@ -90,7 +90,7 @@ impl Journal {
         }
         if good < bytes.len() {
             tracing::warn!(path = %path.display(), good, found = bytes.len(),
-                "the end of the operation journal is damaged and was cut off");
+                "the damaged end of the operation journal was truncated");
             file.set_len(good as u64)?;
         }
         Ok(Self { dir: dir.to_owned(), file, bytes: good as u64, open, behind: false })

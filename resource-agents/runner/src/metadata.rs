@@ -28,7 +28,7 @@ pub enum MetadataError {
         reason: String,
     },
     /// Agents of this class do not describe themselves.
-    #[error("{0} has no meta-data: only ocf agents describe themselves")]
+    #[error("{0} has no meta-data: only OCF agents provide it")]
     NoSuchThing(Agent),
     /// It did not answer properly.
     #[error("{agent} did not print its meta-data: {reason}")]

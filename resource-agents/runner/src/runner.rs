@@ -242,7 +242,7 @@ impl Runner {
         let (status, reason) = tokio::select! {
             found = timeout(request.timeout, looking) => match found {
                 Ok(Ok(plan)) => return plan,
-                _ => (Status::TimedOut, "its agent could not be looked at within its timeout"),
+                _ => (Status::TimedOut, "timed out while checking its agent's file"),
             },
             () = stop.notified() => (Status::Cancelled, "cancelled"),
         };
@@ -307,7 +307,7 @@ impl Runner {
         match write(&mut journal) {
             Ok(()) => true,
             Err(error) => {
-                tracing::error!(%error, "journal of operations not written");
+                tracing::error!(%error, "could not write the operation journal");
                 false
             }
         }

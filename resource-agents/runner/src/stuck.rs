@@ -92,7 +92,7 @@ impl Stuck {
             return outcome;
         };
         let exit_reason = format!(
-            "what was killed hangs in the kernel (process group {group}) and may yet take effect"
+            "the killed agent hangs in the kernel (process group {group}) and may still take effect"
         );
         Outcome { code: OcfCode::UnknownError, exit_reason, ..outcome }
     }
@@ -104,7 +104,7 @@ impl Stuck {
             .map_err(std::io::Error::from)
             .and_then(|text| std::fs::write(file, text));
         if let Err(error) = written {
-            tracing::warn!(%error, "what hangs in the kernel is not written down");
+            tracing::warn!(%error, "could not record the agent that hangs in the kernel");
         }
     }
 }

@@ -173,7 +173,7 @@ async fn settle(
         if call.left() < UNIT_POLL {
             let why = match said {
                 "" => String::new(),
-                said => format!("did not end within its timeout; systemctl said: {said}"),
+                said => format!("timed out; systemctl reported: {said}"),
             };
             return (None, Ended { end: End::TimedOut, ..ended }, why);
         }
@@ -192,7 +192,7 @@ fn why_not(request: &Request, unit: &str, properties: &str, said: &str) -> Strin
         Action::Monitor if value(properties, "LoadState") == Some("not-found") => {
             format!("there is no {unit} on this host")
         }
-        Action::Monitor => format!("{unit} has ended by itself, or was stopped"),
+        Action::Monitor => format!("{unit} has exited or was stopped outside the cluster"),
         _ => said.to_owned(),
     })
 }

@@ -200,7 +200,12 @@ async fn systemd_is_asked_why_a_unit_does_not_run() {
     for (action, interval, result, reason) in [
         (Action::Monitor, often, "oom-kill", "web.service has failed: oom-kill"),
         (Action::Monitor, often, "signal; ExecMainStatus=11", "web.service has failed: signal 11"),
-        (Action::Monitor, often, "success", "web.service has ended by itself, or was stopped"),
+        (
+            Action::Monitor,
+            often,
+            "success",
+            "web.service has exited or was stopped outside the cluster",
+        ),
         (Action::Start, None, "exit-code; ExecMainStatus=3", "web.service has failed: exit-code 3"),
         // Nobody expects it to run.
         (Action::Monitor, None, "exit-code; ExecMainStatus=3", ""),

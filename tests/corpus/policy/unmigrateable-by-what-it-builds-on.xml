@@ -1,5 +1,5 @@
 <cib crm_feature_set="3.16.1" validate-with="pacemaker-3.7" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1" dc-uuid="1" execution-date="1700000000">
-  <!-- What builds on something that is stopped and started cannot be migrated. -->
+  <!-- What builds on something that is restarted cannot be migrated. -->
   <configuration>
     <crm_config>
       <cluster_property_set id="options">

@@ -29,11 +29,11 @@ fn keys_are_changed_under_a_writer_with_a_cut_link_and_with_a_killed_daemon() {
         // Whoever leads: each asks once.
         for host in [first, second, third] {
             let said = rotate(host);
-            assert!(said.contains("open nothing any more"), "{said}");
+            assert!(said.contains("are no longer valid"), "{said}");
         }
         lab.cut(second, Link::Ring0).unwrap();
         let said = rotate(second);
-        assert!(said.contains("open nothing any more"), "{said}");
+        assert!(said.contains("are no longer valid"), "{said}");
         lab.heal().unwrap();
         std::thread::sleep(Duration::from_secs(5));
     });

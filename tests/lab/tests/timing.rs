@@ -33,7 +33,7 @@ fn hosts_that_stand_still_for_less_than_the_detection_time_are_waited_for() {
     life.run(life.host(1), "cluster timing 6s");
     let said = life.run(life.host(1), "cluster timing");
     assert!(
-        said.contains("to leave room: rota cluster timing"),
+        said.contains("for a safe margin: rota cluster timing"),
         "the pauses were measured: {said}"
     );
 

@@ -303,7 +303,7 @@ fn who_will_be_spared_hears_of_the_primary_that_is_shot() {
     let status = report::status(&Sight::of(node), &world.name(0), wall(world.now, 0));
     let troubles = report::trouble::of(&status, &Default::default());
     let says_so =
-        |what: &str| what.starts_with("cx is blocked") && what.contains("cost a node already");
+        |what: &str| what.starts_with("cx is blocked") && what.contains("already caused a fencing");
     assert!(troubles.iter().any(|trouble| says_so(&trouble.what)), "{troubles:#?}");
 }
 

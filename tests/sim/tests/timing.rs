@@ -201,7 +201,7 @@ fn without_fencing_a_shorter_time_is_refused_while_somebody_is_silent() {
     world.run_for(3 * SECOND);
     let mut world = lost_after(world, SECOND);
     let refused = world.client.refused.pop().map(|(_, why)| why);
-    assert!(refused.is_some_and(|why| why.contains("would run twice")), "{}", tail(&world));
+    assert!(refused.is_some_and(|why| why.contains("could run twice")), "{}", tail(&world));
     isolate(&mut world, host, false);
     world.run_for(3 * SECOND);
     let world = lost_after(world, SECOND);

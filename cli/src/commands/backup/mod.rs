@@ -69,7 +69,7 @@ pub fn write(words: &Words<'_>) -> Result<(), Error> {
         return Err(Error::Usage("rota config backup FILE".to_owned()));
     };
     if Path::new(path).exists() && !words.has("--force") {
-        return Err(Error::Doubted(format!("{path} is there already; --force replaces it")));
+        return Err(Error::Doubted(format!("{path} already exists; --force replaces it")));
     }
     let backup = gather(words)?;
     let passphrase = secrets::new_passphrase(words.value("--passphrase-file"))?;
@@ -85,15 +85,15 @@ fn gather(words: &Words<'_>) -> Result<Backup, Error> {
     let (settings, mut client) = (place.settings()?, Client::connect()?);
     if !client.agreed()?.quorum {
         return Err(Error::Alone(
-            "there is no quorum here, and others may know more: ask on a node that has one. What this one knows \
-             writes 'rota cluster cib FILE'"
+            "this node has no quorum, so its configuration may be stale: make the backup on a node with quorum. To \
+             export this node's copy, run 'rota cluster cib FILE'"
                 .to_owned(),
         ));
     }
     client.catch_up()?;
     let cib = client.cib_xml()?;
     if cib::holds_veils(&cib) {
-        let why = "passwords of fence devices are shown to root alone: make the backup as root";
+        let why = "only root can read the passwords of fence devices: make the backup as root";
         return Err(Error::Forbidden(why.to_owned()));
     }
     let file = place.settings_path().display().to_string();
@@ -149,7 +149,7 @@ pub fn restore(words: &Words<'_>) -> Result<(), Error> {
     if words.has("--dry-run") {
         out!("Cluster {}, configuration {}.", backup.cluster, cib::as_of(&wanted));
         if let Some(ms) = backup.lost_after_ms {
-            out!("A silent node is lost after {ms} ms.");
+            out!("The failure detection time is {ms} ms.");
         }
         if !backup.link_mode.is_empty() {
             out!("link_mode is {}.", backup.link_mode);
@@ -158,7 +158,7 @@ pub fn restore(words: &Words<'_>) -> Result<(), Error> {
             out!("Link {link} has priority {priority}.");
         }
         out!("\nTo recreate the cluster:\n{founding}\nrota config restore {path}");
-        out!("\nrotad.toml of {}, which is not put back:\n{}", backup.node, backup.settings);
+        out!("\nrotad.toml of {}, which is not restored:\n{}", backup.node, backup.settings);
         return Ok(());
     }
     let (is_forced, mut client) = (words.has("--force"), Client::connect()?);
@@ -168,9 +168,9 @@ pub fn restore(words: &Words<'_>) -> Result<(), Error> {
     let missing: Vec<&str> = names.filter(|name| !is_there(name)).collect();
     if !missing.is_empty() && !is_forced {
         return Err(Error::Doubted(format!(
-            "no nodes of this cluster: {}. Nothing was changed; let them join first ('rota config restore \
-             --dry-run' says how it was founded), or go on without them with --force. One that was renamed since \
-             cannot be fenced then, until 'rota cluster node rename-cib OLD NEW'",
+            "these nodes are not in this cluster: {}. Nothing was changed; join them first ('rota config restore \
+             --dry-run' prints the commands), or use --force to continue without them. A node that was renamed since \
+             cannot be fenced until you run 'rota cluster node rename-cib OLD NEW'",
             missing.join(", ")
         )));
     }
@@ -179,20 +179,20 @@ pub fn restore(words: &Words<'_>) -> Result<(), Error> {
             return Ok((wanted.config.clone(), now));
         }
         Err(Error::Doubted(format!(
-            "{path} is of {}, and the cluster has another configuration, of {}, which would be lost. Nothing was \
+            "{path} is from {}, and would replace the cluster's different configuration from {}. Nothing was \
              changed; to replace it, use --force",
             cib::as_of(&wanted),
             cib::as_of(now)
         )))
     })?;
-    out!("The configuration is that of {}.", cib::as_of(&wanted));
+    out!("Restored the configuration from {}.", cib::as_of(&wanted));
     restore_the_rest(&mut client, &backup, &roster)?;
     restore_use_of_links(&mut client, &backup, &directory(words.value("--config")).roster()?)?;
     let name = client.status()?.cluster;
     if name != backup.cluster {
         out!(
-            "This cluster is called {name}, and rules and agents are told {0}: 'rota cluster rename {name}' or \
-             'rota cluster rename {0}' makes them the same.",
+            "This cluster is called {name}, but rules and agents see the name {0}: run 'rota cluster rename {name}' \
+             or 'rota cluster rename {0}' to make them the same.",
             backup.cluster
         );
     }
@@ -204,17 +204,19 @@ fn restore_the_rest(client: &mut Client, backup: &Backup, roster: &Roster) -> Re
     let lost_after_ms = backup.lost_after_ms;
     if client.agreed()?.lost_after_ms != lost_after_ms {
         client.alter(What::Timing(NewTiming { lost_after_ms })).map_err(|error| {
-            Error::Unsettled(format!("its timing and links are not put back: {error}"))
+            Error::Unsettled(format!("its timing and links were not restored: {error}"))
         })?;
         crate::commands::cluster::timing::show(client)?;
     }
     for (link, addresses) in missing_links(&backup.roster, roster) {
         match client.alter(What::Link(LinkChange { link: None, addresses })) {
             Ok(()) => {
-                out!("What was link {link} is in use again; 'rota cluster link' has its number.")
+                out!(
+                    "Link {link} of the backup was added; 'rota cluster link' shows its new number."
+                )
             }
             // Other hosts may well have other addresses.
-            Err(error) => eprintln!("link {link} of the backup is left out: {error}"),
+            Err(error) => eprintln!("link {link} of the backup was skipped: {error}"),
         }
     }
     Ok(())

@@ -22,7 +22,7 @@ pub enum Error {
     #[error("it is not a Rota backup; restore a CIB with 'rota cluster cib-push'")]
     OtherKind,
     /// It is one of another format.
-    #[error("a newer Rota has written it: install that one")]
+    #[error("it was written by a newer release: install that release")]
     Newer,
     /// The seal does not hold.
     #[error("the passphrase is wrong, or the file is damaged")]

@@ -68,9 +68,7 @@ pub fn query(words: &Words<'_>) -> Result<(), Error> {
         Some(scope) => scope.write(&client.cib()?)?.into_bytes(),
     };
     if holds_veils(&text) {
-        eprintln!(
-            "passwords of fence devices are not in it, only placeholders: make backups as root"
-        );
+        eprintln!("the passwords of fence devices are redacted in it: make backups as root");
     }
     match path {
         Some(path) => write_private(path, &text).map_err(|e| Error::File(format!("{path}: {e}"))),
@@ -120,7 +118,7 @@ pub fn replace(words: &Words<'_>) -> Result<(), Error> {
             push(&mut client, words, |now| {
                 let part = scope.read(path, &text, now)?;
                 if !words.has("--force") && part.as_of != Some(as_of(now)) {
-                    let advice = "read the part again and repeat your change";
+                    let advice = "export the section again and repeat your change";
                     return Err(stale(path, part.as_of.as_deref(), now, advice));
                 }
                 Ok((part.config, now))
@@ -146,8 +144,8 @@ pub fn parse(path: &str, text: &[u8]) -> Result<Cib, Error> {
     let has_any = |root: Element| root.children.iter().any(|part| part.name == "configuration");
     if !root.is_ok_and(has_any) {
         return Err(Error::Document(format!(
-            "{path} holds no configuration, and would leave the cluster without any. Nothing was \
-             changed; 'rota cluster cib FILE' writes a whole one"
+            "{path} contains no configuration, and would erase the cluster's. Nothing was changed; 'rota cluster cib \
+             FILE' writes a complete one"
         )));
     }
     Ok(cib)
@@ -191,7 +189,9 @@ pub fn push(
                 warnings.iter().for_each(|warning| eprintln!("{warning}"));
                 if let Some(names) = left_out {
                     eprintln!(
-                        "no nodes of this cluster: {names}. Their attributes and utilization were skipped, which may keep resources from starting there. Join the nodes, then push the document again with --force"
+                        "these nodes are not in this cluster: {names}. Their attributes and utilization were \
+                         skipped, which may keep resources from starting there. Join the nodes, then push the \
+                         document again with --force"
                     );
                 }
                 return Ok(());
@@ -234,8 +234,8 @@ fn keeps_something(wanted: &Config, now: &Config, force: bool) -> Result<(), Err
     let ids = ids.join(", ");
     if !force {
         return Err(Error::Doubted(format!(
-            "no resource would be left: {ids} would be stopped and deleted. Nothing was changed; if \
-             that is meant, use --force"
+            "no resource would be left: {ids} would be stopped and deleted. Nothing was changed; if that is \
+             intended, use --force"
         )));
     }
     eprintln!("deleting all resources: {ids}");

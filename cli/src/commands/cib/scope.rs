@@ -58,7 +58,7 @@ impl Scope {
     /// # Errors
     /// When the configuration has none.
     pub fn write(self, cib: &Cib) -> Result<String, Error> {
-        let odd = |error: String| Error::Refused(format!("the configuration is odd: {error}"));
+        let odd = |error: String| Error::Refused(format!("the configuration is invalid: {error}"));
         let whole = Element::parse(&xml::write_config(&cib.config)).map_err(odd)?;
         let part = match self.0 {
             "configuration" => Some(&whole),

@@ -51,13 +51,13 @@ pub(super) fn runs_on(socket: &Path) -> bool {
 /// Starts the daemon below its own supervisor and waits until it answers.
 pub(super) fn start(place: &Directory) -> Result<(), Error> {
     if runs_on(&socket_path()) {
-        out!("The daemon runs already.");
+        out!("The daemon is already running.");
         return Ok(());
     }
     if !place.is_provisioned() {
         return Err(Error::Refused(
-            "this host belongs to no cluster: 'rota cluster init' founds one, 'rota cluster join' \
-             joins one"
+            "this host is not in a cluster: create one with 'rota cluster init', or join one with 'rota cluster \
+             join'"
                 .to_owned(),
         ));
     }

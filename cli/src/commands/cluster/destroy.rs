@@ -84,12 +84,11 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
     }
     let is_sure = is_forced || words.has("--yes");
     if words.has("--all") && !is_forced && runs(&place) {
-        let why = "the daemon runs: have all leave in peace first, with 'rota cluster stop --all'";
+        let why = "the daemon is running: stop the cluster first, with 'rota cluster stop --all'";
         return Err(Error::Refused(why.to_owned()));
     }
     if words.has("--all") && !is_sure && place.is_provisioned() {
-        let why =
-            "this forgets the cluster on all its hosts, with its configuration. Say so with --yes";
+        let why = "this deletes the cluster and its configuration on all hosts. Confirm with --yes";
         return Err(Error::Refused(why.to_owned()));
     }
     let Some(kept) = check(&place, is_sure)? else {
@@ -101,11 +100,11 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
     match orphans::left_by_daemon(&kept.run) {
         Some(what) if !is_forced => {
             return Err(Error::Refused(format!(
-                "the daemon has died here, and what it had begun may run on: {what}. Nobody would ever stop it. \
-                 'rota cluster start', then 'rota cluster stop' does. To forget it anyway: --force"
+                "the daemon crashed on this host, and these resources may still be running: {what}. To stop them, \
+                 run 'rota cluster start', then 'rota cluster stop'. To continue anyway, use --force"
             )));
         }
-        Some(what) => out!("This may run on here, and is yours to stop: {what}"),
+        Some(what) => out!("These resources may still be running; stop them manually: {what}"),
         None => {}
     }
     if words.has("--all") {
@@ -137,8 +136,8 @@ impl Former {
         let _no_supervisor = keep_supervisors_away(place)?;
         if let Some(what) = orphans::left_by_daemon(&kept.run) {
             return Err(Error::Refused(format!(
-                "the daemon has died here, and what it had begun may run on: {what}. Stop that, then 'rota cluster \
-                 destroy --force'"
+                "the daemon crashed on this host, and these resources may still be running: {what}. Stop them, then \
+                 run 'rota cluster destroy --force'"
             )));
         }
         Ok(Some(Self { kept, settings: place.settings()?, _no_supervisor }))
@@ -175,7 +174,7 @@ fn runs(place: &Directory) -> bool {
 fn keep_supervisors_away(place: &Directory) -> Result<Option<File>, Error> {
     // Where no lock can be taken no supervisor has one.
     let Ok(held) = supervisor::lock(place.path(), supervisor::ENDS_WITHIN) else { return Ok(None) };
-    let why = "the daemon is started again and again here: end 'rotad supervise' first (SIGTERM)";
+    let why = "a supervisor keeps restarting the daemon: stop 'rotad supervise' first (SIGTERM)";
     held.map(Some).ok_or_else(|| Error::Refused(why.to_owned()))
 }
 
@@ -196,7 +195,7 @@ fn check(place: &Directory, is_sure: bool) -> Result<Option<Kept>, Error> {
     // The daemon of this place, whatever others this shell is set to talk to.
     if daemon::runs_on(&run.join("rota.sock")) {
         return Err(Error::Refused(
-            "the daemon runs: leave in peace first, with 'rota cluster stop'".to_owned(),
+            "the daemon is running: stop it first, with 'rota cluster stop'".to_owned(),
         ));
     }
     if !is_there && !state.join("log").exists() {
@@ -204,8 +203,7 @@ fn check(place: &Directory, is_sure: bool) -> Result<Option<Kept>, Error> {
     }
     if !is_sure {
         return Err(Error::Refused(format!(
-            "this forgets the cluster on this host: what Rota keeps in {} and the log in {}. Say so \
-             with --yes",
+            "this deletes the cluster on this host: Rota's files in {} and the Raft log in {}. Confirm with --yes",
             place.path().display(),
             state.display()
         )));

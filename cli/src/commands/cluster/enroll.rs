@@ -78,9 +78,9 @@ fn newcomers<'a>(words: &[&'a str]) -> Result<Vec<Newcomer<'a>>, Error> {
             if matches!(word, "transport" | "totem" | "quorum" | "link" | "crypto" | "compression")
             {
                 return Err(Error::Usage(format!(
-                    "'{word}' has no options here: each network for which hosts have an addr= is used (one, \
-                     if none is given), sealed, and losses are noticed within half a second. Leave it out; \
-                     'rota cluster timing' gives another time afterwards"
+                    "'{word}' takes no options here: every network with an addr= is used (one, if none is given), \
+                     and traffic is always encrypted. Omit it; 'rota cluster timing' changes the failure detection \
+                     time afterwards"
                 )));
             }
             all.push(Newcomer { name: word, links: Vec::new() });
@@ -92,7 +92,7 @@ fn newcomers<'a>(words: &[&'a str]) -> Result<Vec<Newcomer<'a>>, Error> {
             Some(_) if option == "addr" => {
                 return Err(Error::Usage(format!("{word}: give an IP address, not a name")));
             }
-            _ => return Err(Error::Usage(format!("'{word}' has no meaning here; leave it out"))),
+            _ => return Err(Error::Usage(format!("'{word}' is not supported here; omit it"))),
         }
     }
     Ok(all)
@@ -123,8 +123,7 @@ pub fn setup(words: &Words<'_>) -> Result<(), Error> {
     if me.is_none() && !hosts.is_empty() {
         let names: Vec<&str> = hosts.iter().map(|host| host.name).collect();
         return Err(Error::Refused(format!(
-            "this host is '{own}', and not among {}: run this on one of them, or say with --node how \
-             it is called",
+            "this host is '{own}', which is not among {}: run this on one of them, or give its node name with --node",
             names.join(", ")
         )));
     }
@@ -167,8 +166,8 @@ fn check_reach(newcomers: &[&Newcomer<'_>]) -> Result<(), Error> {
         return Ok(());
     }
     Err(Error::Refused(format!(
-        "the cluster was not created, because running 'rota' over ssh failed:{failed}\nWhere that is \
-         not possible, run 'rota cluster init' here, and on the others the line that it prints"
+        "the cluster was not created, because running 'rota' over ssh failed:{failed}\nWithout ssh, run 'rota \
+         cluster init' here, and the command that it prints on the other hosts"
     )))
 }
 
@@ -246,9 +245,8 @@ fn bring_in(host: &Newcomer<'_>, is_witness: bool) -> Result<(), Error> {
     join.extend(is_witness.then_some("--witness"));
     let said = remote::on(&host.host(), &join, &line).map_err(|why| {
         Error::Refused(format!(
-            "{} has not joined: {why}\nRota reaches hosts over ssh. Without ssh, run \
-             'rota cluster token' here and type there what it prints. TCP and UDP port {DEFAULT_PORT} \
-             must be open between the hosts",
+            "{} has not joined: {why}\nRota reaches hosts over ssh. Without ssh, run 'rota cluster token' here, and \
+             the command that it prints on that host. TCP and UDP port {DEFAULT_PORT} must be open between the hosts",
             host.name
         ))
     })?;
@@ -308,8 +306,8 @@ pub(super) fn can_be_asked(report: &StatusReport, named: &[&str]) -> Result<(), 
     }
     if named.contains(&report.via.as_str()) {
         return Err(Error::Refused(format!(
-            "{} is this host: run this on another one, or end the whole cluster here with 'rota \
-             cluster stop' and 'rota cluster destroy'",
+            "{} is this host: run this on another node, or delete the whole cluster with 'rota cluster stop' and \
+             'rota cluster destroy'",
             report.via
         )));
     }

@@ -55,7 +55,7 @@ impl Meant {
         };
         if let Some(odd) = named.iter().find(|name| *name != own && !known.contains(name)) {
             let known = known.join(", ");
-            return Err(Error::Refused(format!("there is no node '{odd}'; there are {known}")));
+            return Err(Error::Refused(format!("there is no node '{odd}'; the nodes are {known}")));
         }
         let here = named.iter().any(|name| name == own);
         Ok(Self { here, others: named.into_iter().filter(|name| name != own).collect() })
@@ -186,8 +186,8 @@ pub fn stop(words: &Words<'_>) -> Result<(), Error> {
     });
     if let Some(shot) = shot {
         return Err(Error::Refused(format!(
-            "{} failed to stop its resources and was fenced: {}. It may boot and come back; 'rota status' says what \
-             did not stop",
+            "{} failed to stop its resources and was fenced: {}. It may reboot and rejoin; 'rota status' shows the \
+             failed stop",
             shot.target, shot.outcome
         )));
     }
@@ -222,7 +222,7 @@ fn say_who_has_ended(meant: &[String], asked: &[String]) {
         if member.is_none_or(away::ends_soon) {
             out!("{name} has left and its daemon has ended.");
         } else {
-            out!("{name} has left, but a daemon still listens there.");
+            out!("{name} has left, but its daemon is still running.");
         }
     }
 }
@@ -252,7 +252,7 @@ fn wait_for_others(
     match deaf.first() {
         None => Ok(()),
         Some(Member { name, .. }) => Err(Error::Refused(format!(
-            "{name} may run on, since it was no member at that moment: run 'rota cluster stop' there"
+            "{name} may still be running, because it was not a member: run 'rota cluster stop' there"
         ))),
     }
 }
@@ -270,7 +270,7 @@ pub(super) fn leaving(states: &[NodeState]) -> Vec<String> {
 fn besides(leaving: &[String]) -> String {
     match leaving {
         [] => String::new(),
-        names => format!(". On the way out already: {}", names.join(", ")),
+        names => format!(". Already shutting down: {}", names.join(", ")),
     }
 }
 
@@ -298,8 +298,8 @@ fn keeps_quorum(
         return Ok(());
     }
     Err(Error::Refused(format!(
-        "{stay} of {voters} nodes would be left, which is no majority: they would stop all resources. \
-         Nothing was done. To stop the whole cluster use --all, to do it anyway --force{}",
+        "{stay} of {voters} nodes would be left, which is not a majority: they would stop all resources. Nothing was \
+         done. To stop the whole cluster use --all; to continue anyway, --force{}",
         besides(leaving)
     )))
 }
@@ -317,7 +317,9 @@ pub(super) fn can_remove(
     }
     let names = removed.join(", ");
     Err(Error::Refused(format!(
-        "without {names} {stay} of {voters} votes would be left, which is no majority: no node could be removed, and all resources would stop. Nothing was done. Remove the lost nodes first, then the others one at a time{}",
+        "without {names}, {stay} of {voters} votes would be left, which is not a majority: no node could be removed, \
+         and all resources would stop. Nothing was done. Remove the lost nodes first, then the others one at a \
+         time{}",
         besides(leaving)
     )))
 }
@@ -413,7 +415,7 @@ mod tests {
         assert_eq!(leaving, ["n1"]);
         let three = nodes(&[NodeCondition::Online; 3]);
         let why = keeps_quorum(&three, |name| name == "n2", &leaving).expect_err("one is left");
-        assert!(why.to_string().ends_with("On the way out already: n1"), "{why}");
+        assert!(why.to_string().ends_with("Already shutting down: n1"), "{why}");
         assert!(keeps_quorum(&three, |name| name == "n1", &leaving).is_ok(), "asked once more");
         assert!(can_remove(&three, &["n2"], &leaving).is_err());
         assert!(can_remove(&three, &["n1"], &leaving).is_ok());

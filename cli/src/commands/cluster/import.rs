@@ -70,7 +70,7 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
     let named = config.nodes.iter().map(|node| node.uname.as_str()).chain(corosync.names());
     for name in named.filter(|name| !is_node(&ours.config, name)).collect::<BTreeSet<_>>() {
         out!(
-            "{name} has not joined: it is not waited for, and not fenced. There: {}",
+            "{name} has not joined, so it is neither waited for nor fenced. Run there: {}",
             corosync.joining(name)
         );
     }
@@ -95,7 +95,9 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
     }
     out!("{size} were imported.");
     if is_in_maintenance(&config) {
-        out!("Nothing is touched yet. Next: rota property unset maintenance-mode --dry-run");
+        out!(
+            "The cluster is in maintenance mode. Next: rota property unset maintenance-mode --dry-run"
+        );
     }
     crate::transaction::wait_if_asked(&mut client, words)
 }
@@ -125,8 +127,9 @@ fn objection(theirs: &Cib, kept: &Config, ours: &Config) -> Option<String> {
     }
     running.iter().find(|one| one.managed).map(|one| {
         format!(
-            "Pacemaker was looking after {} when the file was written. Run 'pcs property set \
-             maintenance-mode=true', write the file again, and end Pacemaker; if it has ended already, use --force",
+            "Pacemaker was still managing {} when the file was written. Run 'pcs property set \
+             maintenance-mode=true', export the file again, and stop Pacemaker; if it has already stopped, use \
+             --force",
             one.id
         )
     })

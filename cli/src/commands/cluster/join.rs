@@ -42,7 +42,7 @@ pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
         refuse_second_cluster(place)?;
     }
     let word = options.words().last().copied().ok_or_else(|| {
-        Error::Usage("give the line that 'rota cluster token' printed on a member".to_owned())
+        Error::Usage("give the token that 'rota cluster token' printed on a member".to_owned())
     })?;
     if word != "-" {
         return Err(take_by_standard_input(word));
@@ -75,7 +75,9 @@ pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
     };
     let reply = ask_to_join(&line, &request)?;
     let link_key: [u8; 32] = reply.link_key.as_slice().try_into().map_err(|_| {
-        Error::Refused("the member's answer is odd: its link key has another length".to_owned())
+        Error::Refused(
+            "the member's response is invalid: its link key has the wrong length".to_owned(),
+        )
     })?;
     let me = (NodeId(reply.node_id), node);
     let roster = roster(&reply)?;
@@ -133,7 +135,7 @@ fn roster(reply: &JoinReply) -> Result<Roster, Error> {
                 node_id: NodeId(member.node_id),
                 name: member.name.clone(),
                 links: links.map_err(|_| {
-                    Error::Refused(format!("node {} has an odd address", member.name))
+                    Error::Refused(format!("node {} has an invalid address", member.name))
                 })?,
             })
         })

@@ -32,7 +32,7 @@ pub fn rotate() -> Result<(), Error> {
     client.alter(What::Keys(NewKeys {}))?;
     let keys = wait(&mut client, 0)?;
     if !keys.is_changing {
-        out!("All nodes use new keys; the old ones open nothing any more.");
+        out!("All nodes use the new keys, and the old keys are no longer valid.");
     }
     say_who_is_away(&keys);
     Ok(())

@@ -35,10 +35,9 @@ pub const COMMANDS: &[Command] = &[
 ];
 
 /// Why there are no other options.
-pub(super) const NO_OPTIONS: &str = "heartbeats go over all links, sealed, and all else as 'rota cluster config \
-                                     update transport link_mode=passive|active|rr' says. To prefer one: rota \
-                                     cluster link update LINK options link_priority=N. To keep the cluster off \
-                                     a network: rota cluster link remove LINK";
+pub(super) const NO_OPTIONS: &str = "heartbeats use all links, encrypted; other traffic follows 'rota cluster config \
+     update transport link_mode=passive|active|rr'. To prefer a link: rota cluster link update LINK options \
+     link_priority=N. To keep the cluster off a network: rota cluster link remove LINK";
 
 /// `rota cluster link add NODE=ADDRESS… [options link_priority=N]`
 ///
@@ -147,9 +146,12 @@ fn said(mode: LinkMode) -> String {
     let how = match mode {
         LinkMode::Passive => "over the best one",
         LinkMode::Active => "does, too",
-        LinkMode::RoundRobin => "over one after the other",
+        LinkMode::RoundRobin => "over the links in turn",
     };
-    format!("link_mode is {}: heartbeats go over each link, and all else {how}.", mode.name())
+    format!(
+        "link_mode is {}: heartbeats use every link, and other traffic goes {how}.",
+        mode.name()
+    )
 }
 
 fn change(change: LinkChange) -> Result<(), Error> {
@@ -158,7 +160,7 @@ fn change(change: LinkChange) -> Result<(), Error> {
 
 fn number(word: &str) -> Result<u32, Error> {
     word.parse::<u8>().map(u32::from).map_err(|_| {
-        Error::Usage(format!("'{word}' is not a valid number of a link; 'rota cluster link'"))
+        Error::Usage(format!("'{word}' is not a valid link number; see 'rota cluster link'"))
     })
 }
 
@@ -192,13 +194,13 @@ pub fn show() -> Result<(), Error> {
     let names: Vec<&str> = report.nodes.iter().map(|node| node.name.as_str()).collect();
     out_part!("{}", matrix(&names, &report.links));
     if report.links.iter().any(|link| link.used) {
-        out!("* carries all but the heartbeats, which go over each link.");
+        out!("* marks the link for all traffic except heartbeats, which use every link.");
     }
     if let Some(mode) = mode {
         out!("{}", said(mode));
     }
     for (link, priority) in agreed.link_priorities.into_iter().collect::<BTreeMap<_, _>>() {
-        let idle = if mode.is_some() { ", which counts with link_mode=passive only" } else { "" };
+        let idle = if mode.is_some() { ", which applies only with link_mode=passive" } else { "" };
         out!("Link {link} has priority {priority}{idle}.");
     }
     Ok(())

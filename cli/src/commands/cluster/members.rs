@@ -60,7 +60,7 @@ impl Options {
     fn of(run_dir: &Path) -> Self {
         let client = Client::connect_to(&run_dir.join("rota.sock"));
         let agreed = client.and_then(|mut client| client.agreed()).unwrap_or_else(|_| {
-            eprintln!("no daemon answers here: link_mode, priorities and token are left out");
+            eprintln!("rotad does not answer, so link_mode, priorities and token are omitted");
             AgreedReply::default()
         });
         let priorities = agreed.link_priorities.into_iter().collect();
@@ -156,9 +156,7 @@ fn json(
 pub fn witnesses(cluster: &str) -> Vec<String> {
     let seen = Client::connect().and_then(|mut client| client.status());
     let Some(seen) = seen.ok().filter(|seen| seen.cluster.as_str() == cluster) else {
-        eprintln!(
-            "no daemon answers here: if there are witnesses, they are written as other nodes"
-        );
+        eprintln!("rotad does not answer, so any witnesses are listed as full nodes");
         return Vec::new();
     };
     seen.nodes.iter().filter(|node| node.witness).map(|node| node.name.to_string()).collect()

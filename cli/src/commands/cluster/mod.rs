@@ -74,15 +74,17 @@ fn init(options: &Words<'_>) -> Result<(), Error> {
         given_links(options)?,
     )?;
     if options.has("--no-start") {
-        out!("Start it with 'rota cluster start', then 'rota cluster token' lets others in.");
+        out!(
+            "Start it with 'rota cluster start', then run 'rota cluster token' to add other hosts."
+        );
         return Ok(());
     }
     start(place)?;
-    out!("\nRun this on another host to let it in (good once, for a day):\n");
+    out!("\nRun this on another host to add it (the token is valid once, for a day):\n");
     token(options)?;
     out!(
-        "\nA majority decides, so three hosts are better than two. The third one may be a small machine that \
-         votes and runs no services; there, add --witness to the line."
+        "\nQuorum needs a majority, so three hosts are better than two. The third can be a small machine that votes \
+         and runs no resources: add --witness to the command there."
     );
     Ok(())
 }
@@ -124,7 +126,7 @@ fn found(place: &Directory, name: &str, node: String, links: Vec<SocketAddr>) ->
     };
     let roster = Roster { members: vec![me] };
     place.provision(&settings, &authority, &identity, &LinkKey::random()?, &roster)?;
-    out!("Cluster {name} is founded; this host is its node {}.", settings.node);
+    out!("Cluster {name} created; this host is its node {}.", settings.node);
     Ok(())
 }
 
@@ -173,7 +175,7 @@ fn stop(patience: Duration) -> Result<(), Error> {
     match Client::connect()?.stop() {
         Ok(()) => out!("Moving resources away …"),
         // Without a quorum a node leaves when it has stopped what runs on it.
-        Err(Error::NoDaemon(why)) => out!("{why}\nStopping what runs here …"),
+        Err(Error::NoDaemon(why)) => out!("{why}\nStopping the resources on this node …"),
         Err(error) if Client::connect().is_ok() => return Err(error),
         // It has left already, with nobody to ask.
         Err(_) => {}
@@ -194,7 +196,7 @@ fn refuse_second_cluster(place: &Directory) -> Result<(), Error> {
     let (settings, log) = (place.settings_path(), state_dir(place).join("log"));
     let Some(found) = [settings, log].into_iter().find(|path| path.exists()) else { return Ok(()) };
     Err(Error::Refused(format!(
-        "this host belongs to a cluster already ({}). 'rota cluster destroy' forgets it",
+        "this host already belongs to a cluster ({}). 'rota cluster destroy' deletes it",
         found.display()
     )))
 }
@@ -225,12 +227,12 @@ fn own_links(given: &[&str]) -> Result<Vec<SocketAddr>, Error> {
     let links = links(given)?;
     if let Some(link) = links.iter().find(|link| link.ip().is_unspecified() || link.port() == 0) {
         return Err(Error::Usage(format!(
-            "--link {link}: the others call this host there; give one of its addresses"
+            "--link {link}: the other nodes connect to this address; give one of this host's addresses"
         )));
     }
     match foreign(&links, &own_addresses()?) {
         Some(link) => Err(Error::Usage(format!(
-            "--link {}: this host has no such address; 'ip address' shows those that it has",
+            "--link {}: this host has no such address; 'ip address' lists its addresses",
             link.ip()
         ))),
         None => Ok(links),

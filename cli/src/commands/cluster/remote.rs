@@ -158,6 +158,7 @@ pub fn report(answers: &[Answer], words: &[&str]) -> Result<(), Error> {
     }
     let words = words.join(" ");
     Err(Error::Refused(format!(
-        "not done everywhere:{failed}\nRota reaches other hosts over ssh. Without ssh, run this on each: rota {words}"
+        "the command failed on some hosts:{failed}\nRota reaches other hosts over ssh. Without ssh, run this on \
+         each: rota {words}"
     )))
 }

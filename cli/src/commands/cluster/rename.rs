@@ -66,7 +66,7 @@ pub fn in_configuration(words: &Words<'_>) -> Result<(), Error> {
     let mut client = Client::connect()?;
     if client.status()?.nodes.iter().any(|node| node.name.as_str() == old) {
         return Err(Error::Refused(format!(
-            "{old} is a node, and could not be fenced any more: 'rota cluster node rename {old} {new}' does all"
+            "{old} is still a node, and could no longer be fenced: use 'rota cluster node rename {old} {new}'"
         )));
     }
     let (cib, _) = client.cib_and_name(Histories::LeftOut)?;
@@ -77,12 +77,13 @@ pub fn in_configuration(words: &Words<'_>) -> Result<(), Error> {
     }
     // A slip of the pen would give the node another machine's plug.
     if !mentions::names(&cib.config, old, new) {
-        let what = format!("nothing names {old}, and {new} would be fenced by the plug");
+        let what = format!("nothing refers to {old}, and {new} would be fenced by the plug");
         doubt(words, &what, &[old.to_owned()])?;
     }
     cib::push(&mut client, words, |now| Ok((renamed(words, &now.config)?, now)))?;
     out!(
-        "Constraints, fencing levels and fence devices name {new} where they named {old}; {new} hangs on the plugs of {old}."
+        "Constraints, fencing levels and fence devices now refer to {new} instead of {old}; {new} uses the plugs of \
+         {old}."
     );
     Ok(())
 }
@@ -105,7 +106,9 @@ pub fn node(words: &Words<'_>) -> Result<(), Error> {
     let host = Host::known(old);
     let knows_how = remote::on(&host, &["cluster", "join", "--help"], "");
     knows_how
-        .and_then(|help| help.contains("--anew").then_some(()).ok_or("its Rota is older".into()))
+        .and_then(|help| {
+            help.contains("--anew").then_some(()).ok_or("it runs an older release".into())
+        })
         .map_err(|why| {
             Error::Refused(format!(
                 "nothing was changed, since {old} cannot be reached over ssh to rejoin: {why}"
@@ -126,12 +129,12 @@ pub fn node(words: &Words<'_>) -> Result<(), Error> {
     if let Err(error) = client.remove_node(old) {
         remote::on(&host, &["cluster", "start"], "").map_err(Error::Refused)?;
         return Err(Error::Refused(format!(
-            "{old} keeps its name, and was started again. Are there services that the cluster does not manage? ({error})"
+            "{old} keeps its name, and was started again. Check it for unmanaged resources ({error})"
         )));
     }
     come_back(words, &host, &join, entry, report.keys.number + 1).map_err(|error| {
         Error::Unsettled(format!(
-            "{old} was taken out, and is not back as {new}: {error}\nGo on by hand, with the commands above"
+            "{old} was removed, but has not rejoined as {new}: {error}\nContinue manually with the commands above"
         ))
     })?;
     out!("{old} is called {new}.");
@@ -153,7 +156,7 @@ fn may_leave(report: &StatusReport, old: &str, new: &str) -> Result<bool, Error>
     let is_away = |state| matches!(state, NodeCondition::Offline | NodeCondition::Unclean);
     if report.via.as_str() == old {
         return refused(format!(
-            "{old} is this host, which leaves meanwhile: run this on another node"
+            "{old} is this host, which has to leave the cluster: run this on another node"
         ));
     }
     enroll::can_be_asked(report, &[old])?;
@@ -163,7 +166,7 @@ fn may_leave(report: &StatusReport, old: &str, new: &str) -> Result<bool, Error>
         (None, ..) => refused(format!("there is no node '{old}'; 'rota status' lists them")),
         (_, Some(_), _) => refused(format!("{new} is a node already")),
         (_, _, Some(away)) => {
-            refused(format!("{} is away: start it first, or take it out", away.name))
+            refused(format!("{} is offline: start it first, or remove it", away.name))
         }
         (Some(node), None, None) => Ok(node.witness),
     }
@@ -197,15 +200,15 @@ fn renamed(words: &Words<'_>, config: &Config) -> Result<Config, Error> {
 /// The host would have the plugs and bans of another one.
 fn is_taken(new: &str) -> Error {
     Error::Refused(format!(
-        "constraints, fencing levels or fence devices name {new} already, and mean another host by it. Nothing was \
-         changed; take it out of them first ('rota config' shows where)"
+        "constraints, fencing levels or fence devices already use the name {new} for another host. Nothing was \
+         changed; remove it from them first ('rota config' shows where)"
     ))
 }
 
 fn say_what_is_left(words: &Words<'_>, config: &Config) -> Result<(), Error> {
     let (old, new) = names(words)?;
     let left = mentions::left(&renamed(words, config)?, old, new);
-    doubt(words, &format!("these may mean {old}, and are yours to change"), &left)
+    doubt(words, &format!("these may refer to {old}, and must be changed manually"), &left)
 }
 
 fn doubt(words: &Words<'_>, what: &str, which: &[String]) -> Result<(), Error> {

@@ -30,13 +30,13 @@ pub const COMMANDS: &[Command] = &[
     ),
 ];
 
-const TOKEN_ALONE: &str = "one time is all there is here, and the others follow from it: rota cluster config \
-                           update totem token=MILLISECONDS";
+const TOKEN_ALONE: &str = "only the failure detection time can be set, and the other timers follow from it: rota \
+     cluster config update totem token=MILLISECONDS";
 
 const MODES: &str = "give rota cluster config update transport link_mode=passive|active|rr";
 
-const SEALED: &str = "all that nodes say to each other is sealed, always in the same way, and nothing is \
-                      compressed. For new keys: rota cluster keys rotate";
+const SEALED: &str = "cluster traffic is always encrypted with a fixed cipher, and is not compressed. For new keys: \
+     rota cluster keys rotate";
 
 /// `rota cluster timing [TIME | default]`
 ///
@@ -154,7 +154,7 @@ fn hint(longest: Duration, time: Duration) -> String {
         return "That leaves room.".to_owned();
     }
     format!(
-        "Unless that was deliberate, a healthy host may be fenced for the next one; to leave room: rota cluster \
+        "Unless that was deliberate, a similar gap could get a healthy node fenced; for a safe margin: rota cluster \
          timing {}ms",
         wanted.as_millis().next_multiple_of(100)
     )
@@ -169,17 +169,18 @@ fn said(agreed: &AgreedReply) -> String {
     let whose = match agreed.lost_after_ms {
         Some(_) => "on all nodes",
         None => {
-            "as this host's settings have it; 'rota cluster timing TIME' gives all nodes another time"
+            "according to this host's settings; 'rota cluster timing TIME' sets it for all nodes"
         }
     };
     let mut text = format!("A node counts as lost after {time:?} of silence, {whose}.");
     if let Some(seconds) = agreed.watchdog_s.filter(|seconds| time.as_secs() >= (*seconds).into()) {
         text += &format!(
-            "\nA host that is cut off is reset by its watchdog after {seconds} s regardless; raise stonith-watchdog-timeout to extend that."
+            "\nAn isolated host is still reset by its watchdog after {seconds} s; raise stonith-watchdog-timeout to \
+             extend that."
         );
     }
     if !agreed.quorum {
-        text += "\nThere is no quorum here: the others may have agreed on something else.";
+        text += "\nThis node has no quorum, so this value may be out of date.";
     }
     text
 }

@@ -27,8 +27,8 @@ pub(super) fn say(report: &StatusReport, goes: impl Fn(&str) -> bool) {
             there.map(|(one, _)| *one).partition(|one| holds_it(one));
         for ResourceReport { id, .. } in blocked {
             out!(
-                "{id} is blocked on {0} and may still run there; unless it is in maintenance, {0} waits for that. \
-                 Mend it, then: rota resource cleanup {1}",
+                "{id} is blocked on {0} and may still run there; outside maintenance mode, {0} cannot leave until it \
+                 stops. Fix it, then: rota resource cleanup {1}",
                 node.name,
                 rota_ids::leaf(id)
             );
@@ -36,8 +36,8 @@ pub(super) fn say(report: &StatusReport, goes: impl Fn(&str) -> bool) {
         let ids: Vec<&str> = there.iter().map(|one| one.id.as_str()).collect();
         if !ids.is_empty() {
             out!(
-                "Not managed, and so left running on {0}: {1}. Start {0} again before that is managed: \
-                 else it has to be fenced.",
+                "Unmanaged resources keep running on {0}: {1}. Start {0} before you manage them again, or it will be \
+                 fenced.",
                 node.name,
                 ids.join(", ")
             );

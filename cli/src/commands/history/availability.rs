@@ -114,7 +114,7 @@ fn show(name: &str, account: &Account, target: Option<f64>) {
     );
     if account.down_ms(true) > 0 {
         out!(
-            "  beside that stopped on request for {}, which does not count",
+            "  also stopped on request for {}, which is not counted",
             length(account.down_ms(true))
         );
     }

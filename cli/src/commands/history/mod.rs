@@ -171,9 +171,7 @@ fn read(client: &mut Client, from: Place) -> Result<Vec<(Place, Record)>, Error>
 
 fn place(text: &str) -> Result<Place, Error> {
     text.parse().map_err(|_| {
-        Error::Usage(format!(
-            "'{text}' is not a valid number of the history; 'rota history' shows them"
-        ))
+        Error::Usage(format!("'{text}' is not a valid entry number; 'rota history' lists them"))
     })
 }
 
@@ -205,10 +203,10 @@ pub fn show(words: &Words<'_>) -> Result<(), Error> {
                 change.to.1
             );
             out_part!("{}", difference::of_edits(&change.edits, &change.back));
-            out!("'rota history undo {number}' takes it back");
+            out!("'rota history undo {number}' reverts it");
         }
         What::Planned { plan, dc, actions, .. } => {
-            out!("  made by {dc}; there 'rota simulate --plan {plan}' makes it again");
+            out!("  computed by {dc}; 'rota simulate --plan {plan}' on that node recomputes it");
             for (action, why) in actions {
                 match why {
                     Some(why) => out!("  {action}: {why}"),
@@ -217,7 +215,7 @@ pub fn show(words: &Words<'_>) -> Result<(), Error> {
             }
         }
         What::Operation { plan: Some(plan), operation } => {
-            out!("  of plan {plan}; exit code {}, {} ms", operation.rc, operation.exec_ms);
+            out!("  in transition {plan}; exit code {}, {} ms", operation.rc, operation.exec_ms);
         }
         _ => {}
     }

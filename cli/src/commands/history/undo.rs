@@ -91,8 +91,8 @@ fn reverted(client: &mut Client, number: Place, now: &Cib) -> Result<Config, Err
     let all = changes(client, Place::default(), number)?;
     let Some((_, named)) = all.iter().find(|(place, _)| *place == number) else {
         return Err(Error::Refused(format!(
-            "{number} is no change of the configuration of resources and nodes; 'rota history --changes' lists them. \
-             Timing, links and names, which it lists as well, are set again with 'rota cluster'"
+            "{number} is not a change of the CIB configuration; 'rota history --changes' lists those. To revert a \
+             change of timing, links or names, use 'rota cluster'"
         )));
     };
     let command = command_of(named);
@@ -124,8 +124,9 @@ fn reverted(client: &mut Client, number: Place, now: &Cib) -> Result<Config, Err
 fn edited(config: Config, edits: &[rota_cib::change::Edit]) -> Result<Config, Error> {
     let mut cib = Cib { config, ..Cib::default() };
     let asked = Configure { edits: edits.to_vec(), force: true, ..Configure::default() };
-    apply(&mut cib, &Change::Configure(asked), WallTime::default())
-        .map_err(|refused| Error::Refused(format!("the history does not fit: {refused}")))?;
+    apply(&mut cib, &Change::Configure(asked), WallTime::default()).map_err(|refused| {
+        Error::Refused(format!("could not apply the recorded change: {refused}"))
+    })?;
     Ok(cib.config)
 }
 
@@ -196,8 +197,8 @@ fn keeps_members(now: &Config, after: &Config) -> Result<(), Error> {
         return Ok(());
     }
     Err(Error::Refused(
-        "it is about who belongs to the cluster, and no configuration changes that: nodes come by 'rota \
-         cluster join', and go by 'rota cluster node remove'"
+        "it concerns the cluster's membership, which the configuration does not control: use 'rota cluster join' or \
+         'rota cluster node remove'"
             .to_owned(),
     ))
 }
@@ -205,7 +206,7 @@ fn keeps_members(now: &Config, after: &Config) -> Result<(), Error> {
 /// Asks the person in front of the terminal, if there is one.
 fn is_wanted() -> Result<bool, Error> {
     if !std::io::stdin().is_terminal() {
-        return Err(Error::Refused("nothing was changed; with --yes it is".to_owned()));
+        return Err(Error::Refused("nothing was changed; confirm with --yes".to_owned()));
     }
     out_part!("Do it? [y/N] ");
     let _ = std::io::stdout().flush();

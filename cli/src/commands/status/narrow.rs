@@ -54,7 +54,7 @@ fn unknown(report: &StatusReport, what: &str) -> Error {
     });
     let near = nearest(what, nodes.chain(resources).chain(parts));
     let near = near.map_or_else(
-        || "'rota status' shows all there is".to_owned(),
+        || "'rota status' lists all nodes and resources".to_owned(),
         |near| format!("did you mean 'rota status {near}'?"),
     );
     Error::Refused(format!("there is no node and no resource '{what}'; {near}"))

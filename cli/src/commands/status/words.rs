@@ -62,7 +62,7 @@ pub fn of_resource(resource: &ResourceReport, nodes: &[NodeReport]) -> String {
     let mark = |name: &NodeName| match nodes.iter().find(|n| n.name == *name).map(|n| n.state) {
         Some(NodeCondition::Unclean) => " (UNCLEAN)",
         // The log tells of an earlier life.
-        Some(state) if !state.is_member() => " (before it was away)",
+        Some(state) if !state.is_member() => " (before it went offline)",
         _ => "",
     };
     let mut state = resource.doing.as_ref().unwrap_or(&resource.role).to_string();
@@ -136,6 +136,6 @@ mod tests {
         };
         assert_eq!(of_resource(&vip, &[node(NodeCondition::Online)]), "Started n1");
         let marked = of_resource(&vip, &[node(NodeCondition::Pending)]);
-        assert_eq!(marked, "Started n1 (before it was away)");
+        assert_eq!(marked, "Started n1 (before it went offline)");
     }
 }

@@ -80,7 +80,8 @@ fn about<'a>(words: &Words<'a>, report: &'a StatusReport) -> Result<About<'a>, E
         return match devices.next() {
             Some(_) => Ok(About::All),
             None => Err(Error::Refused(
-                "there is no fence device; make one for each node: rota stonith create".to_owned(),
+                "there is no fence device; create one for each node: rota stonith create"
+                    .to_owned(),
             )),
         };
     };
@@ -148,7 +149,7 @@ fn text(found: &Found) -> String {
     }
     out += "\n";
     for Unasked { node, why } in unasked {
-        out += &format!("  ! {node} could not be asked: {why}\n");
+        out += &format!("  ! could not query {node}: {why}\n");
     }
     let others = reach.others();
     // Where enough others can do it, it is no trouble yet, and still somebody's to mend.

@@ -35,19 +35,20 @@ pub fn confirm(words: &Words<'_>) -> Result<(), Error> {
         }
         if let Some(look) = looks.iter().find(|look| look.reply == Reply::On) {
             return Err(Error::Refused(format!(
-                "{node} is on, says {}: switch it off first, or correct the device. If you have verified that it is off, use --force",
+                "{node} is powered on according to {}: power it off first, or correct the device. If you have \
+                 verified that it is off, use --force",
                 look.device
             )));
         }
         if !words.has(VERIFIED) {
             return Err(Error::Refused(format!(
-                "if {node} still runs, what is recovered elsewhere runs twice and data is lost. After verifying that it is off and stays off, run: rota stonith confirm {node} \
-                 {VERIFIED}"
+                "if {node} is still running, its resources will run twice and data can be lost. After verifying that \
+                 it is off and stays off, run: rota stonith confirm {node} {VERIFIED}"
             )));
         }
     }
     client.fence(node, "confirm", PATIENCE)?;
-    out!("{node} counts as off by your word; what ran there is recovered.");
+    out!("Fencing of {node} is confirmed; its resources can now be recovered.");
     Ok(())
 }
 
@@ -74,8 +75,8 @@ fn asked(client: &mut Client, report: &StatusReport, node: &str) -> Vec<Look> {
 fn line(look: &Look) -> String {
     let Look { node, device, reply, .. } = look;
     match reply {
-        Reply::On => format!("{device}, asked from {node}: the power is ON"),
-        Reply::Off => format!("{device}, asked from {node}: the power is off"),
+        Reply::On => format!("{device}, queried from {node}: the power is ON"),
+        Reply::Off => format!("{device}, queried from {node}: the power is off"),
         other => format!("{device}, asked from {node}: {other}"),
     }
 }

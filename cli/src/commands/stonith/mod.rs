@@ -109,7 +109,7 @@ pub fn history(words: &Words<'_>) -> Result<(), Error> {
     if let Some(node) = node.filter(|node| !known().any(|known| known == *node)) {
         let all: Vec<&str> = known().collect();
         return Err(Error::Refused(format!(
-            "there is no node '{node}'; there are {}",
+            "there is no node '{node}'; the nodes are {}",
             all.join(", ")
         )));
     }

@@ -56,8 +56,8 @@ pub fn commit(source: &mut Source, call: &str, old: &Element, mut new: Element) 
             let is_raised = after.header.version.admin_epoch > before.header.version.admin_epoch;
             if is_raised { Ok(()) } else { source.is_so_already(&before) }
         } else {
-            let why = "the status of a live cluster is found out, not written; see crm_attribute \
-                       and crm_resource --cleanup";
+            let why = "the status section of a live cluster is read-only; see crm_attribute and crm_resource \
+                 --cleanup";
             Err(call_failed(source, call, ERROR, why))
         };
     }

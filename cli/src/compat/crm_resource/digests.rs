@@ -15,11 +15,11 @@ use rota_tree::element;
 /// Runs `--digests`; words of the form `NAME=VALUE` stand for changed parameters.
 pub fn run(cib: &Cib, id: &str, args: &Args, words: &[String]) -> Outcome {
     let node = args.value("node").ok_or_else(|| {
-        Failure::new(USAGE, format!("{TOOL}: --digests wants a node: --node NAME"))
+        Failure::new(USAGE, format!("{TOOL}: --digests needs a node: --node NAME"))
     })?;
     let inner = find(cib, id)?.primitives().iter().find(|p| p.id == leaf(id));
     let primitive = inner.ok_or_else(|| {
-        Failure::new(NO_SUCH, format!("{TOOL}: --digests wants a primitive resource"))
+        Failure::new(NO_SUCH, format!("{TOOL}: --digests needs a primitive resource"))
     })?;
     let mut all = parameters(cib, primitive, node);
     for (name, value) in args.words.iter().filter_map(|word| word.split_once('=')) {

@@ -104,8 +104,8 @@ fn refuse_second(source: &mut Source, view: &View, id: &str) -> Outcome {
     match places.find(|node| **node != here) {
         Some(node) if source.client().is_some() => {
             let words = format!(
-                "{TOOL}: {id} is active on {node}; a second one could destroy its data. Disable \
-                 the resource first, or give --force if you know that it is not there"
+                "{TOOL}: {id} is active on {node}; a second instance could destroy its data. Disable the resource \
+                 first, or use --force if you know that it is not running there"
             );
             Err(Failure::new(UNSAFE, words))
         }
@@ -191,10 +191,7 @@ fn report(command: &str, subject: &Subject, ended: &Ended, xml: Option<&[String]
     let why = match code {
         0 => String::new(),
         TIME_IS_UP if ended.was_ended => {
-            format!(
-                "{TOOL}: the agent did not end by itself and was ended (by the operation's timeout, or \
-                 Ctrl-C)"
-            )
+            format!("{TOOL}: the agent was killed, by the operation's timeout or by Ctrl-C")
         }
         _ => format!("{TOOL}: Error performing operation: {}", meaning(code)),
     };

@@ -20,7 +20,7 @@ pub fn run(source: &mut Source, cib: &Cib, id: &str, args: &Args) -> Outcome {
     if source.client().is_none() {
         return Err(Failure::new(
             DISCONNECTED,
-            format!("{TOOL}: a file runs nothing that could fail"),
+            format!("{TOOL}: --fail needs a running cluster, not a file"),
         ));
     }
     let view = source.view()?;
@@ -32,7 +32,7 @@ pub fn run(source: &mut Source, cib: &Cib, id: &str, args: &Args) -> Outcome {
     let of_it = |h: &&rota_cib::status::ResourceHistory| leaf(&h.id) == one.id;
     let (Some(state), Some(history)) = (state, state.and_then(|s| s.history.iter().find(of_it)))
     else {
-        return Err(Failure::new(NO_SUCH, format!("{TOOL}: {node} knows nothing of {id}")));
+        return Err(Failure::new(NO_SUCH, format!("{TOOL}: {node} has no history for {id}")));
     };
     let watched =
         history.operations.iter().find(|op| op.operation == "monitor" && op.interval_ms > 0);

@@ -150,7 +150,7 @@ pub fn run(words: &[String]) -> Outcome {
     // Without its -r `--cleanup vip` would be about everything.
     let stray = args.words.first().filter(|_| !direct::is_it(command) && command != "digests");
     if let Some(word) = stray {
-        let words = format!("{TOOL}: '{word}' belongs to no option; a resource is named with -r");
+        let words = format!("{TOOL}: unexpected argument '{word}'; name a resource with -r");
         return Err(Failure::new(USAGE, words));
     }
     match command {
@@ -299,7 +299,7 @@ fn wait(source: &mut Source, args: &Args) -> Outcome {
         Some(client) => Ok(client.wait_idle(patience)?),
         None => Err(Failure::new(
             super::fail::TIMEOUT,
-            format!("{TOOL}: --wait needs a cluster; nothing happens in a file"),
+            format!("{TOOL}: --wait needs a running cluster, not a file"),
         )),
     }
 }

@@ -241,8 +241,8 @@ pub fn change(
                     "Performing {verb} of '{name}' on '{target}', the parent of '{id}'"
                 )),
                 Some((_, child)) if *child == target => lines.push(format!(
-                    "Performing {verb} of '{name}' on '{target}', whose own value counts, \
-                     and not on '{id}'"
+                    "Performing {verb} of '{name}' on '{target}', whose own value takes precedence, and not on \
+                     '{id}'"
                 )),
                 _ => {}
             }

@@ -32,7 +32,10 @@ pub fn run(source: &mut Source, cib: &Cib, id: &str, args: &Args) -> Outcome {
         return Err(Failure::new(NO_SUCH, words));
     }
     let Some(client) = source.client() else {
-        return Err(Failure::new(ERROR, format!("{TOOL}: a file runs nothing that could restart")));
+        return Err(Failure::new(
+            ERROR,
+            format!("{TOOL}: --restart needs a running cluster, not a file"),
+        ));
     };
     // Kept off the one place that it has, anything but a clone would go to another one.
     let node = node.filter(|_| matches!(holding, Resource::Clone(_) | Resource::Bundle(_)));

@@ -156,8 +156,8 @@ fn last_proven(events: &[&FencingReport]) -> i64 {
 
 fn history(node: &str, args: &Args, words: &[String]) -> Outcome {
     if args.has("cleanup") {
-        let words = "stonith_admin: the history of fencing is part of what the cluster has agreed \
-                     on and is not deleted; old events leave it by themselves";
+        let words = "stonith_admin: the fencing history is replicated and cannot be deleted; old events expire \
+             automatically";
         return Err(Failure::new(UNIMPLEMENTED, words));
     }
     let Some(report) = Source::cluster()?.report()? else { return Ok(()) };

@@ -8,16 +8,16 @@ use rota_tree::XPath;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
     /// The document has been changed since.
-    #[error("the document is newer than what the patch was made for")]
+    #[error("the document is newer than the base of the patch")]
     Newer,
     /// The document does not know yet what the patch was made for.
-    #[error("the document is older than what the patch was made for")]
+    #[error("the document is older than the base of the patch")]
     Older,
     /// It is none, or is written in the way of old releases.
     #[error("a patch is a <diff format=\"2\">, as crm_diff writes it")]
     Format,
     /// Something that is to be made is there already.
-    #[error("there is a <{0}> of this id already")]
+    #[error("a <{0}> with this id already exists")]
     Exists(String),
     /// Something that is to be changed is not there.
     #[error("there is no {0}")]

@@ -169,7 +169,10 @@ fn with_rule(work: &mut Work<'_>, resource: &str, given: &[&str]) -> Result<(), 
     let given_score = words::take(&mut options, "score").map(score).transpose()?;
     let score_attribute = words::take(&mut options, "score-attribute");
     if given_score.is_some() && score_attribute.is_some() {
-        return Err(UserError::refused("score and score-attribute exclude each other", "give one"));
+        return Err(UserError::refused(
+            "score and score-attribute are mutually exclusive",
+            "give one",
+        ));
     }
     // The rule's id is taken by now: its conditions get theirs behind it.
     let mut parsed = rule::parse(expression, &rule_id, Allowed::LOCATION, &mut work.ids())?;

@@ -174,7 +174,7 @@ fn delete_where(
     if work.config.constraints.len() == before {
         return Err(UserError::refused(
             format!("there is no {what}"),
-            "see what there is: rota constraint config --full",
+            "to list them: rota constraint config --full",
         ));
     }
     Ok(())
@@ -207,8 +207,9 @@ fn add(work: &mut Work<'_>, constraint: Constraint) -> Result<(), UserError> {
     {
         // Both would count, and the stricter one win.
         let id = other.id();
-        let what =
-            format!("the constraint '{id}' is about the same already: rota constraint delete {id}");
+        let what = format!(
+            "the constraint '{id}' already covers the same resources: rota constraint delete {id}"
+        );
         work.unless_forced(what)?;
     }
     work.config.constraints.push(constraint);

@@ -108,7 +108,7 @@ pub(super) fn remove(work: &mut Work<'_>, resources: &[&str]) -> Result<(), User
         if all == before {
             return Err(UserError::refused(
                 format!("no order names '{resource}'"),
-                "see what there is: rota constraint order config --full",
+                "to list them: rota constraint order config --full",
             ));
         }
         work.config.constraints.retain_mut(goes_on);

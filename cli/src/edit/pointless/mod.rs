@@ -63,7 +63,10 @@ fn circles(config: &Config) -> Vec<String> {
     let circles = all.filter(|found| matches!(found.problem, Problem::OrderCycle { .. }));
     circles
         .map(|found| {
-            format!("{}, and cannot be kept: rota constraint delete {}", found.problem, found.id)
+            format!(
+                "{}, which cannot be satisfied: rota constraint delete {}",
+                found.problem, found.id
+            )
         })
         .collect()
 }
@@ -120,7 +123,7 @@ fn values<'s>(owner: &'s str, set: &'s NvSet) -> impl Iterator<Item = String> + 
 fn discovery(location: &Location) -> Option<String> {
     location.forbids_looks_in_vain().then(|| {
         format!(
-            "'resource-discovery=never' has no effect in {}: where a resource may run it is looked for; it counts \
+            "'resource-discovery=never' has no effect in {}: a resource is always probed where it may run; use it \
              with the score -INFINITY",
             location.id
         )
@@ -172,7 +175,7 @@ fn never(test: &DateTest) -> Option<String> {
             _ => false,
         };
         let advice =
-            format!("{name} go from {first} to {last}, and a range names the lower one first");
+            format!("{name} run from {first} to {last}; a range must begin with the lower value");
         (!fits).then(|| format!("{name}={range}; {advice}"))
     })
 }

@@ -46,12 +46,15 @@ fn on_fail(resource: &str, op: &Operation) -> Option<String> {
         || op.name == "monitor" && op.recurs() && role(op) == Some(Role::Promoted);
     let word = option(op, "on-fail")?;
     let why = match word.as_str() {
-        "demote" if !is_of_promoted => "it is for promote, and for a monitor with role=Promoted",
-        "stop" | "standby" if op.name == "stop" => "what does not stop is fenced, or blocked",
+        "demote" if !is_of_promoted => {
+            "it applies only to promote, and to a monitor with role=Promoted"
+        }
+        "stop" | "standby" if op.name == "stop" => {
+            "a failed stop leads to fencing, or blocks the resource"
+        }
         "restart" if op.name == "stop" => {
             return Some(format!(
-                "with 'on-fail=restart' a stop of {resource} that fails is tried again at once, without end; \
-                 'fence' or 'block' end that"
+                "with 'on-fail=restart' a failed stop of {resource} is retried endlessly; use 'fence' or 'block'"
             ));
         }
         _ => return None,

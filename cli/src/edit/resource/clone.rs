@@ -25,7 +25,7 @@ pub(super) fn clone(
         Resource::Primitive(primitive) if primitive.class == Some(AgentClass::Stonith) => {
             return Err(UserError::refused(
                 format!("'{id}' is a fence device"),
-                "every node can use it, wherever it is active: there is nothing to clone",
+                "every node can already use a fence device, so it needs no clone",
             ));
         }
         Resource::Primitive(primitive) => CloneChild::Primitive((**primitive).clone()),
@@ -79,8 +79,8 @@ pub(super) fn unclone(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErr
     {
         let group = &group.id;
         return Err(UserError::refused(
-            format!("'{id}' is one of several in '{group}', which is cloned as a whole"),
-            format!("to end that: rota resource unclone {group}"),
+            format!("'{id}' is one of several members of '{group}', which is cloned as a whole"),
+            format!("to unclone the group: rota resource unclone {group}"),
         ));
     }
     match &child {
@@ -93,7 +93,9 @@ pub(super) fn unclone(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErr
         Resource::Primitive(_) | Resource::Group(_) | Resource::Bundle(_) => child,
     };
     if work.context.local_node.is_some() {
-        work.remark("where several instances run all stop, and one starts anew: not always where one was promoted");
+        work.remark(
+            "all running instances stop and one starts again, not necessarily on the promoted node",
+        );
     }
     for remark in refs::demote(&mut work.config, &clone_id) {
         work.remark(remark);

@@ -54,7 +54,7 @@ pub(in super::super) fn primitive_words<'a>(words: &[&'a str]) -> Result<Section
                 continue;
             }
             "master" => {
-                return Err(UserError::refused("'master' is an old word", "write 'promotable'"));
+                return Err(UserError::refused("'master' is deprecated", "write 'promotable'"));
             }
             _ => {}
         }
@@ -165,8 +165,7 @@ pub(in super::super) fn build(
     let says_state = parameters.iter().any(|(name, _)| *name == "pcmk_status_action");
     if info.as_ref().is_some_and(|info| info.is_blind) && !says_state {
         work.unless_forced(format!(
-            "agent '{agent}' cannot say whether a host is on (it has no action 'status'): no host \
-             would count as off by its word"
+            "agent '{agent}' has no 'status' action, so it cannot confirm that a host is off"
         ))?;
     }
     let clone = sections.clone.as_ref().map(|(_, words)| words.as_slice());
@@ -218,7 +217,7 @@ fn described(work: &mut Work<'_>, agent: &AgentSpec) -> Result<Option<AgentInfo>
         let near = rota_cib::near::nearest(&agent.agent, others.map(|one| one.agent.as_str()));
         let near = near.map(|near| format!(" (did you mean '{near}'?)")).unwrap_or_default();
         work.unless_forced(format!(
-            "agent '{agent}' is not installed here{package}, or does not describe itself{near}"
+            "agent '{agent}' is not installed here{package}, or prints no metadata{near}"
         ))?;
     }
     Ok(info)
@@ -247,8 +246,8 @@ pub(super) fn is_built_in(agent: &AgentSpec) -> bool {
 pub(in super::super) fn check_new_id(id: &str, ids: &Ids) -> Result<(), UserError> {
     if !rota_cib::validate::ids::is_legal(id) {
         return Err(UserError::refused(
-            format!("'{id}' cannot be an id"),
-            "begin with a letter or '_' and go on with letters, digits, '-', '_' and '.'",
+            format!("'{id}' is not a valid id"),
+            "begin with a letter or '_', followed by letters, digits, '-', '_' and '.'",
         ));
     }
     if ids.has(id) { Err(UserError::Taken(id.to_owned())) } else { Ok(()) }

@@ -120,7 +120,7 @@ fn update(work: &mut Work<'_>, which: Which, options: &[&str]) -> Result<(), Use
     if list.len() > 1 {
         return Err(UserError::refused(
             "there are several sets of defaults",
-            "say which one: … defaults set update ID meta NAME=VALUE",
+            "select one: … defaults set update ID meta NAME=VALUE",
         ));
     }
     sets::set_values(list, which.base(), &pairs, &mut ids);

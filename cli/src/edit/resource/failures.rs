@@ -93,8 +93,8 @@ pub(in super::super) fn cleanup(
         (Depth::Everything, None) => OperationFilter::All,
         (Depth::Everything, Some(_)) => {
             return Err(UserError::refused(
-                "refresh forgets a resource's whole history",
-                "leave 'operation' out, or use: rota resource cleanup",
+                "refresh clears a resource's whole history",
+                "omit 'operation', or use: rota resource cleanup",
             ));
         }
         (Depth::Failures, _) => meant.filter(),
@@ -114,7 +114,7 @@ pub(in super::super) fn cleanup(
         resources.extend(named);
     }
     if resources.is_empty() {
-        work.remark("there is nothing to forget");
+        work.remark("there is nothing to clear");
     }
     if let Some(warning) = meant.misses(work.context.cib, &resources) {
         work.remark(warning);

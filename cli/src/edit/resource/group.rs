@@ -59,7 +59,10 @@ pub(super) fn insert(
 fn movable<'c>(config: &'c Config, id: &str) -> Result<&'c Primitive, UserError> {
     find::check(config, id)?;
     let refused = |what: &str| {
-        UserError::refused(format!("'{id}' {what}"), "name services that stand alone or in a group")
+        UserError::refused(
+            format!("'{id}' {what}"),
+            "name primitives that are not in a clone or bundle",
+        )
     };
     match config.resource_holding(id) {
         Some(Resource::Primitive(primitive)) => Ok(primitive),
@@ -91,7 +94,7 @@ pub(super) fn add(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
         if present.is_some_and(|present| present.id == *group) && !is_placed {
             return Err(UserError::refused(
                 format!("'{id}' is in '{group}' already"),
-                "to put it elsewhere in it add --before or --after a member",
+                "to move it within the group, use --before or --after with a member",
             ));
         }
         let is_same = |present: &Group| present.id == *group;
@@ -117,7 +120,10 @@ pub(super) fn add(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
         (Some(other), None) => vec!["before", other],
         (None, Some(other)) => vec!["after", other],
         (Some(_), Some(_)) => {
-            return Err(UserError::refused("--before and --after exclude each other", "give one"));
+            return Err(UserError::refused(
+                "--before and --after are mutually exclusive",
+                "give one",
+            ));
         }
     };
     insert(&mut work.config, group, moving, &place)?;

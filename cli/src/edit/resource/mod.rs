@@ -296,8 +296,8 @@ fn utilization(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
         }
         find::Found::Group(_) | find::Found::Clone(_) | find::Found::Bundle(_) => {
             Err(UserError::refused(
-                format!("'{id}' is not a single service"),
-                "give the utilization of the services inside it",
+                format!("'{id}' is not a primitive resource"),
+                "set the utilization of its members",
             ))
         }
     }

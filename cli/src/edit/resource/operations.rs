@@ -35,7 +35,7 @@ pub(super) fn collect<'a>(into: &mut Vec<Given<'a>>, word: &'a str) -> Result<()
     }
     let Some(operation) = into.last_mut() else {
         return Err(UserError::refused(
-            format!("'{word}' stands before the name of an operation"),
+            format!("'{word}' must follow the name of an operation"),
             "write op ACTION NAME=VALUE…, such as op monitor interval=10s",
         ));
     };
@@ -270,7 +270,7 @@ fn primitive_only<'c>(
         Found::Primitive(primitive) => Ok(primitive),
         Found::Group(_) | Found::Clone(_) | Found::Bundle(_) => Err(UserError::refused(
             format!("'{id}' has no operations of its own"),
-            "name a single service inside it",
+            "name one of its members",
         )),
     }
 }

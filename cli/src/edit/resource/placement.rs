@@ -132,23 +132,23 @@ fn check_move(work: &Work<'_>, asked: &Asked<'_>, id: &Text) -> Result<(), UserE
         )),
         Move::Nobody => Err(UserError::refused(
             format!("no other instance of '{resource}' can be promoted"),
-            format!("name who shall: rota resource move {resource} NODE --promoted"),
+            format!("name the node: rota resource move {resource} NODE --promoted"),
         )),
         Move::ComesBack if asked.role == Role::Promoted => {
             let from = places.join(" ");
             Err(UserError::refused(
                 format!("'{resource}' would go back to {from} at once"),
                 format!(
-                    "for work on that host: rota node standby {from}; for a while: rota resource \
+                    "for maintenance of that host: rota node standby {from}; for a limited time: rota resource \
                      move-with-constraint {resource} NODE lifetime=1h --promoted"
                 ),
             ))
         }
         Move::ComesBack => Err(UserError::refused(
-            format!("'{resource}' would not stay there, but leave again at once"),
+            format!("'{resource}' would not stay there, but move away again at once"),
             format!(
-                "keep it away with 'rota resource move-with-constraint {resource}', or give it a \
-                 higher resource-stickiness; 'rota resource why {resource}' says what pulls it"
+                "use 'rota resource move-with-constraint {resource}', or give it a higher resource-stickiness; 'rota \
+                 resource why {resource}' shows its scores"
             ),
         )),
     }
@@ -162,8 +162,8 @@ fn check_alone(work: &Work<'_>, resource: &str) -> Result<(), UserError> {
     }
     let others: Vec<&str> = others.iter().map(Text::as_str).collect();
     Err(UserError::refused(
-        format!("this would also touch {}", others.join(", ")),
-        "leave --strict out to do it anyway",
+        format!("this would also affect {}", others.join(", ")),
+        "omit --strict to do it anyway",
     ))
 }
 
@@ -171,7 +171,7 @@ fn check_alone(work: &Work<'_>, resource: &str) -> Result<(), UserError> {
 fn check_movable(work: &Work<'_>, id: &str) -> Result<(), UserError> {
     match work.config.resource_holding(id) {
         Some(Resource::Clone(clone)) if !work.has("--promoted") => Err(UserError::refused(
-            format!("'{id}' runs in several places, there is nothing to move"),
+            format!("'{id}' runs on several nodes, so it cannot be moved"),
             format!("ban '{}' from a node, or use --promoted", clone.id),
         )),
         _ => Ok(()),
@@ -190,7 +190,7 @@ pub(super) fn ban(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> 
 fn remind(work: &mut Work<'_>, asked: &Asked<'_>) {
     if asked.until.is_none() {
         let resource = asked.resource;
-        work.remark(format!("this stays until: rota resource clear {resource}"));
+        work.remark(format!("the constraint stays until: rota resource clear {resource}"));
     }
 }
 
@@ -206,7 +206,7 @@ fn ban_here(work: &mut Work<'_>, asked: &Asked<'_>) -> Result<Text, UserError> {
             [only] => only.clone(),
             [] if asked.role == Role::Promoted => {
                 return Err(UserError::refused(
-                    format!("nothing of '{}' is promoted", asked.resource),
+                    format!("no instance of '{}' is promoted", asked.resource),
                     format!("see: rota resource status {}", asked.resource),
                 ));
             }
@@ -256,7 +256,7 @@ pub(super) fn put(work: &mut Work<'_>, id: &Text, asked: &Asked<'_>, node: &str,
         _ => false,
     };
     if work.config.constraints.iter().any(outlasts) {
-        work.remark(format!("this takes the place of {id}, which was to stay until it is cleared"));
+        work.remark(format!("this replaces {id}, which had no lifetime"));
     }
     work.config.constraints.retain(|constraint| constraint.id() != id);
     work.config.constraints.push(Constraint::Location(location));
@@ -341,7 +341,7 @@ fn clear_instead(config: &rota_cib::Config, id: &str) -> Option<String> {
         config.constraints.iter().any(|c| matches!(c, Constraint::Location(c) if is_it(c)))
     };
     let part = top.ids().into_iter().filter(|part| *part != id).find(is_placed)?;
-    Some(format!("; for its part there is: rota resource clear {part}"))
+    Some(format!("; to clear its member: rota resource clear {part}"))
 }
 
 /// The node of a constraint, directly or in the rule that gives it an end.

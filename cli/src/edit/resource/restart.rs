@@ -117,7 +117,7 @@ fn check_instances(work: &Work<'_>, id: &str) -> Result<(), UserError> {
     match work.config.resource_holding(id) {
         Some(Resource::Clone(_) | Resource::Bundle(_)) => Ok(()),
         _ => Err(UserError::refused(
-            format!("'{id}' has one place only"),
+            format!("'{id}' is not a clone"),
             format!("write: rota resource restart {id}"),
         )),
     }

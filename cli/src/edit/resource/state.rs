@@ -58,7 +58,7 @@ pub(in super::super) fn enable(work: &mut Work<'_>, words: &[&str]) -> Result<()
             let meta = find::need(&mut work.config, &parent)?.meta();
             if value(meta, ROLE).is_some_and(|role| is_stopped(role)) {
                 work.remark(format!(
-                    "'{id}' stays stopped, since '{parent}' around it is disabled"
+                    "'{id}' stays stopped, because its parent '{parent}' is disabled"
                 ));
             }
         }

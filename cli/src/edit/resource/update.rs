@@ -64,7 +64,7 @@ pub(in super::super) fn update(work: &mut Work<'_>, words: &[&str]) -> Result<()
     }
     if let Some((name, _)) = idle {
         work.remark(format!(
-            "warning: '{name}' counts on a clone only: rota resource meta CLONE-ID {name}=…"
+            "warning: '{name}' applies only to a clone: rota resource meta CLONE-ID {name}=…"
         ));
     }
     stonith::check_apart(work, id)?;
@@ -142,7 +142,7 @@ fn check_known(work: &mut Work<'_>, id: &str, given: &[(&str, &str)]) -> Result<
             for (name, _) in
                 given.iter().filter(|(name, value)| value.is_empty() && is_needed(name))
             {
-                work.unless_forced(format!("the agent cannot do without '{name}'"))?;
+                work.unless_forced(format!("the agent requires '{name}'"))?;
             }
             check_parameters(work, &spec, &info, given, &known)
         }

@@ -18,8 +18,7 @@ pub(in super::super) fn check_apart(work: &mut Work<'_>, id: &str) -> Result<(),
     let hosts = hosts_of_board(work, &board);
     if hosts.len() > 1 {
         work.unless_forced(format!(
-            "'{id}' switches the same host off whichever it is asked for, and cannot be for {}: make \
-             one device for each",
+            "'{id}' powers off the same host for every target, so it cannot fence {}: create one device for each",
             hosts.join(", ")
         ))?;
     }
@@ -33,8 +32,8 @@ pub(in super::super) fn check_apart(work: &mut Work<'_>, id: &str) -> Result<(),
     let twins: Vec<Text> = twins.map(|other| other.id.clone()).collect();
     for twin in twins {
         work.remark(format!(
-            "warning: '{twin}' has the same address ({}) and is for another host: one of them would \
-             switch off the wrong one",
+            "warning: '{twin}' has the same address ({}) but another target: one of them would power off the wrong \
+             host",
             address.0
         ));
     }

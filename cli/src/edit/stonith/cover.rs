@@ -20,14 +20,13 @@ pub(in super::super) fn remark_cover(work: &mut Work<'_>, id: &str) {
     match (&device.targets, covered.as_slice()) {
         (Targets::Listed(None), _) => {
             work.remark(format!(
-                "'{id}' is asked for its hosts when it starts: rota stonith check {id}"
+                "'{id}' is queried for its hosts when it starts: rota stonith check {id}"
             ));
         }
         // They have not joined yet, which has been said.
         (Targets::Static(hosts), []) if !hosts.is_empty() => {}
-        (_, []) => {
-            work.remark(format!("warning: '{id}' is for no node: name them in pcmk_host_list"))
-        }
+        (_, []) => work
+            .remark(format!("warning: '{id}' fences no node: name its targets in pcmk_host_list")),
         (_, covered) => work.remark(format!("'{id}' is for {}", covered.join(", "))),
     }
     let knows_all = !devices.iter().any(|device| matches!(device.targets, Targets::Listed(None)));
@@ -37,6 +36,6 @@ pub(in super::super) fn remark_cover(work: &mut Work<'_>, id: &str) {
         |node: &&String| !is_witness(node) && !devices.iter().any(|device| is_for(device, node));
     let bare: Vec<&str> = nodes.iter().filter(is_bare).map(String::as_str).collect();
     if knows_all && !bare.is_empty() {
-        work.remark(format!("no fence device is for {} yet", bare.join(", ")));
+        work.remark(format!("no fence device is configured for {} yet", bare.join(", ")));
     }
 }

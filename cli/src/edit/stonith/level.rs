@@ -177,7 +177,7 @@ fn remove_where(work: &mut Work<'_>, is_meant: impl Fn(&Level) -> bool) -> Resul
     if work.config.fencing_topology.len() == before {
         return Err(UserError::refused(
             "there is no such fencing level",
-            "see what there is: rota stonith level config",
+            "to list them: rota stonith level config",
         ));
     }
     Ok(())

@@ -201,7 +201,7 @@ fn create(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
     if sections.clone.is_some() || sections.group.is_some() || sections.bundle.is_some() {
         return Err(UserError::refused(
             "fence devices cannot be in clones, groups or bundles",
-            "leave that out: any node can use a device anyway",
+            "omit that: every node can use a fence device",
         ));
     }
     let agent = agent.strip_prefix("stonith:").unwrap_or(agent);

@@ -11,13 +11,13 @@ use crate::Config;
 pub fn needed_by(provider: Option<&str>, agent: &str) -> Option<&'static str> {
     match (provider, agent) {
         (Some("pacemaker"), "controld" | "o2cb") => Some(
-            "Corosync itself: it cannot start here, and file systems and volumes that it keeps in step \
-             (GFS2, OCFS2, shared LVM) freeze when Corosync ends",
+            "Corosync itself: it cannot start here, and the file systems and volumes that depend on it (GFS2, OCFS2, \
+             shared LVM) freeze without it",
         ),
         // Its "status" reads the order that its own "off" has left on the disk.
         (None, "fence_sbd") => Some(
-            "the daemon sbd on each host, which runs with Corosync only: nobody would carry its orders \
-             out, and no host counts as off by its word",
+            "the sbd daemon on each host, which runs only with Corosync: its fencing messages would have no effect, \
+             so it cannot confirm fencing",
         ),
         _ => None,
     }

@@ -184,7 +184,7 @@ fn check_levels(config: &Config, checker: &mut Checker<'_, '_>) {
             match classes.get(device.as_str()) {
                 Some(primitive) if matches!(primitive.class, Some(AgentClass::Stonith) | None) => {}
                 Some(_) => {
-                    let why = "the device of a fencing level is no fence device".into();
+                    let why = "the device of a fencing level is not a fence device".into();
                     let problem = Problem::Conflict { with: device.clone(), why };
                     checker.findings.error(&level.id, problem);
                 }

@@ -104,7 +104,7 @@ pub(super) fn intervals<'o>(
             let both = format!("two '{}' operations have the same interval", op.name);
             let why = match interval.is_zero() {
                 true => both.into(),
-                false => format!("{both}, and neither is carried out").into(),
+                false => format!("{both}, and neither is executed").into(),
             };
             let with: Text = if *other == op.id { owner.into() } else { other.clone() };
             findings.warning(&op.id, Problem::Conflict { with, why });

@@ -35,8 +35,7 @@ impl fmt::Display for Error {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Problem {
     /// Larger than [`DOCUMENT_BYTES_MAX`].
-    #[error("the document has {0} bytes, more than the {max} that are read; remove old operation \
-             records from its status", max = DOCUMENT_BYTES_MAX)]
+    #[error("the document has {0} bytes, and the limit is {max}; remove old operation records from its status", max = DOCUMENT_BYTES_MAX)]
     TooLarge(usize),
     /// More elements within elements than [`DEPTH_MAX`].
     #[error("elements are nested more than {max} deep; no CIB needs that", max = DEPTH_MAX)]
@@ -115,7 +114,7 @@ pub enum Problem {
         child: &'static str,
     },
     /// A value that means nothing.
-    #[error("'{value}' is no value for '{name}'; give {expected}")]
+    #[error("'{value}' is not a valid value for '{name}'; give {expected}")]
     BadValue {
         /// The attribute.
         name: Text,

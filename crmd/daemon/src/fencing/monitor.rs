@@ -120,6 +120,6 @@ mod tests {
         assert_eq!(monitor("start", "", &[both]).await.rc, 0);
         let outcome = monitor("start", "", &[both, ("port", "3")]).await;
         assert_eq!(outcome.rc, 1);
-        assert!(outcome.reason.contains("make one device for each"), "{}", outcome.reason);
+        assert!(outcome.reason.contains("create one device for each"), "{}", outcome.reason);
     }
 }

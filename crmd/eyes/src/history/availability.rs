@@ -25,7 +25,7 @@ impl Outage {
         Self {
             from_ms,
             to_ms,
-            why: "its node was not heard, and there was no quorum".into(),
+            why: "its node was unreachable, and there was no quorum".into(),
             wanted: false,
         }
     }
@@ -106,7 +106,7 @@ impl Account {
             outages.extend(blind_ms.map(|ms| Outage::unseen(ms, None)));
         }
         if !known && !serves_now {
-            let why = "it has not served since the records begin".into();
+            let why = "it has not been available since the history began".into();
             outages.push(Outage { from_ms: since_ms, to_ms: None, why, wanted: true });
         }
         Self { since_ms, until_ms, outages }.within()

@@ -327,7 +327,7 @@ fn word_of(step: &Step, state: &ClusterState) -> Option<What> {
                 target: target.clone(),
                 action: "off".into(),
                 asked_by: who.clone(),
-                why: "somebody has vouched for it".into(),
+                why: "fencing was confirmed manually".into(),
                 outcome: format!("proven off: {proof}").into(),
                 took_ms: 0,
             }
@@ -336,10 +336,10 @@ fn word_of(step: &Step, state: &ClusterState) -> Option<What> {
         Entry::Finalize { level } => {
             What::Altered { words: format!("upgrade finalized: feature level {level}").into() }
         }
-        Entry::KeysMade(_) => What::Altered { words: "the cluster is given new keys".into() },
+        Entry::KeysMade(_) => What::Altered { words: "cluster keys rotated".into() },
         Entry::LinksWanted(wish) => What::Altered { words: link_wish(wish).into() },
         Entry::LinksTried { refused: Some(why), .. } => {
-            What::Altered { words: format!("the links stay as they are: {why}").into() }
+            What::Altered { words: format!("link change rejected: {why}").into() }
         }
         Entry::LostAfter(time) => {
             What::Timing { lost_after_ms: time.and_then(|time| time.as_millis().try_into().ok()) }
@@ -354,10 +354,10 @@ fn link_wish(wish: &LinkWish) -> String {
         addresses.iter().map(|(node, address)| format!(" {node}={address}")).collect::<String>()
     };
     match wish {
-        LinkWish::Add(addresses) => format!("another link is asked for:{}", all(addresses)),
-        LinkWish::Remove(link) => format!("the end of link {link} is asked for"),
+        LinkWish::Add(addresses) => format!("new link requested:{}", all(addresses)),
+        LinkWish::Remove(link) => format!("removal of link {link} requested"),
         LinkWish::Update(link, addresses) => {
-            format!("other addresses on link {link} are asked for:{}", all(addresses))
+            format!("new addresses requested for link {link}:{}", all(addresses))
         }
     }
 }
@@ -366,8 +366,8 @@ fn fencing(note: &HistoryEntry, state: &ClusterState) -> What {
     let outcome = match &note.outcome {
         Outcome::Proven(proof) => format!("proven off: {}", state.proof_in_words(proof)),
         Outcome::TurnedOn => "switched on".to_owned(),
-        Outcome::OnFailed { why } => format!("could not be switched on: {why}"),
-        Outcome::Exhausted { why } => format!("no device could prove it off: {why}"),
+        Outcome::OnFailed { why } => format!("power-on failed: {why}"),
+        Outcome::Exhausted { why } => format!("all fence devices failed: {why}"),
         Outcome::Withdrawn => "no longer wanted".to_owned(),
     };
     let action = match note.wish {

@@ -28,23 +28,26 @@ impl fmt::Display for What {
                     Passage::Restarted => "has a new daemon",
                     Passage::Left => "left",
                     Passage::Lost => "was lost",
-                    Passage::Unheard => "is not heard, and there is no quorum",
+                    Passage::Unheard => "is unreachable, and there is no quorum",
                     Passage::Heard => "is heard again",
                 };
                 write!(f, "{node} {how}")
             }
             Self::Fencing { target, action, why, outcome, took_ms, .. } => {
                 let seconds = *took_ms as f64 / 1e3;
-                write!(f, "fencing of {target} ({action}), since {why}: {outcome} ({seconds:.1} s)")
+                write!(
+                    f,
+                    "fencing of {target} ({action}), because {why}: {outcome} ({seconds:.1} s)"
+                )
             }
             Self::Timing { lost_after_ms: Some(ms) } => {
-                write!(f, "timing: a silent node is lost after {ms} ms")
+                write!(f, "timing: failure detection time set to {ms} ms")
             }
             Self::Timing { lost_after_ms: None } => {
-                write!(f, "timing: as each host's settings have it")
+                write!(f, "timing: failure detection time reset to each host's setting")
             }
             Self::Agreed { common: Common::Name(name) } => {
-                write!(f, "the cluster is called {name}")
+                write!(f, "cluster renamed to {name}")
             }
             Self::Agreed { common: Common::LinkPriority { link, priority } } => {
                 write!(f, "link {link} has priority {priority}")
@@ -58,14 +61,14 @@ impl fmt::Display for What {
                 write!(f, "attribute {name} of {node} is {value}")
             }
             Self::Attribute { node, name, value: None } => {
-                write!(f, "attribute {name} of {node} is gone")
+                write!(f, "attribute {name} of {node} deleted")
             }
             Self::Service { resource, up: true, why, .. } => write!(f, "{resource} serves ({why})"),
             Self::Service { resource, still: true, why, .. } => {
-                write!(f, "{resource} does not serve ({why})")
+                write!(f, "{resource} is unavailable ({why})")
             }
             Self::Service { resource, up: false, why, .. } => {
-                write!(f, "{resource} serves no more ({why})")
+                write!(f, "{resource} became unavailable ({why})")
             }
         }
     }
@@ -74,11 +77,11 @@ impl fmt::Display for What {
 impl fmt::Display for Configured {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.several {
-            f.write_str("several changes while this node was away: ")?;
+            f.write_str("several changes while this node was offline: ")?;
         }
         let words: Vec<String> = self.edits.iter().map(|edit| in_words(edit, &self.back)).collect();
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
-        if words.is_empty() { f.write_str("nothing but the version") } else { list(f, &words) }
+        if words.is_empty() { f.write_str("only the version changed") } else { list(f, &words) }
     }
 }
 
@@ -115,7 +118,7 @@ fn in_words(edit: &Edit, back: &[Edit]) -> String {
             let values = values.iter().map(|(name, value)| format!("{name}={value}"));
             values.collect::<Vec<_>>().join(" ")
         }
-        Edit::ReplaceAll(_) => "all of it replaced".to_owned(),
+        Edit::ReplaceAll(_) => "the whole configuration was replaced".to_owned(),
     }
 }
 

@@ -43,20 +43,19 @@ impl Default for Counters {
             alerts: Family::default(),
         };
         let page = &mut all.registry;
-        let help =
-            "Operations on resources that this node has ended, by how they ended, without probes";
+        let help = "Completed resource operations on this node, by result, excluding probes";
         page.register("operations", help, all.operations.clone());
-        let help = "How long they took";
+        let help = "Duration of resource operations";
         page.register("operation_duration_seconds", help, all.times.clone());
-        let help = "Fencing that was proven, or failed; every member counts all";
+        let help = "Fencing operations, by result; every member counts the whole cluster";
         page.register("fencings", help, all.fencings.clone());
-        let help = "Nodes that ceased to be members; every member counts all";
+        let help = "Nodes that left the membership; every member counts the whole cluster";
         page.register("nodes_gone", help, all.lost.clone());
-        let help = "Changes of the configuration; every member counts all";
+        let help = "Configuration changes; every member counts the whole cluster";
         page.register("configuration_changes", help, all.changes.clone());
-        let help = "Entries of the log that this node has applied";
+        let help = "Raft log entries that this node has applied";
         page.register("log_entries", help, all.entries.clone());
-        let help = "Calls of alert agents on this node, by how they ended";
+        let help = "Alert agent calls on this node, by result";
         page.register("alerts", help, all.alerts.clone());
         all
     }

@@ -66,12 +66,12 @@ fn number(count: usize) -> i64 {
 }
 
 fn cluster(page: &mut Page, report: &StatusReport) {
-    page.one("quorum", "Whether this node may act", report.quorum.into());
+    page.one("quorum", "Whether this node has quorum", report.quorum.into());
     let is_dc = report.dc.as_ref() == Some(&report.via);
-    page.one("dc", "Whether this node decides for the cluster", is_dc.into());
-    page.one("fencing_enabled", "Whether lost nodes are fenced", report.fencing.into());
-    page.one("pending_actions", "What is going on", number(report.pending.len()));
-    let warnings = "What 'rota status' warns of";
+    page.one("dc", "Whether this node is the DC", is_dc.into());
+    page.one("fencing_enabled", "Whether fencing is enabled", report.fencing.into());
+    page.one("pending_actions", "Pending actions in the cluster", number(report.pending.len()));
+    let warnings = "Warnings in 'rota status'";
     page.one("warnings", warnings, number(report.warnings.len()));
 }
 
@@ -87,7 +87,7 @@ fn nodes(page: &mut Page, report: &StatusReport) {
     let states = report.nodes.iter().map(|node| {
         (vec![("node", node.name.to_string()), ("state", word(node.state).to_owned())], 1)
     });
-    page.all("node_state", "1 for what each node is", states);
+    page.all("node_state", "1 for the current state of each node", states);
 }
 
 fn replicas(page: &mut Page, sight: &Sight) {
@@ -122,13 +122,13 @@ fn resources(page: &mut Page, report: &StatusReport) {
     for (metric, help, of) in [
         (
             "resource_instances",
-            "Instances that there are",
+            "Configured instances of a resource",
             (|_| true) as fn(&ResourceReport) -> bool,
         ),
         ("resource_failed", "Instances that have failed", |r| r.failed),
-        ("resource_blocked", "Instances that nothing can be done about", |r| r.blocked),
-        ("resource_disabled", "Instances that somebody wants stopped", |r| r.disabled),
-        ("resource_unmanaged", "Instances that the cluster leaves alone", |r| !r.managed),
+        ("resource_blocked", "Instances that are blocked", |r| r.blocked),
+        ("resource_disabled", "Instances that are disabled", |r| r.disabled),
+        ("resource_unmanaged", "Instances that are unmanaged", |r| !r.managed),
     ] {
         let mut counts: BTreeMap<String, i64> = BTreeMap::new();
         for resource in &report.resources {
@@ -141,13 +141,18 @@ fn resources(page: &mut Page, report: &StatusReport) {
         let labels = [("resource", name(&failure.resource)), ("node", failure.node.to_string())];
         (labels.to_vec(), 1)
     });
-    page.all("resource_failures", "Operations whose failure still counts", failures);
+    page.all(
+        "resource_failures",
+        "Failed operations that have not expired or been cleared",
+        failures,
+    );
 }
 
 fn fencing(page: &mut Page, report: &StatusReport) {
     let jobs = report.fencing_now.iter();
     let now = jobs.map(|job| (vec![("node", job.target.to_string())], i64::from(job.stuck)));
-    let help = "Nodes that are being fenced: 1 if no device works and people have to act";
+    let help =
+        "Nodes that are being fenced: 1 if all devices have failed and manual action is needed";
     page.all("fencing_stuck", help, now);
 }
 
@@ -155,12 +160,12 @@ fn links(page: &mut Page, links: &[LinkReport]) {
     let labels =
         |link: &LinkReport| vec![("peer", link.peer.to_string()), ("link", link.link.to_string())];
     let up = links.iter().map(|link| (labels(link), i64::from(link.up)));
-    page.all("link_up", "Whether heartbeats go both ways", up);
+    page.all("link_up", "Whether heartbeats arrive in both directions", up);
     let times = links.iter().filter_map(|link| {
         let micros = u32::try_from(link.round_trip_us?).unwrap_or(u32::MAX);
         Some((labels(link), f64::from(micros) / 1e6))
     });
-    page.fractions("link_round_trip_seconds", "Round trip of heartbeats", times);
+    page.fractions("link_round_trip_seconds", "Round-trip time of heartbeats", times);
     let loss = links.iter().map(|link| {
         let worse = link.loss_here_permille.max(link.loss_there_permille);
         (labels(link), f64::from(worse) / 1e3)

@@ -89,13 +89,13 @@ pub struct Wanted {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Unknown {
     /// No row has these words.
-    #[error("the page has no such command; 'rota help' shows those of the command line")]
+    #[error("the web UI has no such command; 'rota help' lists those of the command line")]
     Command,
     /// Names are missing, too many, or none.
-    #[error("that is no name of a node, a resource or a change")]
+    #[error("that is not a valid name of a node, a resource or a change")]
     Names,
     /// There is no plan of it.
-    #[error("nothing can be said of it before it is done")]
+    #[error("this command has no preview")]
     Plan,
 }
 
@@ -158,7 +158,7 @@ impl Runner {
     /// Runs `rota WORDS…` to its end, or until nobody would wait any longer.
     pub async fn run(&self, words: &[impl AsRef<OsStr> + Sync]) -> Answer {
         let Some((program, first)) = self.program.split_first() else {
-            return Answer::failed("there is no program 'rota'".to_owned());
+            return Answer::failed("the program 'rota' was not found".to_owned());
         };
         let mut command = Command::new(program);
         command.args(first).args(words).env_clear().envs(&self.environment).current_dir("/");
@@ -179,7 +179,7 @@ impl Runner {
                     let _ = kill(Pid::from_raw(pid), Signal::SIGTERM);
                 }
                 Answer::failed(format!(
-                    "it has not ended within {} s; what it began goes on, see 'Going on'",
+                    "the command timed out after {} s; its actions continue, see the pending actions",
                     COMMAND_PATIENCE.as_secs()
                 ))
             }

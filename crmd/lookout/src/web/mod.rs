@@ -45,7 +45,7 @@ pub type Source = Arc<
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
     /// Nobody is left who could make it.
-    #[error("the daemon is about to end")]
+    #[error("the daemon is shutting down")]
     Ending,
     /// It is not for them, and why.
     #[error("{0}")]

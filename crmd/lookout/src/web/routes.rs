@@ -86,7 +86,10 @@ pub fn routes(door: Door) -> Router {
         .route(METRICS, get(metrics))
         .layer(middleware::from_fn_with_state(here.clone(), only_as_people_say))
         .fallback(async || {
-            (StatusCode::NOT_FOUND, "there are / for people and /metrics for Prometheus\n")
+            (
+                StatusCode::NOT_FOUND,
+                "not found: the web UI is at /, and Prometheus metrics are at /metrics\n",
+            )
         })
         .layer(middleware::map_response(guarded))
         .layer(middleware::from_fn(arrived))
@@ -119,7 +122,7 @@ async fn metrics(here: State<Here>, headers: HeaderMap) -> Response {
 /// A ticket becomes a key.
 async fn sign_in(State(here): State<Here>, ticket: String) -> Response {
     let Some(guests) = &here.door.guests else {
-        let why = "others could listen here; rotad.toml says with 'web' where people sign in\n";
+        let why = "signing in is disabled on this unencrypted address; use the address of 'web' in rotad.toml\n";
         return (StatusCode::FORBIDDEN, why).into_response();
     };
     match guests.sign_in(ticket.trim(), Instant::now()) {
@@ -129,7 +132,7 @@ async fn sign_in(State(here): State<Here>, ticket: String) -> Response {
             (kind, json!({ "key": key, "name": guest.name }).to_string()).into_response()
         }
         None => {
-            let why = "this link was used, or is too old: 'rota web' on that host prints another\n";
+            let why = "this link has expired or was already used: 'rota web' on that host prints a new one\n";
             (StatusCode::FORBIDDEN, why).into_response()
         }
     }
@@ -154,7 +157,7 @@ async fn command(State(here): State<Here>, headers: HeaderMap, question: String)
         Err(why) => return refused(why.to_string()),
     };
     let Ok(place) = Arc::clone(&here.places).try_acquire_owned() else {
-        let why = "others have commands under way from this page; try again\n";
+        let why = "too many commands from the web UI are running; try again\n";
         return (StatusCode::SERVICE_UNAVAILABLE, why).into_response();
     };
     // Whoever closes the page in the middle of a restart must not end it there: the service would stay off.
@@ -216,7 +219,7 @@ async fn only_as_people_say(State(here): State<Here>, request: Request, next: Ne
     if takes_all || is_named_by_people(request.headers()) {
         return next.run(request).await;
     }
-    let why = "ask by the address of this host: foreign names are used by pages that spy\n";
+    let why = "unknown host name: use this host's address (other names are refused to prevent DNS rebinding)\n";
     (StatusCode::MISDIRECTED_REQUEST, why).into_response()
 }
 

@@ -54,7 +54,7 @@ pub async fn serve(listener: TcpListener, seal: Option<TlsAcceptor>, door: Door)
                 });
             }
             Err(error) => {
-                tracing::warn!(%error, "nobody can be let in for metrics and the page");
+                tracing::warn!(%error, "could not accept connections for the metrics and the web UI");
                 tokio::time::sleep(QUESTION_PATIENCE).await;
             }
         }

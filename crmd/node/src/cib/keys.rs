@@ -25,7 +25,7 @@ pub fn action_key(action: &Action) -> Option<Text> {
             format!("cancel {resource}_{operation}_{interval}{node}")
         }
         Task::Fence { target, action, .. } => format!("fence {target} ({})", action.as_str()),
-        Task::ClearFailures { resource, .. } => format!("forget failures of {resource}{node}"),
+        Task::ClearFailures { resource, .. } => format!("clear failures of {resource}{node}"),
         Task::Shutdown => format!("let{} leave", node.trim_start_matches(" on")),
         Task::DeleteHistory { resource, .. } => format!("forget {resource}{node}"),
         Task::Maintenance { on } => format!("maintenance {on}{node}"),

@@ -58,7 +58,9 @@ pub fn protect_left_running(
     let mut left_alone = BTreeMap::new();
     for (node, left) in &endangered {
         if is_in_maintenance(cib, node) {
-            let why = Text::from(format!("{node} has left with it, in maintenance"));
+            let why = Text::from(format!(
+                "{node} left the cluster while it was running there in maintenance mode"
+            ));
             left_alone.extend(leave_alone(cib, left).into_iter().map(|name| (name, why.clone())));
         } else {
             write_left_behind(cib, node, left);

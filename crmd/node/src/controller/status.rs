@@ -21,10 +21,10 @@ impl Controller {
         let mut others: Vec<Text> = Vec::new();
         for node in &self.sync.waiting {
             let name = state.name_of(*node).map_or_else(String::new, ToString::to_string);
-            others.push(format!("{name} is asked what it is doing").into());
+            others.push(format!("waiting for {name} to report its in-flight actions").into());
         }
         if self.planning.as_ref().is_some_and(|planning| planning.is_slow()) {
-            others.push("a plan is being made, which takes long".into());
+            others.push("the scheduler is still computing a transition".into());
         }
         for (target, action) in self.fencing_in_flight() {
             others.push(because(format!("fencing of {target}"), self.reasons.of(action)));
@@ -73,11 +73,13 @@ impl Controller {
     ) -> Option<Text> {
         let key = cib::action_key(action)?;
         let missed = missed.map(|node| {
-            format!("what it is ordered behind ran on {node}, which is not heard: waits")
+            format!(
+                "waiting: a resource that it is ordered after ran on {node}, which is unreachable"
+            )
         });
         let what = match missed.or_else(|| self.throttle.why_held(action)) {
             Some(brake) => format!("{key} ({brake})"),
-            None => format!("{key} (waits for the others)"),
+            None => format!("{key} (waiting for other actions)"),
         };
         Some(because(what, why))
     }

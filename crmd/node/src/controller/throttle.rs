@@ -111,12 +111,12 @@ impl Throttle {
                 let (count, pause) = (row.count, row.pause().as_millis());
                 let done = if op.operation == "start" { "started" } else { "tried to promote it" };
                 (pause > 0).then(|| {
-                    format!("{done} {count} times in a row: waits {pause} ms before the next")
+                    format!("{done} {count} times in a row: backing off for {pause} ms")
                 })
             }
             Task::Fence { target, .. } if self.holding.contains(&target.0) => Some(
-                "it is alive, and without it the cluster would lose its quorum, or another one is \
-                 being fenced: waits"
+                "waiting: the node is online, and fencing it now would cost the quorum or overlap with another \
+                 fencing"
                     .to_owned(),
             ),
             _ => None,

@@ -108,4 +108,4 @@ pub enum Told {
 }
 
 /// The refusal of a transient attribute on a node without quorum. The tools match this text.
-pub const NOT_WRITTEN_ALONE: &str = "there is no quorum: attributes of this boot are not written";
+pub const NOT_WRITTEN_ALONE: &str = "cannot write transient attributes: this node has no quorum";

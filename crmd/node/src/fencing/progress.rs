@@ -7,15 +7,15 @@ use rota_status::FencingNow;
 /// How far the fencing of a node is.
 pub fn progress(target: NodeName, phase: &Phase) -> FencingNow {
     let (words, stuck): (Text, bool) = match phase {
-        Phase::Delaying { .. } => ("waits out its delay".into(), false),
+        Phase::Delaying { .. } => ("waiting for the fencing delay".into(), false),
         Phase::Trying { level, failures } if failures.is_empty() => {
             (format!("tries level {level}").into(), false)
         }
         Phase::Trying { level, failures } => {
-            (format!("tries level {level}; so far: {failures}").into(), true)
+            (format!("trying level {level}; failures so far: {failures}").into(), true)
         }
         Phase::Exhausted { why, .. } => (why.clone(), true),
-        Phase::TurningOn => ("is off; being switched on again".into(), false),
+        Phase::TurningOn => ("powered off; power-on in progress".into(), false),
         Phase::Ended => ("is over".into(), false),
     };
     FencingNow { target, phase: words, stuck }

@@ -20,8 +20,8 @@ use super::Node;
 
 fn unreached(target: &NodeName) -> Text {
     format!(
-        "no fence device reaches {target}: create one ('rota stonith create'), or name it in pcmk_host_list of \
-         one that there is; one that is disabled does not count"
+        "no fence device is configured for {target}: create one ('rota stonith create'), or add the node to the \
+         pcmk_host_list of an enabled device"
     )
     .into()
 }
@@ -133,8 +133,8 @@ impl<S: LogStore> Node<S> {
         let is_fenced = crate::cib::plans_fence(&self.state.cib, now.wall, &self.zone);
         (time < self.state.lost_after && !is_fenced).then(|| {
             format!(
-                "{name} is silent and fencing is off: with a shorter time its services would run twice. Wait until \
-                 it is back, or counts as lost"
+                "{name} is unreachable and fencing is disabled: with a shorter time its resources could run twice. \
+                 Wait until it is back, or counts as lost"
             )
             .into()
         })
@@ -144,7 +144,7 @@ impl<S: LogStore> Node<S> {
         if self.waiting_for_idle.len() >= CLIENTS_MAX {
             // The one that has waited longest is the one that has probably gone.
             let oldest = self.waiting_for_idle.remove(0);
-            self.refuse(oldest, "too many wait for the cluster to be idle".into());
+            self.refuse(oldest, "too many clients are waiting for the cluster to be idle".into());
         }
         self.waiting_for_idle.push(request);
         if let Some(leader) = self.replica.leader() {
@@ -154,10 +154,12 @@ impl<S: LogStore> Node<S> {
 
     fn why_nobody_is_let_in(&self) -> Option<Text> {
         if !self.is_quorate() {
-            return Some("there is no quorum here, and without one nobody can be let in".into());
+            return Some("cannot add a node: this node has no quorum".into());
         }
         if self.state.roster.len() >= rota_membership::NODES_MAX {
-            return Some("the cluster has as many nodes as there can be; remove one first".into());
+            return Some(
+                "the cluster already has the maximum number of nodes; remove one first".into(),
+            );
         }
         // A newcomer would get the new keys alone, and not understand who still has the old ones.
         let changes = self.state.keys.as_ref().is_some_and(|keys| keys.in_use.len() > 1);
@@ -165,10 +167,7 @@ impl<S: LogStore> Node<S> {
         let names: Vec<&str> = names.iter().map(|name| name.as_str()).collect();
         changes.then(|| {
             let names = names.join(", ");
-            format!(
-                "the keys are being changed, and that waits for {names}: start it, or remove it"
-            )
-            .into()
+            format!("a key rotation is waiting for {names}: start that node, or remove it").into()
         })
     }
 
@@ -205,21 +204,21 @@ impl<S: LogStore> Node<S> {
         if !older.is_empty() {
             let names: Vec<&str> = older.iter().map(|name| name.as_str()).collect();
             let why = format!(
-                "{} runs an older Rota, which does not know this: upgrade it first",
+                "{} runs an older release that does not support this request: upgrade it first",
                 names.join(", ")
             );
             return self.refuse(request, why.into());
         }
         if !entry.fits_into_log() {
             let why = format!(
-                "the change is larger than the {} MiB that one entry of the log may have",
+                "the change exceeds the limit of {} MiB for a Raft log entry",
                 rota_replica::limits::PROPOSAL_BYTES_MAX >> 20
             );
             return self.refuse(request, why.into());
         }
         // Who asked and went away is not heard of: without a quorum there would be no end.
         if self.proposals.of_clients() >= CLIENTS_MAX {
-            let why = "too many changes wait for a quorum already; 'rota status' says more";
+            let why = "too many changes are already waiting for quorum; see 'rota status'";
             return self.refuse(request, why.into());
         }
         if let Some(entry) = self.unless_unchanged(request, entry) {
@@ -253,8 +252,8 @@ impl<S: LogStore> Node<S> {
             matches!(entry, Entry::FenceAsked { .. }) && now.moment.since(since) >= FENCE_WISH_HOLDS
         };
         for request in self.proposals.give_up(is_old) {
-            let why = "the cluster has not agreed in time, and is asked no longer: there is no quorum here, or no \
-                       leader. 'rota status' says more; ask on a node that has a quorum";
+            let why = "the fencing request was not committed in time and is withdrawn: this node has no quorum or no \
+                 leader. Repeat it on a node with quorum";
             self.refuse(request, why.into());
         }
     }
@@ -276,13 +275,13 @@ impl<S: LogStore> Node<S> {
             return Err(format!("{name} is not a node; 'rota status' lists them").into());
         };
         if self.neighbours.hears(member.id) {
-            return Err(format!("{name} runs: stop it first with 'rota cluster stop' there").into());
+            return Err(format!("{name} is running: run 'rota cluster stop' there first").into());
         }
         let (well, rest) = self.voters_without(member.id);
         if well * 2 <= rest {
             return Err(format!(
-                "without {name} there would be no majority: of the {rest} nodes left only {well} are \
-                 well; bring the others back first"
+                "without {name} there would be no majority: only {well} of the {rest} remaining nodes are online; \
+                 start the others first"
             )
             .into());
         }

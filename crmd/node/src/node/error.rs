@@ -9,11 +9,13 @@ pub enum Error {
     #[error("the replicated log failed")]
     Replica(#[from] replica::Error),
     /// The log holds something that this version cannot read.
-    #[error("the log holds an entry that this version cannot read; is it older than its peers?")]
+    #[error(
+        "the Raft log has an entry that this release cannot read; the other nodes may run a newer one"
+    )]
     Entry(#[from] crate::protocol::entry::CodecError),
     /// The cluster does what this version does not know: its state would be another one.
     #[error(
-        "the cluster does what Rota knows since level {reached}, and this version has level {own}"
+        "the cluster works at feature level {reached}, but this release supports only level {own}"
     )]
     Level {
         /// What all nodes have understood together.

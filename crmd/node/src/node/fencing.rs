@@ -113,7 +113,7 @@ impl<S: LogStore> Node<S> {
             delay: RequestDelay::Skip,
             anew: is_new || !asked.wish.needs_off(),
             requested_by: asked.by,
-            why: "asked for by hand".into(),
+            why: "manual request".into(),
         };
         self.fence_with(now, request);
     }

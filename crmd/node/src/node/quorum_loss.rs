@@ -76,8 +76,8 @@ impl<S: LogStore> Node<S> {
             self.shutdown.is_requested() && !quorate && self.minority.has_emptied_node();
         if may_leave && (self.shutdown.is_departing() || !self.waits_for_fence_device(now)) {
             if self.execution.has_lost_memory() && self.state.roster.is_empty() {
-                let why = "neither the log nor the memory of this boot is there: nobody knows what runs here, and \
-                           a goodbye would say that nothing does";
+                let why = "cannot shut down gracefully: both the Raft log and the runtime state are lost, so \
+                     resources may still be running on this node";
                 return self.todo.push(Effect::Die(why.into()));
             }
             // Nobody can let it go; the others find out when they are back.

@@ -351,7 +351,7 @@ impl<S: LogStore> Node<S> {
             return;
         }
         if let Err(error) = self.replica.renumber(replica::StoreId(least)) {
-            let why = format!("the empty store cannot take the number {least}: {error}");
+            let why = format!("could not give the empty store the ID {least}: {error}");
             self.todo.push(Effect::Die(why.into()));
         }
         self.retries.hurry(Retry::AskForSeat);

@@ -323,9 +323,10 @@ impl<S: LogStore> Node<S> {
         let stuck = self.neighbours.audible_life_of(node).is_some() && !self.neighbours.hears(node);
         let words = match stuck {
             true => format!(
-                "it is heard and stands still: unless its watchdog resets it, {wait} s prove nothing"
+                "it still sends heartbeats but hangs: its watchdog has not reset it, so waiting {wait} s confirms \
+                 nothing"
             ),
-            false => format!("its watchdog is waited for, {wait} s"),
+            false => format!("waiting {wait} s for its watchdog"),
         };
         matches!(phase, Phase::Exhausted { .. }).then(|| FencingNow {
             target: target.clone(),

@@ -31,13 +31,15 @@ impl Refusal {
         const NAMED: usize = 5;
         let names: Vec<&str> = self.left_alone.iter().take(NAMED).map(Text::as_str).collect();
         let what = match self.left_alone.len() {
-            0 => "nothing is done, and nobody is fenced".to_owned(),
-            1..=NAMED => format!("nothing is done about {}", names.join(", ")),
-            all => format!("nothing is done about {} and {} more", names.join(", "), all - NAMED),
+            0 => "no actions are executed, and no node is fenced".to_owned(),
+            1..=NAMED => format!("no actions are executed for {}", names.join(", ")),
+            all => {
+                format!("no actions are executed for {} and {} more", names.join(", "), all - NAMED)
+            }
         };
         format!(
-            "{what}: a plan was refused by its checker ({}). That is a fault of Rota: keep what 'rota cluster \
-             report' makes, then have it looked at anew with 'rota resource refresh'",
+            "{what}: a transition failed its safety check ({}). This is a bug in Rota: save a report with 'rota \
+             cluster report', then probe again with 'rota resource refresh'",
             self.why
         )
         .into()
@@ -139,7 +141,10 @@ mod tests {
         assert!(has("web_start") && !has("promote_0"), "{keys:?}");
         assert!(plan.graph.actions.iter().any(|one| matches!(one.task, Task::Fence { .. })));
         let warning = refusal.expect("it was refused").warning();
-        assert!(warning.starts_with("nothing is done about db: a plan was refused"), "{warning}");
+        assert!(
+            warning.starts_with("no actions are executed for db: a plan was refused"),
+            "{warning}"
+        );
     }
 
     #[test]

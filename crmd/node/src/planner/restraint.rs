@@ -48,7 +48,10 @@ impl Restraint {
     pub fn left_running(&self, resource: &str) -> Option<Text> {
         let is_it = |one: &ResourceHistory| leaf(&one.id) == leaf(resource);
         let (node, _) = self.left_behind.iter().find(|(_, left)| left.iter().any(is_it))?;
-        Some(format!("{node} has left with it running, and it may still run there").into())
+        Some(
+            format!("{node} left the cluster without stopping it, so it may still run there")
+                .into(),
+        )
     }
 
     /// What the DC plans with.

@@ -27,8 +27,7 @@ pub(super) fn alerts(state: &ClusterState) -> Vec<Text> {
         let (nodes, ends): (Vec<&str>, Vec<&Text>) = failed.unzip();
         found.extend(ends.first().map(|how| {
             Text::from(format!(
-                "alert {} has told nobody when it was last called on {} ({how}); the daemon's log there has \
-                 its words",
+                "the last call of alert {} failed on {} ({how}); the daemon log there has its output",
                 alert.id,
                 nodes.join(", ")
             ))
@@ -51,7 +50,7 @@ pub(super) fn unwatched(cib: &Cib, resources: &[ResourceReport]) -> Option<Text>
         cib.config.all_primitives().filter(is_unwatched).map(|one| one.id.as_str()).collect();
     (!ids.is_empty()).then(|| {
         let (named, typed) = (ids.join(", "), ids.join(" "));
-        format!("nobody watches {named}, for the monitors are disabled: rota resource manage {typed} --monitor").into()
+        format!("the monitors of {named} are disabled, so failures go undetected: rota resource manage {typed} --monitor").into()
     })
 }
 
@@ -70,7 +69,7 @@ pub(super) fn degraded(cib: &Cib, resources: &[ResourceReport]) -> Vec<Text> {
             if resources.iter().any(runs) {
                 let reason = look.exit_reason.as_deref().filter(|reason| !reason.is_empty());
                 let (node, reason) = (&state.uname, reason.unwrap_or("no reason given"));
-                found.push(format!("{id} is degraded on {node}, says its agent: {reason}").into());
+                found.push(format!("{id} is degraded on {node}: {reason}").into());
             }
         }
     }

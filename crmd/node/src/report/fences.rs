@@ -31,8 +31,8 @@ pub(super) fn unprotected(sight: &Sight, fencing: bool, now: WallTime) -> Option
     let bare: Vec<&str> = names.filter(|name| !is_reached(name)).map(|n| n.0.as_str()).collect();
     (fencing && (has_watchdogs || has_devices) && !bare.is_empty()).then(|| {
         format!(
-            "no fence device reaches {}: nothing could be recovered from there. Name the node in \
-             pcmk_host_list of a device, or create one ('rota stonith create'); one that is disabled does not count",
+            "no fence device is configured for {}, so resources could not be recovered from there. Add the node to \
+             the pcmk_host_list of an enabled device, or create one ('rota stonith create')",
             bare.join(", ")
         )
         .into()
@@ -46,9 +46,9 @@ pub(super) fn mistaken(sight: &Sight, now: WallTime) -> impl Iterator<Item = Tex
     unmatched.into_iter().map(Text::from).chain(known.into_iter().map(|known| {
         let (node, device) = (known.target, known.device.id);
         Text::from(format!(
-            "{device} said that {node} was off while it was heard: it switches another host, and is not asked \
-             for {node} any more. Correct it ('rota stonith update {device}'), or have it try again: rota \
-             stonith fence {node}"
+            "{device} reported {node} as off while it was sending heartbeats: it controls another host, and is no \
+             longer used for {node}. Correct it ('rota stonith update {device}'), or retry with: rota stonith fence \
+             {node}"
         ))
     }))
 }
@@ -67,16 +67,16 @@ pub(super) fn off_and_heard(sight: &Sight) -> impl Iterator<Item = Text> {
             // Who has stopped everything is not reset by its watchdog before it hears of the verdict.
             Some(Outcome::Proven(Proof::Watchdog { .. })) => return None,
             Some(Outcome::Proven(Proof::Administrator { who })) => {
-                (format!("{who} has confirmed it, and was wrong"), "Reboot it, or")
+                (format!("the manual confirmation by {who} was wrong"), "Reboot it, or")
             }
             _ => (
-                "its fence device switches something else".to_owned(),
+                "its fence device controls another host".to_owned(),
                 "Correct the device ('rota stonith config'), then",
             ),
         };
         let words = format!(
-            "{name} was proven off and is heard: {cause}. What ran there may run twice. {cure}: rota \
-             stonith fence {name}"
+            "{name} counts as fenced but is sending heartbeats: {cause}. Its resources may be running twice. {cure}: \
+             rota stonith fence {name}"
         );
         Some(words.into())
     })
@@ -96,8 +96,8 @@ pub(super) fn still_wanted(state: &ClusterState) -> impl Iterator<Item = Text> {
         state.fence_requests().filter(move |(target, _)| has_failed(target) && is_member(target));
     failed.map(|(target, asked)| {
         Text::from(format!(
-            "{} wants {target} fenced, and that is done as soon as a device can. If it is wanted no \
-             longer: rota stonith fence {target} --cancel",
+            "{} has requested fencing of {target}, which is retried until a device succeeds. To cancel it: rota \
+             stonith fence {target} --cancel",
             asked.by
         ))
     })
@@ -111,10 +111,9 @@ pub(super) fn copies(sight: &Sight) -> impl Iterator<Item = Text> {
         let name = &member.name;
         (state.is_copy(member.id, heard) || state.displaced_by(member.id, heard).is_some()).then(|| {
             format!(
-                "{name} is heard from another machine than the one that was lost: a copy of its disk, \
-                 perhaps, while the original may wake up. No device is asked, for it may switch the \
-                 new one; it is let in when the original is switched off for good and you say so: rota \
-                 stonith confirm {name}"
+                "{name} is running on different hardware than the host that was lost, perhaps from a copy of its \
+                 disk. It is not fenced automatically, because the device may control the new host. To let it join, \
+                 power the original off permanently and run: rota stonith confirm {name}"
             )
             .into()
         })

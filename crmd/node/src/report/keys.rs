@@ -27,9 +27,8 @@ pub(super) fn stands_still(sight: &Sight) -> Option<Text> {
     let first = away.first()?;
     let names: Vec<&str> = away.iter().map(|name| name.as_str()).collect();
     Some(Text::from(format!(
-        "the change of keys waits for {}: until then the old keys are good, too, also in the hands of \
-         hosts that were removed. It goes on when the node is back; if it is gone for good: 'rota \
-         cluster node remove {first}'",
+        "the key rotation is waiting for {}: until then the old keys stay valid, also on removed hosts. It resumes \
+         when the node rejoins; if the node is permanently lost, run 'rota cluster node remove {first}'",
         names.join(", ")
     )))
 }
@@ -41,8 +40,7 @@ pub(super) fn stay_with(state: &ClusterState, now: WallTime) -> Option<Text> {
     let patience = i64::try_from(REMOVED_WITHIN.as_secs()).unwrap_or(i64::MAX);
     (now.0.saturating_sub(at.0) > patience).then(|| {
         Text::from(format!(
-            "{name} was removed, and the keys that it has a copy of are still good: change them with \
-             'rota cluster keys rotate'"
+            "{name} was removed but still has valid cluster keys: run 'rota cluster keys rotate'"
         ))
     })
 }

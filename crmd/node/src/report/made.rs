@@ -59,7 +59,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     let spoiling = rota_cib::validate::spoiling(&state.cib.config);
     report
         .warnings
-        .extend(spoiling.into_iter().map(|f| format!("wrong in the configuration: {f}").into()));
+        .extend(spoiling.into_iter().map(|f| format!("configuration error: {f}").into()));
     report.warnings.extend(sight.doings.refused.clone());
     report.warnings.extend(left_alone);
     report.warnings.extend(leaving(sight));
@@ -80,9 +80,9 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     report.warnings.extend(state.left_running().iter().map(|(node, left)| {
         let ids: Vec<&str> = left.iter().map(|one| one.id.as_str()).collect();
         Text::from(format!(
-            "{node} has left with {} running, for nobody manages that there: elsewhere it starts \
-             only when {node} is back, fenced, or confirmed off ('rota stonith confirm {node}'). To manage it \
-             again before that has {node} fenced",
+            "{node} left the cluster with unmanaged resources running: {}. They start elsewhere only after {node} \
+             rejoins, is fenced, or is confirmed off ('rota stonith confirm {node}'). Managing them again before \
+             that fences {node}",
             ids.join(", ")
         ))
     }));
@@ -111,7 +111,7 @@ fn resource(sight: &Sight, restraint: &Restraint, found: rota_policy::Running) -
 
 /// Says as well that an instance is no mere replica, before the command that ends the reason.
 fn with_doubt(why: Option<Text>) -> Text {
-    const DOUBT: &str = "it may be promoted, and keeps another one from that";
+    const DOUBT: &str = "it may be promoted, which blocks the promotion of another instance";
     let Some(why) = why else { return DOUBT.into() };
     let (reason, command) = why.split_at(why.find(" -> ").unwrap_or(why.len()));
     format!("{}; {DOUBT}{command}", reason.trim_end()).into()
@@ -190,7 +190,7 @@ fn standby_behind_maintenance(state: &ClusterState, nodes: &[NodeReport]) -> Vec
             && is_true(state, &node.name, "standby")
     };
     let said = |NodeReport { name, .. }: &NodeReport| {
-        format!("{name} is in standby as well: what runs there leaves when its maintenance ends")
+        format!("{name} is also in standby: its resources move away when its maintenance ends")
             .into()
     };
     nodes.iter().filter(hides).map(said).collect()
@@ -207,7 +207,7 @@ fn leaving(sight: &Sight) -> impl Iterator<Item = Text> {
     let asked =
         asked.filter(|id| cib::is_asked_to_leave(&state.cib, **id) && !sight.departed.contains(id));
     asked.filter_map(|id| state.name_of(*id)).map(|name| {
-        format!("{name} is shutting down: it takes nothing, and leaves when all has stopped there")
+        format!("{name} is shutting down: it accepts no resources, and leaves once all of its own have stopped")
             .into()
     })
 }
@@ -215,7 +215,7 @@ fn leaving(sight: &Sight) -> impl Iterator<Item = Text> {
 /// Nobody has typed it, and `unstandby` does not end it.
 fn in_standby_by_failure(node: &NodeName) -> Text {
     format!(
-        "{node} is in standby for a failure there (on-fail=standby), until that expires or is cleaned up: rota \
+        "{node} is in standby because of a failure (on-fail=standby), until that expires or is cleaned up: rota \
          resource cleanup node={node}"
     )
     .into()
@@ -224,8 +224,8 @@ fn in_standby_by_failure(node: &NodeName) -> Text {
 /// What people forget to end: while it lasts nothing is recovered.
 fn left_alone(sight: &Sight, now: WallTime) -> Option<Text> {
     cib::is_maintenance_mode(&sight.state.cib, now, &sight.zone).then(|| {
-        "maintenance mode: services are left as they are, and nothing is recovered, until 'rota property \
-         set maintenance-mode=false'"
+        "maintenance mode: no resource is started, stopped or recovered until 'rota property set \
+         maintenance-mode=false'"
             .into()
     })
 }
@@ -263,8 +263,8 @@ fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
                     format!("proven off: {}", state.proof_in_words(proof)).into()
                 }
                 Outcome::TurnedOn => "switched on again".into(),
-                Outcome::OnFailed { why } => format!("could not be switched on: {why}").into(),
-                Outcome::Exhausted { why } => format!("no device could do it: {why}").into(),
+                Outcome::OnFailed { why } => format!("power-on failed: {why}").into(),
+                Outcome::Exhausted { why } => format!("all fence devices failed: {why}").into(),
                 Outcome::Withdrawn => "no longer wanted".into(),
             };
             FencingReport {
@@ -287,11 +287,11 @@ impl ClusterState {
     /// Why a plan has a node fenced, as people read it.
     pub(crate) fn why_fenced(&self, target: &NodeName) -> &'static str {
         match self.node_named(target).map(|member| member.id) {
-            Some(id) if self.is_lost(id) => "it was lost without a goodbye",
+            Some(id) if self.is_lost(id) => "it was lost unexpectedly",
             Some(id) if self.view.members.contains_key(&id) => {
-                "a service has failed there, and may still run"
+                "a resource has failed there, and may still be running"
             }
-            Some(_) | None => "nobody knows what runs there",
+            Some(_) | None => "the state of its resources is unknown",
         }
     }
 

@@ -34,8 +34,8 @@ impl Restraint {
         };
         let (_, node) = self.spared.iter().find(is_it).filter(|_| found.failed)?;
         Some(Text::from(format!(
-            "{SPARED}, and {node} is not fenced for that: it has cost a node already -> rota resource \
-             cleanup {id} node={node}"
+            "{SPARED}, and {node} is not fenced for that, because this resource has already caused a fencing -> rota \
+             resource cleanup {id} node={node}"
         )))
     }
 }

@@ -16,8 +16,8 @@ pub fn lost<'a>(entries: impl IntoIterator<Item = &'a Node>) -> Option<String> {
     }
     (!lines.is_empty()).then(|| {
         format!(
-            "What was said of {} goes, too. When one has joined again, say it \
-             again, or services that ask for it do not start there:\n{}",
+            "The attributes and utilization of {} are removed too. Restore them after a node has rejoined, or \
+             resources that depend on them will not start there:\n{}",
             names.join(" and "),
             lines.join("\n")
         )

@@ -56,12 +56,13 @@ fn lost(report: &StatusReport) -> impl Iterator<Item = Trouble> {
         let fencing = report.fencing_now.iter().find(|now| now.target == *name);
         let phase = fencing.map(|now| format!(" ({})", now.phase)).unwrap_or_default();
         let lost = Trouble::new(format!(
-            "{name} is lost: what ran there waits until it is proven off{phase}"
+            "{name} is lost: its resources are not recovered until it is fenced{phase}"
         ));
         match fencing {
             Some(now) if !now.stuck => lost,
-            _ => lost
-                .mended_by(format!("rota stonith confirm {name}   (once you see that it is off)")),
+            _ => lost.mended_by(format!(
+                "rota stonith confirm {name}   (after verifying that it is off)"
+            )),
         }
     })
 }

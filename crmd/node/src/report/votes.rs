@@ -13,12 +13,12 @@ pub(super) fn warnings(nodes: &[NodeReport], quorum: bool) -> Vec<Text> {
     warnings.extend(nodes.iter().filter(away).map(|node| {
         let name = &node.name;
         if !quorum {
-            return Text::from(format!("{name}, a witness, is away, and its vote is needed: start it"));
+            return Text::from(format!("the witness {name} is offline, and its vote is needed: start it"));
         }
         Text::from(format!(
-            "{name}, a witness, is away: services go on and move as before, but its vote is missing when \
-             another node is lost. Start it, or replace it: 'rota cluster node remove {name}', then 'rota \
-             cluster join … --witness' on another host"
+            "the witness {name} is offline: resources are unaffected, but its vote will be missing if another node \
+             is lost. Start it, or replace it: 'rota cluster node remove {name}', then 'rota cluster join … \
+             --witness' on another host"
         ))
     }));
     warnings
@@ -38,17 +38,17 @@ pub const fn majority(nodes: usize) -> usize {
 pub fn even(votes: usize) -> Option<Text> {
     match votes {
         2 => Some(
-            "two nodes vote: when one is lost, the other one goes on when a fence device has proven it off, \
-             and after a power-cut of both it waits for the other. A third one spares you both; a small \
-             machine that runs nothing will do ('rota cluster join … --witness')"
+            "only two nodes vote: failover needs power fencing, and after both lose power each waits for the other. \
+             A third vote removes both limits; a small machine that runs no resources is enough ('rota cluster join \
+             … --witness')"
                 .into(),
         ),
         0 => None,
         even if even.is_multiple_of(2) => Some(
             format!(
-                "{even} nodes vote: no more of them may be lost than of {}, and when the network breaks in \
-                 the middle all services stop. Let one more in; a small machine that runs nothing will do \
-                 ('rota cluster join … --witness')",
+                "{even} nodes vote: they tolerate no more failures than {}, and an even network split stops all \
+                 resources. Add a vote; a small machine that runs no resources is enough ('rota cluster join … \
+                 --witness')",
                 even - 1
             )
             .into(),
@@ -90,7 +90,7 @@ mod tests {
     #[test]
     fn a_witness_is_missed_only_when_it_is_away() {
         assert!(warnings(&nodes(3, Some(NodeCondition::Standby)), true).is_empty());
-        for (quorum, word) in [(true, "services go on"), (false, "start it")] {
+        for (quorum, word) in [(true, "resources are unaffected"), (false, "start it")] {
             let found = warnings(&nodes(3, Some(NodeCondition::Offline)), quorum);
             assert!(found.len() == 1 && found[0].contains(word), "{found:?}");
         }

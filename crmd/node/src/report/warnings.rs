@@ -8,12 +8,12 @@ use crate::sight::Sight;
 
 use super::{NodeCondition, StatusReport, votes};
 
-pub(super) const NO_LOG: &str = "this host has no log: it waits for a member that leads, and learns from it. If the others \
-     have quorum, look at the links; if none of them has: 'rota status' there says how to go on";
+pub(super) const NO_LOG: &str = "this node has no Raft log, and is waiting to resynchronise from the leader. If the \
+     other nodes have quorum, check the links; otherwise run 'rota status' there for the next step";
 
 /// What is said where fencing is on and nothing could do it.
-pub const NO_FENCER: &str = "fencing is on, but there is no fence device: nothing can be recovered from a lost node. \
-     Create one for each node with 'rota stonith create', or use watchdogs: 'rota property set \
+pub const NO_FENCER: &str = "fencing is enabled, but there is no fence device: resources cannot be recovered from a \
+     lost node. Create one for each node with 'rota stonith create', or use watchdogs: 'rota property set \
      stonith-watchdog-timeout=30s'";
 
 impl StatusReport {
@@ -46,9 +46,8 @@ pub(super) fn warnings(sight: &Sight, report: &StatusReport, is_left_alone: bool
         report.fencing_now.iter().filter(|f| f.stuck).map(|f| (&f.target, &f.phase)).collect();
     if !report.fencing {
         warnings.push(
-            "fencing is switched off: a node that is cut off may go on running what others \
-             recover. Configure devices with 'rota stonith create' and switch it on with 'rota \
-             property set stonith-enabled=true'"
+            "fencing is disabled: an isolated node may keep running resources that the others recover. Configure \
+             devices with 'rota stonith create', then run 'rota property set stonith-enabled=true'"
                 .into(),
         );
     } else if report.lacks_fencer() {
@@ -63,8 +62,8 @@ pub(super) fn warnings(sight: &Sight, report: &StatusReport, is_left_alone: bool
             None if !report.quorum => {
                 warnings.push(
                     format!(
-                        "{name} was lost: without a quorum nobody is fenced, and nothing is recovered. \
-                         Switch a lost node on; if most are gone for good: 'rota cluster recover'"
+                        "{name} was lost, and without quorum no node is fenced and no resource is recovered. Start a \
+                         lost node, or run 'rota cluster recover' if the majority is permanently lost"
                     )
                     .into(),
                 );
@@ -74,8 +73,8 @@ pub(super) fn warnings(sight: &Sight, report: &StatusReport, is_left_alone: bool
             None if !report.fencing => {
                 warnings.push(
                     format!(
-                        "{name} was lost, and fencing is switched off: what ran there is started \
-                         elsewhere, and may run twice"
+                        "{name} was lost, and fencing is disabled: its resources are started elsewhere, and may run \
+                         twice"
                     )
                     .into(),
                 );
@@ -83,14 +82,14 @@ pub(super) fn warnings(sight: &Sight, report: &StatusReport, is_left_alone: bool
             }
             None => match report.fencing_now.iter().find(|now| now.target == *name) {
                 Some(now) if node.watchdog_s.is_some() => now.phase.to_string(),
-                None if is_left_alone => "in maintenance mode nobody is fenced".to_owned(),
+                None if is_left_alone => "no node is fenced in maintenance mode".to_owned(),
                 _ => "it is being fenced".to_owned(),
             },
         };
         warnings.push(
             format!(
-                "{name} was lost and is not proven off, so nothing of it is recovered; {why}. If \
-                 you know for certain that it is off, say so: 'rota stonith confirm {name}'"
+                "{name} was lost and is not fenced yet, so its resources are not recovered; {why}. If you are \
+                 certain that it is off, run 'rota stonith confirm {name}'"
             )
             .into(),
         );

@@ -13,13 +13,15 @@ pub(super) fn warnings(sight: &Sight, now: WallTime) -> Vec<Text> {
     }
     if sight.voters.len() < VOTERS_MIN {
         return vec![
-            "no watchdog is armed: with fewer than three votes whoever is left would reset itself, too. Add a \
-             node or a witness, or 'rota property unset stonith-watchdog-timeout'"
+            "no watchdog is armed: with fewer than three votes the survivor would reset itself too. Add a node or a \
+             witness, or run 'rota property unset stonith-watchdog-timeout'"
                 .into(),
         ];
     }
     if sight.quorum && state.level() < crate::protocol::level::WATCHDOGS {
-        return vec!["no watchdog is armed before all nodes run a Rota that knows of them".into()];
+        return vec![
+            "no watchdog is armed until all nodes run a release that supports watchdogs".into(),
+        ];
     }
     let unusable = state.watchdogs.unusable.iter();
     unusable
@@ -27,7 +29,7 @@ pub(super) fn warnings(sight: &Sight, now: WallTime) -> Vec<Text> {
             let name = state.name_of(*node)?;
             Some(
                 format!(
-                    "the watchdog of {name} cannot be used, so that no wait proves it off: {why}"
+                    "the watchdog of {name} is unusable, so the node cannot be fenced by watchdog: {why}"
                 )
                 .into(),
             )

@@ -47,9 +47,10 @@ impl ClusterState {
         news: &mut Vec<News>,
     ) -> Result<(), Text> {
         if self.watchdog_of(target).is_some_and(|armed| armed.is_doomed) {
-            return Err(
-                format!("it is too late: the watchdog of {target} is not fed any more").into()
-            );
+            return Err(format!(
+                "cannot cancel the fencing: the watchdog of {target} is already about to reset it"
+            )
+            .into());
         }
         let Some(request) = self.fence_request(target).cloned() else {
             return Err(format!(

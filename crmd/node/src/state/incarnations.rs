@@ -32,15 +32,14 @@ impl ClusterState {
         news: &mut Vec<News>,
     ) -> Result<Option<Member>, Text> {
         if view.id <= self.view.id {
-            return Err("a newer view has been installed meanwhile".into());
+            return Err("a newer membership has been committed meanwhile".into());
         }
         let change = self.view.change_to(view);
         if let Some((node, _)) =
             change.joined.iter().find(|(node, life)| self.is_copy(*node, *life))
         {
             return Err(Text::from(format!(
-                "node {node} is heard from another machine than the one that was lost, which is not \
-                 proven off"
+                "node {node} is running on different hardware than the lost host, which is not fenced yet"
             )));
         }
         self.view = view.clone();

@@ -22,7 +22,7 @@ impl ClusterState {
         let waits_for = self.keys_wait_for();
         if self.keys.as_ref().is_some_and(KeyChange::is_open) {
             return Err(Text::from(format!(
-                "the keys are being changed already; that waits for {}",
+                "a key rotation is already in progress, and is waiting for {}",
                 waits_for.iter().map(|name| name.as_str()).collect::<Vec<_>>().join(", ")
             )));
         }
@@ -36,7 +36,7 @@ impl ClusterState {
             let waits_for = self.keys_wait_for();
             let names: Vec<&str> = waits_for.iter().map(|name| name.as_str()).collect();
             return Err(Text::from(format!(
-                "the keys were changed several times, and {} has yet to follow: start it first",
+                "{} has missed several key rotations: start it first",
                 names.join(", ")
             )));
         }

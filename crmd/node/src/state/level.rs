@@ -46,8 +46,8 @@ impl ClusterState {
         let away = &nodes.find(|node| !self.view.members.contains_key(&node.id))?.name;
         (self.reached < level).then(|| {
             Text::from(format!(
-                "{away} is away, and may run an older Rota, which does not know this: upgrade and start it first, \
-                 or take it out with 'rota cluster node remove {away}'"
+                "{away} is offline, and may run an older release that does not support this: upgrade and start it \
+                 first, or remove it with 'rota cluster node remove {away}'"
             ))
         })
     }

@@ -15,7 +15,7 @@ impl ClusterState {
     /// Somebody wants other links: the members are to try it.
     pub(super) fn links_wanted(&mut self, wish: &LinkWish) -> Result<(), Text> {
         if self.links.as_ref().is_some_and(|trial| trial.outcome.is_none()) {
-            return Err("the links are being changed already; try again in a moment".into());
+            return Err("another link change is in progress; try again in a moment".into());
         }
         let (link, addresses) = match wish {
             LinkWish::Add(addresses) => (self.free_link()?, self.addresses(addresses)?),
@@ -50,8 +50,8 @@ impl ClusterState {
         let away = &self.roster.values().find(is_away)?.name;
         let moved: Vec<&str> = addresses.keys().map(|name| name.as_str()).collect();
         Some(Text::from(format!(
-            "{away} is away, and would look for {} at the old address when it comes back: start it first, or \
-             take it out with 'rota cluster node remove {away}'",
+            "{away} is offline, and would use the old address of {} when it returns: start it first, or remove it \
+             with 'rota cluster node remove {away}'",
             moved.join(", ")
         )))
     }
@@ -90,7 +90,7 @@ impl ClusterState {
         let known = self.link_numbers();
         if given.len() != known.len() {
             return Err(Text::from(format!(
-                "this cluster has {} links, the newcomer names {}; give --link once for each",
+                "this cluster has {} links, but the new node has {}; give --link once for each",
                 known.len(),
                 given.len()
             )));
@@ -115,8 +115,7 @@ impl ClusterState {
         self.has_link(link)?;
         if self.link_numbers().len() == 1 {
             return Err(Text::from(format!(
-                "link {link} is the only one: the nodes would lose each other. Add another one first, \
-                 'rota cluster link add NODE=ADDRESS…'"
+                "link {link} is the only link. Add another one first: 'rota cluster link add NODE=ADDRESS…'"
             )));
         }
         Ok(())
@@ -134,8 +133,8 @@ impl ClusterState {
             };
             if !self.view.members.contains_key(&member.id) {
                 return Err(Text::from(format!(
-                    "{name} is away, and cannot say whether it has the address {}: start it first, \
-                     or take it out with 'rota cluster node remove {name}'",
+                    "{name} is offline, so its address {} cannot be verified: start it first, or remove it with \
+                     'rota cluster node remove {name}'",
                     address.ip()
                 )));
             }

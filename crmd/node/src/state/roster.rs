@@ -11,8 +11,8 @@ use std::sync::Arc;
 use super::{ClusterState, News};
 
 /// The answer to a newcomer without a good secret.
-pub const NO_SUCH_TOKEN: &str = "the join line was used already or is too old; make a new one with \
-                                 'rota cluster token' on a member";
+pub const NO_SUCH_TOKEN: &str = "the join token has expired or was already used; create a new one with 'rota cluster \
+     token' on a member";
 
 impl ClusterState {
     /// The full node of this name.
@@ -56,7 +56,7 @@ impl ClusterState {
         news: &mut Vec<News>,
     ) -> Result<Option<Member>, Text> {
         if !self.roster.is_empty() {
-            return Err("the cluster has been founded already".into());
+            return Err("the cluster already exists".into());
         }
         self.name = cluster.clone();
         self.cib = Arc::new(cib::first_cib(cluster));
@@ -117,16 +117,17 @@ impl ClusterState {
         }
         let may_run = self.is_lost(node) && !self.runs_nothing(node);
         if self.view.members.contains_key(&node) || may_run {
-            return Err("the node is up, or not proven off; stop it first with 'rota cluster \
-                        stop' there, or fence it"
-                .into());
+            return Err(
+                "the node is online or unclean; run 'rota cluster stop' there first, or fence it"
+                    .into(),
+            );
         }
         if let Some(left) = self.name_of(node).and_then(|name| self.left_running().remove(name)) {
             // Nobody would know any more that they may run there, and others would start them.
             let services: Vec<&str> = left.iter().map(|one| one.id.as_str()).collect();
             return Err(Text::from(format!(
-                "the node left with services that may still run there ({}); start it, manage them \
-                 again and repeat this, or switch it off with 'rota stonith fence', or vouch for it with 'rota stonith confirm'",
+                "the node left with resources that may still be running ({}). Start it and manage them again, fence \
+                 it with 'rota stonith fence', or confirm that it is off with 'rota stonith confirm'",
                 services.join(", ")
             )));
         }

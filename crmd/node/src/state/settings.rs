@@ -38,7 +38,7 @@ impl ClusterState {
 
     fn rename(&mut self, name: &Text, at: WallTime, news: &mut Vec<News>) -> Result<(), Text> {
         NodeName(name.clone()).check().map_err(|_| {
-            format!("{name:?} is no name for a cluster: take letters, digits, '.', '-' and '_'")
+            format!("{name:?} is not a valid cluster name: use letters, digits, '.', '-' and '_'")
         })?;
         let naming =
             self.cib.config.properties.iter().filter(|set| set.get(NAME_PROPERTY).is_some());
@@ -54,7 +54,7 @@ impl ClusterState {
     pub(crate) fn retime(&mut self, lost_after: Option<Duration>) -> Result<(), Text> {
         if lost_after.is_some_and(|time| !(LOST_AFTER_MIN..=LOST_AFTER_MAX).contains(&time)) {
             return Err(Text::from(format!(
-                "a node counts as lost after {} ms at the soonest, and after {} s at the latest",
+                "the failure detection time must be between {} ms and {} s",
                 LOST_AFTER_MIN.as_millis(),
                 LOST_AFTER_MAX.as_secs()
             )));

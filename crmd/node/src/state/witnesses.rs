@@ -54,8 +54,8 @@ impl ClusterState {
         self.cib = before;
         let name = self.name_of(*first).map_or_else(|| first.to_string(), ToString::to_string);
         Err(Text::from(format!(
-            "{name} is a witness, and runs no services. To have it run some, take it out ('rota cluster node \
-             remove {name}') and let it join without --witness"
+            "{name} is a witness, and runs no resources. To change that, remove it ('rota cluster node remove \
+             {name}') and join it again without --witness"
         )))
     }
 }

@@ -20,7 +20,7 @@ fn a_secret_opens_the_door_once_and_not_for_ever() {
     assert!(matches!(log.propose(knock("n7")).0, Answer::Refused(_)), "no such secret");
 
     log.propose(Entry::TokenMade { digest, expires: WallTime(NOW.0 - 1) });
-    assert!(matches!(log.propose(knock("n7")).0, Answer::Refused(_)), "too old");
+    assert!(matches!(log.propose(knock("n7")).0, Answer::Refused(_)), "has expired");
 
     log.propose(Entry::TokenMade { digest, expires: WallTime(NOW.0 + 60) });
     assert!(matches!(log.propose(knock("n7")).0, Answer::Admitted(_)));

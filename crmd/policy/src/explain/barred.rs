@@ -34,7 +34,9 @@ impl Causes<'_, '_> {
         let blocked =
             |f: &&Fact| matches!(f.reason, Reason::Blocked { .. } | Reason::MultiplyActive { .. });
         if let Some(root) = fact.because.iter().find(blocked) {
-            let step = format_smolstr!("it must be with {with}, and nothing can be with that now");
+            let step = format_smolstr!(
+                "it is colocated with {with}, which accepts no dependent resources now"
+            );
             return Some(Origin { path: vec![step], reason: root.reason.clone() });
         }
         // The other went first: whatever moved it moves this one.
@@ -55,7 +57,7 @@ impl Causes<'_, '_> {
         if leaf != rid && moves && company > 0 {
             let further = self.own(leaf, Verb::Stop, None, None, company - 1)?;
             let moves = self.movement(other);
-            origin.path.push(format_smolstr!("it must be with {with}, and {moves}"));
+            origin.path.push(format_smolstr!("it is colocated with {with}, and {moves}"));
             origin.path.extend(further.path);
             origin.reason = further.reason;
         }
@@ -76,7 +78,7 @@ impl Causes<'_, '_> {
         let facts = facts::of(self.world, leaf, here);
         if let Some(fact) = facts.into_iter().find(|f| facts::bars(f) && !mutual(f)) {
             let id = &self.world.rscs[other].id;
-            let step = format_smolstr!("{id}, which must be with it, cannot be there");
+            let step = format_smolstr!("{id}, which is colocated with it, cannot run there");
             return Some(Origin { path: vec![step], reason: fact.reason });
         }
         colocs_as_primary(self.world, leaf).into_iter().find_map(|i| {

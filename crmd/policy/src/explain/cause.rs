@@ -106,17 +106,19 @@ impl Causes<'_, '_> {
             Verb::Cancel => {
                 let why = match act.reason.as_deref() {
                     Some("orphan") => "this recurring operation is not configured any more".into(),
-                    Some("disabled") => "this recurring operation is switched off".into(),
+                    Some("disabled") => "this recurring operation is disabled".into(),
                     Some(other) => Text::from(other),
-                    None => "this recurring operation is not wanted in this role".into(),
+                    None => "this recurring operation does not apply to this role".into(),
                 };
                 Reason::Recurring { why }
             }
-            Verb::ClearFailures => Reason::Other {
-                words: format_smolstr!("its failures need not be kept: {}", reason()?),
-            },
-            Verb::LiftLock => Reason::Other { words: "its shutdown lock is over".into() },
-            Verb::Delete => Reason::Other { words: "nobody needs its history any more".into() },
+            Verb::ClearFailures => {
+                Reason::Other { words: format_smolstr!("its failures are cleared: {}", reason()?) }
+            }
+            Verb::LiftLock => Reason::Other { words: "its shutdown lock has expired".into() },
+            Verb::Delete => {
+                Reason::Other { words: "its operation history is no longer needed".into() }
+            }
             Verb::Start
             | Verb::Stop
             | Verb::Promote
@@ -143,9 +145,9 @@ impl Causes<'_, '_> {
             .flat_map(|&verb| self.acts.all(rid, verb))
             .any(|a| self.acts.happens(a));
         let why = if begins {
-            "it is repeated from now on, as configured"
+            "recurring operation, as configured"
         } else {
-            "it is configured and not going on"
+            "it is configured but not active"
         };
         Some(Reason::Recurring { why: why.into() })
     }
@@ -314,7 +316,7 @@ impl Causes<'_, '_> {
             (Some(words), _) => Reason::Other { words: words.as_str().into() },
             (None, Verb::Promote) if primitive => Reason::NotPromoted,
             (None, Verb::Start) if primitive => Reason::NotRunning,
-            (None, _) => Reason::Other { words: "the plan needs it".into() },
+            (None, _) => Reason::Other { words: "other actions depend on it".into() },
         }
     }
 

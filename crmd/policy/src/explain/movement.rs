@@ -24,7 +24,7 @@ impl Causes<'_, '_> {
             };
             return match (does(Verb::Stop), does(Verb::Start)) {
                 (true, false) if goes_on() => format_smolstr!("the instances of {id} change"),
-                (true, true) => format_smolstr!("{id} is stopped and started"),
+                (true, true) => format_smolstr!("{id} is restarted"),
                 (true, false) => format_smolstr!("{id} is stopped"),
                 (false, true) => format_smolstr!("{id} is started"),
                 (false, false) if does(Verb::Promote) => format_smolstr!("{id} is promoted"),
@@ -60,7 +60,7 @@ impl Causes<'_, '_> {
                 format_smolstr!("{id} is demoted on {}", name(h))
             }
             (Some(h), _) if happens(Verb::Reload) => {
-                format_smolstr!("{id} takes up its new parameters on {}", name(h))
+                format_smolstr!("{id} reloads its parameters on {}", name(h))
             }
             (Some(h), _) => format_smolstr!("{id} is on {}", name(h)),
             (None, _) => format_smolstr!("{id} is not running"),

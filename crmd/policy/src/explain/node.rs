@@ -10,7 +10,7 @@ use crate::model::Nid;
 pub(super) fn why_fenced(world: &Assignment<'_>, why: &str) -> Text {
     match world.lacks_fencer() {
         true => format!(
-            "{why} (there is no fence device: all waits for somebody to confirm that it is off)"
+            "{why} (there is no fence device: recovery waits for a manual confirmation that it is off)"
         )
         .into(),
         false => why.into(),

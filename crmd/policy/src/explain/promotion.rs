@@ -94,8 +94,8 @@ pub(super) fn better(world: &Assignment<'_>, clone: Rid, leaf: Rid) -> Option<Re
         let other = &world.rscs[other];
         let (id, node) = (&other.conf_id, &world.nodes[*other.running_on.first()?].name);
         let words = format_smolstr!(
-            "{id} on {node} may be promoted: its role is not known, and nobody stops it (mend it there, then: rota \
-             resource cleanup {id} node={node})"
+            "{id} on {node} may be promoted: its role is unknown, and the cluster will not stop it (fix it there, \
+             then: rota resource cleanup {id} node={node})"
         );
         return Some(Reason::Other { words });
     }
@@ -107,7 +107,7 @@ pub(super) fn better(world: &Assignment<'_>, clone: Rid, leaf: Rid) -> Option<Re
     })?;
     let name = |rid: Rid| world.choice[rid].assigned.map(|n| world.nodes[n].name.clone());
     if crate::assign::promote::comes_last(world, instance_of(world, clone, leaf)) {
-        let consequence = format!("its promotion on {}: others come first for now", name(leaf)?);
+        let consequence = format!("its promotion on {}: other actions come first", name(leaf)?);
         return Some(Reason::Failed { failure: None, consequence: consequence.into() });
     }
     let score = |rid: Rid| total(world, clone, rid).unwrap_or(-crate::score::INF);

@@ -351,9 +351,9 @@ fn mark_what_decided(world: &Assignment<'_>, target: &target::Target, nodes: &mu
     let by = if world.opts.placement == crate::model::Placement::Balanced {
         "placement-strategy=balanced prefers the node with more capacity left"
     } else if stays {
-        "the emptier node is taken, then the one where it is"
+        "the node with fewer resources wins, then the current node"
     } else {
-        "the emptier node is taken, then the first by name"
+        "the node with fewer resources wins, then the first by name"
     };
     let tie = Fact::new(Reason::Tie { by: by.into() }, None, about);
     if let Some(node) = nodes.iter_mut().find(|n| is_chosen(n)) {

@@ -7,7 +7,7 @@ use super::reason::{Fact, NodeState, Reason};
 use crate::score;
 
 const EXCLUSIVE: &str =
-    "only nodes with resource-discovery=exclusive are allowed, and this is none";
+    "only nodes with resource-discovery=exclusive are allowed, and this is not one";
 const OPT_IN: &str = "the cluster is opt-in (symmetric-cluster=false) and nothing allows this node";
 
 /// Who is being explained, and where.
@@ -37,9 +37,9 @@ pub(super) fn node_words(node: &str, state: NodeState, why: Option<&str>) -> Str
         (NodeState::StandbyByFailure, _) => {
             format!("{node} is in standby because of a failure there (on-fail=standby)")
         }
-        (NodeState::Witness, _) => format!("{node} is a witness, and runs no services"),
+        (NodeState::Witness, _) => format!("{node} is a witness, and runs no resources"),
         (NodeState::Maintenance, _) => format!("{node} is in maintenance"),
-        (NodeState::Joining, _) => format!("{node} is heard but not yet a member"),
+        (NodeState::Joining, _) => format!("{node} is reachable but not yet a member"),
         (NodeState::Leaving, _) => format!("{node} is shutting down"),
         (NodeState::Offline, _) => format!("{node} is offline"),
         (NodeState::Unconnected, _) => format!("{node} has no connection"),
@@ -65,7 +65,7 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
             location(constraint, resource, *manual, rule.as_ref(), against, about)
         }
         Reason::Stickiness => "stickiness: it is active here".into(),
-        Reason::Held => "it cannot leave: something that has to stop before it is blocked".into(),
+        Reason::Held => "it cannot move: a resource that must stop first is blocked".into(),
         Reason::Colocation { constraint, with, with_role, with_node, score } => {
             let how = company(*score, with_role.as_ref());
             format!("colocation {constraint}: {how} {with}, which {}", at(with_node))
@@ -102,10 +102,10 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
         Reason::MultiplyActive { nodes } => format!("it is active on {} at once", list(nodes)),
         Reason::NoQuorum { policy } => format!("there is no quorum (no-quorum-policy={policy})"),
         Reason::CloneNode { clone, limit } => {
-            format!("{clone} has {limit} here, as many as it may (clone-node-max)")
+            format!("{clone} already has {limit} here (clone-node-max)")
         }
         Reason::CloneEnough { clone, limit } => {
-            format!("{clone} has all its {limit} elsewhere (clone-max)")
+            format!("{clone} already has all its {limit} elsewhere (clone-max)")
         }
         Reason::Promotion { attribute } => format!("promotion score ({attribute})"),
         Reason::NoPromotionScore { clone } => {
@@ -120,11 +120,11 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
         Reason::Better { from, score_from, to, score_to, by } => {
             better((from, *score_from), (to, *score_to), by)
         }
-        Reason::NoNode { nodes } if nodes.is_empty() => "there is no node for it".into(),
+        Reason::NoNode { nodes } if nodes.is_empty() => "no node is available for it".into(),
         Reason::NoNode { nodes } => format!("no node can run it: {}", nodes.join("; ")),
-        Reason::NotRunning => "it does not run and shall".into(),
+        Reason::NotRunning => "it is enabled but not running".into(),
         Reason::NotPromoted => "it is to be promoted and is not".into(),
-        Reason::Unknown => "nobody has looked yet whether it runs there".into(),
+        Reason::Unknown => "it has not been probed there yet".into(),
         Reason::Definition { resource, changes } if changes.is_empty() => {
             format!("definition change of {resource}")
         }
@@ -134,7 +134,7 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
         Reason::Dangling => "a live migration was interrupted".into(),
         Reason::Recurring { why } => why.to_string(),
         Reason::Fence { node, why } => format!("{node} is to be fenced: {why}"),
-        Reason::Container { container } => format!("{container}, which it lives in, is restarted"),
+        Reason::Container { container } => format!("its container {container} is restarted"),
         Reason::Other { words } => words.to_string(),
     }
 }
@@ -299,7 +299,7 @@ fn threshold(
 fn better((from, score_from): (&str, i32), (to, score_to): (&str, i32), by: &[Text]) -> String {
     if score_from == score_to {
         let score = score::text(score_to);
-        return format!("{to} has the same score, {score}, and was taken");
+        return format!("{to} has the same score, {score}, and won the tie");
     }
     let by = if by.is_empty() { String::new() } else { format!(": {}", by.join("; ")) };
     format!("{to} has score {}, {from} only {}{by}", score::text(score_to), score::text(score_from))
@@ -327,5 +327,5 @@ fn capacity(needs: &[Text], has: &[Text]) -> String {
 fn wanted_by(constraint: &str, by: &str, against: bool) -> String {
     let wish = if against { "would not come here" } else { "would come here" };
     let kind = if constraint.starts_with("group ") { "" } else { "colocation " };
-    format!("{kind}{constraint}: {by}, which is to be with it, {wish}")
+    format!("{kind}{constraint}: {by}, which is colocated with it, {wish}")
 }

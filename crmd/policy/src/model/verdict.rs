@@ -31,9 +31,9 @@ impl Control {
     pub fn why_spared(self) -> &'static str {
         match self {
             Self::Blocked(Some(Spared::NotExecuted)) => "its stop could not be executed at all",
-            Self::Blocked(Some(Spared::CostANode)) => "it has cost a node already",
+            Self::Blocked(Some(Spared::CostANode)) => "it has already caused a fencing",
             Self::Blocked(Some(Spared::NodeNeeded)) => {
-                "its node would be fenced for that, and without it the cluster would lose its quorum"
+                "fencing its node for that would cost the cluster its quorum"
             }
             Self::Blocked(None) | Self::Managed | Self::LeftAlone => "",
         }

@@ -68,7 +68,7 @@ impl FencingJob {
         let able = devices.iter().filter(is_able);
         let legs: Vec<Leg> = able.map(|id| Leg::new(id.clone(), Action::On)).collect();
         if legs.is_empty() && self.requests.on_wanted() {
-            self.ledger.note("no fence device is known to reach this node".into());
+            self.ledger.note("no fence device is configured for this node".into());
             todo.push(self.note(now, Outcome::OnFailed { why: self.ledger.summary() }));
             return self.enter_ended();
         }

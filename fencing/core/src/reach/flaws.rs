@@ -18,14 +18,14 @@ const ADDRESS: [&str; 8] =
 pub fn why_unused(devices: &[Device], target: &NodeName, level: &[DeviceId]) -> Option<Text> {
     let device = |id: &DeviceId| devices.iter().find(|device| device.id == *id);
     let why = level.iter().find_map(|id| match device(id).map(|device| &device.targets) {
-        None => Some(format!("{id} is disabled, or no fence device")),
+        None => Some(format!("{id} is disabled, or is not a fence device")),
         Some(Targets::Listed(None)) => None,
         Some(targets) => {
-            targets.plug(target).is_none().then(|| format!("{id} is not for {target}"))
+            targets.plug(target).is_none().then(|| format!("{id} is not configured for {target}"))
         }
     });
     let switches = level.iter().filter_map(device).any(|device| !device.only_permits());
-    let why = why.or_else(|| (!switches).then(|| "none of it switches anything".to_owned()))?;
+    let why = why.or_else(|| (!switches).then(|| "none of its devices can fence".to_owned()))?;
     let ids: Vec<&str> = level.iter().map(|id| id.0.as_str()).collect();
     Some(
         format!("the fencing level of {target} with {} is never used: {why}", ids.join(",")).into(),
@@ -42,7 +42,7 @@ pub(super) fn of(world: World<'_>, target: &NodeName) -> Vec<Text> {
         };
         let (twin, _) = boards().find(|(other, at)| *at == address && is_for_another(other))?;
         Some(Text::from(format!(
-            "{} is for {target} and has the address of {}: one of them would switch off the wrong host",
+            "{} is configured for {target} but has the address of {}: one of them would power off the wrong host",
             own.id, twin.id
         )))
     });

@@ -13,7 +13,7 @@ pub(super) fn verdict(nodes: &str, covers: &[Cover], others: usize) -> Text {
             .into();
     }
     if others == 0 {
-        return "no other node is here that could fence anybody".into();
+        return "no other node is online to perform fencing".into();
     }
     let named = |wanted: fn(&Cover) -> bool| -> Vec<&str> {
         covers.iter().filter(|cover| wanted(cover)).map(|cover| cover.target.as_str()).collect()
@@ -22,10 +22,10 @@ pub(super) fn verdict(nodes: &str, covers: &[Cover], others: usize) -> Text {
     let uncovered = named(|cover| !cover.is_good() && cover.unasked.is_empty());
     let least = covers.iter().map(|cover| cover.by.len().max(1)).min().unwrap_or_default();
     match (uncovered.as_slice(), unknown.as_slice()) {
-        ([], []) if least == 1 => format!("{nodes} can be fenced by another one").into(),
+        ([], []) if least == 1 => format!("{nodes} can be fenced by one other node").into(),
         ([], []) => format!("{nodes} can be fenced by {least} others").into(),
         ([], unknown) => {
-            format!("not known yet of {}: 'rota stonith check' tries it", unknown.join(", ")).into()
+            format!("not tested yet for {}: run 'rota stonith check'", unknown.join(", ")).into()
         }
         (uncovered, _) => format!("{} could not be fenced now", uncovered.join(", ")).into(),
     }
@@ -52,8 +52,8 @@ fn found_in_trials(cover: &Cover, others: usize) -> Option<Text> {
     if devices.is_empty() {
         return Some(
             format!(
-                "no fence device is for {target}: create one with pcmk_host_list={target}, or add \
-                 {target} to that of a device which reaches it"
+                "no fence device is configured for {target}: create one with pcmk_host_list={target}, or add \
+                 {target} to the list of a device that controls it"
             )
             .into(),
         );
@@ -68,8 +68,8 @@ fn found_in_trials(cover: &Cover, others: usize) -> Option<Text> {
         };
         return Some(
             format!(
-                "{target} could not be fenced now: {why}. If it were lost, nothing of it would be \
-                 recovered without you. When it is mended: rota stonith check {target}"
+                "{target} could not be fenced now: {why}. If it were lost, recovery would need manual confirmation. \
+                 After fixing this, run: rota stonith check {target}"
             )
             .into(),
         );
@@ -77,8 +77,7 @@ fn found_in_trials(cover: &Cover, others: usize) -> Option<Text> {
     match by.as_slice() {
         [only] if others > 1 && unasked.is_empty() && !cover.failures.is_empty() => Some(
             format!(
-                "only {only} could fence {target} now: {}. When it is mended: rota stonith check \
-                 {target}",
+                "only {only} could fence {target} now: {}. After fixing this, run: rota stonith check {target}",
                 reasons(&cover.failures)
             )
             .into(),

@@ -212,7 +212,7 @@ fn ok(code: u8) -> Result<(), Setback> {
     match rakp::status(code) {
         Status::Ok => Ok(()),
         Status::SuiteRefused => Err(Setback::SuiteRefused("the BMC does not offer it")),
-        Status::Again => Err(Setback::Again("the BMC has no session to spare")),
+        Status::Again => Err(Setback::Again("the BMC has no free session")),
         Status::Refused(why) => Err(Setback::Refused(why)),
     }
 }

@@ -53,7 +53,7 @@ async fn in_a_session(login: &Login, end: Instant) -> Looked {
     let (Ok(_), Some(suite)) = (again, suite) else { return state.into() };
     let privilege = match login.privilege {
         level if level < OPERATOR => {
-            let why = "privlvl=user may look at the power and not switch it";
+            let why = "privlvl=user can read the power status but not change it";
             return Reply::Refused { why: why.into() }.into();
         }
         OPERATOR => "operator",

@@ -92,7 +92,7 @@ impl Options {
             }
         }
         if !truth(get(params, "lanplus").unwrap_or("1")) {
-            return Err(bad("lanplus", "only IPMI 2.0 (lanplus) is spoken"));
+            return Err(bad("lanplus", "only IPMI 2.0 (lanplus) is supported"));
         }
         if params.get("method").is_some_and(|method| method != "onoff") {
             return Err(bad("method", "only onoff can be verified"));
@@ -181,7 +181,7 @@ fn suites(cipher: &str) -> Result<Vec<Suite>, Error> {
         "auto" => Ok(vec![Suite::Seventeen, Suite::Three]),
         "17" => Ok(vec![Suite::Seventeen]),
         "3" => Ok(vec![Suite::Three]),
-        _ => Err(bad("cipher", "one of 17, 3, auto; weaker ones are not spoken")),
+        _ => Err(bad("cipher", "one of 17, 3, auto; weaker suites are not supported")),
     }
 }
 
@@ -218,8 +218,8 @@ pub fn metadata() -> Metadata {
     Metadata {
         name: NAME.into(),
         short: "Fence agent for IPMI 2.0 BMCs (iDRAC, iLO and others), built into Rota".into(),
-        long: "Speaks RMCP+ (lanplus) with cipher suites 3 and 17 only. \"off\" succeeds once the \
-               power was seen off twice; a user with the OPERATOR level is enough."
+        long: "Supports RMCP+ (lanplus) with cipher suites 3 and 17 only. \"off\" succeeds once two status queries \
+             report the power as off; a user with the OPERATOR level is enough."
             .into(),
         parameters: vec![
             text("action", "Fencing action").required().default("reboot"),
@@ -234,22 +234,22 @@ pub fn metadata() -> Metadata {
                 &["operator", "administrator", "user"],
             )
             .default("operator"),
-            Parameter::boolean("lanplus", "IPMI 2.0; nothing else is spoken").default("1"),
+            Parameter::boolean("lanplus", "IPMI 2.0, the only supported version").default("1"),
             text("hexadecimal_kg", "The BMC's own key (K_g), in hexadecimal"),
-            Parameter::second("login_timeout", "Silence after which the BMC is unreachable")
+            Parameter::second("login_timeout", "Time without a response after which the BMC counts as unreachable")
                 .default("5"),
             Parameter::boolean(
                 "keep_session",
-                "Two nodes of a Rota cluster stay logged in, which saves a fencing the login",
+                "Keep a session open on two cluster nodes, so that fencing needs no login",
             )
             .default("0"),
             Parameter::second("delay", "Wait before off").default("0"),
             Parameter::second(
                 "power_timeout",
-                "Time for the power to change, as a program of its own",
+                "Time for the power to change, when run standalone",
             )
             .default("20"),
-            Parameter::second("power_wait", "Wait between off and on, as a program of its own")
+            Parameter::second("power_wait", "Wait between off and on, when run standalone")
                 .default("0"),
             Parameter::boolean("inet4_only", "Use only the name's IPv4 addresses").default("0"),
             Parameter::boolean("inet6_only", "Use only the name's IPv6 addresses").default("0"),

@@ -65,7 +65,7 @@ impl<'a> Bmc<'a> {
             let code = self.order(POWER_DOWN).await?;
             let accepted = match code {
                 CODE_OK => "accepted off",
-                CODE_PRESENT_STATE => "said that it is off already",
+                CODE_PRESENT_STATE => "reported that the power is already off",
                 // The power may be off all the same; only looking tells.
                 _ => return self.refused_unless_off(code).await,
             };
@@ -73,8 +73,8 @@ impl<'a> Bmc<'a> {
                 let after = began.elapsed().as_millis();
                 let suite = self.suite().map_or(0, Suite::number);
                 let how = format!(
-                    "the BMC at {} (cipher suite {suite}) {accepted}, then power seen off \
-                     {OFF_SEEN} times in {looks} looks, {after} ms in all",
+                    "the BMC at {} (cipher suite {suite}) {accepted}, then reported the power off in {OFF_SEEN} of \
+                     {looks} status queries, {after} ms in all",
                     self.login.address,
                 );
                 return Ok(Reply::ProvenOff { how: how.into() });
@@ -98,7 +98,7 @@ impl<'a> Bmc<'a> {
                 return Ok(Reply::On);
             }
             looks += 1;
-            self.pause(looks, "on was accepted, the power stays off").await?;
+            self.pause(looks, "on was accepted, but the power stays off").await?;
         }
     }
 
@@ -121,7 +121,7 @@ impl<'a> Bmc<'a> {
             if seen == 0 && Instant::now() >= again {
                 return Ok(None);
             }
-            self.pause(looks, "off was accepted, the power stays on").await?;
+            self.pause(looks, "off was accepted, but the power stays on").await?;
         }
     }
 

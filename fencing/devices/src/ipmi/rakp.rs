@@ -200,7 +200,7 @@ pub(crate) fn status(code: u8) -> Status {
         0x09 | 0x0a => Status::Refused("the user may not have this privilege level"),
         0x0b => Status::Refused("the BMC has no free login for this privilege level"),
         0x0c | 0x0d => Status::Refused("unknown user name"),
-        0x0e => Status::Refused("the BMC's key (hexadecimal_kg) does not fit"),
+        0x0e => Status::Refused("the BMC's key (hexadecimal_kg) is wrong"),
         0x0f => Status::Refused("wrong password"),
         _ => Status::Refused("the BMC refused the login"),
     }

@@ -109,7 +109,7 @@ impl Session {
                     refusals.push(format!("cipher suite {}: {why}", suites.remove(0).number()));
                 }
                 Setback::NoResources => {
-                    last = "the BMC has no session to spare";
+                    last = "the BMC has no free session";
                     suites.rotate_left(1);
                     sleep(pause.min(deadline - Instant::now())).await;
                     pause = (pause * 2).min(RETRY_MAX).min(login.patience / 4);
@@ -133,7 +133,7 @@ impl Session {
                     if crossed > CROSSED_MAX {
                         // It is the network's doing, and no answer for good.
                         return Err(Failure::TimeUp(format!(
-                            "{address} knows the password and takes no login"
+                            "{address} accepts the password but refuses the login"
                         )));
                     }
                 }
@@ -161,7 +161,7 @@ impl Session {
         manner: Manner,
     ) -> Result<Self, Setback> {
         let socket = connect(login.address).await.map_err(|e| Setback::Local(e.to_string()))?;
-        let no_random = || Setback::Local("the system gave no random numbers".into());
+        let no_random = || Setback::Local("no random numbers are available".into());
         let console: [u8; 4] = random().ok_or_else(no_random)?;
         let console_random: [u8; 16] = random().ok_or_else(no_random)?;
         let role_and_user = rakp::role_and_user(login.privilege, &login.user);

@@ -87,11 +87,14 @@ fn parameters() -> Vec<Parameter> {
         Parameter::boolean("tls_insecure", "Accept any certificate: anybody can read the password")
             .default("0")
             .obsoletes("ssl_insecure"),
-        Parameter::second("login_timeout", "Silence after which the BMC is unreachable")
-            .default("15"),
-        Parameter::second("power_timeout", "Time for the power to change, as a program of its own")
+        Parameter::second(
+            "login_timeout",
+            "Time without a response after which the BMC counts as unreachable",
+        )
+        .default("15"),
+        Parameter::second("power_timeout", "Time for the power to change, when run standalone")
             .default("20"),
-        Parameter::second("power_wait", "Wait between off and on, as a program of its own")
+        Parameter::second("power_wait", "Wait between off and on, when run standalone")
             .default("0"),
         Parameter::second("delay", "Wait before off").default("0"),
     ]

@@ -188,7 +188,7 @@ impl Client {
                 // A try that was cut short tells less than the one before it.
                 (Err(_), Some(last)) => last,
                 (Err(_), None) => {
-                    format!("{} keeps us waiting for {}", self.address(), self.door.waits_for)
+                    format!("{} asked for a retry after {}", self.address(), self.door.waits_for)
                 }
             };
             if Instant::now() >= patience {
@@ -216,7 +216,7 @@ impl Client {
         match uri.as_ref().and_then(Uri::path_and_query) {
             Some(path) => Ok(path.to_string()),
             None => Err(Failure::Refused(format!(
-                "{} sends us to {}, where we do not go: give the right ip and ipport",
+                "{} redirects to {}, which is not followed: correct ip and ipport",
                 self.address(),
                 for_a_line(place)
             ))),

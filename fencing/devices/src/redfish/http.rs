@@ -141,7 +141,7 @@ impl Door {
         // 204 and errors may say nothing; a resource that is no JSON object is none.
         if ask.method == Method::GET && answer.status == StatusCode::OK && !answer.body.is_object()
         {
-            return Err(Setback::Passing("answered with something that is no JSON".into()));
+            return Err(Setback::Passing("sent a response that is not JSON".into()));
         }
         Ok(answer)
     }
@@ -169,9 +169,9 @@ impl Door {
             Some(Key::Password(value)) => request.header(AUTHORIZATION, value),
             Some(Key::Token(value)) => request.header(TOKEN, value),
         };
-        request.body(Full::new(ask.body.clone())).map_err(|_| {
-            Setback::Lasting("named a resource whose address cannot be asked for".into())
-        })
+        request
+            .body(Full::new(ask.body.clone()))
+            .map_err(|_| Setback::Lasting("named a resource with an invalid address".into()))
     }
 
     async fn connect(&mut self) -> Result<Connection, Setback> {
@@ -184,7 +184,7 @@ impl Door {
         let Some((tls, judge)) = &self.tls else { return speak(tcp).await };
         self.waits_for = "a TLS handshake";
         let name = ServerName::try_from(self.host.clone())
-            .map_err(|_| Setback::Lasting("is no name that a certificate could have".into()))?;
+            .map_err(|_| Setback::Lasting("is not a valid name for a certificate".into()))?;
         match tls.connect(name, tcp).await {
             Ok(stream) => speak(stream).await,
             Err(error) => Err(no_tls(&error, judge)),
@@ -221,7 +221,7 @@ async fn read(response: Response<Incoming>) -> Result<Answer, Setback> {
     if let Some(error) = error.filter(|_| head.status.is_success() && !body.is_object()) {
         let why = match error.is::<LengthLimitError>() {
             true => "answers without end",
-            false => "broke off in the middle of its answer",
+            false => "closed the connection during its response",
         };
         return Err(Setback::Passing(why.into()));
     }
@@ -246,7 +246,7 @@ fn json(bytes: &[u8]) -> Value {
 
 fn broken(error: &hyper::Error) -> Setback {
     let what = if error.is_parse() {
-        "answered with something that is no HTTP"
+        "sent a response that is not HTTP"
     } else {
         "closed the connection without an answer"
     };
@@ -282,7 +282,7 @@ fn no_tls(error: &std::io::Error, judge: &Judge) -> Setback {
             "offers no TLS setup that this agent supports. It needs TLS 1.2 or later, ECDHE with AES-GCM or \
                  ChaCha20, and an RSA, P-256, P-384 or Ed25519 key. Change the BMC's TLS settings, {ALTERNATIVE}"
         )),
-        _ => Setback::Passing(format!("broke off the TLS handshake: {error}")),
+        _ => Setback::Passing(format!("aborted the TLS handshake: {error}")),
     }
 }
 
@@ -291,7 +291,7 @@ fn distrust(why: &CertificateError) -> String {
         CertificateError::ApplicationVerificationFailure => "it is not the pinned one".into(),
         // The others: what a certificate that signed itself is refused for.
         CertificateError::UnknownIssuer | CertificateError::Other(_) => {
-            "nobody known here signed it".into()
+            "its issuer is unknown on this host".into()
         }
         why => why.to_string(),
     }

@@ -32,7 +32,7 @@ impl Client {
         let root = self.carry(&Ask::get(&format!("{}/", self.options.root)), None).await?;
         let Some(sessions) = root.body["Links"]["Sessions"]["@odata.id"].as_str() else {
             // Asked all the same, such a BMC may answer as if the password were wrong.
-            self.note = Some("basic login, for the BMC names no place for sessions".into());
+            self.note = Some("basic authentication, because the BMC offers no sessions".into());
             return Ok(());
         };
         let login = Ask::post(sessions, credentials(&self.options)?);
@@ -47,7 +47,9 @@ impl Client {
             }
             _ => {
                 let why = self.reason(&answer);
-                self.note = Some(format!("basic login, for no session was to be had: {why}"));
+                self.note = Some(format!(
+                    "basic authentication, because no session could be opened: {why}"
+                ));
             }
         }
         Ok(())

@@ -29,8 +29,7 @@ impl Client {
             Some(Trust::Anyone) => (
                 "TLS".to_owned(),
                 Some(format!(
-                    "any certificate is taken for the BMC's (tls_insecure). The one that it shows: \
-                     tls_fingerprint={shown}"
+                    "the BMC's certificate is not verified (tls_insecure). To pin it, set tls_fingerprint={shown}"
                 )),
             ),
             Some(Trust::Pinned(_)) => (format!("TLS, pinned certificate {shown}"), None),

@@ -54,7 +54,7 @@ pub async fn run(params: &Params, action: Action, deadline: Duration) -> Reply {
         Err(why) => return Reply::Refused { why: why.to_string().into() },
     };
     if action == Action::Off && timeout_at(end, sleep(options.delay)).await.is_err() {
-        return Reply::TimedOut { why: "the configured delay is longer than the time".into() };
+        return Reply::TimedOut { why: "the configured delay is longer than the timeout".into() };
     }
     carry_out(options, Task::Do(action), end).await.reply
 }
@@ -95,7 +95,7 @@ async fn in_a_session(options: Options, task: Task, end: Instant) -> Result<Look
         bmc.log_in().await?;
         let done = tokio::select! {
             done = act(&mut bmc, task) => done,
-            _ = caller_gone => Err(Failure::TimeUp("given up by who asked for it".into())),
+            _ = caller_gone => Err(Failure::TimeUp("cancelled by the requester".into())),
         };
         bmc.log_out(LOGOUT_TIME).await;
         done

@@ -167,10 +167,10 @@ impl<'a> Given<'a> {
             (false, 0) => Ok(Some(Trust::System)),
             (false, 1) => Ok(ways.pop()),
             (true, 0) => Ok(None),
-            (true, _) => Err(bad("plain_http", "has no certificate that could be judged")),
+            (true, _) => Err(bad("plain_http", "has no certificate to verify")),
             (false, _) => Err(bad(
                 "tls_fingerprint",
-                "leave one of tls_fingerprint, tls_ca_file and tls_insecure (ssl_insecure)",
+                "set only one of tls_fingerprint, tls_ca_file and tls_insecure (ssl_insecure)",
             )),
         }
     }

@@ -38,8 +38,8 @@ impl Client {
         let after = began.elapsed().as_millis();
         let note = self.note.as_ref().map(|note| format!("; {note}")).unwrap_or_default();
         let how = format!(
-            "{said} for {}, then PowerState seen Off {OFF_SEEN} times in {looks} looks, {after} ms \
-             in all{note}",
+            "{said} for {}, then reported PowerState Off in {OFF_SEEN} of {looks} status queries, {after} ms in \
+             all{note}",
             for_a_line(system.name())
         );
         Ok(Reply::ProvenOff { how: how.into() })

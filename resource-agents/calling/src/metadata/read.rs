@@ -35,7 +35,7 @@ pub(super) fn parse(xml: &str) -> Result<Metadata, Unreadable> {
                 state.text.push_str(&resolve(&reference).map_err(wrong)?);
             }
             Event::Eof if state.seen && state.path.is_empty() => return Ok(state.metadata),
-            Event::Eof => return Err(wrong("it ends too early".into())),
+            Event::Eof => return Err(wrong("it is truncated".into())),
             Event::Comment(_) | Event::Decl(_) | Event::PI(_) | Event::DocType(_) => {}
         }
     }

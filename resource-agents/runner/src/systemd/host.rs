@@ -82,8 +82,7 @@ impl Host {
         let mut known = self.0.at_boot.lock().unwrap_or_else(PoisonError::into_inner);
         if known.insert(unit.to_owned()) {
             tracing::warn!(
-                "systemd starts {unit} at each boot of this host, beside the cluster: run \
-                 'systemctl disable {unit}' here"
+                "systemd starts {unit} at boot, outside the cluster's control: run 'systemctl disable {unit}' here"
             );
         }
     }

@@ -83,7 +83,7 @@ impl Signals {
             if let Err(error) = self.until_hung_up().await
                 && !std::mem::replace(&mut is_told, true)
             {
-                tracing::warn!(%error, "no D-Bus: that a unit has ended is seen only by its next monitor");
+                tracing::warn!(%error, "D-Bus is unavailable: a stopped unit is detected only by its next monitor");
             }
             sleep(RETRY).await;
         }

@@ -11,7 +11,7 @@ use crate::host::input;
 use crate::output::quote;
 
 const TIMING: &str = "a host is lost after 0.4 s; 'rota cluster timing TIME' changes that";
-const MAJORITY: &str = "a majority of all nodes decides, always";
+const MAJORITY: &str = "quorum is always a majority of all nodes";
 const ONE_VOTE: &str = "each node has one vote";
 
 /// Options that change how a cluster behaves: where each stands, the value that asks for nothing, what holds here.
@@ -29,7 +29,11 @@ const NOT_HONOURED: [(&str, &str, &str); 10] = [
         "set it with: rota cluster link update LINK options link_priority=N",
     ),
     ("quorum.expected_votes", "", ONE_VOTE),
-    ("quorum.wait_for_all", "0", "a majority starts, and fences who is not there within 20 s"),
+    (
+        "quorum.wait_for_all",
+        "0",
+        "a majority starts resources, and fences the nodes that have not joined within 20 s",
+    ),
     ("quorum.last_man_standing", "0", MAJORITY),
     ("quorum.auto_tie_breaker", "0", MAJORITY),
     ("quorum.device.model", "", "let its host join as a witness: rota cluster join … --witness"),

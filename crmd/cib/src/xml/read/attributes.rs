@@ -63,7 +63,7 @@ fn any<'e>(element: &'e Element<'_>) -> Read<List<'e>> {
         let attribute = attribute.map_err(|e| attribute_fault(element, &e))?;
         let name = attribute.key.0;
         if !name.chars().all(may_stand_in_name) {
-            let why = format!("{name:?} is no name for an attribute");
+            let why = format!("{name:?} is not a valid attribute name");
             return element.fault(Problem::Malformed(why.into()));
         }
         if list.iter().any(|(known, _)| *known == name) {

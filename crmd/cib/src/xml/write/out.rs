@@ -122,7 +122,7 @@ impl Out {
         }
         self.text.push(' ');
         if !is_name(name) {
-            self.note(name, format!("{name:?} is no name for an attribute"));
+            self.note(name, format!("{name:?} is not a valid attribute name"));
         }
         if name.is_empty() || !name.chars().all(|c| may_stand_in_name(c) && !is_forbidden(c)) {
             self.text.push('_');

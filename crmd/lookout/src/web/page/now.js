@@ -17,7 +17,7 @@ function inOurTime(what, failures) {
 /** What is wrong first, in words, each with the way out: the same as `rota status` says. Without an answer it says
  * how old all of it is: a green verdict of a daemon that is gone would be believed. */
 export function showVerdict(report, silence) {
-  const age = silence && `What follows is ${Math.round(silence.ms / 1_000)} s old: ${silence.why}`;
+  const age = silence && `This status is ${Math.round(silence.ms / 1_000)} s old: ${silence.why}`;
   const troubles = [...(age ? [{ what: age }] : []), ...report.troubles];
   const busy = report.pending.length > 0 || report.fencing_now.length > 0;
   const idle = report.resources.filter((one) => one.why || !one.managed).length;

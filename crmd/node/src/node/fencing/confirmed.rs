@@ -37,7 +37,7 @@ impl<S: LogStore> Node<S> {
         let is_itself = |heard| !self.state.is_copy(member.id, heard) && displaced != Some(life);
         if heard.is_some_and(is_itself) {
             return Err(format!(
-                "{target} is heard at this moment: it is not off. Switch it off first"
+                "{target} is not off: it is sending heartbeats. Power it off first"
             )
             .into());
         }

@@ -120,7 +120,7 @@ impl<S: LogStore> Node<S> {
                 delay: RequestDelay::Skip,
                 anew: false,
                 requested_by: self.config.name.0.clone(),
-                why: "it was switched off for a reboot and is not on again".into(),
+                why: "it was powered off for a reboot, and has not been powered on again".into(),
             };
             self.fence_with(now, request);
         }

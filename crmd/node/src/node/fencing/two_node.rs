@@ -288,7 +288,7 @@ impl<S: LogStore> Node<S> {
         if let (Some(reply), Some(lost)) =
             (race.devices_unreachable(), &mut self.fencing.two_node.lost)
         {
-            let why = Text::from(format!("no fence device answers: {reply}"));
+            let why = Text::from(format!("no fence device responds: {reply}"));
             let target = self.state.name_of(lost.node).filter(|_| lost.why.is_empty()).cloned();
             (lost.why, lost.again) = (why.clone(), now.moment + RACE_LOOKS_AGAIN);
             self.todo.extend(target.map(|target| Effect::Tale(Story::Stuck { target, why })));

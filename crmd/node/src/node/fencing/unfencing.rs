@@ -141,7 +141,7 @@ impl<S: LogStore> Node<S> {
         devices.retain(|device| device.unfences && device.fences(target));
         if devices.is_empty() {
             let why = Text::from(format!(
-                "no device that lets nodes in is for {target}: name it in pcmk_host_list of one"
+                "no unfencing device is configured for {target}: add the node to the pcmk_host_list of one"
             ));
             if self.fencing.unfencing.failed(target, now.moment) {
                 self.note_letting_in(now, target, Outcome::OnFailed { why });
@@ -173,7 +173,7 @@ impl<S: LogStore> Node<S> {
             incarnation: self.life_of(target),
             wish: Wish::On,
             requested_by: self.config.name.0.clone(),
-            why: "a fence device has to let it in before anything starts there".into(),
+            why: "it must be unfenced before resources start there".into(),
             outcome,
             took: Duration::ZERO,
         };

@@ -101,7 +101,7 @@ fn pair(
     };
     if is_never_so(primary, primary_role) {
         return world.warnings.push(format!(
-            "colocation '{}' is about a promoted '{}', which cannot be promoted: it is left out",
+            "colocation '{}' is ignored: it needs a promoted '{}', which is not promotable",
             c.id, world.rscs[primary].id
         ));
     }

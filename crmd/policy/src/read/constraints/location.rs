@@ -50,7 +50,8 @@ fn by_pattern(world: &mut World<'_>, c: &Location, pattern: &Text) {
         Ok(regex) => regex,
         // Refused at the door; one that stands there already says so.
         Err(why) => {
-            let what = format!("constraint {} has no effect: '{pattern}' is no pattern", c.id);
+            let what =
+                format!("constraint {} has no effect: '{pattern}' is not a valid pattern", c.id);
             return world.warnings.push(format!("{what}: {why}"));
         }
     };
@@ -86,8 +87,8 @@ fn only_bans(world: &mut World<'_>, from: usize, id: &Text) {
     }
     if !is_heard {
         world.warnings.push(format!(
-            "constraint {id} has no effect but bans: it names what is inside of a clone with \
-             globally-unique, not the clone"
+            "constraint {id} applies only as a ban: it names a member of a globally-unique clone instead of the \
+             clone"
         ));
     }
 }
