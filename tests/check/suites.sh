@@ -14,6 +14,7 @@ sandbox           ci,full        ./sandbox: a power cut moves the service
 browser           ci,full        the web UI in Chromium
 lab               -              only the lab's part of 'tests'
 sim               -              only the simulator's part of 'tests'
+packages          full           the Debian package under lintian, and a failover from it and from the RPM
 upgrade           full           lab: mixed clusters with earlier releases
 recover           full           lab: recovery from one surviving disk
 pairs             full           lab: two nodes, with and without a witness
@@ -162,6 +163,12 @@ suite_recover() { lab_module recover; }
 suite_pairs() { lab_module pairs; }
 suite_nine() { lab_module nine; }
 suite_siege() { lab_module siege; }
+
+suite_packages() {
+    require_packages lintian:lintian rpm:rpmbuild rpm2cpio:rpm2cpio cpio:cpio
+    build_release
+    tests/packages
+}
 
 suite_upgrade() {
     require_root

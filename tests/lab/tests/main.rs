@@ -3,6 +3,7 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
+mod ansible;
 mod chaos;
 mod common;
 mod failover;

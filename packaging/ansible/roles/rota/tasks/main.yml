@@ -1,0 +1,11 @@
+- name: Install the package
+  ansible.builtin.import_tasks: install.yml
+  when: rota_package | length > 0
+
+- name: Form the cluster
+  ansible.builtin.import_tasks: form.yml
+
+- name: Configure the cluster
+  ansible.builtin.import_tasks: configure.yml
+  run_once: true
+  delegate_to: "{{ rota_member }}"

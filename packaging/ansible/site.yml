@@ -1,0 +1,4 @@
+- name: Set up a Rota cluster
+  hosts: rota
+  become: true
+  roles: [rota]

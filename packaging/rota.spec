@@ -1,0 +1,66 @@
+# Used by packaging/rpm, which defines rota_version and rota_top.
+%global debug_package %{nil}
+%global __os_install_post %{nil}
+%global _build_id_links none
+
+Name: rota
+Version: %{rota_version}
+Release: 1
+Summary: High-availability cluster resource manager
+License: Apache-2.0
+Requires: iproute
+Requires(pre): shadow-utils
+Recommends: resource-agents, fence-agents-ipmilan
+
+%description
+Rota keeps virtual IPs, databases and other services running when a process or
+node fails. One daemon replaces Pacemaker and Corosync. It uses the command
+syntax of pcs, and runs existing resource agents and fence agents.
+
+%install
+"%{rota_top}/packaging/stage" "%{buildroot}" /usr/lib/systemd/system
+install -D -m 644 "%{rota_top}/LICENSE" "%{buildroot}/usr/share/licenses/rota/LICENSE"
+
+%pre
+getent group haclient >/dev/null || groupadd --system haclient
+getent passwd hacluster >/dev/null ||
+    useradd --system --gid haclient --home-dir /var/lib/rota --no-create-home \
+        --shell /sbin/nologin --comment "Cluster manager" hacluster
+
+%post
+# Some agents call these tools by their absolute paths. Pacemaker's own are left in place.
+for tool in /usr/lib/rota/tools/*; do
+    link=/usr/sbin/$(basename "$tool")
+    [ -e "$link" ] || ln -sf "../lib/rota/tools/$(basename "$tool")" "$link"
+done
+if [ -d /run/systemd/system ]; then
+    systemctl daemon-reload
+    if systemctl --quiet is-active rotad.service && ! systemctl reload rotad.service; then
+        echo "rota: reloading rotad failed, so the previous version may still be running." \
+            "'journalctl -u rotad' says why. Fix that, then run 'systemctl reload rotad'." >&2
+    fi
+fi
+
+%preun
+# An upgrade leaves the daemon running. A removal moves the resources away first.
+if [ "$1" = 0 ]; then
+    [ ! -d /run/systemd/system ] || systemctl disable --now rotad.service || true
+    for tool in /usr/lib/rota/tools/*; do
+        link=/usr/sbin/$(basename "$tool")
+        case "$(readlink "$link")" in ../lib/rota/tools/*) rm -f "$link" ;; esac
+    done
+fi
+
+%files
+%defattr(-,root,root)
+/usr/bin/rota
+/usr/sbin/*
+/usr/lib/rota
+/usr/lib/ocf/resource.d/rota
+/usr/lib/firewalld/services/rota.xml
+/usr/lib/systemd/system/*
+/usr/lib/sysusers.d/rota.conf
+/usr/share/bash-completion/completions/rota
+/usr/share/man/man8/*
+%doc /usr/share/doc/rota
+%license /usr/share/licenses/rota

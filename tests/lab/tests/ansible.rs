@@ -1,0 +1,76 @@
+//! The Ansible role, with the inventory of its documentation, on hosts with systemd.
+
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use rota_lab::{BMC_PASSWORD, Init, Lab, NAME_PORT, VIP, wait_until};
+
+use crate::common::skip::{skip, skipped};
+use crate::installed::{is_whole, package};
+
+/// Stands in for ssh. Its last two arguments are the host, here a process ID, and the command.
+const SSH: &str = "#!/bin/bash\nexec nsenter --all --target \"${*: -2:1}\" sh -c \"${*: -1}\"\n";
+
+/// Runs the playbook, and returns its recap.
+fn play(lab: &Lab, package: &str) -> String {
+    let top = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let guide = std::fs::read_to_string(top.join("docs/ansible.md")).unwrap();
+    let inventory = guide.split("```yaml\n").nth(1).unwrap().split("```").next().unwrap();
+    let addresses: String = lab
+        .hosts()
+        .iter()
+        .map(|host| format!("{} ansible_host={}\n", host.name(), host.first_pid().unwrap()))
+        .collect();
+    let [ssh, documented, local] = ["ssh", "inventory.yml", "hosts"].map(|name| lab.dir().join(name));
+    std::fs::write(&ssh, SSH).unwrap();
+    std::fs::set_permissions(&ssh, std::fs::Permissions::from_mode(0o755)).unwrap();
+    std::fs::write(&documented, inventory).unwrap();
+    std::fs::write(&local, addresses).unwrap();
+    let variables = serde_json::json!({
+        "rota_package": package,
+        "bmc_password": BMC_PASSWORD,
+        "ansible_become": false,
+        "ansible_python_interpreter": "/usr/bin/python3",
+    });
+    let output = Command::new("ansible-playbook")
+        .arg(top.join("packaging/ansible/site.yml"))
+        .args([Path::new("-i"), &documented, Path::new("-i"), &local])
+        .args(["-e", &variables.to_string()])
+        .envs([("ANSIBLE_PIPELINING", "1"), ("ANSIBLE_SSH_TRANSFER_METHOD", "piped"), ("LC_ALL", "C.UTF-8")])
+        .env("ANSIBLE_SSH_EXECUTABLE", &ssh)
+        .env("ANSIBLE_HOME", lab.dir())
+        .output()
+        .unwrap();
+    let log = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success(), "{log}\n{}", String::from_utf8_lossy(&output.stderr));
+    log.split("PLAY RECAP").nth(1).unwrap().to_owned()
+}
+
+#[test]
+fn the_role_builds_a_fenced_virtual_ip_and_a_second_run_changes_nothing() {
+    let is_missing = Command::new("ansible-playbook").arg("--version").output().is_err();
+    if skipped() || skip(is_missing.then(|| "needs ansible-core".into())) {
+        return;
+    }
+    let lab = Lab::up_with(3, Init::Systemd).unwrap();
+    let package = package(lab.dir());
+    for host in lab.hosts() {
+        host.sh("systemctl is-system-running --wait || true").unwrap();
+    }
+    assert!(!play(&lab, &package).contains("changed=0"));
+    let recap = play(&lab, &package);
+    assert_eq!(recap.matches("changed=0").count(), 3, "{recap}");
+
+    let probe = lab.probe(format!("{VIP}:{NAME_PORT}").parse().unwrap()).unwrap();
+    let (holder, from) = (probe.steady(Duration::from_secs(20)).unwrap(), Instant::now());
+    lab.host(&holder).unwrap().power_off().unwrap();
+    probe.moved(&holder, from, Duration::from_secs(30)).unwrap();
+    let all_are_back = || Ok(lab.hosts().iter().all(|host| is_whole(host)));
+    wait_until("the fenced host has rebooted", Duration::from_secs(90), all_are_back).unwrap();
+
+    let host = lab.host(&holder).unwrap();
+    host.sh("dpkg --purge rota").unwrap();
+    host.sh("test ! -e /etc/rota && test ! -e /var/lib/rota").expect("a purge deletes the keys");
+}
