@@ -12,6 +12,7 @@ mod node_names;
 mod overtaken;
 mod past;
 mod waits;
+mod watchdog;
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;

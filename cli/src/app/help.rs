@@ -23,6 +23,7 @@ const GROUPS: &Groups = &[
     ("stonith", "Manage fence devices, and fence nodes"),
     ("stonith op", "Manage the operations of fence devices"),
     ("stonith level", "Manage fencing levels"),
+    ("stonith watchdog", "List and test this host's watchdog devices"),
     ("node", "Manage standby, maintenance and node attributes"),
     ("property", "Manage cluster properties"),
     ("config", "Show, back up and restore the configuration"),

@@ -96,6 +96,12 @@ impl Command {
         self.on(Target::Local)
     }
 
+    /// Omits the command from help.
+    pub const fn hidden(mut self) -> Self {
+        self.syntax.style = Style::Hidden;
+        self
+    }
+
     /// Sets [`Syntax::implied`].
     pub const fn implying(mut self, flags: &'static [&'static str]) -> Self {
         self.syntax.implied = flags;

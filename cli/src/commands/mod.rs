@@ -35,6 +35,7 @@ pub const ALL: &[&[Command]] = &[
     cib::COMMANDS,
     debug::COMMANDS,
     stonith::COMMANDS,
+    stonith::watchdog::COMMANDS,
     topology::COMMANDS,
     simulate::COMMANDS,
     history::COMMANDS,

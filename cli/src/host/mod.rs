@@ -6,6 +6,7 @@ pub mod input;
 pub mod log;
 pub mod runtime;
 pub mod secrets;
+pub mod watchdogs;
 
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;

@@ -66,6 +66,12 @@ enum Mode {
     },
     /// Replace the running daemon with the program on disk, and wait until that serves. Services keep running.
     Reload,
+    /// Let a watchdog device reset this host. 'rota stonith watchdog test' runs this after its safety checks.
+    #[command(hide = true)]
+    TestWatchdog {
+        /// The device.
+        device: PathBuf,
+    },
     /// Continue with this node alone after the other nodes are permanently lost.
     Recover {
         /// Recover, instead of showing what would be lost.
@@ -95,6 +101,9 @@ fn main() -> ExitCode {
         }
         Some(Mode::Resync) => for_terminal(store::resync(&args.config)),
         Some(Mode::ExportStore { store }) => for_terminal(store::export(&args.config, &store)),
+        Some(Mode::TestWatchdog { device }) => {
+            for_terminal(fencing::watchdog::self_test::run(&device))
+        }
         None => start::run(&args.config),
     };
     match result {

@@ -59,7 +59,8 @@ pub fn export(words: &Words<'_>) -> Result<ExitCode, Error> {
     rotad(words, ["export-store", "--", store])
 }
 
-fn rotad<'a>(
+/// Runs `rotad` with these arguments on this host's settings.
+pub(crate) fn rotad<'a>(
     words: &Words<'_>,
     args: impl IntoIterator<Item = &'a str>,
 ) -> Result<ExitCode, Error> {

@@ -3,6 +3,7 @@
 
 mod check;
 mod confirm;
+pub mod watchdog;
 
 use std::time::Duration;
 

@@ -1,5 +1,7 @@
 //! The hardware watchdog ("The Linux Watchdog driver API"). The node decides when it is fed.
 
+pub mod self_test;
+
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write as _};
 use std::os::fd::AsRawFd as _;

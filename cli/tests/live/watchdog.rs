@@ -1,0 +1,25 @@
+//! The safety checks of `rota stonith watchdog test`. A plain file stands for the device; `tests/vm` has real ones.
+
+use super::{Cluster, shop};
+
+const TEST: &str = "--config-dir etc stonith watchdog test";
+
+#[test]
+fn the_watchdog_test_needs_a_device_and_a_confirmation() {
+    let Some(cluster) = Cluster::start() else { return };
+    std::fs::write(cluster.path("file"), "content").unwrap();
+    cluster.bad(&format!("{TEST} --force"), "name the device");
+    cluster.bad(&format!("{TEST} file"), "with --force");
+    cluster.bad("--config-dir etc stonith sbd watchdog test file --force", "not a watchdog device");
+    assert_eq!(std::fs::read_to_string(cluster.path("file")).unwrap(), "content");
+    assert_eq!(cluster.good("stonith sbd watchdog list"), cluster.good("stonith watchdog list"));
+}
+
+#[test]
+fn the_watchdog_test_is_refused_while_resources_may_run() {
+    let Some(mut cluster) = shop() else { return };
+    cluster.bad(&format!("{TEST} file --force"), "n1 runs a, b");
+    cluster.daemon.kill().unwrap();
+    cluster.daemon.wait().unwrap();
+    cluster.bad(&format!("{TEST} file --force"), "could not verify that no resources run");
+}
