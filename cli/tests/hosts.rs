@@ -1,6 +1,7 @@
 //! Several hosts, commanded from one of them: founded, stopped, started, taken out and let in again.
 //! What ssh does in earnest is done by a script that knows where each host's files are.
 
+mod links;
 mod reload;
 mod views;
 
@@ -112,6 +113,14 @@ impl Hosts {
              --start --wait=60"
         );
         self.good("n1", &found);
+    }
+
+    /// A running cluster of n1 and n2.
+    fn found_pair(&self) {
+        let [a, b, _] = self.ports[..] else { panic!("three ports") };
+        let nodes = format!("n1 addr=127.0.0.1:{a} n2 addr=127.0.0.1:{b}");
+        self.good("n1", &format!("cluster setup shop {nodes} --node n1 --start --wait=60"));
+        self.until("n1", "quorum", |said| said.contains("Total votes:      2"));
     }
 
     /// Exit code and words of a tool on the first host.

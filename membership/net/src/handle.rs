@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::net::{SocketAddr, UdpSocket};
 use std::os::unix::net::UnixStream;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{self, Sender, SyncSender};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -99,12 +99,16 @@ pub struct NetStatus {
     pub cpu: Duration,
 }
 
+/// The links whose address could not be bound, with that address and the cause.
+pub type Unbound = BTreeMap<LinkId, (SocketAddr, String)>;
+
 /// The running thread. Dropping it stops the thread, without goodbyes.
 pub struct Handle {
     progress: Arc<AtomicU64>,
     commands: Sender<Command>,
     bell: UnixStream,
     privileges: Privileges,
+    unbound: Mutex<Unbound>,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -117,7 +121,7 @@ pub fn start(config: Config, report: Box<dyn Fn(Report) + Send>) -> Result<Handl
         return Err(Error::Links(config.links.len()));
     }
     check_peers(&config.peers)?;
-    let sockets = bind_all(&config.links)?;
+    let (sockets, unbound) = bind_all(&config.links)?;
     let mut salt = [0; 12];
     getrandom::fill(&mut salt).map_err(Error::Random)?;
     let (bell, listener) = bell().map_err(Error::Thread)?;
@@ -134,22 +138,25 @@ pub fn start(config: Config, report: Box<dyn Fn(Report) + Send>) -> Result<Handl
     let thread = Some(thread.map_err(Error::Thread)?);
     let privileges = privileges.recv().map_err(|_| Error::Gone)?;
     warn_of_refusals(&privileges);
-    Ok(Handle { progress, commands, bell, privileges, thread })
+    Ok(Handle { progress, commands, bell, privileges, unbound: Mutex::new(unbound), thread })
 }
 
-/// A link that cannot be bound is a silent link, as long as there is another one.
-fn bind_all(links: &[SocketAddr]) -> Result<Vec<Option<UdpSocket>>, Error> {
+/// A link that cannot be bound is down. It is an error only if no other link can be bound.
+fn bind_all(links: &[SocketAddr]) -> Result<(Vec<Option<UdpSocket>>, Unbound), Error> {
     let bound = links.iter().enumerate().map(|(link, &address)| bind(link, address));
     let bound: Vec<_> = bound.collect();
     let is_heard = bound.iter().any(|socket| matches!(socket, Ok(Some(_))));
-    let sockets = bound.into_iter().map(|socket| match socket {
-        Err(error) if is_heard => {
-            tracing::error!("{error}: this link is silent until the next start");
+    let mut unbound = Unbound::new();
+    let sockets = (0u8..).zip(bound).map(|(link, socket)| match socket {
+        Err(Error::Bind { address, source, .. }) if is_heard => {
+            tracing::error!("link {link} is down: could not bind {address}: {source}");
+            unbound.insert(LinkId(link), (address, source.to_string()));
             Ok(None)
         }
         socket => socket,
     });
-    sockets.collect()
+    let sockets = sockets.collect::<Result<_, _>>()?;
+    Ok((sockets, unbound))
 }
 
 fn bind(link: usize, address: SocketAddr) -> Result<Option<UdpSocket>, Error> {
@@ -226,7 +233,14 @@ impl Handle {
         if place >= LINKS_MAX {
             return Err(Error::Links(place + 1));
         }
-        self.send(Command::Relink(link, bind(place, address)?))
+        self.send(Command::Relink(link, bind(place, address)?))?;
+        self.unbound.lock().unwrap_or_else(PoisonError::into_inner).remove(&link);
+        Ok(())
+    }
+
+    /// The links that could not be bound at the start, and have not been changed since.
+    pub fn unbound(&self) -> Unbound {
+        self.unbound.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// The table of links and the counters. It waits for the thread, usually for microseconds.

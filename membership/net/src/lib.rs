@@ -21,6 +21,6 @@ mod udp;
 
 pub use address::PeerAddresses;
 pub use counters::Counters;
-pub use handle::{Config, Error, Handle, NetStatus, start};
+pub use handle::{Config, Error, Handle, NetStatus, Unbound, start};
 pub use privileges::{Grant, Privileges};
 pub use seal::{Key, Keys};

@@ -1,6 +1,6 @@
 //! The heartbeat thread: datagram or timer, one step, effects.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{ErrorKind, Read};
 use std::net::UdpSocket;
 use std::os::fd::AsFd;
@@ -30,6 +30,8 @@ pub(crate) struct Beater {
     sealer: Sealer,
     opener: Opener,
     sockets: Vec<Option<UdpSocket>>,
+    /// The links that have an address. One without a socket stays in the table, where it shows as down.
+    configured: BTreeSet<LinkId>,
     peers: BTreeMap<NodeId, PeerAddresses>,
     inbox: Receiver<Command>,
     bell: UnixStream,
@@ -63,11 +65,13 @@ impl Beater {
         report: Box<dyn Fn(Report) + Send>,
     ) -> Self {
         let Config { me, incarnation, keys, .. } = &config;
+        let configured = (0u8..).zip(&config.links).filter(|(_, address)| address.port() != 0);
         let mut beater = Self {
             membership: Membership::new(*me, *incarnation, config.options),
             sealer: Sealer::new(*me, *incarnation, salt, keys),
             opener: Opener::new(*me, keys),
             sockets,
+            configured: configured.map(|(link, _)| LinkId(link)).collect(),
             peers: BTreeMap::new(),
             inbox,
             bell,
@@ -152,7 +156,7 @@ impl Beater {
     }
 
     fn configure(&mut self, peers: Vec<PeerAddresses>) {
-        let ours = |link: LinkId| matches!(self.sockets.get(usize::from(link.0)), Some(Some(_)));
+        let ours = |link: LinkId| self.configured.contains(&link);
         let known = peers.iter().map(|peer| peer.links(ours)).collect();
         self.peers = peers.into_iter().map(|peer| (peer.peer, peer)).collect();
         self.opener.set_peers(self.peers.keys().copied().collect());
@@ -163,6 +167,11 @@ impl Beater {
         let place = usize::from(link.0);
         while self.sockets.len() <= place {
             self.sockets.push(None);
+        }
+        if socket.is_some() {
+            self.configured.insert(link);
+        } else {
+            self.configured.remove(&link);
         }
         self.sockets[place] = socket;
         self.filter();

@@ -1,6 +1,7 @@
 //! `rota cluster …`: founding, joining, leaving.
 
 mod away;
+mod bindable;
 pub mod boot;
 mod claim;
 mod daemon;
@@ -37,6 +38,7 @@ use crate::args::Words;
 use crate::client::Client;
 use crate::error::Error;
 use crate::host::beside;
+use bindable::Ports;
 use daemon::start;
 
 /// The commands of this module.
@@ -67,6 +69,8 @@ fn init(options: &Words<'_>) -> Result<(), Error> {
             place.settings()?.cluster == name.unwrap_or("rota"),
         );
     }
+    // Before the links are checked: the daemon of an existing cluster has their ports.
+    refuse_second_cluster(place)?;
     found(
         place,
         name.unwrap_or("rota"),
@@ -217,7 +221,11 @@ fn node_name(given: Option<&str>) -> Result<String, Error> {
 /// The links of a new node. With an address that this host does not have it would be deaf there, which shows
 /// when the other networks are gone.
 fn given_links(options: &Words<'_>) -> Result<Vec<SocketAddr>, Error> {
-    own_links(&options.values("--link"))
+    let links = own_links(&options.values("--link"))?;
+    if !options.has("--no-start") && !options.has("--anew") {
+        bindable::check(&links, Ports::MustBeFree)?;
+    }
+    Ok(links)
 }
 
 /// The same of these words.
@@ -233,7 +241,7 @@ fn own_links(given: &[&str]) -> Result<Vec<SocketAddr>, Error> {
             "--link {}: this host has no such address; 'ip address' shows those that it has",
             link.ip()
         ))),
-        None => Ok(links),
+        None => bindable::check(&links, Ports::MayBeInUse).map(|()| links),
     }
 }
 

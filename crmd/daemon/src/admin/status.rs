@@ -110,6 +110,9 @@ impl Reporter {
         if self.settings.bind.is_empty() {
             links::warn_of_missing(&mut report, &self.listener.addresses());
         }
+        if let Some(heartbeat) = self.heartbeat.upgrade() {
+            links::warn_of_unbound(&mut report, &heartbeat);
+        }
         links::warn_of_ports_in_use(&mut report, &self.listener.in_use());
         let exposed = rota_access::veil::exposed(&sight.state.cib.config);
         report.warnings.extend(exposed.iter().map(|one| one.to_string().into()));

@@ -122,6 +122,19 @@ pub fn warn_of_missing(report: &mut StatusReport, addresses: &[SocketAddr]) {
     }
 }
 
+/// Warns of links that are down because the heartbeat socket could not be bound.
+pub fn warn_of_unbound(report: &mut StatusReport, heartbeat: &Handle) {
+    for (LinkId(link), (address, cause)) in heartbeat.unbound() {
+        let via = &report.via;
+        let warning = format!(
+            "{via}: link {link} is down: could not bind UDP {address}: {cause}. Remove the cause \
+             and run 'rotad reload', or change the address: 'rota cluster link update {link} \
+             {via}=ADDRESS'"
+        );
+        report.warnings.push(warning.into());
+    }
+}
+
 /// Heartbeats use UDP, so a link looks healthy even if its TCP port is in use.
 pub fn warn_of_ports_in_use(report: &mut StatusReport, in_use: &[SocketAddr]) {
     for address in in_use {
