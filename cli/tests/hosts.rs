@@ -3,6 +3,7 @@
 
 mod links;
 mod reload;
+mod timing;
 mod views;
 
 use std::os::unix::process::CommandExt as _;

@@ -11,6 +11,7 @@ mod mistakes;
 mod node_names;
 mod overtaken;
 mod past;
+mod priority;
 mod waits;
 mod watchdog;
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::process::ExitCode;
 use std::sync::Arc;
+use std::time::Duration;
 
 use rota_lookout::Lookout;
 use rota_membership::Report;
@@ -30,6 +31,7 @@ use crate::planner::Planner;
 use crate::storage::consistency::{self, Digester};
 use crate::storage::disk_space::DiskSpace;
 use crate::storage::{runtime, versions};
+use crate::systemd;
 
 /// The components that act for the node.
 pub struct Effects {
@@ -116,7 +118,7 @@ impl Effects {
                 self.acknowledge(Followed::Links { number: trial.number, refused });
             }
             Effect::KeepLevel(level) => versions::record_level(&self.settings.state_dir, level),
-            Effect::LostAfter(time) => heartbeat::retime(&self.heartbeat, time, &self.settings),
+            Effect::LostAfter(time) => self.retime(time),
             Effect::Prefer(priorities) => heartbeat::prefer(&self.heartbeat, priorities),
             Effect::LinkMode(mode) => self.peers.set_mode(mode),
             Effect::Named(name) => config::update(&self.directory, |it| it.cluster = name.into()),
@@ -154,6 +156,12 @@ impl Effects {
     pub fn finish_shutdown(&self) -> ExitCode {
         runtime::record_shutdown(&self.settings.run_dir);
         self.disk.exit_code()
+    }
+
+    fn retime(&self, lost_after: Option<Duration>) {
+        heartbeat::retime(&self.heartbeat, lost_after, &self.settings);
+        self.peers.retime(lost_after);
+        systemd::retime_watchdog(config::timing::slack(lost_after));
     }
 
     fn acknowledge(&self, done: Followed) {

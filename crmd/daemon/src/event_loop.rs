@@ -15,6 +15,7 @@ use rota_store::Store;
 use tokio::sync::oneshot;
 
 use crate::clock::now;
+use crate::config::timing;
 use crate::effects::Effects;
 use crate::inputs::Input;
 use crate::systemd;
@@ -41,7 +42,7 @@ impl EventLoop {
     pub fn new(node: Node<Store>, effects: Effects, queue: Receiver<Input>) -> Self {
         let clients = BTreeMap::new();
         let next_tick = now().moment;
-        let watchdog = systemd::Watchdog::begin(next_tick);
+        let watchdog = systemd::Watchdog::begin(next_tick, timing::slack(node.state().lost_after));
         Self {
             node,
             effects,

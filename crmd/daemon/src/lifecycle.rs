@@ -6,6 +6,7 @@ mod backoff;
 mod components;
 mod incarnation;
 mod machine;
+mod priority;
 pub mod reload;
 mod signals;
 pub mod start;

@@ -22,18 +22,18 @@ pub fn is_unit() -> bool {
 const RELOAD_TIMEOUT: Duration = Duration::from_secs(40);
 
 /// Extends the watchdog timeout for a reload.
-pub fn extend_watchdog() {
-    set_watchdog_minimum(RELOAD_TIMEOUT);
+pub fn extend_watchdog(slack: Duration) {
+    set_watchdog(RELOAD_TIMEOUT, slack);
 }
 
-/// Restores the unit's watchdog timeout.
-pub fn restore_watchdog() {
-    set_watchdog_minimum(Duration::ZERO);
+/// Sets the watchdog timeout to the unit's plus `slack`, so that a stall that the peers tolerate causes no restart.
+pub fn retime_watchdog(slack: Duration) {
+    set_watchdog(Duration::ZERO, slack);
 }
 
-fn set_watchdog_minimum(time: Duration) {
+fn set_watchdog(minimum: Duration, slack: Duration) {
     if let Some(limit) = sd_notify::watchdog_enabled() {
-        let limit = u32::try_from(limit.max(time).as_micros()).unwrap_or(u32::MAX);
+        let limit = u32::try_from((limit.max(minimum) + slack).as_micros()).unwrap_or(u32::MAX);
         notify(&[NotifyState::WatchdogUsec(limit)]);
     }
 }
@@ -46,10 +46,10 @@ pub struct Watchdog {
 
 impl Watchdog {
     /// Reports that the daemon is ready.
-    pub fn begin(now: Moment) -> Self {
+    pub fn begin(now: Moment, slack: Duration) -> Self {
         notify(&[NotifyState::Ready]);
         // A reload has extended the timeout.
-        restore_watchdog();
+        retime_watchdog(slack);
         Self { interval: sd_notify::watchdog_enabled().map(|limit| limit / 3), next: now }
     }
 

@@ -42,6 +42,12 @@ pub fn effective(lost_after: Option<Duration>, local: &rota_settings::Timing) ->
     }
 }
 
+/// By how much the cluster-wide detection time exceeds the default. Timeouts that would give up on a slow node
+/// sooner grow by this much.
+pub fn slack(lost_after: Option<Duration>) -> Duration {
+    lost_after.unwrap_or_default().saturating_sub(defaults().silence)
+}
+
 fn defaults() -> Timing {
     Timing { absent: COLD_START_TIMEOUT, ..Timing::default() }
 }

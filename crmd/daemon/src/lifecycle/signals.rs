@@ -16,6 +16,7 @@ use rota_membership_net::Handle;
 use rota_node::{Ask, Told};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
+use crate::config::timing;
 use crate::inputs::Inputs;
 use crate::lifecycle::reload::{HAD_QUORUM, Reload};
 use crate::systemd;
@@ -180,6 +181,7 @@ async fn re_execute(daemon: &Daemon, is_stopping: &AtomicBool, reload: &Reload) 
     tracing::info!("re-executing rotad; resources keep running");
     let state = inputs.query(|node| (node.is_leaving(), node.state().level()));
     let (is_leaving, level_now) = state.await.unwrap_or((true, level));
+    let slack = timing::slack(inputs.query(|node| node.state().lost_after).await.flatten());
     daemon.announce_reload(true);
     tokio::time::sleep(ANNOUNCE_TIME).await;
     let why = if is_leaving || is_stopping.load(Ordering::SeqCst) {
@@ -189,7 +191,7 @@ async fn re_execute(daemon: &Daemon, is_stopping: &AtomicBool, reload: &Reload) 
     {
         format!("the program on disk cannot take over: {why}")
     } else {
-        format!("could not execute the program on disk: {}", exec_successor(has_quorum))
+        format!("could not execute the program on disk: {}", exec_successor(has_quorum, slack))
     };
     daemon.announce_reload(false);
     why
@@ -216,17 +218,17 @@ async fn check_successor(level: u32) -> Result<(), String> {
 }
 
 /// Executes the binary on disk, which adopts the running resources. Returns only on failure.
-fn exec_successor(has_quorum: bool) -> std::io::Error {
+fn exec_successor(has_quorum: bool, slack: Duration) -> std::io::Error {
     let mut args = std::env::args_os();
     // After an upgrade, /proc/self/exe is the old binary.
     let program = args.next().unwrap_or_default();
     // The successor inherits the mask and pending signals.
     block();
-    systemd::extend_watchdog();
+    systemd::extend_watchdog(slack);
     let mut successor = std::process::Command::new(program);
     successor.env(HAD_QUORUM, if has_quorum { "1" } else { "0" });
     let error = successor.args(args).env(IS_SUCCESSOR, std::process::id().to_string()).exec();
-    systemd::restore_watchdog();
+    systemd::retime_watchdog(slack);
     let _ = handled().thread_unblock();
     error
 }

@@ -21,7 +21,7 @@ use crate::event_loop::EventLoop;
 use crate::exit::NEEDS_OPERATOR;
 use crate::inputs::Inputs;
 use crate::lifecycle::signals::{self, Signals};
-use crate::lifecycle::{backoff, components, incarnation};
+use crate::lifecycle::{backoff, components, incarnation, priority};
 use crate::peer::heartbeat;
 use crate::peer::keys::Keys;
 use crate::storage::{consistency, disk_space, runtime, store, versions};
@@ -119,6 +119,9 @@ fn run_with_runtime(directory: Directory, settings: Settings) -> Result<ExitCode
         .enable_all()
         .build()
         .context("starting the runtime")?;
+    priority::raise("event loop");
+    // This runs on the only worker, which carries the peer messages. The blocking threads keep normal priority.
+    runtime.spawn(async { priority::raise("peer I/O thread") });
     let result = {
         let _guard = runtime.enter();
         run_node(directory, settings, signals)

@@ -7,7 +7,6 @@
 use std::io::{Error, ErrorKind, Result};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
-use std::time::Duration;
 
 use hyper_util::rt::TokioIo;
 use rota_ids::NodeId;
@@ -28,17 +27,7 @@ use tonic::transport::{Channel, Endpoint};
 use tower::service_fn;
 
 use crate::peer::MESSAGE_MAX;
-
-/// After this time the connection is retried, possibly on another link.
-pub const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
-
-/// The kernel of a frozen host still accepts connections, so the handshake needs its own limit.
-const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// A dead idle stream must be detected before its peer counts as lost for not acknowledging
-/// requests.
-const KEEPALIVE_INTERVAL: Duration = Duration::from_millis(500);
-const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(1);
+use crate::peer::timeouts::Timeouts;
 
 /// One link to a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,30 +69,36 @@ impl Credentials {
         self,
         peer: NodeId,
         route: Route,
+        limits: Timeouts,
     ) -> std::result::Result<PeerClient<Channel>, tonic::transport::Error> {
         let open = service_fn(move |_: Uri| {
             let own = self.clone();
-            async move { own.open(peer, route).await.map(TokioIo::new) }
+            async move { own.open(peer, route, limits).await.map(TokioIo::new) }
         });
         let channel = Endpoint::from_shared(format!("http://{}", route.to))?
-            .http2_keep_alive_interval(KEEPALIVE_INTERVAL)
-            .keep_alive_timeout(KEEPALIVE_TIMEOUT)
+            .http2_keep_alive_interval(limits.keepalive_interval)
+            .keep_alive_timeout(limits.keepalive)
             .connect_with_connector(open)
             .await?;
         Ok(PeerClient::new(channel).max_encoding_message_size(MESSAGE_MAX))
     }
 
-    async fn open(&self, peer: NodeId, route: Route) -> Result<BufReader<TlsStream<TcpStream>>> {
+    async fn open(
+        &self,
+        peer: NodeId,
+        route: Route,
+        limits: Timeouts,
+    ) -> Result<BufReader<TlsStream<TcpStream>>> {
         let timed_out = |_| Error::from(ErrorKind::TimedOut);
         let name = ServerName::try_from(server_name(peer)).map_err(Error::other)?;
-        let stream = timeout(CONNECT_TIMEOUT, dial(route)).await.map_err(timed_out)??;
+        let stream = timeout(limits.connect, dial(route)).await.map_err(timed_out)??;
         let handshake = async {
             let stream = TlsConnector::from(Arc::clone(&self.0)).connect(name, stream);
             let mut stream = BufReader::new(stream.await.map_err(discard_unauthenticated_alert)?);
             let has_ended = stream.fill_buf().await?.is_empty();
             if has_ended { Err(ErrorKind::UnexpectedEof.into()) } else { Ok(stream) }
         };
-        timeout(HANDSHAKE_TIMEOUT, handshake).await.map_err(timed_out)?
+        timeout(limits.handshake, handshake).await.map_err(timed_out)?
     }
 }
 
@@ -148,7 +143,8 @@ mod tests {
             // A plaintext `unknown_ca` alert.
             stream.write_all(&[0x15, 3, 3, 0, 2, 2, 48]).await.unwrap();
         };
-        let (result, ()) = tokio::join!(own.connect(NodeId(2), route), impostor);
+        let (result, ()) =
+            tokio::join!(own.connect(NodeId(2), route, Timeouts::new(None)), impostor);
         let error = result.unwrap_err();
         assert!(!tls_errors::refuses_our_keys(&error), "{error:?}");
     }

@@ -7,6 +7,7 @@ mod stream;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use anyhow::Result;
 use rota_ids::{LinkId, NodeId};
@@ -19,6 +20,7 @@ use rota_settings::{Directory, Settings};
 use rota_wire::peer::Envelope;
 use rota_wire::peer::envelope::Body;
 use rota_wire::peer::peer_client::PeerClient;
+use tokio::sync::watch;
 use tonic::Status;
 use tonic::transport::Channel;
 
@@ -28,6 +30,7 @@ use crate::inputs::Inputs;
 use crate::peer::client::{Credentials, Route};
 use crate::peer::exclusion::Exclusion;
 use crate::peer::keys::Keys;
+use crate::peer::timeouts::Timeouts;
 
 /// Streams to all peers.
 pub struct Peers {
@@ -42,6 +45,7 @@ pub struct Peers {
     own: Mutex<Vec<SocketAddr>>,
     inputs: Inputs,
     mode: Mutex<LinkMode>,
+    timeouts: watch::Sender<Timeouts>,
     connections: Mutex<BTreeMap<NodeId, Connection>>,
 }
 
@@ -71,6 +75,7 @@ impl Peers {
             own: Mutex::new(settings.links.clone()),
             inputs,
             mode: Mutex::default(),
+            timeouts: watch::Sender::new(Timeouts::new(None)),
             connections: Mutex::default(),
         };
         let known: Vec<Member> = directory
@@ -110,6 +115,7 @@ impl Peers {
             keys: Arc::clone(&self.keys),
             exclusion: self.exclusion.clone(),
             inputs: self.inputs.clone(),
+            timeouts: self.timeouts.subscribe(),
         };
         let routes = self.routes(&member.links, None).into_iter().map(|(_, route)| route);
         let main = connector.open(routes.collect(), Role::Main);
@@ -136,6 +142,12 @@ impl Peers {
         connections.values_mut().for_each(|connection| self.update_routes(connection));
     }
 
+    /// Adapts the time limits to the cluster-wide detection time. Open streams reconnect without losing messages.
+    pub fn retime(&self, lost_after: Option<Duration>) {
+        let new = Timeouts::new(lost_after);
+        self.timeouts.send_if_modified(|old| std::mem::replace(old, new) != new);
+    }
+
     /// Records a link state that the heartbeats reported.
     pub fn set_link_state(&self, peer: NodeId, link: LinkId, state: LinkState) {
         let mut connections = self.connections.lock().unwrap_or_else(PoisonError::into_inner);
@@ -159,7 +171,8 @@ impl Peers {
             .route_to(to)
             .ok_or_else(|| Status::unavailable("the node has no known address"))?;
         let (route, credentials) = route;
-        let result = credentials.connect(to, route).await;
+        let limits = *self.timeouts.borrow();
+        let result = credentials.connect(to, route, limits).await;
         result.map_err(|_| Status::unavailable(format!("{} does not answer", route.to)))
     }
 

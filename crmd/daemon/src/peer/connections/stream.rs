@@ -16,9 +16,10 @@ use tonic::transport::Channel;
 use tonic::{Request, Status};
 
 use crate::inputs::{Input, Inputs};
-use crate::peer::client::{CONNECT_TIMEOUT, Credentials, Route};
+use crate::peer::client::{Credentials, Route};
 use crate::peer::exclusion::{self, Exclusion};
 use crate::peer::keys::Keys;
+use crate::peer::timeouts::Timeouts;
 use crate::peer::tls_errors::{self, WrongClock};
 
 /// Further messages are dropped. Raft messages and action requests are retransmitted.
@@ -38,6 +39,7 @@ pub(super) struct Connector {
     pub keys: Arc<Keys>,
     pub exclusion: Exclusion,
     pub inputs: Inputs,
+    pub timeouts: watch::Receiver<Timeouts>,
 }
 
 /// The sending end of a stream. Dropping it closes the stream.
@@ -114,30 +116,38 @@ impl Connector {
         mut route_updates: watch::Receiver<Vec<Route>>,
     ) {
         let (tls, mut outgoing_generation) = (self.keys.tls(), self.keys.outgoing_generation());
+        let mut timeouts = self.timeouts.clone();
         let mut failover = Failover::default();
         loop {
             outgoing_generation.mark_unchanged();
             let credentials = tls.borrow().credentials.clone();
             let routes = route_updates.borrow_and_update().clone();
-            if let Some(route) = failover.next(&routes)
-                && let Some(client) = self.connect(route, credentials).await
-            {
+            let limits = *timeouts.borrow_and_update();
+            let route = failover.next(&routes);
+            let connected = tokio::select! {
+                client = async { self.connect(route?, credentials, limits).await } => client,
+                // A long time limit must not delay the switch to a better link.
+                Ok(()) = route_updates.changed() => continue,
+            };
+            if let Some((route, client)) = route.zip(connected) {
                 tracing::debug!(peer = %self.peer, address = %route.to, "connected");
                 failover.connected = Some(Instant::now());
                 health.is_open.store(true, Ordering::Relaxed);
-                let end = forward(
-                    client,
-                    &self.me,
-                    &mut outbox,
-                    &mut route_updates,
-                    &mut outgoing_generation,
-                )
-                .await;
+                let outdated = async {
+                    tokio::select! {
+                        Ok(()) = outgoing_generation.changed() => {}
+                        Ok(()) = timeouts.changed() => {}
+                        else => std::future::pending().await,
+                    }
+                };
+                let end =
+                    forward(client, &self.me, limits, &mut outbox, &mut route_updates, outdated)
+                        .await;
                 health.is_open.store(false, Ordering::Relaxed);
                 match end {
                     End::Dropped => return,
                     // Queued messages are kept for the new connection.
-                    End::KeysRotated => continue,
+                    End::Outdated => continue,
                     End::Refused(status) => self.refused(&status),
                     End::Broken => {}
                 }
@@ -159,8 +169,13 @@ impl Connector {
         }
     }
 
-    async fn connect(&self, route: Route, credentials: Credentials) -> Option<PeerClient<Channel>> {
-        match credentials.connect(self.peer, route).await {
+    async fn connect(
+        &self,
+        route: Route,
+        credentials: Credentials,
+        limits: Timeouts,
+    ) -> Option<PeerClient<Channel>> {
+        match credentials.connect(self.peer, route, limits).await {
             Ok(client) => Some(client),
             Err(error) => {
                 self.diagnose(&error);
@@ -218,27 +233,29 @@ impl Failover {
 enum End {
     /// The stream is no longer needed.
     Dropped,
-    /// Everything was delivered; reconnect with the new keys.
-    KeysRotated,
+    /// Everything was delivered; reconnect with the new keys or time limits.
+    Outdated,
     /// The peer rejected the stream.
     Refused(Status),
     /// It broke, or another link is better.
     Broken,
 }
 
-/// Forwards queued messages until the stream ends.
+/// Forwards queued messages until the stream ends. Closes it gracefully when `outdated` completes.
 async fn forward(
     mut client: PeerClient<Channel>,
     me: &str,
+    limits: Timeouts,
     outbox: &mut mpsc::Receiver<Envelope>,
     route_updates: &mut watch::Receiver<Vec<Route>>,
-    outgoing_generation: &mut watch::Receiver<u64>,
+    outdated: impl Future<Output = ()>,
 ) -> End {
     let (into_stream, stream) = mpsc::channel(64);
     let mut request = Request::new(ReceiverStream::new(stream));
     exclusion::sign(request.metadata_mut(), me);
     let call = client.deliver(request);
     let mut call = std::pin::pin!(call);
+    let mut outdated = std::pin::pin!(outdated);
     let ended = |ended: Result<_, Status>| ended.map_or_else(End::Refused, |_| End::Broken);
     loop {
         tokio::select! {
@@ -246,10 +263,10 @@ async fn forward(
             changed = route_updates.changed() => {
                 return if changed.is_ok() { End::Broken } else { End::Dropped };
             }
-            Ok(()) = outgoing_generation.changed() => {
+            () = &mut outdated => {
                 drop(into_stream);
-                return match tokio::time::timeout(CONNECT_TIMEOUT, call).await {
-                    Ok(Ok(_)) => End::KeysRotated,
+                return match tokio::time::timeout(limits.connect, call).await {
+                    Ok(Ok(_)) => End::Outdated,
                     Ok(Err(_)) | Err(_) => End::Broken,
                 };
             }

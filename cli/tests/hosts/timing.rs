@@ -1,0 +1,55 @@
+//! Timeouts of the daemon that follow `rota cluster timing`.
+
+use std::io::Read as _;
+use std::net::TcpListener;
+use std::os::unix::net::UnixDatagram;
+use std::process::Command;
+use std::time::Duration;
+
+use super::{Hosts, ROTA};
+
+#[test]
+fn the_systemd_watchdog_follows_the_detection_time() {
+    let Some(hosts) = Hosts::new() else { return };
+    let link = format!("127.0.0.1:{}", hosts.ports[0]);
+    hosts.good("n1", &format!("cluster init --node n1 --link {link} --no-start"));
+    let systemd = UnixDatagram::bind(hosts.path("notify")).unwrap();
+    systemd.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+    let mut daemon = Command::new("sh")
+        .args(["-c", "WATCHDOG_PID=$$ exec \"$0\" --config \"$1\""])
+        .args([rota_test_programs::rotad_beside(ROTA).unwrap(), hosts.path("n1")])
+        .env("NOTIFY_SOCKET", hosts.path("notify"))
+        .env("WATCHDOG_USEC", "10000000")
+        .spawn()
+        .unwrap();
+    let next_timeout = || loop {
+        let mut message = [0; 256];
+        let length = systemd.recv(&mut message).unwrap();
+        let message = String::from_utf8_lossy(&message[..length]);
+        if let Some(microseconds) = message.strip_prefix("WATCHDOG_USEC=") {
+            break microseconds.trim().to_owned();
+        }
+    };
+    assert_eq!(next_timeout(), "10000000");
+    hosts.until("n1", "status", |said| said.contains("has quorum"));
+    for (time, expected) in [("20400ms", "30000000"), ("default", "10000000")] {
+        hosts.good("n1", &format!("cluster timing {time}"));
+        assert_eq!(next_timeout(), expected);
+    }
+    daemon.kill().unwrap();
+    daemon.wait().unwrap();
+}
+
+#[test]
+fn slow_a_longer_detection_time_tolerates_a_slow_handshake() {
+    let Some(hosts) = Hosts::new() else { return };
+    hosts.found_pair();
+    hosts.good("n1", "cluster timing 30s");
+    hosts.power_cut("n2");
+    let slow_peer = TcpListener::bind(("127.0.0.1", hosts.ports[1])).unwrap();
+    let (mut connection, _) = slow_peer.accept().unwrap();
+    // At the default detection time, n1 closes the connection after 1 s.
+    connection.set_read_timeout(Some(Duration::from_secs(3))).unwrap();
+    let still_open = connection.read_to_end(&mut Vec::new()).unwrap_err();
+    assert_eq!(still_open.kind(), std::io::ErrorKind::WouldBlock);
+}

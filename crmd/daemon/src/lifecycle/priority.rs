@@ -1,0 +1,36 @@
+//! CPU priority for the threads that keep this node a member, so that busy agents cannot starve them.
+//!
+//! They are not real-time threads like the heartbeat thread: applying a large change takes long, and would stall
+//! every other process on that CPU.
+
+use std::io;
+
+use nix::libc;
+
+/// About nine times the CPU share of an ordinary process.
+const NICE: i32 = -10;
+
+/// Raises the calling thread. Threads and processes that it starts run at normal priority.
+pub fn raise(thread: &str) {
+    if let Err(error) = try_raise() {
+        tracing::warn!(%error, "the {thread} runs at the same CPU priority as agents");
+    }
+}
+
+#[expect(unsafe_code, reason = "nix wraps none of these calls")]
+fn try_raise() -> io::Result<()> {
+    let check = |result| if result == 0 { Ok(()) } else { Err(io::Error::last_os_error()) };
+    // SAFETY: neither call takes a pointer. On Linux, 0 is the calling thread.
+    let (policy, nice) =
+        unsafe { (libc::sched_getscheduler(0), libc::getpriority(libc::PRIO_PROCESS, 0)) };
+    // Respect the operator's own `Nice=` or `CPUSchedulingPolicy=`.
+    if policy & !libc::SCHED_RESET_ON_FORK != libc::SCHED_OTHER || nice != 0 {
+        return Ok(());
+    }
+    let param = libc::sched_param { sched_priority: 0 };
+    let policy = libc::SCHED_OTHER | libc::SCHED_RESET_ON_FORK;
+    // SAFETY: `param` outlives the call, which only reads it.
+    check(unsafe { libc::sched_setscheduler(0, policy, &raw const param) })?;
+    // SAFETY: the call takes no pointer.
+    check(unsafe { libc::setpriority(libc::PRIO_PROCESS, 0, NICE) })
+}
