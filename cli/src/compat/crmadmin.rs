@@ -47,6 +47,8 @@ pub fn run(words: &[String]) -> Outcome {
 
 fn status(node: &str, quiet: bool) -> Outcome {
     let Some(report) = Source::cluster()?.report()? else { return Ok(()) };
+    let names = report.nodes.iter().map(|one| one.name.as_str());
+    let node = rota_ids::NodeName::resolve(node, names).unwrap_or(node);
     let found = report.nodes.iter().find(|one| one.name.as_str() == node);
     let found =
         found.ok_or_else(|| Failure::new(NO_SUCH, format!("error: there is no node '{node}'")))?;

@@ -32,6 +32,7 @@ mod running;
 mod scores;
 mod sets;
 mod show;
+mod spelling;
 mod stonith;
 mod tag;
 mod verb;

@@ -3,7 +3,7 @@
 use super::forecast::Forecast;
 use super::verb::{Needs, Verb};
 use super::work::{Context, Outcome, Work};
-use super::{property, verbs};
+use super::{property, spelling, verbs};
 use crate::args::{self, Arguments};
 use crate::error::UserError;
 
@@ -27,17 +27,15 @@ impl Request {
     pub fn run(&self, context: &Context<'_>) -> Result<Outcome, UserError> {
         let words = self.arguments.words();
         let mut work = Work::new(context, &words);
-        (self.verb.run)(&mut work, words.words()).map_err(|error| match error {
+        let given = spelling::with_known_nodes(&work, &self.verb.syntax, words.words());
+        let given: Vec<&str> = given.iter().map(String::as_str).collect();
+        (self.verb.run)(&mut work, &given).map_err(|error| match error {
             UserError::Form => UserError::Usage(self.verb.syntax.forms()),
             error => error,
         })?;
         let forecast = Forecast::of(self.verb, &words);
         let outcome = work.finish()?;
-        if forecast.is_any() {
-            forecast.consider(context, outcome, words.words())
-        } else {
-            Ok(outcome)
-        }
+        if forecast.is_any() { forecast.consider(context, outcome, &given) } else { Ok(outcome) }
     }
 
     /// The command's name, its positional arguments, and the names of its options.

@@ -44,3 +44,33 @@ fn a_level_or_host_list_that_matches_no_node_is_a_standing_warning() {
         }
     }
 }
+
+#[test]
+fn commands_match_node_names_without_case() {
+    let Some(cluster) = super::shop() else { return };
+    cluster.good("node attribute N1 rack=N1");
+    assert!(cluster.good("node attribute N1").contains("n1: rack=N1"));
+    cluster.good("constraint location a prefers N1=5");
+    cluster.good("resource ban g N1");
+    let constraints = cluster.good("constraint location config nodes N1 --full");
+    assert!(
+        constraints.contains("location-a-n1-5") && constraints.contains("cli-ban-g-on-n1"),
+        "{constraints}"
+    );
+    cluster.good("resource clear g N1");
+    assert!(!cluster.good("constraint --full").contains("cli-ban"));
+    for words in [
+        "resource cleanup a node=N1",
+        "resource failcount show a node=N1",
+        "resource status node=N1",
+        "status N1",
+        "compat crmadmin -S N1",
+        "node standby N1 --force",
+    ] {
+        cluster.good(words);
+    }
+    assert!(cluster.good("status nodes").contains("Standby"));
+    cluster.bad("cluster link add n1=127.0.0.1:1 N1=127.0.0.1:2", "n1 is given two addresses");
+    cluster.bad("node standby N2", "N2");
+    cluster.good("cluster stop N1 --force");
+}

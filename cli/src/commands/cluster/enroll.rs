@@ -11,6 +11,7 @@ use super::{boot, hosts, keys, remote};
 use crate::args::Command;
 use crate::args::Words;
 use crate::client::{Client, Histories};
+use crate::commands::stonith::node_named;
 use crate::error::Error;
 use crate::host::directory;
 
@@ -264,7 +265,9 @@ fn bring_in(host: &Newcomer<'_>, is_witness: bool) -> Result<(), Error> {
 /// When one is unknown, does not get empty, or the quorum would go.
 pub fn remove(words: &Words<'_>) -> Result<(), Error> {
     let mut client = Client::connect()?;
-    let (report, named) = (client.status()?, words.words());
+    let report = client.status()?;
+    let named = words.words().iter().map(|name| node_named(&report, name).unwrap_or(name));
+    let named: &[&str] = &named.collect::<Vec<_>>();
     can_be_asked(&report, named)?;
     let (cib, _) = client.cib_and_name(Histories::LeftOut)?;
     let is_up = |name: &&&str| {

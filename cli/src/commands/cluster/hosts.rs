@@ -51,7 +51,13 @@ impl Meant {
             (true, []) => known.to_vec(),
             (true, _) => return Err(Error::Usage("give names or --all, not both".to_owned())),
             (false, []) => vec![own.to_owned()],
-            (false, names) => names.iter().map(|name| (*name).to_owned()).collect(),
+            (false, names) => {
+                let nodes = || known.iter().map(String::as_str).chain([own]);
+                names
+                    .iter()
+                    .map(|name| rota_ids::NodeName::canonical(name, nodes()).to_string())
+                    .collect()
+            }
         };
         if let Some(odd) = named.iter().find(|name| *name != own && !known.contains(name)) {
             let known = known.join(", ");

@@ -96,6 +96,7 @@ pub fn node(words: &Words<'_>) -> Result<(), Error> {
     let (old, new) = names(words)?;
     let mut client = Client::connect()?;
     let (report, (cib, _)) = (client.status()?, client.cib_and_name(Histories::LeftOut)?);
+    let old = crate::commands::stonith::node_named(&report, old).unwrap_or(old);
     let is_witness = may_leave(&report, old, new)?;
     hosts::can_remove(&report.nodes, &[old], &hosts::leaving(&cib.status.nodes))?;
     if mentions::names(&cib.config, new, old) {

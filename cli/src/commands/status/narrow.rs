@@ -4,6 +4,7 @@ use rota_cib::near::nearest;
 use rota_ids::leaf;
 use rota_node::report::{ResourceReport, StatusReport};
 
+use crate::commands::stonith::node_named;
 use crate::error::Error;
 
 /// The word that leaves only what needs attention.
@@ -14,6 +15,13 @@ const FAILURES: &str = "failures";
 /// # Errors
 /// When there is neither of that name.
 pub fn narrow(report: &mut StatusReport, what: &str) -> Result<(), Error> {
+    // A resource id, which must match exactly, takes precedence over a node in another case.
+    let is_resource = |one: &ResourceReport| {
+        leaf(&one.id) == what || one.parents.iter().any(|parent| parent == what)
+    };
+    let is_exact = what == FAILURES || report.resources.iter().any(is_resource);
+    let node = node_named(report, what).filter(|_| !is_exact).map(str::to_owned);
+    let what = node.as_deref().unwrap_or(what);
     let is_meant = |one: &ResourceReport| {
         one.id == what
             || one.id.split(':').next() == Some(what)
