@@ -4,6 +4,7 @@
 mod links;
 mod reload;
 mod timing;
+mod two_nodes;
 mod views;
 
 use std::os::unix::process::CommandExt as _;

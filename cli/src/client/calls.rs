@@ -48,6 +48,11 @@ impl Client {
         self.write_timeout = timeout.filter(|timeout| !timeout.is_zero());
     }
 
+    /// Lets changes outlast the daemon's limit while a two-node cluster has yet to fence its lost node.
+    pub const fn await_fencing(&mut self) {
+        self.awaits_fencing = true;
+    }
+
     /// Makes an idempotent call that the daemon answers from its own state.
     pub(super) fn read<T>(&self, call: impl AsyncFn(Admin) -> Reply<T>) -> Result<T, Error> {
         self.runtime.block_on(self.read_async(call))

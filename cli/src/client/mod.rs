@@ -18,6 +18,7 @@ use rota_cib::Version;
 use rota_cib::change::{Change, NewValue};
 use rota_fencing::reach::Reach;
 use rota_node::report::StatusReport;
+use rota_settings::AWAIT_FENCING_KEY;
 use rota_wire::admin::admin_client::AdminClient;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{
@@ -26,6 +27,7 @@ use rota_wire::admin::{
     TryDevicesRequest,
 };
 use tokio::runtime::LocalRuntime;
+use tonic::metadata::MetadataValue;
 use tonic::transport::{Endpoint, Uri};
 use tower::service_fn;
 
@@ -66,6 +68,8 @@ pub struct Client {
     socket: PathBuf,
     /// See [`Client::set_write_timeout`].
     write_timeout: Option<Duration>,
+    /// See [`Client::await_fencing`].
+    awaits_fencing: bool,
     /// The version that this command's first step produced; see [`steps`].
     first_step: Option<Version>,
 }
@@ -111,7 +115,14 @@ impl Client {
             AdminClient::with_interceptor(channel, calls::ActingUser(crate::host::acting_user()))
                 .max_decoding_message_size(MESSAGE_MAX)
                 .max_encoding_message_size(MESSAGE_MAX);
-        Ok(Self { runtime, admin, socket, write_timeout: None, first_step: None })
+        Ok(Self {
+            runtime,
+            admin,
+            socket,
+            write_timeout: None,
+            awaits_fencing: false,
+            first_step: None,
+        })
     }
 
     /// What the cluster looks like from here.
@@ -147,7 +158,10 @@ impl Client {
     /// When it is refused, or the cluster has no quorum.
     pub fn change(&mut self, change: &Change) -> Result<Version, Error> {
         let change = rmp_serde::to_vec_named(change).map_err(unwritten)?;
-        let request = ChangeRequest { change };
+        let mut request = tonic::Request::new(ChangeRequest { change });
+        if self.awaits_fencing {
+            request.metadata_mut().insert(AWAIT_FENCING_KEY, MetadataValue::from_static("1"));
+        }
         let reply = self.write(async |mut admin| admin.change(request).await)?;
         version(reply)
     }

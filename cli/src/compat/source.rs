@@ -87,7 +87,12 @@ impl Source {
     /// # Errors
     /// When it does not answer.
     pub fn cluster() -> Result<Self, Failure> {
-        let client = Client::connect_to(&socket_path())?;
+        let mut client = Client::connect_to(&socket_path())?;
+        // DRBD runs its fence handler only once, and suspends I/O for good if the handler's change fails. An agent
+        // is better served by an error than by exceeding its operation's timeout.
+        if std::env::var_os("OCF_RESOURCE_INSTANCE").is_none() {
+            client.await_fencing();
+        }
         Ok(Self::Cluster { client, seen: None, light: None })
     }
 

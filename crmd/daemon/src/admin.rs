@@ -3,6 +3,7 @@
 mod attributes;
 mod cib;
 mod cluster;
+mod commit;
 mod fence;
 mod history;
 pub mod server;

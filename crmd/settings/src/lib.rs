@@ -29,3 +29,7 @@ pub use join_line::{JoinLine, SECRET_LEN, secret_digest};
 pub use seen::Seen;
 pub use settings::{DEFAULT_PORT, LogLevel, Member, Roster, Settings, Timing};
 pub use zone::system_zone;
+
+/// Request metadata with which a client asks that its change keeps waiting while a two-node cluster fences its
+/// lost node.
+pub const AWAIT_FENCING_KEY: &str = "rota-await-fencing";

@@ -57,6 +57,18 @@ pub fn parse(request: AlterRequest, cluster: &str) -> Result<Ask, Status> {
     }
 }
 
+/// Spells the node names in a link change as the cluster does.
+pub async fn resolve_nodes(inputs: &Inputs, request: &mut AlterRequest) -> Result<(), Status> {
+    let Some(What::Link(change)) = &mut request.what else { return Ok(()) };
+    for (written, address) in std::mem::take(&mut change.addresses) {
+        let node = super::fence::target(inputs, written).await?;
+        if change.addresses.insert(node.to_string(), address).is_some() {
+            return Err(Status::invalid_argument(format!("{node} is given two addresses")));
+        }
+    }
+    Ok(())
+}
+
 /// The current settings. `local_lost_after` is from this node's `rotad.toml`.
 pub fn settings(node: &Node<Store>, local_lost_after: Option<Duration>) -> AgreedReply {
     let (state, sight) = (node.state(), Sight::of(node));

@@ -25,6 +25,7 @@ use tonic::{Request, Response, Status};
 
 use crate::access::user::{self, ADMINISTRATORS, User};
 use crate::access::{Access, Need};
+use crate::admin::commit::{self, Wait};
 use crate::admin::fence::{self, Waiter};
 use crate::admin::status::Reporter;
 use crate::admin::web::WebServer;
@@ -38,9 +39,6 @@ use crate::rpc::{RequestGate, run_blocking, shutting_down};
 
 /// A CIB may be large.
 const MESSAGE_MAX: usize = 256 << 20;
-
-/// How long a request waits to be committed before the client is told that there is no quorum.
-const COMMIT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How many requests may wait to be committed at once.
 const PENDING_MAX: usize = 512;
@@ -111,6 +109,10 @@ impl AdminService {
     }
 
     async fn ask(&self, ask: Ask) -> Result<Told, Status> {
+        self.submit(ask, Wait::Limited).await
+    }
+
+    async fn submit(&self, ask: Ask, wait: Wait) -> Result<Told, Status> {
         let _no_reload = self.handlers.gate.begin_write()?;
         // Without quorum, requests would accumulate without limit.
         let Ok(_permit) = self.pending.try_acquire() else {
@@ -118,14 +120,7 @@ impl AdminService {
                 "{PENDING_MAX} requests are already waiting for the cluster; see 'rota status'"
             )));
         };
-        match tokio::time::timeout(COMMIT_TIMEOUT, self.inputs().ask(ask)).await {
-            Ok(Some(reply)) => Ok(reply),
-            Ok(None) => Err(shutting_down()),
-            Err(_) => Err(Status::unavailable(
-                "the change was not committed within 30 s: there is no quorum, or no leader; see \
-                 'rota status'. The change may still be made when quorum returns",
-            )),
-        }
+        commit::submit(self.inputs(), ask, wait).await
     }
 }
 
@@ -171,11 +166,12 @@ impl Admin for AdminService {
         request: Request<ChangeRequest>,
     ) -> Result<Response<ChangeReply>, Status> {
         let (user, access) = self.authorize(&request, Need::Part).await?;
+        let wait = Wait::of(&request);
         let mut change =
             rmp_serde::from_slice(&request.into_inner().change).map_err(decode_error)?;
         user.sign(&mut change, &self.settings.node);
         access.change(self.inputs(), &mut change).await?;
-        Ok(Response::new(change_reply(self.ask(Ask::Change(change)).await?)))
+        Ok(Response::new(change_reply(self.submit(Ask::Change(change), wait).await?)))
     }
 
     async fn set_private(
@@ -321,7 +317,7 @@ impl Admin for AdminService {
         request: Request<RemoveNodeRequest>,
     ) -> Result<Response<RemoveNodeReply>, Status> {
         self.authorize(&request, Need::Administer).await?;
-        let name = NodeName::from(request.into_inner().node.as_str());
+        let name = fence::target(self.inputs(), request.into_inner().node).await?;
         // The removed node still holds the keys, so they are rotated.
         let keys = Some(cluster::generate_keys(&self.settings.cluster)?);
         let older = cluster::key_rotation_warning(self.inputs()).await;
@@ -335,7 +331,9 @@ impl Admin for AdminService {
 
     async fn alter(&self, request: Request<AlterRequest>) -> Result<Response<AlterReply>, Status> {
         self.authorize(&request, Need::Administer).await?;
-        let ask = cluster::parse(request.into_inner(), &self.settings.cluster)?;
+        let mut request = request.into_inner();
+        cluster::resolve_nodes(self.inputs(), &mut request).await?;
+        let ask = cluster::parse(request, &self.settings.cluster)?;
         cluster::await_reports(self.inputs(), &ask).await;
         let needs_trial = matches!(ask, Ask::Links(_));
         let (done, message) = match cluster::outcome(self.ask(ask).await?) {

@@ -1,0 +1,69 @@
+//! How long a client's request waits to be committed.
+
+use std::time::{Duration, Instant};
+
+use rota_node::{Ask, Node, Told};
+use rota_settings::AWAIT_FENCING_KEY;
+use rota_store::Store;
+use tonic::{Request, Status};
+
+use crate::config::timing;
+use crate::inputs::Inputs;
+use crate::rpc::shutting_down;
+
+/// The limit at the default detection time.
+const COMMIT_TIMEOUT: Duration = Duration::from_secs(30);
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// When the client is told that there is no quorum.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Wait {
+    /// After the commit timeout.
+    Limited,
+    /// The same, but the timeout does not run while this node has yet to fence its only peer.
+    ThroughFencing,
+}
+
+impl Wait {
+    /// What the client asked for.
+    pub fn of<T>(request: &Request<T>) -> Self {
+        let is_asked = request.metadata().contains_key(AWAIT_FENCING_KEY);
+        if is_asked { Self::ThroughFencing } else { Self::Limited }
+    }
+}
+
+/// Submits a request and waits for the node's reply.
+pub async fn submit(inputs: &Inputs, ask: Ask, wait: Wait) -> Result<Told, Status> {
+    tokio::select! {
+        reply = inputs.ask(ask) => reply.ok_or_else(shutting_down),
+        limit = expiry(inputs, wait) => Err(Status::unavailable(format!(
+            "the change was not committed within {} s: there is no quorum, or no leader; see \
+             'rota status'. The change may still be made when quorum returns",
+            limit.as_secs()
+        ))),
+    }
+}
+
+/// Completes when the client has waited long enough, and returns the limit that applied.
+async fn expiry(inputs: &Inputs, wait: Wait) -> Duration {
+    let (mut since, mut limit) = (Instant::now(), COMMIT_TIMEOUT);
+    while since.elapsed() < limit {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let query = inputs.query(|node| (node.state().lost_after, awaits_fencing(node)));
+        // The limit also applies if the event loop has stalled.
+        let left = limit.saturating_sub(since.elapsed());
+        if let Ok(Some((lost_after, is_fencing))) = tokio::time::timeout(left, query).await {
+            limit = COMMIT_TIMEOUT + timing::slack(lost_after);
+            if is_fencing && wait == Wait::ThroughFencing {
+                since = Instant::now();
+            }
+        }
+    }
+    limit
+}
+
+/// Whether this node is one of two voters, and regains quorum once its peer is fenced.
+fn awaits_fencing(node: &Node<Store>) -> bool {
+    !node.is_quorate() && node.members().voters.len() == 2 && !node.doings().fencing.is_empty()
+}
