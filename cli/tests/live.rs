@@ -11,7 +11,9 @@ mod mistakes;
 mod node_names;
 mod overtaken;
 mod past;
+mod priority;
 mod waits;
+mod watchdog;
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
