@@ -23,7 +23,8 @@ fn play(lab: &Lab, package: &str) -> String {
         .iter()
         .map(|host| format!("{} ansible_host={}\n", host.name(), host.first_pid().unwrap()))
         .collect();
-    let [ssh, documented, local] = ["ssh", "inventory.yml", "hosts"].map(|name| lab.dir().join(name));
+    let [ssh, documented, local] =
+        ["ssh", "inventory.yml", "hosts"].map(|name| lab.dir().join(name));
     std::fs::write(&ssh, SSH).unwrap();
     std::fs::set_permissions(&ssh, std::fs::Permissions::from_mode(0o755)).unwrap();
     std::fs::write(&documented, inventory).unwrap();
@@ -38,7 +39,11 @@ fn play(lab: &Lab, package: &str) -> String {
         .arg(top.join("packaging/ansible/site.yml"))
         .args([Path::new("-i"), &documented, Path::new("-i"), &local])
         .args(["-e", &variables.to_string()])
-        .envs([("ANSIBLE_PIPELINING", "1"), ("ANSIBLE_SSH_TRANSFER_METHOD", "piped"), ("LC_ALL", "C.UTF-8")])
+        .envs([
+            ("ANSIBLE_PIPELINING", "1"),
+            ("ANSIBLE_SSH_TRANSFER_METHOD", "piped"),
+            ("LC_ALL", "C.UTF-8"),
+        ])
         .env("ANSIBLE_SSH_EXECUTABLE", &ssh)
         .env("ANSIBLE_HOME", lab.dir())
         .output()
