@@ -209,7 +209,7 @@ fn slow_of_two_who_stop_at_the_same_moment_one_is_refused() {
         ["n2", "n3"].map(|host| scope.spawn(move || stop(host))).map(|one| one.join().unwrap())
     });
     let refused =
-        said.iter().filter(|(_, (code, said))| *code != 0 && said.contains("no majority"));
+        said.iter().filter(|(_, (code, said))| *code != 0 && said.contains("not a majority"));
     assert!(refused.count() >= 1, "{said:?}");
     assert!(!hosts.good("n1", "status").contains("no quorum"), "{said:?}");
 }
@@ -239,8 +239,8 @@ fn slow_a_node_and_the_cluster_get_other_names_and_lose_nothing() {
         ("cluster node rename n3 n2", "a node already"),
         ("cluster node rename n3 m3", "peer"),
         ("cluster node rename n3 n4 --force", "another host"),
-        ("cluster node rename-cib n3 m3 --force", "could not be fenced"),
-        ("cluster node rename-cib nn3 m3", "nothing names nn3"),
+        ("cluster node rename-cib n3 m3 --force", "could no longer be fenced"),
+        ("cluster node rename-cib nn3 m3", "nothing refers to nn3"),
         ("cluster rename a/b", "not a valid"),
     ] {
         let (code, said) = hosts.run("n1", line);
@@ -484,7 +484,7 @@ fn slow_an_agent_without_a_quorum_is_warned_and_goes_on() {
     assert_eq!(hosts.tool("crm_master -l reboot -v 3", Some("db")).0, 0);
     hosts.kill("n2");
     hosts.kill("n3");
-    let none = "there is no quorum";
+    let none = "has no quorum";
     // The first of them is asked before anybody knows that.
     for line in [
         "crm_attribute -p -l reboot -v 5",

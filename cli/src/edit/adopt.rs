@@ -20,7 +20,7 @@ pub fn adopt(theirs: &Config, agents: &dyn AgentMetadata) -> (Config, Vec<String
     let (mut remarks, stays) = (Vec::new(), closed(&kept));
     for found in closed(theirs).iter().filter(|found| !stays.contains(found)) {
         if let Problem::NotBuilt { what } = &found.problem {
-            remarks.push(format!("skipped: '{}': {what} is not supported", found.id));
+            remarks.push(format!("left out: '{}': {what} is not supported", found.id));
         }
     }
     remarks.extend(refs::remove(&mut kept, &gone));

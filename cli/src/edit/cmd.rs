@@ -1,5 +1,5 @@
 //! Configuration as the commands that make it: `--output-format cmd`. What no command makes is said in a
-//! comment (`# not written: …`): nobody is to believe that it is there.
+//! comment (`# not exported: …`): nobody is to believe that it is there.
 
 mod around;
 mod people;

@@ -88,9 +88,9 @@ fn what_does_nothing_where_it_stands_is_said_when_it_comes_in() {
         ("resource op add web monitor interval=9s role=Promoted", "while it is Started"),
         ("resource op add p monitor interval=9s", "while it is Promoted"),
         ("resource op add p monitor interval=9s role=Promoted", "while it is Unpromoted"),
-        ("constraint order web then web", "circle: web -> web"),
+        ("constraint order web then web", "cycle: web -> web"),
         ("resource meta c clone-max=2", "rota resource meta c-clone clone-max=2"),
-        ("constraint location web rule date-spec hours=25-30", "hours go from 0 to 23"),
+        ("constraint location web rule date-spec hours=25-30", "hours run from 0 to 23"),
         ("constraint location web rule date-spec hours=22-6", "begin with the lower value"),
         ("constraint location web rule date in_range 2031-01-01 to 2030-01-01", "never holds"),
     ] {

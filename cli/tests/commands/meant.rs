@@ -69,7 +69,7 @@ pub fn done(line: &str) -> Outcome {
 fn what_goes_alone_or_not_at_all_takes_nobody_along() {
     done("resource move db n2");
     let refused = tried(&shop(), "resource move db n2 --strict").expect_err("web goes along");
-    assert!(refused.to_string().contains("touch web"), "{refused}");
+    assert!(refused.to_string().contains("affect web"), "{refused}");
     let mut apart = shop();
     apart.config.constraints.clear();
     assert!(tried(&apart, "resource move db n2 --strict").is_ok());

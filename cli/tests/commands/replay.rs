@@ -101,7 +101,7 @@ fn what_cannot_be_written_as_a_command_is_named() {
 </instance_attributes></primitive></resources><constraints/></configuration><status/></cib>"#;
     let odd = xml::read(ODD.as_bytes()).expect("a readable Cib");
     let commands = told(&odd, "rota config --output-format cmd");
-    for part in ["# not written: t:", "# not written: web:", "# not written: db:"] {
+    for part in ["# not exported: t:", "# not exported: web:", "# not exported: db:"] {
         assert!(commands.contains(part), "no '{part}' in {commands}");
     }
     let made: Vec<&str> = commands.lines().filter(|line| !line.starts_with('#')).collect();

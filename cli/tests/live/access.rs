@@ -51,7 +51,10 @@ fn no_device_takes_its_password_from_where_others_can_read_it() {
                   id-ref='db-instance_attributes'/></primitive></resources>";
     let document = cluster.good("cluster cib").replace("</resources>", device);
     std::fs::write(cluster.path("lent.xml"), document).unwrap();
-    cluster.bad("cluster cib-push lent.xml --force", "f takes its password from where others");
+    cluster.bad(
+        "cluster cib-push lent.xml --force",
+        "f takes its password from a place that other users",
+    );
 }
 
 #[test]

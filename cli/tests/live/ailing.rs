@@ -48,7 +48,7 @@ fn another_detection_time_is_in_the_history() {
     let deadline = Instant::now() + Duration::from_secs(30);
     // A node says what it understands a moment after it has begun.
     while cluster.run("cluster timing 2s").0 != 0
-        || !cluster.good("history --changes").contains("lost after 2000 ms")
+        || !cluster.good("history --changes").contains("set to 2000 ms")
     {
         assert!(Instant::now() < deadline, "{}", cluster.good("history"));
         std::thread::sleep(Duration::from_millis(100));

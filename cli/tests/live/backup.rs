@@ -9,7 +9,7 @@ const SECRET: &str = "S3cr3tXYZ42";
 #[test]
 fn the_detection_time_is_the_clusters_in_our_words_and_those_of_pcs() {
     let Some(cluster) = Cluster::start() else { return };
-    assert!(cluster.good("cluster timing").contains("400ms of silence, as this host's"));
+    assert!(cluster.good("cluster timing").contains("400ms of silence, according to this host's"));
     assert!(cluster.good("cluster timing 5s").contains("5s of silence, on all nodes"));
     cluster.bad("cluster timing 31s", "and 30 s");
     cluster.bad("cluster config update totem token=100", "between 200 ms");
@@ -65,7 +65,7 @@ fn slow_a_backup_tells_nothing_without_its_passphrase_and_makes_another_cluster_
     let config = old.good("config --show-secrets --output-format cmd");
     assert!(config.contains(SECRET), "{config}");
     old.good("property set batch-limit=7");
-    old.bad(&format!("config restore all {words}"), "would be lost");
+    old.bad(&format!("config restore all {words}"), "would replace");
     drop(old);
 
     std::fs::write(new.path("all"), file).unwrap();

@@ -21,8 +21,8 @@ fn a_plan_of_the_past_is_made_again() {
     assert!(again.contains("probe gone on n1"), "{again}");
     assert!(cluster.good("simulate --explain -x then.xml").contains("probe gone on n1"));
     cluster.bad(&format!("simulate --plan {plan} -x then.xml"), "mutually exclusive");
-    cluster.bad("simulate --plan 99/1", "does not have what plan 99/1");
-    cluster.bad("simulate --plan 7", "[usage] '7' names no plan");
+    cluster.bad("simulate --plan 99/1", "the input of transition 99/1");
+    cluster.bad("simulate --plan 7", "[usage] '7' is not a valid transition");
 }
 
 /// A change of each kind.

@@ -82,7 +82,7 @@ fn a_cluster_is_not_forgotten_over_what_still_runs() {
     cluster.good(&format!("resource create db ocf:pacemaker:Dummy state={state} --wait=60"));
     cluster.daemon.kill().unwrap();
     cluster.daemon.wait().unwrap();
-    cluster.bad("cluster destroy --yes --config etc", "may run on: db. ");
+    cluster.bad("cluster destroy --yes --config etc", "may still be running: db. ");
     assert!(cluster.path("etc/rotad.toml").exists(), "its daemon can be started again");
     cluster.good("cluster destroy --force --config etc");
 }

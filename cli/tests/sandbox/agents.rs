@@ -153,7 +153,7 @@ fn slow_a_node_that_leaves_says_what_it_leaves_running() {
     on_n1(&format!("resource create m ocf:rota-sandbox:modes log={} clone --wait", log.display()));
     on_n1("resource unmanage m --wait");
     let said = on_n1("cluster stop n2");
-    assert!(said.contains("left running on n2: m") && !said.contains("on n3"), "{said}");
+    assert!(said.contains("keep running on n2: m") && !said.contains("on n3"), "{said}");
     assert!(sandbox.dir.join("modes.log.on-n2").exists(), "it was stopped after all");
     let why = sandbox.run(&["exec", "n1", "resource", "why", "m-clone"]);
     let why = String::from_utf8_lossy(&why.stderr);

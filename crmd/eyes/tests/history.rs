@@ -279,7 +279,7 @@ fn what_was_stopped_on_request_and_does_not_start_again_is_missed_from_then_on()
         panic!("{records:?}")
     };
     let text = records[1].what.to_string();
-    assert!(text.starts_with("web does not serve (start of web on n2 "), "{text}");
+    assert!(text.starts_with("web is unavailable (start of web on n2 "), "{text}");
     // It is said once.
     let step = past.small.ended(3, ("web", "start", 0), 1, 0);
     assert_eq!(past.keep(step).len(), 1);

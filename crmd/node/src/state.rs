@@ -335,15 +335,8 @@ impl ClusterState {
                 Ok(None)
             }
             Entry::FenceAsked { target, wish, by, life } => {
-                // Asked by way of a host that knows nobody yet, it is about the life that is a member.
-                let life = life.or_else(|| self.member_incarnation(target));
-                self.request_fencing(
-                    target,
-                    &FenceAsked { wish: *wish, by: by.clone(), life },
-                    at,
-                )?;
-                news.push(News::FenceAsked(target.clone()));
-                Ok(None)
+                let request = FenceAsked { wish: *wish, by: by.clone(), life: *life };
+                self.request_fencing(target, request, at, news).map(|()| None)
             }
             Entry::FenceTakenBack { target, by } => {
                 self.cancel_fencing(target, by, at, news).map(|()| None)

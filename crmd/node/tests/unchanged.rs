@@ -92,5 +92,5 @@ fn a_plan_that_never_comes_holds_up_no_change_and_is_reported() {
     assert!(!alone.node.is_idle(), "the plan is made beside the loop");
     assert!(alone.ask(attribute("5")).0 && alone.ask(attribute("6")).0);
     let pending = alone.node.pending().join("; ");
-    assert!(pending.contains("plan"), "{pending}");
+    assert!(pending.contains("scheduler"), "{pending}");
 }

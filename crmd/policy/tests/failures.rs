@@ -275,6 +275,6 @@ fn a_base_that_cannot_leave_keeps_nothing_down() {
 
     let cib = rota_cib::xml::read(text.as_bytes()).unwrap();
     let why = |id| rota_policy::explain::why(&cib, NOW, live.clone(), id, None).unwrap();
-    assert!(format!("{:?}", why("vip")).contains("cannot leave"));
+    assert!(format!("{:?}", why("vip")).contains("cannot move"));
     assert!(!format!("{:?}", why("ga")).contains("stops on"));
 }

@@ -37,7 +37,7 @@ fn withdraw(w: &mut World) -> Vec<String> {
 }
 
 fn asks_nobody(effects: &[String]) -> bool {
-    effects[0].starts_with("exhausted n3") && effects[0].contains("said that n3 was off")
+    effects[0].starts_with("exhausted n3") && effects[0].contains("reported n3 as off")
 }
 
 /// Weeks later it is cut off and lives: its device would switch the other host off, and be believed.

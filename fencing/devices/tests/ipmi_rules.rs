@@ -281,7 +281,7 @@ async fn rule_10_nothing_made_from_the_password_goes_to_a_bmc_that_does_not_know
 async fn rule_11_off_counts_when_seen_twice() {
     let (bmc, address) = bmc(Behaviour { looks_before_off: 3, ..Behaviour::default() }).await;
     let reply = run(&login(address), Action::Off).await;
-    assert!(proven(&reply).contains("2 times in 5 looks"), "{reply}");
+    assert!(proven(&reply).contains("2 of 5 status queries"), "{reply}");
     assert_eq!(bmc.log().looks, 5);
 }
 
@@ -298,7 +298,7 @@ async fn rule_11_off_seen_once_between_two_ons_does_not_count() {
     let power = Power::Program(vec![program]);
     let (_bmc, address) = bmc_with(power, Behaviour::default()).await;
     let reply = run(&login(address), Action::Off).await;
-    assert!(proven(&reply).contains("in 4 looks"), "{reply}");
+    assert!(proven(&reply).contains("of 4 status queries"), "{reply}");
 }
 
 #[tokio::test]

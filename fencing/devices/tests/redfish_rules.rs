@@ -41,7 +41,7 @@ async fn off_status_on_by_password_and_in_a_session() {
 async fn powering_off_is_not_yet_off() {
     let idrac = serve(Behaviour { looks_on_the_way: 3, ..Behaviour::default() }).await;
     let reply = run(&idrac.params, Action::Off).await;
-    assert!(proven(&reply).contains("seen Off 2 times in 5 looks"), "{reply}");
+    assert!(proven(&reply).contains("2 of 5 status queries"), "{reply}");
     idrac.bmc.behave(|b| b.looks_on_the_way = 1);
     assert_eq!(run(&idrac.params, Action::Status).await, Reply::On);
     assert_eq!(run(&idrac.params, Action::Status).await, Reply::Off);
@@ -58,7 +58,7 @@ async fn off_seen_once_between_two_ons_does_not_count() {
     let system = [("systems_uri", "/redfish/v1/Systems/System.Embedded.1")];
     let reply = run(&with(idrac.params, &system), Action::Off).await;
     // The first state is from before the order.
-    assert!(proven(&reply).contains("in 5 looks"), "{reply}");
+    assert!(proven(&reply).contains("of 5 status queries"), "{reply}");
 }
 
 #[tokio::test]

@@ -55,11 +55,8 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
     {
         out!("{remark}");
     }
-    let size = format!(
-        "{} resources and {} constraints",
-        config.all_primitives().count(),
-        config.constraints.len()
-    );
+    let (resources, constraints) = (config.all_primitives().count(), config.constraints.len());
+    let size = format!("{resources} resources and {constraints} constraints");
     if words.has("--dry-run") {
         corosync.founding().iter().for_each(|line| out!("{line}"));
         out!("{size} would be imported. Nothing was changed.");

@@ -75,10 +75,7 @@ impl<S: LogStore> Node<S> {
                 self.consistency.receive(from, *status, wants_reply)
             }
             Message::CompareState { index } => self.compare_at(now, from, index),
-            Message::QueryLog => {
-                let message = Message::LogState(self.log_state());
-                self.todo.push(Effect::Peer { to: from, message });
-            }
+            Message::QueryLog => self.report_log_state(from),
             Message::LogState(theirs) => self.compare_logs(from, theirs),
             Message::AskLease(lease) => self.asked_for_lease(from, lease),
             Message::Leased(lease) => self.leased(now, lease),

@@ -142,7 +142,7 @@ mod tests {
         assert!(plan.graph.actions.iter().any(|one| matches!(one.task, Task::Fence { .. })));
         let warning = refusal.expect("it was refused").warning();
         assert!(
-            warning.starts_with("no actions are executed for db: a plan was refused"),
+            warning.starts_with("no actions are executed for db: a transition failed"),
             "{warning}"
         );
     }

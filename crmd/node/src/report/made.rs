@@ -45,10 +45,9 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
         keys: keys::report(state),
         restraint,
     };
-    // All else would be said of a cluster that this host does not know.
-    let knows_nobody = report.nodes.is_empty();
+    // Without a log this host knows nothing about the cluster.
     let left_alone = left_alone(sight, now);
-    report.warnings = if knows_nobody {
+    report.warnings = if report.nodes.is_empty() {
         vec![NO_LOG.into()]
     } else {
         warnings(sight, &report, left_alone.is_some())

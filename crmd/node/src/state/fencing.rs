@@ -25,8 +25,9 @@ impl ClusterState {
     pub(super) fn request_fencing(
         &mut self,
         target: &NodeName,
-        request: &FenceAsked,
+        mut request: FenceAsked,
         at: WallTime,
+        news: &mut Vec<News>,
     ) -> Result<(), Text> {
         if self.node_named(target).is_none() {
             return Err(format!(
@@ -34,7 +35,10 @@ impl ClusterState {
             )
             .into());
         }
-        self.named_event(target, NodeEvent::Requested(request), at);
+        // A node that has just started does not know the target's incarnation yet.
+        request.life = request.life.or_else(|| self.member_incarnation(target));
+        self.named_event(target, NodeEvent::Requested(&request), at);
+        news.push(News::FenceAsked(target.clone()));
         Ok(())
     }
 

@@ -110,7 +110,7 @@ fn a_newcomer_with_an_odd_name_is_refused() {
         let mut log = Log::new();
         let answer = log.admit(name, 9);
         assert!(
-            matches!(&answer, Answer::Refused(why) if why.contains("at most 64")),
+            matches!(&answer, Answer::Refused(why) if why.contains("up to 64")),
             "{name:?}: {answer:?}"
         );
     }

@@ -256,10 +256,10 @@ mod tests {
     fn rubbish_is_refused_with_its_place() {
         let deep = "<resource-agent>".to_owned() + &"<x>".repeat(100);
         for (xml, what) in [
-            ("", "too early"),
-            ("plain text", "too early"),
+            ("", "truncated"),
+            ("plain text", "truncated"),
             ("<html/>", "where <resource-agent> should be"),
-            ("<resource-agent><parameters>", "too early"),
+            ("<resource-agent><parameters>", "truncated"),
             ("<resource-agent><parameters></resource-agent>", ""),
             ("<resource-agent>&bomb;</resource-agent>", "unknown entity 'bomb'"),
             (deep.as_str(), "too deeply"),

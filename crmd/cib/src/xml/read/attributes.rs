@@ -194,14 +194,14 @@ impl<'e> Attrs<'e> {
 
     /// Takes out a role. An old role name also stays for [`Self::rest`], so that it reads back as written.
     pub(super) fn role(&mut self, name: &str) -> Option<Role> {
-        match self
-            .list
-            .iter()
-            .find(|(known, value)| *known == name && is_old_role_name(name, value))
-        {
-            Some((_, value)) => Role::parse(value),
-            None => self.word_if(name, Role::parse),
-        }
+        let is_old =
+            |(known, value): &(_, Cow<'_, str>)| *known == name && is_old_role_name(name, value);
+        let Some(index) = self.list.iter().position(is_old) else {
+            return self.word_if(name, Role::parse);
+        };
+        // The writer puts it elsewhere, so its position must not matter.
+        self.list[index..].rotate_left(1);
+        Role::parse(&self.list.last()?.1)
     }
 
     /// Takes out the score.

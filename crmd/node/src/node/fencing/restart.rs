@@ -135,7 +135,12 @@ impl<S: LogStore> Node<S> {
         Some(Story::AwaitsPeer { peer: self.state.name_of(peer)?.clone(), why })
     }
 
-    pub(in crate::node) fn log_state(&self) -> LogState {
+    /// Answers [`Message::QueryLog`].
+    pub(in crate::node) fn report_log_state(&mut self, to: NodeId) {
+        self.todo.push(Effect::Peer { to, message: Message::LogState(self.log_state()) });
+    }
+
+    fn log_state(&self) -> LogState {
         let (last, is_sole_voter) = (self.replica.last_position(), self.replica.is_sole_voter());
         let leads = matches!(self.replica.role(), Role::Leader | Role::Elected);
         LogState {
