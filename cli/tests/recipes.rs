@@ -48,7 +48,8 @@ fn every_recipe_is_accepted_command_by_command() {
                 said = give(&cib, words);
             }
             // This machine need not have the services that the pages are about, nor our own agents.
-            let may_lack = words.contains(" systemd:") || words.contains(" ocf:rota:");
+            let may_lack =
+                [" systemd:", " ocf:rota:", " ocf:linbit:"].iter().any(|a| words.contains(a));
             if may_lack && said.as_ref().is_err_and(|e| e.contains(NOT_HERE)) {
                 said = give(&cib, &format!("{words} --force"));
             }

@@ -26,6 +26,7 @@ agents            full           metadata and validation of the installed OCF ag
 topologies        full           each documented topology, applied to a running cluster
 services          full           real databases and queues under faults
 services-smoke    full           the collapsed topology with all its services under faults
+vm                full           QEMU guests: MariaDB on DRBD, watchdog drivers and shared LVM
 differential      full           every option of Pacemaker's tools, and pcs, compared with Rota on CIB files
 clients           full           pcs, crmsh, crm_mon, and a takeover from Pacemaker
 client-programs   full           exporters, Ansible, alert agents and Masakari
@@ -215,6 +216,19 @@ suite_services_smoke() {
     require_service_packages
     build_release
     tests/services/smoke
+}
+
+suite_vm() {
+    require_root
+    if [ ! -c /dev/net/tun ] || [ "$(dpkg --print-architecture)" != amd64 ]; then
+        tests/skip unsupported "suite vm" "needs amd64 and /dev/net/tun"
+        touch "$scratch/skipped-vm"
+        return
+    fi
+    require_packages mmdebstrap:mmdebstrap qemu-utils:qemu-img e2fsprogs:mke2fs socat:socat python3-pymysql
+    build_release
+    apt_update
+    tests/vm/run "$tools/vm"
 }
 
 suite_differential() {
