@@ -11,6 +11,7 @@ use crate::event::{Ask, Effect, NOT_WRITTEN_ALONE, Now, RequestId, Told};
 use crate::fencing::configured;
 use crate::limits::{CLIENTS_MAX, FENCE_WISH_HOLDS};
 use crate::protocol::entry::Entry;
+use crate::protocol::level::INSTANCES;
 use crate::protocol::message::Message;
 use crate::retries::Retry;
 use crate::state::{Answer, NO_SUCH_TOKEN};
@@ -19,8 +20,8 @@ use super::Node;
 
 fn unreached(target: &NodeName) -> Text {
     format!(
-        "no fence device reaches {target}: create one ('rota stonith create'), or name it in pcmk_host_list of \
-         one that there is; one that is disabled does not count"
+        "no fence device is configured for {target}: create one ('rota stonith create'), or add the node to the \
+         pcmk_host_list of an enabled device"
     )
     .into()
 }
@@ -40,7 +41,12 @@ impl<S: LogStore> Node<S> {
 
     pub(super) fn asked(&mut self, now: Now, request: RequestId, ask: Ask) {
         let entry = match ask {
-            Ask::Change(change) => Entry::Change(change),
+            Ask::Change(mut change) => {
+                if self.state.level() < INSTANCES {
+                    change.modernize_roles();
+                }
+                Entry::Change(change)
+            }
             Ask::Private { node, name, value } => Entry::Private { node, name, value },
             Ask::Dampened(asked) => Entry::Dampened(asked),
             // The wish would outlive whoever has it, and be carried out when somebody makes a device.
@@ -52,13 +58,7 @@ impl<S: LogStore> Node<S> {
                 Entry::FenceAsked { target, wish, by, life }
             }
             Ask::TakeBack { target, by } => Entry::FenceTakenBack { target, by },
-            Ask::Confirm { target, by } => match self.confirmation(&target, by) {
-                Ok(verdict) => {
-                    self.is_vouched_for(now, &verdict.target);
-                    Entry::Verdict(verdict)
-                }
-                Err(why) => return self.refuse(request, why),
-            },
+            Ask::Confirm { target, by } => return self.confirm_fencing(now, request, &target, by),
             Ask::Token { digest, expires } => Entry::TokenMade { digest, expires },
             // Anybody on the network may ask this: nothing of it gets further without a good secret.
             Ask::Admit { digest, .. } if !self.state.knows_token(&digest) => {
@@ -103,6 +103,21 @@ impl<S: LogStore> Node<S> {
         self.submit_of_client(now, request, entry);
     }
 
+    fn confirm_fencing(&mut self, now: Now, request: RequestId, target: &NodeName, by: Text) {
+        let was_awaited = self.confirm_peer_down(target);
+        match self.confirmation(target, by) {
+            Ok(verdict) => {
+                self.continue_without(now, &verdict.target);
+                self.submit_of_client(now, request, Entry::Verdict(verdict));
+            }
+            // The log already has the node as stopped or fenced.
+            Err(_) if was_awaited => {
+                self.tell(request, Answer::Done(self.state.cib.header.version))
+            }
+            Err(why) => self.refuse(request, why),
+        }
+    }
+
     /// What those who are away have to go by as well.
     fn submit_for_all(&mut self, now: Now, request: RequestId, entry: Entry) {
         match self.state.why_not_yet(entry.level()) {
@@ -118,8 +133,8 @@ impl<S: LogStore> Node<S> {
         let is_fenced = crate::cib::plans_fence(&self.state.cib, now.wall, &self.zone);
         (time < self.state.lost_after && !is_fenced).then(|| {
             format!(
-                "{name} is silent and fencing is off: with a shorter time its services would run twice. Wait until \
-                 it is back, or counts as lost"
+                "{name} is unreachable and fencing is disabled: with a shorter time its resources could run twice. \
+                 Wait until it is back, or counts as lost"
             )
             .into()
         })
@@ -129,7 +144,7 @@ impl<S: LogStore> Node<S> {
         if self.waiting_for_idle.len() >= CLIENTS_MAX {
             // The one that has waited longest is the one that has probably gone.
             let oldest = self.waiting_for_idle.remove(0);
-            self.refuse(oldest, "too many wait for the cluster to be idle".into());
+            self.refuse(oldest, "too many clients are waiting for the cluster to be idle".into());
         }
         self.waiting_for_idle.push(request);
         if let Some(leader) = self.replica.leader() {
@@ -139,10 +154,12 @@ impl<S: LogStore> Node<S> {
 
     fn why_nobody_is_let_in(&self) -> Option<Text> {
         if !self.is_quorate() {
-            return Some("there is no quorum here, and without one nobody can be let in".into());
+            return Some("cannot add a node: this node has no quorum".into());
         }
         if self.state.roster.len() >= rota_membership::NODES_MAX {
-            return Some("the cluster has as many nodes as there can be; remove one first".into());
+            return Some(
+                "the cluster already has the maximum number of nodes; remove one first".into(),
+            );
         }
         // A newcomer would get the new keys alone, and not understand who still has the old ones.
         let changes = self.state.keys.as_ref().is_some_and(|keys| keys.in_use.len() > 1);
@@ -150,10 +167,7 @@ impl<S: LogStore> Node<S> {
         let names: Vec<&str> = names.iter().map(|name| name.as_str()).collect();
         changes.then(|| {
             let names = names.join(", ");
-            format!(
-                "the keys are being changed, and that waits for {names}: start it, or remove it"
-            )
-            .into()
+            format!("a key rotation is waiting for {names}: start that node, or remove it").into()
         })
     }
 
@@ -190,21 +204,21 @@ impl<S: LogStore> Node<S> {
         if !older.is_empty() {
             let names: Vec<&str> = older.iter().map(|name| name.as_str()).collect();
             let why = format!(
-                "{} runs an older Rota, which does not know this: upgrade it first",
+                "{} runs an older release that does not support this request: upgrade it first",
                 names.join(", ")
             );
             return self.refuse(request, why.into());
         }
         if !entry.fits_into_log() {
             let why = format!(
-                "the change is larger than the {} MiB that one entry of the log may have",
+                "the change exceeds the limit of {} MiB for a Raft log entry",
                 rota_replica::limits::PROPOSAL_BYTES_MAX >> 20
             );
             return self.refuse(request, why.into());
         }
         // Who asked and went away is not heard of: without a quorum there would be no end.
         if self.proposals.of_clients() >= CLIENTS_MAX {
-            let why = "too many changes wait for a quorum already; 'rota status' says more";
+            let why = "too many changes are already waiting for quorum; see 'rota status'";
             return self.refuse(request, why.into());
         }
         if let Some(entry) = self.unless_unchanged(request, entry) {
@@ -238,8 +252,8 @@ impl<S: LogStore> Node<S> {
             matches!(entry, Entry::FenceAsked { .. }) && now.moment.since(since) >= FENCE_WISH_HOLDS
         };
         for request in self.proposals.give_up(is_old) {
-            let why = "the cluster has not agreed in time, and is asked no longer: there is no quorum here, or no \
-                       leader. 'rota status' says more; ask on a node that has a quorum";
+            let why = "the fencing request was not committed in time and is withdrawn: this node has no quorum or no \
+                 leader. Repeat it on a node with quorum";
             self.refuse(request, why.into());
         }
     }
@@ -261,13 +275,13 @@ impl<S: LogStore> Node<S> {
             return Err(format!("{name} is not a node; 'rota status' lists them").into());
         };
         if self.neighbours.hears(member.id) {
-            return Err(format!("{name} runs: stop it first with 'rota cluster stop' there").into());
+            return Err(format!("{name} is running: run 'rota cluster stop' there first").into());
         }
         let (well, rest) = self.voters_without(member.id);
         if well * 2 <= rest {
             return Err(format!(
-                "without {name} there would be no majority: of the {rest} nodes left only {well} are \
-                 well; bring the others back first"
+                "without {name} there would be no majority: only {well} of the {rest} remaining nodes are online; \
+                 start the others first"
             )
             .into());
         }

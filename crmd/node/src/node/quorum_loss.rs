@@ -36,7 +36,7 @@ impl<S: LogStore> Node<S> {
     fn is_expected(&self) -> bool {
         let me = self.config.me;
         let of_this_boot = |life: &Incarnation| life.boot == self.config.life.boot;
-        let is_over = self.state.ended.get(&me).is_some_and(of_this_boot);
+        let is_over = self.state.has_ended(me, self.config.life.boot);
         let is_known = self.state.view.members.get(&me).is_some_and(of_this_boot);
         self.replica.is_quorate() && is_known && !is_over
     }
@@ -76,8 +76,8 @@ impl<S: LogStore> Node<S> {
             self.shutdown.is_requested() && !quorate && self.minority.has_emptied_node();
         if may_leave && (self.shutdown.is_departing() || !self.waits_for_fence_device(now)) {
             if self.execution.has_lost_memory() && self.state.roster.is_empty() {
-                let why = "neither the log nor the memory of this boot is there: nobody knows what runs here, and \
-                           a goodbye would say that nothing does";
+                let why = "cannot shut down gracefully: both the Raft log and the runtime state are lost, so \
+                     resources may still be running on this node";
                 return self.todo.push(Effect::Die(why.into()));
             }
             // Nobody can let it go; the others find out when they are back.

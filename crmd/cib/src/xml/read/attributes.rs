@@ -6,6 +6,8 @@ use quick_xml::XmlVersion;
 use quick_xml::events::attributes::AttrError;
 
 use super::doc::{Doc, Element, Read, excerpt};
+use crate::constraint::Role;
+use crate::constraint::spelling::is_old_role_name;
 use crate::value::{parse_bool, parse_score};
 use crate::xml::error::{Fault, Problem};
 use crate::xml::is_forbidden;
@@ -61,7 +63,7 @@ fn any<'e>(element: &'e Element<'_>) -> Read<List<'e>> {
         let attribute = attribute.map_err(|e| attribute_fault(element, &e))?;
         let name = attribute.key.0;
         if !name.chars().all(may_stand_in_name) {
-            let why = format!("{name:?} is no name for an attribute");
+            let why = format!("{name:?} is not a valid attribute name");
             return element.fault(Problem::Malformed(why.into()));
         }
         if list.iter().any(|(known, _)| *known == name) {
@@ -188,6 +190,18 @@ impl<'e> Attrs<'e> {
         let meaning = parse(&self.list[index].1)?;
         self.list.remove(index);
         Some(meaning)
+    }
+
+    /// Takes out a role. An old role name also stays for [`Self::rest`], so that it reads back as written.
+    pub(super) fn role(&mut self, name: &str) -> Option<Role> {
+        match self
+            .list
+            .iter()
+            .find(|(known, value)| *known == name && is_old_role_name(name, value))
+        {
+            Some((_, value)) => Role::parse(value),
+            None => self.word_if(name, Role::parse),
+        }
     }
 
     /// Takes out the score.
