@@ -91,5 +91,5 @@ def node_status(via: Guest, name: str) -> dict[str, Any]:
 
 def wait_until_idle(via: Guest) -> None:
     """Waits until both guests are online and the cluster has nothing left to do."""
-    until("all nodes are online", lambda: {node["state"] for node in status(via).get("nodes", [])} == {"online"})
+    until("both are online", lambda: [node["state"] for node in status(via).get("nodes", [])].count("online") == 2)
     via.run("rota status wait 280")

@@ -106,7 +106,11 @@ class Guest:
             with theirs, open(self.directory / "qemu.log", "ab") as log:
                 command = self._qemu_command(theirs.fileno())
                 self._qemu = subprocess.Popen(
-                    command, env=os.environ | environment, stderr=log, pass_fds=[theirs.fileno()], start_new_session=True
+                    command,
+                    env=os.environ | environment,
+                    stderr=log,
+                    pass_fds=[theirs.fileno()],
+                    start_new_session=True,
                 )
             favour(self._qemu.pid)
             self.power_ons += 1
