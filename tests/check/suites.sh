@@ -208,7 +208,7 @@ suite_topologies() {
 suite_services() {
     require_service_packages
     build_release
-    tests/services/run all
+    run_all "tests/services/run all" tests/services/galera-eviction
 }
 
 suite_services_smoke() {

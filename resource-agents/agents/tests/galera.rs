@@ -1,7 +1,7 @@
 //! `ocf:rota:galera` as a cluster manager runs it, with the shell's idea of a server and of the
 //! cluster's tools (`galera/tools.sh`).
 
-mod gone;
+mod eviction;
 
 use std::fs;
 use std::path::PathBuf;
@@ -396,4 +396,17 @@ fn a_power_cut_leaves_the_old_note_or_the_new_one() {
     let says = |name: &str, text| fs::read_to_string(data.join(name)).unwrap().contains(text);
     assert!(says("grastate.dat", "safe_to_bootstrap: 1"));
     assert!(says("before", "safe_to_bootstrap: 0"), "it was written over");
+}
+
+#[test]
+fn a_new_member_list_is_reloaded_without_a_restart() {
+    let cluster = Cluster::that_serves();
+    let process = || fs::read_to_string(cluster.path("node1/data/process")).unwrap();
+    let before = process();
+    let codes = ["reload-agent", "monitor"].map(|action| {
+        let mut call = cluster.command("node1", action);
+        call.env("OCF_RESKEY_wsrep_cluster_address", "gcomm://node4,node3,node2,node1");
+        call.status().unwrap().code().unwrap()
+    });
+    assert_eq!((codes, process()), ([0, 8], before));
 }

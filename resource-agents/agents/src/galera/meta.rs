@@ -29,6 +29,7 @@ pub static META: Meta = Meta {
         Action::once("promote", PROMOTE),
         Action::once("demote", 120),
         Action::once("notify", 30),
+        Action::once("reload-agent", 20),
         Action { role: Some("Promoted"), ..Action::monitor(30, 10) },
         Action { role: Some("Unpromoted"), ..Action::monitor(30, 11) },
         Action::once("validate-all", 5),
@@ -40,6 +41,7 @@ const PARAMETERS: &[Parameter] = &[
     Parameter {
         name: "wsrep_cluster_address",
         required: true,
+        reloadable: true,
         short: "All nodes, as gcomm://node1,node2,node3",
         long: "All nodes, as gcomm://node1,node2,node3. The names are those of the cluster's nodes, \
                or cluster_host_map says whose they are.",
@@ -47,6 +49,7 @@ const PARAMETERS: &[Parameter] = &[
     },
     Parameter {
         name: "cluster_host_map",
+        reloadable: true,
         short: "Whose addresses these are, as node1:10.0.0.1;node2:10.0.0.2",
         ..Parameter::TEXT
     },

@@ -5,12 +5,13 @@
 
 mod damage;
 mod election;
-mod gone;
+mod eviction;
 mod meta;
 mod node;
 mod nodes;
 mod place;
 mod position;
+mod provider;
 mod server;
 mod status;
 mod word;
@@ -109,6 +110,12 @@ impl Agent for Galera {
         node.forget()
     }
 
+    /// A running server learns of new members from Galera itself. The member list only matters to
+    /// the next start and the next bootstrap, which read it again.
+    fn reload_agent(&self, _: &Call) -> Result<(), Failure> {
+        Ok(())
+    }
+
     fn notify(&self, call: &Call) -> Result<(), Failure> {
         if call.meta_attribute("notify_type") != Some("post") {
             return Ok(());
@@ -117,12 +124,12 @@ impl Agent for Galera {
         match (node.word(), node.server.runs()?) {
             (Some(Word::Waits(_)), false) => node.look_around(VOTES),
             (word, true) if call.is_after("stop") => {
-                peers::not_needed(gone::evict(call, &node.server));
+                peers::not_needed(eviction::evict(call, &node.server));
                 // Left without a majority, it is no cluster that those who come back could join.
                 let is_apart = matches!(node.server.status(), Ok(Status::Apart(_)));
                 if is_apart && word == Some(Word::Serves) { node.serves_no_more() } else { Ok(()) }
             }
-            (_, true) if call.is_after("promote") => gone::introduce(call, &node.server),
+            (_, true) if call.is_after("promote") => eviction::introduce(call, &node.server),
             _ => Ok(()),
         }
     }

@@ -53,13 +53,21 @@ mariadb)
     fi
     case $word in
     *"SET GLOBAL"*)
-        echo "$word" | grep -o "'[^']*'" >>data/told
-        echo "evs.auto_evict = 0; evs.join_retrans_period = PT2S; evs.version = 1"
+        echo "$word" | tr ';' '\n' | sed -n 's/^SET GLOBAL wsrep_provider_\(options = \)\?//p' >>data/told
+        exit 0
+        ;;
+    *"SHOW GLOBAL VARIABLES"*)
+        printf 'wsrep_provider_options\tevs.auto_evict = 0; evs.join_retrans_period = PT2S; pc.weight = 1\n'
+        [ ! -e data/plugin ] || printf 'wsrep_provider_evs_join_retrans_period\t2.000000\n'
+        exit 0
+        ;;
+    *wsrep_cluster_weight*)
+        printf '%s\t%s\n' wsrep_cluster_status Primary wsrep_cluster_size 3 wsrep_cluster_weight 3
         exit 0
         ;;
     *wsrep_cluster_members*)
         printf '0b-2\tnode2\n'
-        grep -qs evict=0c-3 data/told || printf '0c-3\tnode3\n'
+        grep -qs "evict.*0c-3" data/told || printf '0c-3\tnode3\n'
         exit 0
         ;;
     esac

@@ -23,8 +23,30 @@ fn a_server_is_evicted_when_it_is_known_to_be_stopped_and_no_trace_is_left() {
     std::fs::rename(said.join("node2"), said.join("node3")).unwrap();
     std::fs::remove_file(cluster.path("node1/data/told")).unwrap();
     let all = "'evs.join_retrans_period=PT0.1S'\n'evs.evict=0c-3'\n\
-               'evs.join_retrans_period = PT2S'\n'evs.evict='\n";
+               'evs.join_retrans_period=PT2S'\n'evs.evict='\n";
     assert_eq!(told("post", "stop"), all);
     // Another server was quicker, and has put it into this one's list.
     assert_eq!(told("post", "stop"), format!("{all}'evs.evict='\n"));
+}
+
+/// The settings that node1's server receives after these nodes have stopped.
+fn settings_after_stop(cluster: &Cluster, nodes: &str) -> String {
+    let mut call = cluster.command("node1", "notify");
+    call.env("OCF_RESKEY_CRM_meta_notify_operation", "stop");
+    assert!(call.env("OCF_RESKEY_CRM_meta_notify_stop_uname", nodes).status().unwrap().success());
+    std::fs::read_to_string(cluster.path("node1/data/told")).unwrap()
+}
+
+#[test]
+fn a_minority_evicts_no_member() {
+    assert_eq!(settings_after_stop(&Cluster::that_serves(), "node2 node3"), "'evs.evict='\n");
+}
+
+#[test]
+fn the_variables_of_the_provider_plugin_are_used_where_they_exist() {
+    let cluster = Cluster::that_serves();
+    std::fs::write(cluster.path("node1/data/plugin"), "").unwrap();
+    let expected = "evs_join_retrans_period = 0.1\nevs_evict = '0c-3'\n\
+                    evs_join_retrans_period = 2\nevs_evict = ''\n";
+    assert_eq!(settings_after_stop(&cluster, "node3"), expected);
 }

@@ -1,0 +1,95 @@
+//! Changes Galera's provider options on a running server.
+
+use super::server::Server;
+use crate::ocf::Failure;
+
+const OPTIONS: &str = "wsrep_provider_options";
+const JOIN_PERIOD_OPTION: &str = "evs.join_retrans_period";
+const JOIN_PERIOD_VARIABLE: &str = "wsrep_provider_evs_join_retrans_period";
+
+/// The options of a server at the time when they were read.
+pub struct Provider {
+    /// The value of `wsrep_provider_options`.
+    options: String,
+    interface: Interface,
+}
+
+enum Interface {
+    /// Options are set through `wsrep_provider_options`.
+    OptionString,
+    /// MariaDB 11's `wsrep_provider` plugin makes that variable read-only, and has one per option.
+    Variables { join_period: f64 },
+}
+
+impl Provider {
+    /// Reads the options.
+    ///
+    /// # Errors
+    /// When the query fails.
+    pub fn read(server: &Server<'_>) -> Result<Self, Failure> {
+        let rows = server.query(&format!(
+            "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('{OPTIONS}', '{JOIN_PERIOD_VARIABLE}')"
+        ))?;
+        let interface = match value(&rows, JOIN_PERIOD_VARIABLE).and_then(|s| s.parse().ok()) {
+            Some(join_period) => Interface::Variables { join_period },
+            None => Interface::OptionString,
+        };
+        Ok(Self { options: value(&rows, OPTIONS).unwrap_or_default().to_owned(), interface })
+    }
+
+    fn option(&self, name: &str) -> Option<&str> {
+        let mut pairs = self.options.split(';').filter_map(|option| option.split_once('='));
+        pairs.find(|(found, _)| found.trim() == name).map(|(_, value)| value.trim())
+    }
+
+    /// Whether this member has Galera's default of one vote.
+    pub fn has_one_vote(&self) -> bool {
+        self.option("pc.weight").is_none_or(|weight| weight == "1")
+    }
+
+    /// The statement that evicts a member.
+    pub fn evict(&self, member: &str) -> String {
+        match self.interface {
+            Interface::OptionString => set_option("evs.evict", member),
+            Interface::Variables { .. } => {
+                format!("SET GLOBAL wsrep_provider_evs_evict = '{member}';")
+            }
+        }
+    }
+
+    /// The statement that empties the eviction list.
+    pub fn clear_evictions(&self) -> String {
+        self.evict("")
+    }
+
+    /// The statement that makes members retransmit join messages every 0.1 s instead of every
+    /// second, so that they agree on a new view sooner.
+    pub fn shorten_join_period(&self) -> String {
+        match self.interface {
+            Interface::OptionString => set_option(JOIN_PERIOD_OPTION, "PT0.1S"),
+            Interface::Variables { .. } => format!("SET GLOBAL {JOIN_PERIOD_VARIABLE} = 0.1;"),
+        }
+    }
+
+    /// The statement that undoes [`Self::shorten_join_period`], if the former value is known.
+    pub fn restore_join_period(&self) -> Option<String> {
+        match self.interface {
+            Interface::OptionString => {
+                self.option(JOIN_PERIOD_OPTION).map(|period| set_option(JOIN_PERIOD_OPTION, period))
+            }
+            Interface::Variables { join_period } => {
+                Some(format!("SET GLOBAL {JOIN_PERIOD_VARIABLE} = {join_period};"))
+            }
+        }
+    }
+}
+
+fn set_option(name: &str, value: &str) -> String {
+    format!("SET GLOBAL {OPTIONS} = '{name}={value}';")
+}
+
+/// A value in the rows of `SHOW STATUS` or `SHOW VARIABLES`.
+pub fn value<'a>(rows: &'a str, name: &str) -> Option<&'a str> {
+    let mut pairs = rows.lines().filter_map(|row| row.split_once('\t'));
+    pairs.find(|(found, _)| *found == name).map(|(_, value)| value)
+}
