@@ -10,7 +10,8 @@ use rota_test_programs::write_program;
 /// What `cinder-manage service list` says, as long as there is a database.
 const MANAGE: &str = "#!/bin/sh
 [ -e \"$HA_RSCTMP/no-database\" ] && exit 1
-echo \"cinder-volume cloud@lvm nova enabled :-) $(date -u '+%Y-%m-%d %H:%M:%S') 3.17 1.38\"
+[ -e \"$HA_RSCTMP/dead-backend\" ] && [ -e \"$HA_RSCTMP/row\" ] || date -u '+%F %T' >\"$HA_RSCTMP/row\"
+echo \"cinder-volume cloud@lvm nova enabled :-) $(cat \"$HA_RSCTMP/row\") 3.17 1.38\"
 ";
 
 /// A service with one backend, by shell scripts.
@@ -34,6 +35,11 @@ impl Service {
 
     /// The exit code of an action.
     fn call(&self, action: &str) -> i32 {
+        self.call_with(action, "").0
+    }
+
+    /// The exit code and log of an action with these `additional_parameters`.
+    fn call_with(&self, action: &str, options: &str) -> (i32, String) {
         let tools = format!("{}:{}", self.0.path().display(), std::env::var("PATH").unwrap());
         let ended = Command::new(env!("CARGO_BIN_EXE_rota-agent"))
             .args(["cinder-volume", action])
@@ -41,13 +47,15 @@ impl Service {
             .env("HA_RSCTMP", self.0.path())
             .env("OCF_RESOURCE_INSTANCE", "volumes")
             .env("OCF_RESKEY_CRM_meta_interval", "10000")
-            .env("OCF_RESKEY_CRM_meta_timeout", "5000")
+            .env("OCF_RESKEY_CRM_meta_timeout", "9000")
             .env("OCF_RESKEY_binary", self.path("cinder-volume"))
             .env("OCF_RESKEY_config", self.path("cinder.conf"))
             .env("OCF_RESKEY_log", self.path("log"))
             .env("OCF_RESKEY_user", "root")
-            .output();
-        ended.unwrap().status.code().unwrap()
+            .env("OCF_RESKEY_additional_parameters", options)
+            .output()
+            .unwrap();
+        (ended.status.code().unwrap(), String::from_utf8_lossy(&ended.stderr).into_owned())
     }
 }
 
@@ -80,4 +88,38 @@ fn who_has_got_the_number_of_its_session_is_left_alone() {
     let ended = shell.try_wait().unwrap();
     shell.kill().and_then(|()| shell.wait()).unwrap();
     assert_eq!((codes, ended), ([1, 0], None));
+}
+
+#[test]
+fn slow_a_backend_whose_driver_fails_does_not_start() {
+    if !nix::unistd::geteuid().is_root() {
+        skip::missing("only root can run a service as another user");
+        return;
+    }
+    let service = Service::new();
+    fs::write(service.path("dead-backend"), "").unwrap();
+    let (code, log) = service.call_with("start", "");
+    assert_eq!([code, service.call("stop")], [1, 0]);
+    assert!(log.contains("no heartbeat from cloud@lvm"), "{log}");
+}
+
+#[test]
+fn slow_the_host_is_found_wherever_oslo_config_finds_it() {
+    if !nix::unistd::geteuid().is_root() {
+        skip::missing("only root can run a service as another user");
+        return;
+    }
+    for (file, options) in [
+        ("cinder-volume.conf.d/a.conf", ""),
+        ("extra/a.conf", "--debug --config-file=DIR/extra/a.conf"),
+        ("extra/a.conf", "--config-dir DIR/extra"),
+    ] {
+        let service = Service::new();
+        fs::write(service.path("cinder.conf.d/60-rota.conf"), "[DEFAULT]\nhost = other\n").unwrap();
+        fs::create_dir(service.path(file).parent().unwrap()).unwrap();
+        fs::write(service.path(file), "[DEFAULT]\nhost: \"cloud\"\n").unwrap();
+        let options = options.replace("DIR", service.0.path().to_str().unwrap());
+        let (code, log) = service.call_with("start", &options);
+        assert_eq!([code, service.call("stop")], [0, 0], "{file} {options}: {log}");
+    }
 }

@@ -117,3 +117,19 @@ fn a_start_says_when_the_port_is_taken() {
     assert_eq!(ended.code, FAILED);
     assert!(ended.reason.starts_with("0.0.0.0:9200: Address already in use"), "{ended:?}");
 }
+
+#[test]
+fn it_listens_only_on_the_address_of_its_node() {
+    let Some([host]) = hosts() else { return };
+    let call = |action: &str, map: &str| {
+        let parameters = [("address_map", map), ("CRM_meta_on_node", "a"), ("client", "false")];
+        host.agent("galera-health", action, &parameters).code
+    };
+    let listening =
+        || ["10.0.0.1:9200", "127.0.0.1:9200"].map(|at| host.on(|| TcpStream::connect(at).is_ok()));
+    assert_eq!([call("start", "b:10.0.0.2"), call("start", "a")], [2, 6]);
+    let started = (call("start", "a:10.0.0.1;b:10.0.0.2"), listening());
+    let reloaded = (call("reload-agent", "a:127.0.0.1"), listening());
+    assert_eq!(call("stop", ""), SUCCESS);
+    assert_eq!([started, reloaded], [(SUCCESS, [true, false]), (SUCCESS, [false, true])]);
+}

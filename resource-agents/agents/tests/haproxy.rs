@@ -215,3 +215,15 @@ fn a_stop_ends_open_connections_after_a_while_and_no_other_instance() {
     assert_eq!(balancer.served().as_deref(), Some("first"));
     assert_eq!(balancer.call("stop", &other).code, SUCCESS);
 }
+
+#[test]
+fn a_backend_without_an_available_server_is_reported() {
+    let Some(balancer) = Balancer::new() else { return };
+    let backends = "backend empty\nbackend up\n server a 127.0.0.1:8080\n\
+                    backend down\n server a 127.0.0.1:8081 disabled\n";
+    let text = fs::read_to_string(balancer.path("haproxy.cfg")).unwrap() + backends;
+    fs::write(balancer.path("haproxy.cfg"), text).unwrap();
+    assert_eq!(["start", "monitor"].map(|action| balancer.call(action, &[]).code), [SUCCESS; 2]);
+    let checked = balancer.call("monitor", &[("check_backends", "true")]);
+    assert_eq!((checked.code, &*checked.reason), (190, "no server is available for down"));
+}

@@ -34,7 +34,7 @@ impl Host {
             write_program(&new.path("bin").join(tool), include_str!("galera/tools.sh"));
         }
         for tool in ["rabbitmqctl", "rabbitmq-queues"] {
-            let text = "#!/bin/sh\necho \"$@\" >>\"$STORE/calls\"\n";
+            let text = "#!/bin/sh\nprintf '%s\\n' \"$*\" >>\"$STORE/calls\"\n";
             write_program(&new.path("bin").join(tool), text);
         }
         write_program(&new.path("bin/server"), "#!/bin/sh\nexit 1\n");
@@ -58,6 +58,10 @@ impl Host {
 
     /// The exit code of an action, and what the agent said.
     fn call(&self, action: &str, port: &str) -> (i32, String) {
+        self.call_with(action, port, &[])
+    }
+
+    fn call_with(&self, action: &str, port: &str, more: &[(&str, &str)]) -> (i32, String) {
         let user = nix::unistd::User::from_uid(nix::unistd::getuid()).unwrap().unwrap();
         let tools = format!("{}:{}", self.path("bin").display(), std::env::var("PATH").unwrap());
         let ended = Command::new(env!("CARGO_BIN_EXE_rota-agent"))
@@ -74,6 +78,7 @@ impl Host {
             .env("OCF_RESKEY_log", self.path("log"))
             .env("OCF_RESKEY_user", user.name)
             .env("OCF_RESKEY_port", port)
+            .envs(more.iter().map(|(name, value)| (format!("OCF_RESKEY_{name}"), value)))
             .output()
             .unwrap();
         (ended.status.code().unwrap(), String::from_utf8_lossy(&ended.stderr).into_owned())
@@ -262,4 +267,31 @@ fn a_host_with_khepri_has_data() {
     assert!(code == 1 && said.contains("the server has ended"), "{code} {said}");
     let word = fs::read_to_string(host.path("store/mq-rabbitmq").join(&host.node)).unwrap();
     assert_eq!(word.trim(), "member");
+}
+
+#[test]
+fn two_brokers_are_degraded_until_a_third_is_configured() {
+    let host = Host::new();
+    host.is_member_with(",'rabbit@node2'");
+    let (_server, port) = (Server::on(&host), port());
+    let call = |action, others: &str| {
+        host.call_with(action, &port, &[("nodes", &format!("{},{others}", host.node))])
+    };
+    let (code, log) = call("monitor", "node2");
+    assert!(code == 190 && log.contains("only two brokers"), "{code}: {log}");
+    assert_eq!(["reload-agent", "monitor"].map(|action| call(action, "node2,node3").0), [0, 0]);
+}
+
+#[test]
+fn tools_address_the_local_server_by_name() {
+    let host = Host::new();
+    let _server = Server::on(&host);
+    let notification = [
+        ("CRM_meta_notify_type", "post"),
+        ("CRM_meta_notify_operation", "stop"),
+        ("CRM_meta_notify_stop_uname", "node2"),
+    ];
+    assert_eq!(host.call_with("notify", "5672", &notification).0, 0);
+    let calls = fs::read_to_string(host.path("store/calls")).unwrap();
+    assert!(calls.starts_with(&format!("-n {} ", host.name)), "{calls}");
 }

@@ -276,3 +276,67 @@ fn a_label_that_is_too_long_is_so_on_this_host() {
     // Its interface has a name of its own: 6 would keep the address from all hosts.
     assert_eq!(vip(&host, "start", &parameters), 2);
 }
+
+#[test]
+fn checks_change_state_only_after_fall_failures_or_rise_passes() {
+    let Some([host]) = hosts() else { return };
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name).display().to_string();
+    let (flag, told, notes) = (path("flag"), path("told"), path("run"));
+    write_program(path("attrd_updater").as_ref(), &format!("#!/bin/sh\necho \"$3\" >{told}\n"));
+    let search = format!("{}:/usr/bin:/bin", directory.path().display());
+    let call = |action: &str, result: char, more: &[(&str, &str)]| {
+        fs::write(&flag, result.to_string()).unwrap();
+        let common = [("ip", V4), ("PATH", &search), ("HA_RSCTMP", &notes), ("track_file", &flag)];
+        vip(&host, action, &[&common, more].concat())
+    };
+    let fall = [("track_fall", "2")];
+    assert_eq!([call("start", '1', &fall), call("start", '0', &fall)], [1, 0]);
+    let codes: Vec<i32> = "10110".chars().map(|result| call("monitor", result, &fall)).collect();
+    assert_eq!(codes, [0, 0, 0, 1, 0]);
+
+    let weighted = [("track_fall", "2"), ("track_rise", "3"), ("track_weight", "40")];
+    let score = |result| {
+        assert_eq!(call("monitor", result, &weighted), 0);
+        fs::read_to_string(&told).unwrap().trim().trim_start_matches("--update=").to_owned()
+    };
+    let scores: Vec<String> = "11001000".chars().map(score).collect();
+    assert_eq!(scores, ["100", "60", "60", "60", "60", "60", "60", "100"]);
+    assert_eq!(call("validate-all", '0', &[("track_rise", "2")]), 6);
+}
+
+#[test]
+fn a_stop_drains_open_connections_and_delays_new_ones() {
+    use std::io::{ErrorKind, Read as _, Write as _};
+    use std::net::{SocketAddr, TcpListener, TcpStream};
+    use std::time::Duration;
+
+    let Some([host, client]) = hosts() else { return };
+    for ip in ["10.0.0.100", "2001:db8::100"] {
+        let parameters = [("ip", ip), ("drain", "600"), ("drain_ports", "80,443")];
+        assert_eq!(vip(&host, "start", &parameters), 0);
+        let address = SocketAddr::new(ip.parse().unwrap(), 80);
+        let listener = host.on(|| TcpListener::bind(address).unwrap());
+        let mut open = client.on(|| TcpStream::connect(address).unwrap());
+        let (mut served, _) = listener.accept().unwrap();
+        std::thread::scope(|scope| {
+            let stop = scope.spawn(|| vip(&host, "stop", &parameters));
+            let refusal = loop {
+                match client.on(|| TcpStream::connect_timeout(&address, Duration::from_secs(1))) {
+                    Ok(_) => drop(listener.accept().unwrap()),
+                    Err(error) => break error.kind(),
+                }
+            };
+            assert_eq!(refusal, ErrorKind::TimedOut);
+            assert!(!stop.is_finished());
+            served.write_all(b"response").unwrap();
+            drop((served, listener));
+            let mut response = String::new();
+            open.read_to_string(&mut response).unwrap();
+            assert_eq!((&*response, stop.join().unwrap()), ("response", 0));
+        });
+        assert_eq!(vip(&host, "monitor", &parameters), 7);
+    }
+    let tables = host.on(|| std::process::Command::new("nft").args(["list", "tables"]).output());
+    assert_eq!(tables.unwrap().stdout, b"");
+}

@@ -15,7 +15,7 @@ use crate::source::{Source, rust_files, sources, top};
 
 /// Crates without a clock, I/O or randomness of their own (docs/architecture.md), and what each may
 /// depend on beside them.
-const PURE: [(&str, &[&str]); 16] = [
+const PURE: [(&str, &[&str]); 17] = [
     ("membership/ids", &["serde", "smol_str"]),
     ("membership/core", &["serde", "thiserror"]),
     ("crmd/cib", &["quick-xml", "regex", "rustc-hash", "serde", "smol_str", "thiserror", "time"]),
@@ -35,6 +35,7 @@ const PURE: [(&str, &[&str]); 16] = [
     ("fencing/core", &["serde", "thiserror"]),
     ("crmd/node", &["md-5", "rmp-serde", "serde", "serde_bytes", "thiserror"]),
     ("crmd/eyes", &["rmp-serde", "serde"]),
+    ("resource-agents/oslo-config", &[]),
     ("cli/topology", &["serde", "thiserror", "toml"]),
 ];
 

@@ -6,11 +6,10 @@ use crate::ocf::{Action, Meta, Parameter};
 pub static META: Meta = Meta {
     name: "cinder-volume",
     short: "OpenStack's cinder-volume, one for all hosts",
-    long: "Exactly one cinder-volume that moves between hosts, with the same 'host' in \
-           /etc/cinder/cinder.conf or in a file of cinder.conf.d everywhere. A start ends when every backend has reported to the \
-           database since then, so that its scheduler uses it; a stop when no process of it is \
-           left. While it runs its report is looked at every two minutes, its processes at each \
-           monitor.",
+    long: "Runs one cinder-volume for the whole cluster. Its 'host' or 'backend_host' must be the \
+           same on every node. A start completes when every backend has sent a heartbeat to the \
+           database, and a stop when no process is left. Each monitor checks the processes; the \
+           heartbeats are checked every two minutes.",
     parameters: PARAMETERS,
     actions: &[
         Action::once("start", 180),

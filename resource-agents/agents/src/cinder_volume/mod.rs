@@ -1,8 +1,9 @@
 //! `ocf:rota:cinder-volume`: exactly one, on one host after the other.
 //!
-//! Started means: every backend has reported to the database since the start. Stopped means: none of
+//! Started means: every backend has sent a heartbeat to the database since the start. Stopped means: none of
 //! its processes is left, whoever started them.
 
+mod config;
 mod meta;
 mod report;
 mod service;
@@ -11,6 +12,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use crate::ocf::{Agent, Call, Code, Failure, Meta, State};
+use report::FirstHeartbeats;
 use service::Service;
 
 /// The agent.
@@ -50,35 +52,42 @@ impl Agent for CinderVolume {
 
     fn start(&self, call: &Call) -> Result<(), Failure> {
         let service = Service::of(call)?;
-        if service.runs() && service.silent("").is_ok_and(|(silent, _)| silent.is_empty()) {
+        if service.runs() && service.reports().is_ok_and(|reports| reports.down().is_empty()) {
             return Ok(());
         }
         // What is left of an earlier one would work on the same volumes.
         service.stop()?;
-        let since = service::now()?;
+        let mut heartbeats = FirstHeartbeats::since(service::now()?);
         let mut child = service.start()?;
-        let mut first_report = None;
+        let (mut first_heartbeat, mut reason) = (None, None);
         loop {
             if let Ok(Some(how)) = child.try_wait() {
                 let log = call.needed("log")?;
-                return Err(Failure::generic(format!("it has ended, {how}: see {log}")));
+                return Err(Failure::generic(format!("cinder-volume exited ({how}): see {log}")));
             }
-            let silent = match service.silent(&since) {
-                Ok((silent, _)) if silent.is_empty() => return service.note_look(),
-                // One storage system that is away must not keep the others from being served.
-                Ok((silent, true))
-                    if first_report.get_or_insert_with(Instant::now).elapsed() >= OTHERS =>
-                {
-                    eprintln!("{} has not reported to the database", silent.join(", "));
-                    return service.note_look();
+            match service.reports() {
+                Ok(reports) => {
+                    let missing = heartbeats.missing(&reports);
+                    if missing.is_empty() {
+                        return service.note_look();
+                    }
+                    let why = format!("no heartbeat from {}", missing.join(", "));
+                    // One unreachable storage system must not keep the others from being served.
+                    if missing.len() < reports.count()
+                        && first_heartbeat.get_or_insert_with(Instant::now).elapsed() >= OTHERS
+                    {
+                        eprintln!("{why}");
+                        return service.note_look();
+                    }
+                    reason = Some(why);
                 }
-                Ok((silent, _)) => {
-                    format!("{} has not reported to the database", silent.join(", "))
-                }
-                Err(failure) => failure.reason,
-            };
-            if call.time_left().is_zero() {
-                return Err(Failure::generic(format!("it is not ready: {silent}")));
+                // A poll that the timeout has cut short says nothing about the service.
+                Err(_) if reason.is_some() && call.time_left().is_zero() => {}
+                Err(failure) => reason = Some(failure.reason),
+            }
+            if call.time_left() <= LOOK {
+                let reason = reason.unwrap_or_default();
+                return Err(Failure::generic(format!("cinder-volume is not ready: {reason}")));
             }
             thread::sleep(LOOK);
         }

@@ -1,52 +1,80 @@
-//! What cinder-volume reports to its database, as `cinder-manage service list` shows it.
+//! The heartbeats of cinder-volume's backends, as `cinder-manage service list` shows them.
 
-/// The hosts that report for a configuration, its files in the order in which they are read:
-/// `HOST@BACKEND` for each backend, `HOST` without any.
-pub fn hosts(files: &[String], this_host: &str) -> Vec<String> {
-    let value =
-        |section: &str, name| files.iter().rev().find_map(|file| value(file, section, name));
-    let host = value("DEFAULT", "host").unwrap_or(this_host);
-    let backends = value("DEFAULT", "enabled_backends").unwrap_or_default();
-    let backends = backends.split(',').map(str::trim).filter(|backend| !backend.is_empty());
-    let report = |backend| {
-        let host = value(backend, "backend_host").unwrap_or(host);
-        format!("{host}@{backend}")
-    };
-    let hosts: Vec<String> = backends.map(report).collect();
+use std::collections::BTreeMap;
+
+use rota_oslo_config::Config;
+
+/// The names under which the service reports: `HOST@BACKEND` for each backend, or `HOST`.
+pub fn hosts(config: &Config, this_host: &str) -> Vec<String> {
+    let host = config.get("DEFAULT", "host").unwrap_or(this_host);
+    // Cinder does not look for backend_host in [backend_defaults].
+    let name =
+        |backend| format!("{}@{backend}", config.get(backend, "backend_host").unwrap_or(host));
+    let hosts: Vec<String> =
+        config.list("DEFAULT", "enabled_backends").into_iter().map(name).collect();
     if hosts.is_empty() { vec![host.to_owned()] } else { hosts }
 }
 
-/// A value of a section in one file; of several the last.
-fn value<'a>(file: &'a str, section: &str, name: &str) -> Option<&'a str> {
-    let mut is_there = false;
-    let mut found = None;
-    for line in file.lines().map(str::trim) {
-        if let Some(rest) = line.strip_prefix('[') {
-            is_there = rest.strip_suffix(']') == Some(section);
-        } else if let Some((key, value)) = line.split_once('=').filter(|_| is_there)
-            && key.trim() == name
-        {
-            found = Some(value.trim());
-        }
+/// When each backend's row was last updated, if Cinder counts the backend as up. Times have the form
+/// `2026-01-31 23:59:59`, in UTC by this host's clock.
+#[derive(Debug)]
+pub struct Reports(BTreeMap<String, Option<String>>);
+
+impl Reports {
+    /// Finds the rows of `hosts` in the service list.
+    pub fn parse(list: &str, hosts: Vec<String>) -> Self {
+        let updated = |host: &str| {
+            list.lines().find_map(|line| {
+                let parts: Vec<&str> = line.split_whitespace().take(7).collect();
+                let ["cinder-volume", found, .., ":-)", day, time] = parts[..] else { return None };
+                (found == host).then(|| format!("{day} {time}"))
+            })
+        };
+        Self(hosts.into_iter().map(|host| (host.clone(), updated(&host))).collect())
     }
-    found
+
+    /// The number of backends.
+    pub fn count(&self) -> usize {
+        self.0.len()
+    }
+
+    /// The backends that Cinder counts as down.
+    pub fn down(&self) -> Vec<&str> {
+        let down = self.0.iter().filter(|(_, updated)| updated.is_none());
+        down.map(|(host, _)| host.as_str()).collect()
+    }
 }
 
-/// Those of the hosts that have not reported since a moment, or too long ago for cinder.
+/// Waits for the first heartbeats after a start.
 ///
-/// The moment is as in the list, `2026-01-31 23:59:59`, UTC by this host's clock, which is that of
-/// the report as well.
-pub fn silent(list: &str, hosts: &[String], since: &str) -> Vec<String> {
-    let reports = |host: &&String| {
-        list.lines().any(|line| {
-            let parts: Vec<&str> = line.split_whitespace().collect();
-            let ["cinder-volume", found, .., ":-)", day, time] = parts[..parts.len().min(7)] else {
-                return false;
-            };
-            found == host.as_str() && format!("{day} {time}").as_str() >= since
-        })
-    };
-    hosts.iter().filter(|host| !reports(host)).cloned().collect()
+/// Cinder updates a backend's row once before it initialises the driver, even if that then fails.
+/// Only a second update is a heartbeat.
+pub struct FirstHeartbeats {
+    started: String,
+    first_update: BTreeMap<String, String>,
+}
+
+impl FirstHeartbeats {
+    /// For a service that was started at this time.
+    pub fn since(started: String) -> Self {
+        Self { started, first_update: BTreeMap::new() }
+    }
+
+    /// Records a poll, and returns the backends that have not sent a heartbeat yet.
+    pub fn missing<'r>(&mut self, reports: &'r Reports) -> Vec<&'r str> {
+        let mut has_heartbeat = |host: &String, updated: &String| {
+            // A new row has no time, which the list shows as "None".
+            let is_time = updated.starts_with(|c: char| c.is_ascii_digit());
+            is_time
+                && *updated >= self.started
+                && updated
+                    > self.first_update.entry(host.clone()).or_insert_with(|| updated.clone())
+        };
+        let missing = reports.0.iter().filter(|(host, updated)| {
+            !updated.as_ref().is_some_and(|updated| has_heartbeat(host, updated))
+        });
+        missing.map(|(host, _)| host.as_str()).collect()
+    }
 }
 
 #[cfg(test)]
@@ -56,11 +84,10 @@ mod tests {
     #[test]
     fn each_backend_reports_for_itself() {
         let check = |text: &str, expected: &[&str]| {
-            let files = text.split("---\n").map(str::to_owned).collect::<Vec<_>>();
-            assert_eq!(hosts(&files, "ctl1"), expected);
+            assert_eq!(hosts(&Config::parse(text.split("---\n")), "ctl1"), expected);
         };
         check(
-            "[DEFAULT]\nhost = ctl-ha\nenabled_backends = a, b\n[a]\nhost=x\n",
+            "[DEFAULT]\nhost = \"ctl-ha\"\nenabled_backends = a, b\n[a]\nhost=x\n",
             &["ctl-ha@a", "ctl-ha@b"],
         );
         check("[DEFAULT]\nhost=ctl-ha\n", &["ctl-ha"]);
@@ -70,15 +97,23 @@ mod tests {
         check("[DEFAULT]\nenabled_backends=a,b\n[b]\nbackend_host=x", &["ctl1@a", "x@b"]);
     }
 
+    fn reports(time: &str) -> Reports {
+        let list = format!(
+            "Binary Host Zone Status State Updated At RPC Version Object Version Cluster\n\
+             cinder-volume ctl-ha@a nova enabled :-) 2026-12-18 {time} 3.17 1.38 \n\
+             cinder-volume ctl-ha@b nova enabled XXX 2026-12-18 {time} 3.17 1.38 \n\
+             cinder-scheduler ctl1 nova enabled :-) 2026-12-18 {time} 3.12 1.38 \n"
+        );
+        Reports::parse(&list, vec!["ctl-ha@a".to_owned(), "ctl-ha@b".to_owned()])
+    }
+
     #[test]
-    fn only_a_new_report_counts() {
-        let list = "Binary Host Zone Status State Updated At RPC Version Object Version Cluster\n\
-                    cinder-volume ctl-ha@a nova enabled :-) 2026-12-18 05:10:09 3.17 1.38 \n\
-                    cinder-volume ctl-ha@b nova enabled XXX 2026-12-18 05:10:09 3.17 1.38 \n\
-                    cinder-scheduler ctl1 nova enabled :-) 2026-12-18 05:10:09 3.12 1.38 \n";
-        let hosts = ["ctl-ha@a".to_owned(), "ctl-ha@b".to_owned()];
-        assert_eq!(silent(list, &hosts, "2026-12-18 05:10:09"), ["ctl-ha@b"]);
-        assert_eq!(silent(list, &hosts, "2026-12-18 05:10:10"), hosts);
-        assert_eq!(silent("", &hosts, ""), hosts);
+    fn only_the_second_update_after_the_start_is_a_heartbeat() {
+        let mut heartbeats = FirstHeartbeats::since("2026-12-18 05:10:05".to_owned());
+        for time in ["05:10:01", "05:10:09", "05:10:09"] {
+            assert_eq!(heartbeats.missing(&reports(time)), ["ctl-ha@a", "ctl-ha@b"], "{time}");
+        }
+        assert_eq!(heartbeats.missing(&reports("05:10:19")), ["ctl-ha@b"]);
+        assert_eq!(reports("05:10:19").down(), ["ctl-ha@b"]);
     }
 }

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
 use std::time::Duration;
 
-use super::report;
+use super::config;
+use super::report::{self, Reports};
 use crate::ocf::{Call, Failure};
 use crate::process::{Process, done, end, launch};
 
@@ -26,17 +27,6 @@ pub struct Service<'a> {
 pub fn now() -> Result<String, Failure> {
     let date = done(Command::new("date").args(["-u", "+%Y-%m-%d %H:%M:%S"]), LOOKED)?;
     Ok(date.trim().to_owned())
-}
-
-/// The configuration's files as OpenStack reads them when one is named: at first those of the
-/// directory beside it, by their names.
-fn read(path: &str) -> std::io::Result<Vec<String>> {
-    let pieces = fs::read_dir(format!("{path}.d")).into_iter().flatten().flatten();
-    let mut paths: Vec<PathBuf> = pieces.map(|piece| piece.path()).collect();
-    paths.retain(|piece| piece.extension().is_some_and(|end| end == "conf"));
-    paths.sort();
-    paths.push(path.into());
-    paths.iter().map(fs::read_to_string).collect()
 }
 
 impl<'a> Service<'a> {
@@ -97,18 +87,15 @@ impl<'a> Service<'a> {
             .map_err(|error| Failure::generic(format!("{}: {error}", self.note.display())))
     }
 
-    /// Backends that have not reported since a moment, and whether there are others that have. Cinder goes on with
-    /// those when a storage system is away.
-    pub fn silent(&self, since: &str) -> Result<(Vec<String>, bool), Failure> {
-        let path = self.call.needed("config")?;
-        let files = read(path).map_err(|error| Failure::generic(format!("{path}: {error}")))?;
-        let mut manage = Command::new("cinder-manage");
-        manage.arg(format!("--config-file={path}")).args(["service", "list"]);
+    /// Reads the backends' rows from the database.
+    pub fn reports(&self) -> Result<Reports, Failure> {
+        let files = config::files(self.call)?;
         let host = nix::unistd::gethostname().unwrap_or_default();
-        let hosts = report::hosts(&files, &host.to_string_lossy());
-        let silent = report::silent(&done(&mut manage, self.call.time_left())?, &hosts, since);
-        let has_others = silent.len() < hosts.len();
-        Ok((silent, has_others))
+        let hosts = report::hosts(&config::read(&files)?, &host.to_string_lossy());
+        let mut manage = Command::new("cinder-manage");
+        manage.args(files.iter().map(|file| format!("--config-file={}", file.display())));
+        let list = done(manage.args(["service", "list"]), self.call.time_left())?;
+        Ok(Reports::parse(&list, hosts))
     }
 
     /// Whether it is time to look at the reports again.
@@ -129,27 +116,29 @@ impl<'a> Service<'a> {
     /// moves for example, is no fault of this service.
     pub fn check_reports(&self) -> Result<(), Failure> {
         let mut has_waited = false;
-        let silent = loop {
-            match self.silent("") {
-                Ok((silent, _)) if silent.is_empty() => return self.note_look(),
-                Ok((silent, true)) => {
-                    eprintln!("{} does not report to the database", silent.join(", "));
-                    return self.note_look();
-                }
-                // The database may just have come back, and the next report with it.
-                Ok(_) if !has_waited && self.call.time_left() > 2 * REPORTS_EVERY => {
-                    has_waited = true;
-                    std::thread::sleep(REPORTS_EVERY);
-                }
-                Ok((silent, false)) => break silent,
+        loop {
+            let reports = match self.reports() {
+                Ok(reports) => reports,
                 Err(failure) => {
-                    eprintln!("its reports cannot be looked at: {failure}");
+                    eprintln!("could not read the service list: {failure}");
                     return Ok(());
                 }
+            };
+            let down = reports.down();
+            let reason = format!("{} does not report to the database any more", down.join(", "));
+            if down.len() < reports.count() {
+                if !down.is_empty() {
+                    eprintln!("{reason}");
+                }
+                return self.note_look();
             }
-        };
-        let reason = format!("{} does not report to the database any more", silent.join(", "));
-        Err(Failure::generic(reason))
+            // The database may just have come back, and the next report with it.
+            if has_waited || self.call.time_left() <= 2 * REPORTS_EVERY {
+                return Err(Failure::generic(reason));
+            }
+            has_waited = true;
+            std::thread::sleep(REPORTS_EVERY);
+        }
     }
 
     /// Ends it in order; without asking when its time runs out.

@@ -37,7 +37,7 @@ impl Agent for Galera {
         &meta::META
     }
 
-    fn validate(&self, call: &Call) -> Result<(), Failure> {
+    fn validate_parameters(&self, call: &Call) -> Result<(), Failure> {
         nodes::of(call)?;
         let binary = call.needed("binary")?;
         if binary.ends_with("_safe") {

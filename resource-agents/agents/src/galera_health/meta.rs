@@ -26,6 +26,14 @@ pub const META: Meta = Meta {
             ..Parameter::TEXT
         },
         Parameter {
+            name: "address_map",
+            reloadable: true,
+            short: "The address of each node, as node1:10.0.0.1;node2:10.0.0.2",
+            long: "The address on which each node listens, as node1:10.0.0.1;node2:10.0.0.2. It \
+                   replaces the address in 'listen', and keeps its port.",
+            ..Parameter::TEXT
+        },
+        Parameter {
             name: "available_when_donor",
             kind: Kind::Boolean,
             default: Some("false"),
@@ -61,6 +69,7 @@ pub const META: Meta = Meta {
         Action::once("start", 20),
         Action::once("stop", 20),
         Action::monitor(20, 10),
+        Action::once("reload-agent", 20),
         Action::once("validate-all", 20),
         Action::once("meta-data", 5),
     ],

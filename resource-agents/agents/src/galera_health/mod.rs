@@ -6,7 +6,7 @@ mod meta;
 mod node;
 
 use std::io::stdin;
-use std::net::{SocketAddr, TcpListener};
+use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::os::fd::{AsFd as _, OwnedFd};
 use std::path::Path;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 
 use crate::instance::Instance;
-use crate::ocf::{Agent, Call, Failure, Meta, State};
+use crate::ocf::{Agent, Call, Code, Failure, Meta, State};
 use crate::program::begin;
 use node::Node;
 
@@ -31,8 +31,9 @@ impl Agent for GaleraHealth {
         &meta::META
     }
 
-    fn validate(&self, call: &Call) -> Result<(), Failure> {
-        place(call).map(drop)
+    fn validate_parameters(&self, call: &Call) -> Result<(), Failure> {
+        address_map(call)?;
+        listen(call).map(drop)
     }
 
     fn monitor(&self, call: &Call) -> Result<State, Failure> {
@@ -63,6 +64,11 @@ impl Agent for GaleraHealth {
         self.instance(call).end(&[(Signal::SIGTERM, PATIENCE), (Signal::SIGKILL, PATIENCE)])
     }
 
+    /// Restarts the listener only if this node's own address has changed.
+    fn reload_agent(&self, call: &Call) -> Result<(), Failure> {
+        self.start(call)
+    }
+
     fn background(&self, task: &str, call: &Call) -> Result<(), Failure> {
         if task != SERVE {
             return Err(Failure::unimplemented(task));
@@ -90,8 +96,28 @@ impl GaleraHealth {
     }
 }
 
-/// Where it listens.
+/// Where this node listens.
 fn place(call: &Call) -> Result<SocketAddr, Failure> {
+    let (listen, map, node) = (listen(call)?, address_map(call)?, call.node());
+    match map.iter().find(|(name, _)| *name == node) {
+        Some((_, address)) => Ok(SocketAddr::new(*address, listen.port())),
+        None if map.is_empty() => Ok(listen),
+        None => Err(Failure::new(Code::Arguments, format!("{node} is not in address_map"))),
+    }
+}
+
+fn address_map(call: &Call) -> Result<Vec<(&str, IpAddr)>, Failure> {
+    let entries = call.text("address_map").unwrap_or_default().split(';').map(str::trim);
+    let entries = entries.filter(|entry| !entry.is_empty()).map(|entry| {
+        let pair = entry.split_once(':').and_then(|(node, ip)| Some((node, ip.parse().ok()?)));
+        pair.ok_or_else(|| {
+            Failure::configured(format!("'{entry}' in address_map is not NODE:ADDRESS"))
+        })
+    });
+    entries.collect()
+}
+
+fn listen(call: &Call) -> Result<SocketAddr, Failure> {
     let text = call.needed("listen")?;
     let wrong = |_| Failure::configured(format!("'listen' is to be ADDRESS:PORT, not '{text}'"));
     text.parse().map_err(wrong)

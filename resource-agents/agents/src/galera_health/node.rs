@@ -14,7 +14,7 @@ const PATIENCE: Duration = Duration::from_secs(2);
 
 /// Rows of a name and a value, of each version of MariaDB and MySQL.
 const QUESTION: &str = "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_ready', 'wsrep_local_state'); \
-                        SHOW GLOBAL VARIABLES LIKE 'read_only'";
+                        SHOW GLOBAL VARIABLES WHERE Variable_name IN ('read_only', 'wsrep_reject_queries')";
 
 /// States of a node in Galera's documentation, `wsrep_local_state`.
 const DONOR: &str = "2";
@@ -71,6 +71,9 @@ impl Node {
             rows.find_map(|(found, value)| (found == name).then_some(value))
         };
         let no = |reason: &str| Err(Failure::generic(reason));
+        if value("wsrep_reject_queries").is_some_and(|rejected| rejected != "NONE") {
+            return no("it rejects queries (wsrep_reject_queries)");
+        }
         match (value("wsrep_ready"), value("wsrep_local_state"), value("read_only")) {
             (None, _, _) => no("it is no Galera node"),
             (Some("ON"), Some(SYNCED), Some("OFF")) => Ok(()),
@@ -103,6 +106,11 @@ mod tests {
         };
         let synced = "wsrep_local_state=4 wsrep_ready=ON read_only=OFF";
         check(synced, false, Ok(()));
+        check(&format!("{synced} wsrep_reject_queries=NONE"), false, Ok(()));
+        for mode in ["ALL", "ALL_KILL"] {
+            let rejecting = format!("{synced} wsrep_reject_queries={mode}");
+            check(&rejecting, false, Err("it rejects queries (wsrep_reject_queries)"));
+        }
         let donor = "wsrep_local_state=2 wsrep_ready=ON read_only=OFF";
         check(donor, true, Ok(()));
         check(donor, false, Err("it is a donor or desynchronised"));

@@ -30,6 +30,20 @@ pub fn reload(socket: &Path, limit: Duration) -> io::Result<String> {
     ask(socket, "reload", limit)
 }
 
+/// The backends that have servers, none of which is available.
+///
+/// # Errors
+/// When the worker does not answer.
+pub fn dead_backends(socket: &Path, limit: Duration) -> io::Result<Vec<String>> {
+    // All proxies, objects of type 2 (backends), all servers.
+    let table = ask(socket, "@1 show stat -1 2 -1", limit)?;
+    let mut rows = table.lines().map(|line| line.split(',').collect::<Vec<_>>());
+    let status = rows.next().and_then(|header| header.iter().position(|name| *name == "status"));
+    let status = status.ok_or_else(|| io::Error::other("the statistics have no status column"))?;
+    let dead = rows.filter(|row| row.get(status).is_some_and(|state| state.starts_with("DOWN")));
+    Ok(dead.map(|row| row[0].to_owned()).collect())
+}
+
 fn ask(socket: &Path, question: &str, limit: Duration) -> io::Result<String> {
     let mut stream = UnixStream::connect(socket)?;
     let patience = limit.clamp(Duration::from_millis(1), PATIENCE_MAX);

@@ -30,6 +30,14 @@ pub const META: Meta = Meta {
             ..Parameter::TEXT
         },
         Parameter {
+            name: "check_backends",
+            kind: Kind::Boolean,
+            default: Some("false"),
+            reloadable: true,
+            short: "Report HAProxy as degraded while a backend has no available server",
+            ..Parameter::TEXT
+        },
+        Parameter {
             name: "binary",
             default: Some("haproxy"),
             short: "Program",

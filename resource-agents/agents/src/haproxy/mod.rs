@@ -51,7 +51,15 @@ impl Agent for Haproxy {
     fn monitor(&self, call: &Call) -> Result<State, Failure> {
         let files = Files::of(call);
         match master::worker(&files.socket, call.time_left()) {
-            Ok(_) => Ok(refusal(call).read().map_or(State::Running, State::Degraded)),
+            Ok(_) => {
+                let faults = [refusal(call).read(), backend_fault(call, &files.socket)?];
+                let faults: Vec<String> = faults.into_iter().flatten().collect();
+                Ok(if faults.is_empty() {
+                    State::Running
+                } else {
+                    State::Degraded(faults.join("; "))
+                })
+            }
             Err(_) if files.instance().processes().is_empty() => Ok(State::Stopped),
             Err(error) => Err(Failure::generic(format!("HAProxy does not answer: {error}"))),
         }
@@ -116,6 +124,19 @@ impl Agent for Haproxy {
         }
         Ok(())
     }
+}
+
+/// Names the backends without an available server, if `check_backends` is set.
+fn backend_fault(call: &Call, socket: &Path) -> Result<Option<String>, Failure> {
+    if !call.boolean("check_backends")? {
+        return Ok(None);
+    }
+    // The worker has just answered, so a failed query is no reason to restart it.
+    let dead = master::dead_backends(socket, call.time_left()).unwrap_or_else(|error| {
+        eprintln!("could not read the state of the backends: {error}");
+        Vec::new()
+    });
+    Ok((!dead.is_empty()).then(|| format!("no server is available for {}", dead.join(", "))))
 }
 
 /// Why the file on the disk is not in force. The monitor goes on saying so: the next start will fail.

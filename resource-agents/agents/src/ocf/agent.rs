@@ -37,8 +37,13 @@ pub trait Agent: Sync {
     /// Ends when nothing is left of it.
     fn stop(&self, call: &Call) -> Result<(), Failure>;
 
-    /// What the table of parameters cannot say.
-    fn validate(&self, _: &Call) -> Result<(), Failure> {
+    /// Checks what the table of parameters cannot express. It may inspect this host.
+    fn validate(&self, call: &Call) -> Result<(), Failure> {
+        self.validate_parameters(call)
+    }
+
+    /// The part of [`Self::validate`] that has the same result on every host: `OCF_CHECK_LEVEL=0`.
+    fn validate_parameters(&self, _: &Call) -> Result<(), Failure> {
         Ok(())
     }
 
@@ -110,6 +115,9 @@ fn act(agent: &dyn Agent, action: &str, call: &Call) -> Result<Code, Failure> {
         "monitor" | "status" => agent.monitor(call).map(found),
         "start" => agent.validate(call).and_then(|()| agent.start(call)).map(done),
         "stop" => agent.stop(call).map(done),
+        "validate-all" if call.variable("OCF_CHECK_LEVEL") == Some("0") => {
+            agent.validate_parameters(call).map(done)
+        }
         "validate-all" => agent.validate(call).map(done),
         "promote" => agent.promote(call).map(done),
         "demote" => agent.demote(call).map(done),

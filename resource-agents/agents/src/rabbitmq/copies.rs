@@ -4,7 +4,7 @@
 //! one refuses while too many of its other copies are down. So it is done in the background, and the
 //! monitor has it done again until all have agreed.
 
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::thread;
 use std::time::Duration;
 
@@ -55,7 +55,7 @@ fn instance(call: &Call) -> Instance {
 /// # Errors
 /// When not all have a copy.
 pub fn grow(call: &Call) -> Result<(), Failure> {
-    let asked = Command::new("rabbitmq-queues").args(["grow", &Server::name(), "all"]).output();
+    let asked = Server::tool("rabbitmq-queues").args(["grow", &Server::name(), "all"]).output();
     let is_done = asked.is_ok_and(|asked| {
         asked.status.success() && all_agree(&String::from_utf8_lossy(&asked.stdout))
     });

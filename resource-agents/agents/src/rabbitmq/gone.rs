@@ -3,8 +3,6 @@
 //! A host without power closes no connection. The others wait a minute for it (`net_ticktime`), and so
 //! does whoever declares a queue meanwhile. Here somebody has proof after half a second.
 
-use std::process::Command;
-
 use super::server::Server;
 use crate::ocf::{Call, Failure};
 use crate::process::done;
@@ -17,7 +15,7 @@ use crate::process::done;
 pub fn disconnect(call: &Call) -> Result<(), Failure> {
     let nodes = call.meta_attribute("notify_stop_uname").unwrap_or_default();
     let Some(expression) = expression(nodes, &call.node()) else { return Ok(()) };
-    done(Command::new("rabbitmqctl").args(["-q", "eval", &expression]), call.time_left()).map(drop)
+    done(Server::tool("rabbitmqctl").args(["-q", "eval", &expression]), call.time_left()).map(drop)
 }
 
 /// The same in Erlang; nothing where nobody else is meant.

@@ -16,13 +16,15 @@ pub static META: Meta = Meta {
            cluster_formation; .erlang.cookie has to be the same on all hosts. A node that was \
            removed from the cluster manager is forgotten by RabbitMQ as well. After all nodes were \
            down each waits for those that went down last. When one of these will not return: \
-           disable the resource, run 'rabbitmqctl force_boot' on one node, enable it again.",
+           disable the resource, run 'rabbitmqctl force_boot' on one node, enable it again. \
+           That works only with Mnesia; Khepri always needs a majority. Use at least three brokers.",
     parameters: PARAMETERS,
     actions: &[
         Action::once("start", START),
         Action::once("stop", 120),
         Action::monitor(60, 10),
         Action::once("notify", 30),
+        Action::once("reload-agent", 20),
         Action::once("validate-all", 5),
         Action::once("meta-data", 5),
     ],
@@ -31,6 +33,7 @@ pub static META: Meta = Meta {
 const PARAMETERS: &[Parameter] = &[
     Parameter {
         name: "nodes",
+        reloadable: true,
         short: "The cluster's nodes, as node1,node2,node3; all when it is not set",
         long: "The cluster's nodes that are to have RabbitMQ, as node1,node2,node3; all when it is \
                not set. A new cluster is founded when each of them has said that it has no data.",

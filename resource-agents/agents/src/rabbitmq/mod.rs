@@ -17,6 +17,10 @@ use crate::peers;
 use node::{Launch, Node, Phase};
 use server::{Answer, Server};
 
+/// Both `pause_minority` and Khepri need a majority of the brokers.
+const TWO_BROKERS: &str =
+    "RabbitMQ has only two brokers, and stops serving when either one stops: add a third";
+
 /// The agent.
 pub struct RabbitMq;
 
@@ -52,7 +56,12 @@ impl Agent for RabbitMq {
             (Some(_), false) => return Err(Failure::generic("the server has ended by itself")),
             (_, true) => match node.server.answer()? {
                 Answer::Serves | Answer::Closed if call.is_probe() => {}
-                Answer::Serves => node.keep()?,
+                Answer::Serves => {
+                    node.keep()?;
+                    if node.has_two_brokers() {
+                        return Ok(State::Degraded(TWO_BROKERS.to_owned()));
+                    }
+                }
                 Answer::Closed => return node.check_patience().map(State::Degraded),
                 Answer::Mute => return Err(Failure::generic("the server does not greet clients")),
             },
@@ -74,6 +83,11 @@ impl Agent for RabbitMq {
         peers::not_needed(copies::end(call));
         node.server.stop()?;
         node.forget()
+    }
+
+    /// `nodes` only matters to a broker that has no data yet, and every call reads it again.
+    fn reload_agent(&self, _: &Call) -> Result<(), Failure> {
+        Ok(())
     }
 
     fn notify(&self, call: &Call) -> Result<(), Failure> {

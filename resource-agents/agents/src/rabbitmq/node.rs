@@ -3,7 +3,7 @@
 mod joining;
 
 use std::collections::BTreeMap;
-use std::process::{Child, Command};
+use std::process::Child;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -115,6 +115,12 @@ impl<'a> Node<'a> {
         Ok(nodes.split([',', ' ']).filter(|node| !node.is_empty()).map(str::to_owned).collect())
     }
 
+    /// Whether the RabbitMQ cluster has two brokers, and is not about to get more.
+    pub fn has_two_brokers(&self) -> bool {
+        let is_pair = |names: Result<Vec<String>, Failure>| names.is_ok_and(|all| all.len() == 2);
+        is_pair(self.members()) && is_pair(self.nodes())
+    }
+
     /// Starts the server when it is known which cluster it belongs to.
     pub fn launch(&self) -> Result<Launch, Failure> {
         // Taken for empty, it would have the others forget it, and with it the queues that only it has.
@@ -171,7 +177,7 @@ impl<'a> Node<'a> {
         if !database.is_khepri() {
             return Ok(());
         }
-        let mut tool = Command::new("rabbitmqctl");
+        let mut tool = Server::tool("rabbitmqctl");
         tool.args(["-q", "eval", "rabbit_nodes:list_members()."]);
         let said = done(&mut tool, self.call.time_left())?;
         let listed = said.rsplit_once('[').map(|(_, members)| format!("[{members}"));
@@ -293,7 +299,7 @@ impl<'a> Node<'a> {
         let strangers = strangers(&self.members()?, &peers::nodes()?);
         for gone in &strangers {
             eprintln!("{gone} is no node of the cluster any more and is forgotten");
-            let mut tool = Command::new("rabbitmqctl");
+            let mut tool = Server::tool("rabbitmqctl");
             done(tool.args(["forget_cluster_node", gone]), self.call.time_left())?;
         }
         if strangers.is_empty() { Ok(()) } else { self.list_members() }

@@ -1,7 +1,7 @@
 //! RabbitMQ itself: its processes, its files, its port.
 
 use std::fs;
-use std::io::{Read as _, Write as _};
+use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream};
 use std::path::PathBuf;
 use std::process::{Child, Command};
@@ -50,6 +50,13 @@ impl<'a> Server<'a> {
     /// The name of the server on a node.
     pub fn name_on(node: &str) -> String {
         format!("rabbit@{}", short(node))
+    }
+
+    /// A command-line tool that addresses this host's server, whatever `NODENAME` is set to.
+    pub fn tool(program: &str) -> Command {
+        let mut tool = Command::new(program);
+        tool.args(["-n", &Self::name()]);
+        tool
     }
 
     /// What it has on its disk.
@@ -147,7 +154,7 @@ impl<'a> Server<'a> {
         let Some(address) = own("/proc/net/tcp").or_else(|| own("/proc/net/tcp6")) else {
             return Ok(Answer::Closed);
         };
-        Ok(if greets(address).unwrap_or(false) { Answer::Serves } else { Answer::Mute })
+        Ok(if greets(address) { Answer::Serves } else { Answer::Mute })
     }
 
     /// Ends it in order; without asking when its time runs out.
@@ -174,12 +181,26 @@ fn machines(home: &Home) -> Vec<Process> {
     all
 }
 
-/// AMQP 0-9-1, section 4.2.2: the server answers the protocol's header with a method, frame type 1.
-/// One that wants TLS answers with an alert, type 21.
-fn greets(address: SocketAddr) -> std::io::Result<bool> {
+/// Whether the server answers a client. With `proxy_protocol = true` it closes connections that do
+/// not begin with a PROXY header, so these are retried with one.
+fn greets(address: SocketAddr) -> bool {
+    let proxy_header = || {
+        let family = if address.is_ipv4() { "TCP4" } else { "TCP6" };
+        format!("PROXY {family} {0} {0} {1} {1}\r\n", address.ip(), address.port())
+    };
+    match handshake(address, "") {
+        Ok(is_greeting) => is_greeting,
+        Err(error) if matches!(error.kind(), ErrorKind::TimedOut | ErrorKind::WouldBlock) => false,
+        Err(_) => handshake(address, &proxy_header()).unwrap_or(false),
+    }
+}
+
+/// AMQP 0-9-1, section 4.2.2: the server answers the protocol header with a method, frame type 1.
+/// A TLS listener answers with an alert, type 21.
+fn handshake(address: SocketAddr, prefix: &str) -> std::io::Result<bool> {
     let mut stream = TcpStream::connect_timeout(&address, GREETING)?;
     stream.set_read_timeout(Some(GREETING))?;
-    stream.write_all(b"AMQP\x00\x00\x09\x01")?;
+    stream.write_all(&[prefix.as_bytes(), b"AMQP\x00\x00\x09\x01"].concat())?;
     let mut first = [0];
     stream.read_exact(&mut first)?;
     Ok(matches!(first, [1 | 21]))
@@ -216,6 +237,21 @@ fn ip(digits: &str) -> Option<IpAddr> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_server_that_requires_the_proxy_protocol_greets() {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = listener.local_addr().unwrap();
+        std::thread::spawn(move || {
+            for mut client in listener.incoming().flatten() {
+                let mut request = [0; 128];
+                if client.read(&mut request).is_ok() && request.starts_with(b"PROXY TCP4 ") {
+                    client.write_all(&[1]).unwrap();
+                }
+            }
+        });
+        assert!(greets(address));
+    }
 
     #[test]
     fn only_its_own_listener_counts() {

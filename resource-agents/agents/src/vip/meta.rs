@@ -185,6 +185,40 @@ pub const META: Meta = Meta {
             ..Parameter::TEXT
         },
         Parameter {
+            name: "track_fall",
+            kind: Kind::Integer,
+            default: Some("1"),
+            reloadable: true,
+            short: "Consecutive failures after which a check is down",
+            long: "Consecutive failed monitors after which a check is down. A start or probe \
+                   counts the first failure.",
+            ..Parameter::TEXT
+        },
+        Parameter {
+            name: "track_rise",
+            kind: Kind::Integer,
+            default: Some("1"),
+            reloadable: true,
+            short: "Consecutive passes after which a check is up again; requires track_weight",
+            ..Parameter::TEXT
+        },
+        Parameter {
+            name: "drain",
+            kind: Kind::Integer,
+            default: Some("0"),
+            reloadable: true,
+            short: "Seconds that a stop waits for open TCP connections",
+            long: "Seconds that a stop waits for open TCP connections, at most half of its \
+                   timeout. New connections are delayed until the address has moved. Requires nft.",
+            ..Parameter::TEXT
+        },
+        Parameter {
+            name: "drain_ports",
+            reloadable: true,
+            short: "The TCP ports that are drained; by default all",
+            ..Parameter::TEXT
+        },
+        Parameter {
             name: "priority",
             reloadable: true,
             short: "The nodes' scores when all is well",

@@ -3,6 +3,8 @@
 //! No note stands beside the kernel's own list: what it holds is what runs. An address on a
 //! loopback interface is not ours unless `nic` says so: servers behind a director have it there.
 
+mod debounce;
+mod drain;
 mod host;
 mod kernel;
 mod meta;
@@ -11,12 +13,15 @@ mod score;
 mod settings;
 mod track;
 
+use std::net::IpAddr;
 use std::process::Stdio;
 use std::thread::sleep;
 use std::time::Duration;
 
 use crate::ocf::{Agent, Call, Failure, Meta, State};
 use crate::program::begin;
+use debounce::Debounce;
+use drain::{Drain, Filter};
 use host::Host;
 use score::Scoring;
 use settings::Settings;
@@ -36,8 +41,10 @@ impl Agent for Vip {
         &meta::META
     }
 
-    fn validate(&self, call: &Call) -> Result<(), Failure> {
+    fn validate_parameters(&self, call: &Call) -> Result<(), Failure> {
         Scoring::read(call)?;
+        Debounce::read(call)?;
+        Drain::read(call)?;
         track::check(call, &Settings::read(call)?.ips())
     }
 
@@ -94,7 +101,12 @@ impl Agent for Vip {
 
     fn stop(&self, call: &Call) -> Result<(), Failure> {
         let (nic, _) = settings::nic(call);
-        Host::look()?.remove_all(&settings::to_remove(call), nic)
+        let (host, ips) = (Host::look()?, settings::to_remove(call));
+        let _filter = drain(call, &host, &ips, nic).unwrap_or_else(|failure| {
+            eprintln!("could not drain the connections: {failure}");
+            None
+        });
+        host.remove_all(&ips, nic)
     }
 
     fn reload_agent(&self, _: &Call) -> Result<(), Failure> {
@@ -123,6 +135,20 @@ impl Agent for Vip {
     }
 }
 
+/// Drains the addresses that clients can still reach.
+fn drain(
+    call: &Call,
+    host: &Host,
+    ips: &[IpAddr],
+    nic: Option<&str>,
+) -> Result<Option<Filter>, Failure> {
+    let Some(drain) = Drain::read(call)? else { return Ok(None) };
+    let mut held = host.held(ips, nic)?;
+    held.retain(|held| host.link(held.link).is_ok_and(|link| link.fault().is_none()));
+    let reachable: Vec<IpAddr> = held.iter().map(|held| held.ip).collect();
+    if reachable.is_empty() { Ok(None) } else { drain.run(call, &reachable).map(Some) }
+}
+
 /// Looks at what is tracked and tells the cluster the score, if there is one. Returns the first fault
 /// that has no weight: where the address `is_here` that is a failure.
 fn tracked(call: &Call, host: &Host, is_here: bool) -> Result<Option<Failure>, Failure> {
@@ -130,7 +156,7 @@ fn tracked(call: &Call, host: &Host, is_here: bool) -> Result<Option<Failure>, F
     if scoring.is_none() && !is_here {
         return Ok(None);
     }
-    let faults = track::faults(call, &host.links)?;
+    let faults = Debounce::read(call)?.apply(call, track::faults(call, &host.links)?);
     if let Some(scoring) = scoring {
         scoring.publish(call, &faults, is_here);
         if scoring.weight.is_some() {

@@ -18,6 +18,8 @@ use crate::program::run;
 
 /// Something that is not well.
 pub struct Fault {
+    /// The check that failed, as one word.
+    pub check: String,
     /// In words.
     pub what: String,
     /// How often the weight counts; more than once only for the number in a file.
@@ -30,15 +32,19 @@ pub struct Fault {
 /// When a parameter makes no sense.
 pub fn faults(call: &Call, links: &[Link]) -> Result<Vec<Fault>, Failure> {
     let mut faults = Vec::new();
-    let mut find = |what: Option<String>, times| {
-        faults.extend(what.map(|what| Fault { what, times }));
+    let mut find = |check: String, what: Option<String>, times| {
+        faults.extend(what.map(|what| Fault { check, what, times }));
     };
     for name in words(call.text("track_interface").unwrap_or_default()) {
         let link = links.iter().find(|link| link.name == name);
-        find(link.map_or(Some(format!("there is no interface {name}")), Link::fault), 1);
+        find(
+            format!("track_interface={name}"),
+            link.map_or(Some(format!("there is no interface {name}")), Link::fault),
+            1,
+        );
     }
     for word in words(call.text("track_route").unwrap_or_default()) {
-        find(route_fault(word)?, 1);
+        find(format!("track_route={word}"), route_fault(word)?, 1);
     }
     let wait = Duration::from_millis(call.integer("track_peer_wait")?.unwrap_or(0));
     let peers: Vec<&str> = words(call.text("track_peer").unwrap_or_default()).collect();
@@ -46,13 +52,17 @@ pub fn faults(call: &Call, links: &[Link]) -> Result<Vec<Fault>, Failure> {
     let requests = peer::REQUESTS.saturating_mul(peers.len().try_into().unwrap_or(u32::MAX));
     let wait = wait.min(call.time_left() / 2 / requests.max(1));
     for word in peers {
-        find(peer_fault(word, wait)?, 1);
+        find(format!("track_peer={word}"), peer_fault(word, wait)?, 1);
     }
     for path in words(call.text("track_file").unwrap_or_default()) {
         // Nobody has complained where there is no file.
         let text = fs::read_to_string(path).unwrap_or_default();
         let times = if text.trim().is_empty() { 0 } else { text.trim().parse().unwrap_or(1) };
-        find((times != 0).then(|| format!("{path} says {}", text.trim())), times);
+        find(
+            format!("track_file={path}"),
+            (times != 0).then(|| format!("{path} says {}", text.trim())),
+            times,
+        );
     }
     if let Some(script) = call.text("track_script") {
         let ended = run(Command::new("/bin/sh").args(["-c", script]), call.time_left());
@@ -61,7 +71,7 @@ pub fn faults(call: &Call, links: &[Link]) -> Result<Vec<Fault>, Failure> {
             Ok(ended) => Some(format!("'{script}': {}, {}", ended.status, ended.said)),
             Err(failure) => Some(format!("'{script}': {failure}")),
         };
-        find(what, 1);
+        find("track_script".to_owned(), what, 1);
     }
     Ok(faults)
 }

@@ -1,0 +1,113 @@
+//! Lets open TCP connections finish before the addresses are removed.
+//!
+//! New connections are dropped, not refused: the client retransmits its SYN and then reaches the
+//! node that has taken over.
+
+use std::net::IpAddr;
+use std::process::Command;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+use super::settings::words;
+use crate::ocf::{Call, Failure};
+use crate::peers::not_needed;
+use crate::process::done;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+const TOOL_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// How long the filter outlives the drain if the agent is killed.
+const EXPIRY_MARGIN: Duration = Duration::from_secs(5);
+
+/// The TCP states in which a request or its response may be in flight.
+const BUSY: [&str; 5] = ["syn-recv", "established", "close-wait", "fin-wait-1", "last-ack"];
+
+/// The parameters `drain` and `drain_ports`.
+pub struct Drain {
+    limit: Duration,
+    ports: Vec<u16>,
+}
+
+/// The nftables table that drops new connections. It is deleted on drop.
+pub struct Filter(String);
+
+impl Drop for Filter {
+    fn drop(&mut self) {
+        not_needed(nft(&format!("delete table inet {}", self.0)));
+    }
+}
+
+impl Drain {
+    /// Reads the parameters; `None` if draining is off.
+    ///
+    /// # Errors
+    /// When they are invalid.
+    pub fn read(call: &Call) -> Result<Option<Self>, Failure> {
+        let limit = Duration::from_secs(call.integer("drain")?.unwrap_or(0));
+        let port = |word: &str| {
+            let invalid = |_| Failure::configured(format!("'{word}' in drain_ports is not a port"));
+            word.parse().map_err(invalid)
+        };
+        let ports = words(call.text("drain_ports").unwrap_or_default()).map(port);
+        let ports = ports.collect::<Result<_, _>>()?;
+        Ok((!limit.is_zero()).then_some(Self { limit, ports }))
+    }
+
+    /// Blocks new connections to `ips` and waits for the open ones. Keep the filter until the
+    /// addresses are removed.
+    ///
+    /// # Errors
+    /// When `nft` or `ss` fails.
+    pub fn run(&self, call: &Call, ips: &[IpAddr]) -> Result<Filter, Failure> {
+        // A stop that times out has the node fenced.
+        let limit = self.limit.min(call.time_left() / 2);
+        let name = call.resource().replace(|c: char| !c.is_ascii_alphanumeric(), "_");
+        let table = format!("rota_drain_{name}");
+        nft(&self.rules(&table, ips, limit + EXPIRY_MARGIN))?;
+        let (filter, begun) = (Filter(table), Instant::now());
+        while begun.elapsed() < limit && self.has_connections(ips)? {
+            sleep(POLL_INTERVAL);
+        }
+        Ok(filter)
+    }
+
+    fn rules(&self, table: &str, ips: &[IpAddr], expiry: Duration) -> String {
+        let ports: Vec<String> = self.ports.iter().map(u16::to_string).collect();
+        let ports = if ports.is_empty() {
+            String::new()
+        } else {
+            format!("tcp dport {{ {} }}", ports.join(","))
+        };
+        let mut rules = format!(
+            "add table inet {table}; delete table inet {table}; add table inet {table}; \
+             add chain inet {table} input {{ type filter hook input priority -10; }};"
+        );
+        for (number, ip) in ips.iter().enumerate() {
+            let (protocol, kind) = if ip.is_ipv4() { ("ip", "ipv4") } else { ("ip6", "ipv6") };
+            let (set, seconds) = (format!("address{number}"), expiry.as_secs());
+            rules += &format!(
+                "add set inet {table} {set} {{ type {kind}_addr; flags timeout; }}; \
+                 add element inet {table} {set} {{ {ip} timeout {seconds}s }}; \
+                 add rule inet {table} input {protocol} daddr @{set} {ports} \
+                 tcp flags & (syn|ack) == syn drop;"
+            );
+        }
+        rules
+    }
+
+    fn has_connections(&self, ips: &[IpAddr]) -> Result<bool, Failure> {
+        let any = |terms: Vec<String>| format!("( {} )", terms.join(" or "));
+        let mut filter = any(ips.iter().map(|ip| format!("src [{ip}]")).collect());
+        if !self.ports.is_empty() {
+            let ports = self.ports.iter().map(|port| format!("sport = :{port}")).collect();
+            filter = format!("{filter} and {}", any(ports));
+        }
+        let mut ss = Command::new("ss");
+        ss.arg("-Htn").args(BUSY.into_iter().flat_map(|state| ["state", state])).arg(filter);
+        Ok(!done(&mut ss, TOOL_TIMEOUT)?.is_empty())
+    }
+}
+
+fn nft(commands: &str) -> Result<(), Failure> {
+    done(Command::new("nft").arg(commands), TOOL_TIMEOUT).map(drop)
+}
