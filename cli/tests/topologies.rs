@@ -135,6 +135,7 @@ fn what_people_put_into_a_group_of_the_plan_stays_there() {
     let path = write_spec(directory.path(), "collapsed");
     let shared = spec("collapsed")
         .replace("kind = \"galera\"", "kind = \"shared\"\ndevice = \"/dev/first\"")
+        .replace("sst = \"mariabackup\"", "")
         .replace("[vips]", "[vips]\ndatabase = \"10.3.1.101\"");
     fs::write(&path, &shared).unwrap();
     let cib = cluster(directory.path(), "ctl1 ctl2 ctl3");
@@ -150,6 +151,61 @@ fn what_people_put_into_a_group_of_the_plan_stays_there() {
     assert!(apply("collapsed", &path, &cib).contains("changed: database"));
     let after = fs::read_to_string(&cib).unwrap();
     assert_eq!(after, before.replace("/dev/first", "/dev/second"));
+}
+
+#[test]
+fn host_lists_in_another_order_are_kept() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = write_spec(directory.path(), "collapsed");
+    let cib = cluster(directory.path(), "ctl1 ctl2 ctl3");
+    apply("collapsed", &path, &cib);
+    // As an earlier release wrote it for a spec in this order.
+    let unsorted = fs::read_to_string(&cib).unwrap().replace("ctl1,ctl2,ctl3", "ctl3,ctl1,ctl2");
+    assert!(unsorted.contains("gcomm://ctl3,"));
+    fs::write(&cib, unsorted).unwrap();
+    assert!(apply("collapsed", &path, &cib).contains("nothing to change"));
+}
+
+#[test]
+fn a_new_host_gets_its_fence_device_before_it_joins_and_a_dry_run_shows_restarts() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = write_spec(directory.path(), "collapsed");
+    let cib = cluster(directory.path(), "ctl1 ctl2 ctl3");
+    apply("collapsed", &path, &cib);
+    let running = directory.path().join("running.xml").display().to_string();
+    rota(&["compat", "crm_simulate", "-S", "-x", &cib, "-O", &running]);
+    let grown = spec("collapsed").replace("[1-3]", "[1-4]").replace("[11-13]", "[11-14]");
+    fs::write(&path, grown.replace("10.3.2.100", "10.3.2.109")).unwrap();
+    let words =
+        format!("-f {running} topology generate collapsed --spec {path} --apply --force --dry-run");
+    let said = rota(&words.split(' ').collect::<Vec<_>>());
+    assert!(
+        said.lines().any(|line| line.contains("Restart") && line.contains("vip-public")),
+        "{said}"
+    );
+    let said = apply("collapsed", &path, &running);
+    assert!(said.contains("not joined yet: ctl4") && said.contains("new: bmc-ctl4"), "{said}");
+    assert!(!fs::read_to_string(&running).unwrap().contains("uname=\"ctl4\""));
+    write_spec(directory.path(), "collapsed");
+    assert!(apply("collapsed", &path, &running).contains("rota stonith delete bmc-ctl4"));
+}
+
+#[test]
+fn disabled_stops_only_new_openstack_services() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = write_spec(directory.path(), "collapsed");
+    let cib = cluster(directory.path(), "ctl1 ctl2 ctl3");
+    let words =
+        format!("-f {cib} topology generate collapsed --spec {path} --apply --force --disabled");
+    let stopped_after_apply = || {
+        rota(&words.split(' ').collect::<Vec<_>>());
+        fs::read_to_string(&cib).unwrap().matches("value=\"Stopped\"").count()
+    };
+    assert_eq!(stopped_after_apply(), 20);
+    rota(&["-f", &cib, "resource", "enable", "topology-openstack"]);
+    assert_eq!(stopped_after_apply(), 0);
+    fs::write(&path, spec("collapsed") + "[services.barbican-api]\nrole = \"control\"\n").unwrap();
+    assert_eq!(stopped_after_apply(), 1);
 }
 
 fn pacemaker_places_everything_where_we_do(cib: &str) {

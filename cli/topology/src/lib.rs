@@ -8,10 +8,12 @@
 //! found right, [`places`] who does what in which cluster. `services` and `files` write it out.
 
 mod catalog;
+pub mod check;
 mod command;
 mod example;
 mod files;
 mod mistake;
+mod notices;
 pub mod places;
 mod range;
 mod services;
@@ -20,9 +22,11 @@ pub mod spec;
 
 pub use command::Command;
 pub use example::example;
-pub use files::File;
+pub use files::{File, is_generated};
 pub use mistake::Mistake;
+pub use notices::{Migration, migrations};
 pub use places::Topology;
+pub use services::{OPENSTACK_TAG, TAG};
 
 use places::Places;
 use site::Site;
@@ -36,6 +40,8 @@ pub struct Plan {
     pub files: Vec<File>,
     /// What OpenStack's own configuration is to name, and which hosts are no members; sentences.
     pub notes: Vec<String>,
+    /// Where the spec falls short of high availability, with the remedy.
+    pub warnings: Vec<String>,
 }
 
 /// One cluster.
@@ -61,5 +67,10 @@ pub fn generate(topology: Topology, spec: &str) -> Result<Plan, Mistake> {
         members: part.members.iter().map(|host| host.name.clone()).collect(),
         commands: services::commands(&places, part),
     });
-    Ok(Plan { clusters: clusters.collect(), files: files::all(&places), notes: places.notes() })
+    Ok(Plan {
+        clusters: clusters.collect(),
+        files: files::all(&places)?,
+        notes: places.notes(),
+        warnings: notices::warnings(&places),
+    })
 }

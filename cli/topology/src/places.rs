@@ -1,8 +1,7 @@
 //! Who does what, in which cluster: all that the three topologies differ in.
 
-use crate::catalog::{UNITS, Unit};
 use crate::mistake::{Found, Mistake};
-use crate::site::{Host, Site};
+use crate::site::{Host, Site, Unit};
 use crate::spec::{Kind, Role};
 
 /// How services are spread over hosts and clusters.
@@ -137,28 +136,34 @@ impl<'a> Places<'a> {
         part.members.iter().any(|host| host.role != role).then_some(role)
     }
 
-    /// The units of OpenStack that are there and run on each host of their job.
-    pub fn units(&self) -> impl Iterator<Item = &'static Unit> {
-        UNITS.iter().filter(|unit| self.site.openstack.contains(&unit.service))
+    /// The services of OpenStack, and the additional ones.
+    pub fn units(&self) -> impl Iterator<Item = &'a Unit> + use<'a> {
+        self.site.units.iter()
     }
 
-    /// Who decides by majority has an odd number of hosts; a member can be switched off.
+    /// Whether a host does a job.
+    pub(crate) fn does(&self, host: &Host, job: Job) -> bool {
+        host.role == self.role(job) && is_wanted(job, self.site)
+    }
+
+    /// Whatever decides by majority needs three hosts, and every member needs a fence device.
     fn check(&self, part: &Part<'_>) -> Result<(), Mistake> {
         let count = part.members.len();
-        if !can_decide(count) {
+        if count < MEMBERS_MIN {
             let last = part.members.last().map_or(Role::Control, |host| host.role);
             let wrong = format!("the cluster '{}' would have {count} members", part.name);
-            let instead = "make it 3, 5, 7 or 9, as half of them can never decide: add a host, or leave \
-                           out a line, and the control hosts do its work";
+            let instead = "it needs at least 3: add hosts, or remove the line so that the control \
+                           hosts do its work";
             return Err(self.refused(last, wrong, instead));
         }
         for job in part.jobs.iter().filter(|job| self.has_votes(**job)) {
             let count = self.hosts(*job).len();
-            if !can_decide(count) {
-                let wrong = format!("{count} hosts are no cluster of their own");
-                let instead = "its nodes decide by majority: make it 3, or leave out the line, and the \
-                               control hosts do its work";
-                return Err(self.refused(self.role(*job), wrong, instead));
+            if count < MEMBERS_MIN {
+                let role = self.role(*job);
+                let wrong = format!("{count} {} hosts are too few for a majority", role_name(role));
+                let instead =
+                    "use at least 3, or remove the line so that the control hosts do its work";
+                return Err(self.refused(role, wrong, instead));
             }
         }
         part.members.iter().try_for_each(|host| self.check_fencing(host))
@@ -179,7 +184,7 @@ impl<'a> Places<'a> {
     }
 
     /// Whether the hosts of a job vote among themselves, beside the cluster.
-    fn has_votes(&self, job: Job) -> bool {
+    pub(crate) fn has_votes(&self, job: Job) -> bool {
         let copies_decide = matches!(self.site.database.kind, Kind::Galera | Kind::Drbd);
         job == Job::Queue || job == Job::Database && copies_decide
     }
@@ -203,11 +208,6 @@ impl<'a> Places<'a> {
             format!("transport_url: {}, port 5672", names(self.hosts(Job::Queue))),
             format!("memcached_servers: {}, port 11211", names(self.hosts(Job::Api))),
         ];
-        if self.role(Job::Balancer) == self.role(Job::Api) {
-            let note = "APIs listen on their host's own address (bind_host and the like), not on all: \
-                        HAProxy has the same ports on the VIPs";
-            notes.push(note.to_owned());
-        }
         if !outside.is_empty() {
             notes.push(format!(
                 "no members, as the cluster has nothing to do there: {}",
@@ -218,17 +218,14 @@ impl<'a> Places<'a> {
     }
 }
 
-fn can_decide(count: usize) -> bool {
-    count >= 3 && count % 2 == 1
-}
+/// The smallest group whose majority survives the loss of a host.
+const MEMBERS_MIN: usize = 3;
 
 /// Whether there is anything to do of this kind.
 fn is_wanted(job: Job, site: &Site) -> bool {
     match job {
         Job::Balancer | Job::Database | Job::Queue | Job::Api => true,
-        Job::Network | Job::Volume => {
-            UNITS.iter().any(|unit| unit.job == job && site.openstack.contains(&unit.service))
-        }
+        Job::Network | Job::Volume => site.units.iter().any(|unit| unit.job == job),
     }
 }
 

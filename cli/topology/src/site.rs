@@ -1,14 +1,18 @@
 //! What a spec means, once it is found right.
 
+mod settings;
+mod units;
+
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use toml::Spanned;
 
-use crate::catalog;
 use crate::mistake::{Found, Mistake};
 use crate::range::expand;
 use crate::spec::{Agents, Bmc, Database, Hosts, Kind, Pdu, Placed, Role, Service, Spec};
+pub(crate) use settings::Settings;
+pub use units::{Port, Unit};
 
 /// The address that services of the cloud use among each other.
 pub const INTERNAL: &str = "internal";
@@ -37,7 +41,14 @@ pub struct Site {
     pub database: Database,
     /// Where each role stands in the spec: mistakes that show later are on its line.
     pub(crate) lines: BTreeMap<Role, Placed>,
-    units: BTreeMap<String, String>,
+    /// The services of OpenStack and the additional ones, in the catalogue's order.
+    pub(crate) units: Vec<Unit>,
+    /// memcached.
+    pub(crate) cache: Unit,
+    pub(crate) settings: Settings,
+    /// The hosts' names in the order of the spec; `hosts` is sorted.
+    pub(crate) written_order: Vec<String>,
+    unit_names: BTreeMap<String, String>,
     pub(crate) text: String,
 }
 
@@ -77,8 +88,7 @@ impl Site {
     pub fn read(text: &str) -> Result<Self, Mistake> {
         let spec: Spec = toml::from_str(text).map_err(|error| {
             let wrong = error.message().replace('\n', " ");
-            let instead =
-                "'rota topology example mixed' and the page docs/topologies show what there is";
+            let instead = "see 'rota topology example mixed' and docs/topologies/spec.md";
             Found::at(error.span().unwrap_or(0..0), wrong, instead).in_text(text)
         })?;
         Self::new(spec, text).map_err(|found| found.in_text(text))
@@ -94,6 +104,14 @@ impl Site {
         for (role, written) in &spec.hosts {
             hosts.extend(hosts_of(*role, written)?);
         }
+        let written_order = hosts.iter().map(|host| host.name.clone()).collect();
+        hosts.sort_by_cached_key(|host| (host.role, natural_order(&host.name)));
+        let (units, cache) = units::resolve(&spec)?;
+        let settings = Settings::new(&spec)?;
+        let mut unit_names: BTreeMap<String, String> =
+            units.iter().map(|unit| (unit.name.clone(), unit.systemd.clone())).collect();
+        let renamed = spec.units.iter().filter(|(_, unit)| !unit.get_ref().is_empty());
+        unit_names.extend(renamed.map(|(name, unit)| (name.clone(), unit.get_ref().clone())));
         let lines = spec.hosts.iter().map(|(role, hosts)| (*role, hosts.names.clone())).collect();
         let mut openstack = spec.openstack;
         openstack.sort();
@@ -108,7 +126,11 @@ impl Site {
             pdu: spec.pdu,
             database: spec.database,
             lines,
-            units: units(&spec.units)?,
+            units,
+            cache,
+            settings,
+            written_order,
+            unit_names,
             text: text.to_owned(),
         };
         site.check(&spec.vips, &spec.hosts)?;
@@ -142,7 +164,7 @@ impl Site {
             Err(Found::at(end.clone(), format!("[database] has no {what}"), instead))
         };
         // The path is copied into DRBD's configuration.
-        let is_syntax = |c: char| c.is_control() || c.is_whitespace() || ";{}#\"".contains(c);
+        let is_syntax = |c: char| c.is_control() || c.is_whitespace() || ";{}#\"\\".contains(c);
         if let Some(device) = &self.database.device
             && matches!(self.database.kind, Kind::Drbd)
             && device.get_ref().contains(is_syntax)
@@ -194,7 +216,7 @@ impl Site {
 
     /// What a unit is called on these hosts.
     pub fn unit<'a>(&'a self, debian: &'a str) -> &'a str {
-        self.units.get(debian).map_or(debian, String::as_str)
+        self.unit_names.get(debian).map_or(debian, String::as_str)
     }
 
     /// The addresses with this name in the spec.
@@ -215,7 +237,7 @@ impl Site {
 }
 
 fn all(written: &Placed) -> Result<Vec<String>, Found> {
-    let instead = "write it as 'ctl[1-3]', or one after the other with blanks between";
+    let instead = r#"write it as "ctl[1-3]" or ["ctl1", "ctl2", "ctl3"]"#;
     expand(written.get_ref()).map_err(|wrong| Found::at(written.span(), wrong, instead))
 }
 
@@ -239,10 +261,34 @@ fn hosts_of(role: Role, written: &Hosts) -> Result<Vec<Host>, Found> {
     for (((name, address), bmc), outlet) in names.into_iter().zip(addresses).zip(bmcs).zip(outlets)
     {
         check_name(&written.names, &name)?;
+        // These are the separators of pcmk_host_map.
+        if let (Some(at), Some(outlet)) = (&written.outlets, &outlet)
+            && outlet.contains([';', ':', '='])
+        {
+            let wrong = format!("'{outlet}' is not a valid outlet");
+            return Err(Found::at(at.span(), wrong, "write its number or name"));
+        }
         let address = address.unwrap_or_default();
         hosts.push(Host { address: parse(&written.addresses, &address)?, name, role, bmc, outlet });
     }
     Ok(hosts)
+}
+
+/// Sorts `ctl9` before `ctl10`.
+fn natural_order(name: &str) -> (String, usize, String) {
+    let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
+    (stem.to_owned(), name.len(), name.to_owned())
+}
+
+/// Paths are copied unquoted into configuration files.
+fn check_path(path: &Placed) -> Result<String, Found> {
+    let text = path.get_ref();
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "/-_.+@?=".contains(c);
+    if text.starts_with('/') && text.chars().all(is_plain) {
+        return Ok(text.clone());
+    }
+    let instead = "begin with '/', and use only letters, digits and the characters / - _ . + @ ? =";
+    Err(Found::at(path.span(), format!("{text:?} is not a valid path"), instead))
 }
 
 /// Names become ids in the CIB and words of commands.
@@ -253,7 +299,7 @@ fn check_name(at: &Placed, name: &str) -> Result<(), Found> {
         return Ok(());
     }
     let instead = "begin with a letter, go on with letters, digits, '-', '.' and '_'";
-    Err(Found::at(at.span(), format!("'{name}' is no name"), instead))
+    Err(Found::at(at.span(), format!("'{}' is not a valid name", name.escape_debug()), instead))
 }
 
 fn parse(at: &Placed, address: &str) -> Result<Ipv4Addr, Found> {
@@ -302,18 +348,4 @@ fn vips(written: &BTreeMap<String, Placed>, networks: &[Network]) -> Result<Vec<
         }
     }
     Ok(vips)
-}
-
-fn units(written: &BTreeMap<String, Placed>) -> Result<BTreeMap<String, String>, Found> {
-    let mut units = BTreeMap::new();
-    for (debian, here) in written {
-        if !catalog::is_unit(debian) {
-            let known: Vec<&str> = catalog::names().collect();
-            let instead = format!("there are {}", known.join(", "));
-            return Err(Found::at(here.span(), format!("'{debian}' is no unit here"), instead));
-        }
-        check_name(here, here.get_ref())?;
-        units.insert(debian.clone(), here.get_ref().clone());
-    }
-    Ok(units)
 }

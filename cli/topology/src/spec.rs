@@ -1,9 +1,13 @@
 //! The spec as it is written: TOML, every table and key here and no other.
 
+mod values;
+
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use toml::Spanned;
+
+pub use values::Seconds;
 
 /// A text with its place, so that a mistake can name its line.
 pub type Placed = Spanned<String>;
@@ -17,11 +21,14 @@ pub struct Spec {
     /// Whose agents run the services.
     #[serde(default)]
     pub agents: Agents,
+    /// The hosts' distribution. If it is not set, Debian's unit names and paths are used.
+    pub distribution: Option<Distribution>,
     /// The parts of OpenStack that are there.
     pub openstack: Vec<Service>,
     /// Networks by name, as `10.3.1.0/24`.
     pub networks: BTreeMap<String, Placed>,
     /// Addresses that move, by name; several as `10.3.1.[100,200]`.
+    #[serde(deserialize_with = "values::table_of_lists")]
     pub vips: BTreeMap<String, Placed>,
     /// Hosts by what they are there for.
     pub hosts: BTreeMap<Role, Hosts>,
@@ -32,9 +39,137 @@ pub struct Spec {
     /// The database.
     #[serde(default)]
     pub database: Database,
-    /// Units that are called otherwise here than in Debian.
-    #[serde(default)]
+    /// The systemd unit of a service, by the service's name in Debian. Empty if it is omitted.
+    #[serde(default, deserialize_with = "values::unit_names")]
     pub units: BTreeMap<String, Placed>,
+    /// RabbitMQ's queues.
+    #[serde(default)]
+    pub queue: Queue,
+    /// HAProxy's certificate file, by the name of the VIP.
+    #[serde(default)]
+    pub tls: BTreeMap<String, Placed>,
+    /// The passwords of OpenStack's accounts: `database`, `rabbitmq`, or a project's name.
+    #[serde(default)]
+    pub passwords: BTreeMap<String, Placed>,
+    /// Neutron's settings.
+    pub neutron: Option<Neutron>,
+    /// Cinder's settings.
+    pub cinder: Option<Cinder>,
+    /// Timeouts of all OpenStack services.
+    pub timeouts: Option<Spanned<Timeouts>>,
+    /// Additional services, and settings of single services.
+    #[serde(default)]
+    pub services: BTreeMap<Placed, ServiceSettings>,
+    /// Text to append to a generated file, by the file's path.
+    #[serde(default)]
+    pub append: BTreeMap<Placed, String>,
+}
+
+impl Spec {
+    /// The values of `[timeouts]`.
+    pub(crate) fn common_timeouts(&self) -> Timeouts {
+        self.timeouts.as_ref().map(|timeouts| *timeouts.get_ref()).unwrap_or_default()
+    }
+}
+
+/// Determines unit names and paths.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Distribution {
+    /// Debian.
+    #[default]
+    Debian,
+    /// Ubuntu.
+    Ubuntu,
+    /// RHEL and its rebuilds, with RDO's packages.
+    Rhel,
+}
+
+/// RabbitMQ's queues.
+#[derive(Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Queue {
+    /// The type of OpenStack's request queues.
+    #[serde(default, rename = "type")]
+    pub kind: QueueType,
+}
+
+/// The type of a RabbitMQ queue.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum QueueType {
+    /// On one broker. It is the default because a change of type needs a migration.
+    #[default]
+    Classic,
+    /// Replicated and durable.
+    Quorum,
+}
+
+/// Neutron's settings.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Neutron {
+    /// The ML2 mechanism driver.
+    pub backend: Spanned<NeutronBackend>,
+}
+
+/// An ML2 mechanism driver.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum NeutronBackend {
+    /// Open vSwitch, with L3, DHCP and metadata agents.
+    Ovs,
+    /// OVN, which needs none of them.
+    Ovn,
+}
+
+/// Cinder's settings.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Cinder {
+    /// The host name that owns the volumes; by default the spec's `name`.
+    pub host: Option<Placed>,
+    /// The backend sections that get `backend_host`.
+    #[serde(default, deserialize_with = "values::optional_list")]
+    pub backends: Option<Placed>,
+}
+
+/// Timeouts; those that are not set have a default.
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub struct Timeouts {
+    /// Of a start operation.
+    pub start: Option<Seconds>,
+    /// Of a stop operation.
+    pub stop: Option<Seconds>,
+    /// Of a monitor operation.
+    pub monitor: Option<Seconds>,
+    /// How long HAProxy lets a request be idle.
+    pub request: Option<Seconds>,
+    /// How long a stopping API waits for its requests; 0 turns that off.
+    pub drain: Option<Seconds>,
+    /// How long a moving VIP waits for its requests; 0 turns that off.
+    pub vip_drain: Option<Seconds>,
+}
+
+/// An additional service, or the settings of a built-in one.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ServiceSettings {
+    /// The hosts that run an additional service.
+    pub role: Option<Spanned<Role>>,
+    /// The HTTP port that HAProxy balances.
+    pub port: Option<Spanned<u16>>,
+    /// Whether the port is on all VIPs, and not only the internal ones.
+    pub public: Option<bool>,
+    /// The path of HAProxy's health check.
+    pub check: Option<Placed>,
+    /// Overrides `[timeouts]`.
+    #[serde(default)]
+    pub timeouts: Timeouts,
+    /// Additional lines for the service's section in `haproxy.cfg`.
+    #[serde(default)]
+    pub haproxy: Vec<Placed>,
 }
 
 /// Whose agents run the services.
@@ -94,12 +229,16 @@ pub enum Role {
 #[serde(deny_unknown_fields)]
 pub struct Hosts {
     /// As `uname -n` says them: `ctl[1-3]`.
+    #[serde(deserialize_with = "values::list")]
     pub names: Placed,
     /// By which the others reach them: `10.3.1.[11-13]`.
+    #[serde(deserialize_with = "values::list")]
     pub addresses: Placed,
     /// Addresses of the controllers that switch them off.
+    #[serde(default, deserialize_with = "values::optional_list")]
     pub bmcs: Option<Placed>,
     /// Outlets of the power strip that they hang on.
+    #[serde(default, deserialize_with = "values::optional_list")]
     pub outlets: Option<Placed>,
 }
 
@@ -111,11 +250,13 @@ pub struct Bmc {
     #[serde(default = "ipmi")]
     pub agent: Placed,
     /// Who logs in.
+    #[serde(deserialize_with = "values::line")]
     pub username: String,
     /// With which password.
+    #[serde(deserialize_with = "values::line")]
     pub password: String,
     /// More parameters of the agent.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "values::options")]
     pub options: BTreeMap<String, String>,
 }
 
@@ -130,16 +271,19 @@ pub struct Pdu {
     /// The fence agent.
     pub agent: Placed,
     /// The strip's address.
+    #[serde(deserialize_with = "values::line")]
     pub address: String,
     /// Who logs in.
+    #[serde(deserialize_with = "values::line")]
     pub username: String,
     /// With which password.
+    #[serde(deserialize_with = "values::line")]
     pub password: String,
 }
 
 /// The database.
 #[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Database {
     /// How it survives a host.
     #[serde(default)]
@@ -148,6 +292,22 @@ pub struct Database {
     pub device: Option<Placed>,
     /// `replication`: the password of the user `replication`.
     pub password: Option<String>,
+    /// `galera`: how a node receives a full copy of the data; by default with rsync.
+    pub sst: Option<Spanned<Sst>>,
+    /// `galera`: additional `wsrep_provider_options`.
+    #[serde(default, deserialize_with = "values::placed_options")]
+    pub provider_options: Option<Spanned<BTreeMap<String, String>>>,
+}
+
+/// Galera's method of state snapshot transfer.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Sst {
+    /// Blocks the donor. It is the default because it needs no further package.
+    #[default]
+    Rsync,
+    /// The donor keeps serving.
+    Mariabackup,
 }
 
 /// How the database survives a host.

@@ -3,4 +3,6 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
+mod check;
+mod settings;
 mod spec;

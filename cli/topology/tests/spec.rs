@@ -91,6 +91,32 @@ fn mistakes_are_answered_as_the_golden_file_says() {
         (Collapsed, ", bmcs = \"10.0.1.[11-13]\"", ""),
         (Collapsed, "\"galera\"", "\"shared\""),
         (Collapsed, "[database]", "[units]\nneutron = \"neutron-server\"\n[database]"),
+        (Collapsed, "\"ctl[1-3]\"", "[\"ctl1\", \"ctl2 ctl3\"]"),
+        (Collapsed, "\"ctl[1-3]\"", "{ first = \"ctl1\" }"),
+        (Collapsed, "\"rota\"\npassword", "\"rota\\nroot\"\npassword"),
+        (Collapsed, "lanplus =", "\"lan plus\" ="),
+        (Collapsed, "[queue]", "provider-options = { gcache.size = \"1G\\\"; x\" }\n[queue]"),
+        (Collapsed, "[queue]", "[units]\nhaproxy = false\n[queue]"),
+        (Collapsed, "[queue]", "[units]\nkeystone = true\n[queue]"),
+        (Collapsed, "[queue]", "[tls]\nouter = \"/etc/a.pem\"\n[queue]"),
+        (Collapsed, "[queue]", "[tls]\npublic = \"/etc/a.pem verify none\"\n[queue]"),
+        (Collapsed, "[queue]", "[cinder]\nbackends = [\"a]\"]\n[queue]"),
+        (Collapsed, "[queue]", "[cinder]\nhost = \"a\\nb\"\n[queue]"),
+        (Collapsed, "[queue]", "[timeouts]\nstart = \"soon\"\n[queue]"),
+        (Collapsed, "[queue]", "[timeouts]\nstart = -1\n[queue]"),
+        (Collapsed, "[queue]", "[timeouts]\nmonitor = 0\n[queue]"),
+        (Collapsed, "[queue]", "[timeouts]\ndrain = 90\n[queue]"),
+        (Collapsed, "[queue]", "[services.keystoen]\ntimeouts.start = 300\n[queue]"),
+        (Collapsed, "[queue]", "[services.manila-api]\ntimeouts.start = 300\n[queue]"),
+        (Collapsed, "[queue]", "[services.galera]\nrole = \"control\"\n[queue]"),
+        (Collapsed, "[queue]", "[services.keystone]\nport = 5001\n[queue]"),
+        (Collapsed, "[queue]", "[services.heat-engine]\ncheck = \"/\"\n[queue]"),
+        (Collapsed, "[queue]", "[services.mine]\nrole = \"control\"\nport = 5000\n[queue]"),
+        (Collapsed, "[queue]", "[append]\n\"/etc/passwd\" = \"x\"\n[queue]"),
+        (Collapsed, "database = \"CHANGE-ME", "database = \"p@ss"),
+        (Collapsed, "rabbitmq = \"CHANGE-ME", "rabbitmq = \"a/b"),
+        (Collapsed, "rabbitmq =", "rabbit ="),
+        (Mixed, "\"[4-5]\"", "\"4;ctl1:5 6\""),
         (Mixed, "network = {", "database = {"),
         (Mixed, ", outlets = \"[4-5]\"", ""),
     ];
@@ -106,19 +132,22 @@ fn mistakes_are_answered_as_the_golden_file_says() {
 }
 
 #[test]
-fn a_cluster_of_an_even_number_is_refused() {
+fn a_cluster_of_an_even_number_gets_a_warning() {
     // One host less for the balancers leaves eight.
     let spec = example(Topology::Mixed)
         .replace("lb[1-2]", "lb1")
         .replace("10.3.1.[21-22]", "10.3.1.21")
         .replace("10.0.1.[21-22]", "10.0.1.21")
         .replace("[4-5]", "4");
-    let mistake = generate(Topology::Mixed, &spec).unwrap_err().to_string();
-    assert!(mistake.starts_with("the cluster 'cloud' would have 8 members; make it 3, 5, 7 or 9"));
+    let warnings = generate(Topology::Mixed, &spec).unwrap().warnings;
+    assert!(
+        matches!(&warnings[..], [one] if one.starts_with("'cloud' has 8 members")),
+        "{warnings:?}"
+    );
 }
 
 /// What HAProxy says to a file of ours, warnings included; nothing, if it is right.
-fn objection(file: &File) -> Option<String> {
+pub fn objection(file: &File) -> Option<String> {
     let mut child = match Command::new("haproxy")
         .args(["-c", "-dW", "-L", &file.host, "-f", "/dev/stdin"])
         .stdin(Stdio::piped())
@@ -162,6 +191,7 @@ fn a_database_survives_a_host_in_four_ways() {
     ] {
         let spec = example(Topology::Collapsed)
             .replace("kind = \"galera\"", &format!("kind = \"{kind}\"\n{more}"))
+            .replace("sst = \"mariabackup\"", "")
             .replace("[vips]", "[vips]\ndatabase = \"10.3.1.101\"");
         let plan = generate(Topology::Collapsed, &spec).unwrap();
         compare(&format!("database-{kind}.txt"), &written(&only_database(plan)));

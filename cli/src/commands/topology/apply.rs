@@ -4,16 +4,18 @@
 use rota_cib::change::{
     Author, Change, Configure, Edit, Item, List, Place, apply as apply_change, diff,
 };
+use rota_cib::node::Node;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::{AgentClass, Group, Primitive, Resource};
 use rota_cib::{Cib, Config, Text};
-use rota_topology::{Cluster, Plan};
+use rota_topology::{Cluster, Migration, OPENSTACK_TAG, Plan, TAG};
 
 use super::agents::AskedOnce;
+use super::{EXAMPLE_PASSWORD, example_password};
 use crate::args::Words;
 use crate::client::{Client, Histories};
 use crate::document::difference;
-use crate::edit::{Context, Request};
+use crate::edit::{Context, Request, consequences};
 use crate::error::Error;
 use crate::host::clock::now;
 use crate::transaction::CibFile;
@@ -33,11 +35,11 @@ const OF_PLANS: [&str; 10] = [
     "resource-stickiness",
 ];
 
-/// The password of the examples.
-const NO_PASSWORD: &str = "CHANGE-ME";
+/// Parameters that list hosts, in an order that has no meaning.
+const HOST_LISTS: [&str; 4] = ["node_list", "nodes", "pcmk_host_map", "wsrep_cluster_address"];
 
-const FILES: &str = "The services read their own files, which may have to change with it: write them with \
-                     --output DIR, install them, and have the services read them again";
+const FILES: &str = "The generated files must match: 'rota topology check' on each host tells, and \
+                     'rota topology install' updates them";
 
 /// Makes the plan the configuration of the cluster, or of a file.
 ///
@@ -48,7 +50,9 @@ pub fn apply(plan: &Plan, options: &Words<'_>, file: Option<&str>) -> Result<(),
     let Some(file) = file else {
         let mut client = Client::connect()?;
         client.catch_up()?;
-        let (cib, _) = client.cib_and_name(Histories::LeftOut)?;
+        let histories =
+            if options.has("--dry-run") { Histories::Wanted } else { Histories::LeftOut };
+        let (cib, _) = client.cib_and_name(histories)?;
         if let Some(change) = changes(plan, options, &cib)? {
             client.change(&change)?;
             out!("The cluster starts what is new: 'rota status'");
@@ -64,13 +68,12 @@ pub fn apply(plan: &Plan, options: &Words<'_>, file: Option<&str>) -> Result<(),
 fn changes(plan: &Plan, options: &Words<'_>, cib: &Cib) -> Result<Option<Change>, Error> {
     let cluster = own(plan, cib)?;
     let force = options.has("--force");
-    let is_example = |word: &String| word.ends_with(&format!("={NO_PASSWORD}"));
+    let is_example = |word: &String| word.ends_with(&format!("={EXAMPLE_PASSWORD}"));
     if !force && cluster.commands.iter().any(|command| command.words().iter().any(is_example)) {
-        return Err(Error::Doubted(format!(
-            "the spec still has the password {NO_PASSWORD}; write the real one, or use --force"
-        )));
+        return Err(example_password());
     }
-    let wanted = with_plan(cluster, cib, force)?;
+    let wanted = with_plan(cluster, cib, options)?;
+    report_hosts(cluster, &cib.config);
     let edits = diff(&cib.config, &wanted);
     if edits.is_empty() {
         out!("nothing to change: '{}' is configured as the spec says", cluster.name);
@@ -84,6 +87,16 @@ fn changes(plan: &Plan, options: &Words<'_>, cib: &Cib) -> Result<Option<Change>
             true => out!("changed: {}\n{}", item.1, difference::of_edits(edit, &back).trim_end()),
             false => out!("new: {}", item.1),
         }
+    }
+    if options.has("--dry-run") {
+        out_part!("{}", consequences(cib, &wanted, now()));
+    }
+    // This release adds the tag wherever OpenStack's services run.
+    let has_service = |id: &Text| cib.config.resources.iter().any(|known| known.id() == id);
+    if tag(&cib.config, OPENSTACK_TAG).is_none()
+        && tag(&wanted, OPENSTACK_TAG).is_some_and(|ids| ids.iter().any(has_service))
+    {
+        eprintln!("migration: {}", Migration::EarlierRelease);
     }
     out!("{FILES}");
     let author = Author { client: "rota".into(), ..Author::default() };
@@ -100,20 +113,56 @@ fn items(edits: &[Edit]) -> Vec<(List, Text)> {
     edits.iter().filter_map(item).collect()
 }
 
-/// The plan's cluster that this one is, by its members.
+/// The resources in a tag.
+fn tag<'c>(config: &'c Config, id: &str) -> Option<&'c [Text]> {
+    config.tags.iter().find(|tag| tag.id == id).map(|tag| tag.references.as_slice())
+}
+
+/// The hosts of the spec that have not joined yet.
+fn pending<'c>(cluster: &'c Cluster, config: &Config) -> Vec<&'c str> {
+    let has_joined = |name: &&str| config.nodes.iter().any(|node| node.uname == *name);
+    cluster.members.iter().map(String::as_str).filter(|name| !has_joined(name)).collect()
+}
+
+/// Names the hosts that must still join, and the fence devices of removed hosts.
+fn report_hosts(cluster: &Cluster, config: &Config) {
+    let pending = pending(cluster, config);
+    if !pending.is_empty() {
+        out!(
+            "not joined yet: {}. Join them now ('rota cluster token'), then apply the spec again. Until \
+             then, Galera cannot bootstrap after a full outage",
+            pending.join(" ")
+        );
+    }
+    let devices = config.resources.iter().flat_map(Resource::primitives);
+    for device in devices.filter(|one| one.class == Some(AgentClass::Stonith)) {
+        let id = &device.id;
+        if id
+            .strip_prefix("bmc-")
+            .is_some_and(|host| !cluster.members.iter().any(|one| one == host))
+        {
+            out!("no longer in the spec: {id}. It stays; to remove it: rota stonith delete {id}");
+        }
+    }
+}
+
+/// The plan's cluster that this one is, by its members. Once a spec has been applied, it may list hosts
+/// that have not joined, so that they have a fence device when they do.
 fn own<'p>(plan: &'p Plan, cib: &Cib) -> Result<&'p Cluster, Error> {
-    let sorted = |mut names: Vec<String>| {
-        names.sort();
-        names
-    };
-    let here = sorted(cib.config.nodes.iter().map(|node| node.uname.to_string()).collect());
-    let found = plan.clusters.iter().find(|one| sorted(one.members.clone()) == here);
+    let mut here: Vec<String> =
+        cib.config.nodes.iter().map(|node| node.uname.to_string()).collect();
+    here.sort();
+    let may_grow = tag(&cib.config, TAG).is_some() && !here.is_empty();
+    let found = plan.clusters.iter().find(|one| {
+        here.iter().all(|name| one.members.contains(name))
+            && (may_grow || here.len() == one.members.len())
+    });
     found.ok_or_else(|| {
         let known =
             plan.clusters.iter().map(|one| format!("{}: {}", one.name, one.members.join(" ")));
         Error::Refused(format!(
             "this cluster has the members {}, but the spec lists {}. Let the missing hosts join \
-             ('rota cluster token'), or correct the spec",
+             ('rota cluster token'), remove retired ones ('rota cluster node remove'), or correct the spec",
             here.join(" "),
             known.collect::<Vec<_>>().join("; ")
         ))
@@ -121,16 +170,43 @@ fn own<'p>(plan: &'p Plan, cib: &Cib) -> Result<&'p Cluster, Error> {
 }
 
 /// The configuration with all in it that the plan wants; the rest stays as it is.
-fn with_plan(cluster: &Cluster, cib: &Cib, force: bool) -> Result<Config, Error> {
-    let empty = Config { nodes: cib.config.nodes.clone(), ..Config::default() };
-    let planned = from_nothing(cluster, &empty, force)?;
+fn with_plan(cluster: &Cluster, cib: &Cib, options: &Words<'_>) -> Result<Config, Error> {
+    let pending = pending(cluster, &cib.config);
+    let mut empty = Config { nodes: cib.config.nodes.clone(), ..Config::default() };
+    empty.nodes.extend(pending.iter().map(|name| Node {
+        id: format!("pending-{name}").into(),
+        uname: (*name).into(),
+        ..Node::default()
+    }));
+    let mut planned = Cib { config: empty.clone(), ..Cib::default() };
+    let (agents, force) = (AskedOnce::default(), options.has("--force"));
+    for command in &cluster.commands {
+        run(&mut planned, &agents, command.words(), force)
+            .map_err(|error| Error::Refused(format!("{command}\n{error}")))?;
+    }
+    if options.has("--disabled") {
+        let services = tag(&planned.config, OPENSTACK_TAG).unwrap_or_default().to_vec();
+        // Existing services keep their state.
+        for id in services.iter().filter(|id| cib.config.resource_holding(id).is_none()) {
+            let words = ["resource", "meta", id, "target-role=Stopped"].map(str::to_owned);
+            run(&mut planned, &agents, words.into(), force)?;
+        }
+    }
+    let planned = planned.config;
     let mut edits = diff(&empty, &planned);
+    // Only joining creates a node.
+    edits.retain(|edit| {
+        !matches!(edit, Edit::Put { item, .. }
+            if matches!(&**item, Item::Node(node) if pending.contains(&node.uname.as_str())))
+    });
     for edit in &mut edits {
         let Edit::Put { item, place } = edit else { continue };
         *place = Place::Same;
         match &mut **item {
             Item::Resource(new) => keep_of_people(new, &cib.config, &planned),
-            Item::Tag(tag) => tag.references.extend(dropped(&tag.id, &tag.references, &cib.config)),
+            Item::Tag(tag) if tag.id == TAG => {
+                tag.references.extend(dropped(&tag.id, &tag.references, &cib.config));
+            }
             _ => {}
         }
     }
@@ -141,22 +217,20 @@ fn with_plan(cluster: &Cluster, cib: &Cib, force: bool) -> Result<Config, Error>
     Ok(cib.config)
 }
 
-fn from_nothing(cluster: &Cluster, empty: &Config, force: bool) -> Result<Config, Error> {
-    let agents = AskedOnce::default();
-    let mut cib = Cib { config: empty.clone(), ..Cib::default() };
-    for command in &cluster.commands {
-        let mut words = command.words();
-        words.extend(force.then(|| "--force".to_owned()));
-        let context =
-            Context { cib: &cib, agents: &agents, local_node: None, now: now(), restraint: None };
-        let outcome = Request::parse(&words)
-            .and_then(|request| request.run(&context))
-            .map_err(|error| Error::Refused(format!("{command}\n{error}")))?;
-        for change in outcome.changes_for(&cib, Author::default()) {
-            change_to(&mut cib, &change)?;
-        }
-    }
-    Ok(cib.config)
+/// Runs a command on a configuration in memory.
+fn run(
+    cib: &mut Cib,
+    agents: &AskedOnce,
+    mut words: Vec<String>,
+    force: bool,
+) -> Result<(), Error> {
+    words.extend(force.then(|| "--force".to_owned()));
+    let context = Context { cib, agents, local_node: None, now: now(), restraint: None };
+    let outcome = Request::parse(&words).and_then(|request| request.run(&context))?;
+    outcome
+        .changes_for(cib, Author::default())
+        .into_iter()
+        .try_for_each(|change| change_to(cib, &change))
 }
 
 fn change_to(cib: &mut Cib, change: &Change) -> Result<(), Error> {
@@ -173,10 +247,30 @@ fn keep_of_people(new: &mut Resource, config: &Config, planned: &Config) {
     for new in new.primitives_mut() {
         let Some(old) = old.primitives().iter().find(|old| old.id == new.id) else { continue };
         keep(&mut new.meta, &old.meta, &OF_PLANS);
+        keep_host_order(&mut new.parameters, &old.parameters);
         // Of a fence device the spec names all parameters; another agent takes other ones.
         let agent = |one: &Primitive| (one.provider.clone(), one.agent.clone());
         if new.class != Some(AgentClass::Stonith) && agent(new) == agent(old) {
             keep(&mut new.parameters, &old.parameters, &[]);
+        }
+    }
+}
+
+/// Keeps a list of hosts that differs only in its order, because any change may restart the service.
+fn keep_host_order(new: &mut [NvSet], old: &[NvSet]) {
+    fn hosts(pair: &NvPair) -> Vec<&str> {
+        let list = pair.value.as_deref().unwrap_or_default().trim_start_matches("gcomm://");
+        let mut hosts: Vec<&str> = list.split([',', ' ', ';']).collect();
+        hosts.sort_unstable();
+        hosts
+    }
+    for pair in new.iter_mut().flat_map(|set| &mut set.pairs) {
+        let is_list = pair.name.as_deref().is_some_and(|name| HOST_LISTS.contains(&name));
+        let mut before = old.iter().flat_map(|set| &set.pairs);
+        if let Some(same) =
+            before.find(|old| is_list && old.name == pair.name && hosts(old) == hosts(pair))
+        {
+            pair.value.clone_from(&same.value);
         }
     }
 }

@@ -1,12 +1,14 @@
-//! `rota topology`: from one short file to the configuration of an OpenStack control plane. What is to
-//! be configured is worked out in `rota-topology`; here it is shown, written and handed in.
+//! `rota topology`: the configuration of an OpenStack control plane from one spec. `rota-topology`
+//! computes it; this module prints, writes, applies and checks it.
 
 mod agents;
 mod apply;
+mod check;
+mod files;
 
 use std::path::Path;
 
-use rota_topology::{Cluster, File, Plan, Topology};
+use rota_topology::{Cluster, File, Mistake, Plan, Topology};
 
 use crate::args::Command;
 use crate::args::Target;
@@ -17,20 +19,35 @@ use crate::error::Error;
 pub const COMMANDS: &[Command] = &[Command::new(
     "topology",
     "example TOPOLOGY\n\
-     generate TOPOLOGY --spec FILE [--output DIR] [--apply] [--dry-run] [--force]",
+     generate TOPOLOGY --spec FILE [--output DIR] [--apply] [--disabled] [--dry-run] [--force]\n\
+     install TOPOLOGY --spec FILE [--node NAME] [--dry-run] [--force]\n\
+     check TOPOLOGY --spec FILE [--node NAME]",
     "Generate the configuration of an OpenStack control plane\n\nTOPOLOGY is collapsed \
          (every host runs everything), segregated (one cluster per kind of host) or mixed (one \
-         cluster with several kinds of host). 'example' prints a specification to start from.",
+         cluster with several kinds of host). 'example' prints a specification to start from. \
+         'install' writes this host's generated files, and 'check' reports what would fail on it. \
+         With --apply, --disabled creates new OpenStack services stopped.",
     run,
 )
 .on(Target::Any)];
+
+/// The password in the examples.
+const EXAMPLE_PASSWORD: &str = "CHANGE-ME";
 
 fn run(words: &Words<'_>) -> Result<(), Error> {
     match words.words() {
         [] => out!("{}", COMMANDS[0].syntax.forms()),
         ["example", name] => out!("{}", rota_topology::example(named(name)?).trim_end()),
-        ["generate", name] => generate(named(name)?, words, words.file().as_deref())?,
-        ["example" | "generate"] => return Err(usage("name the topology")),
+        ["generate", name] => generate(&Spec::read(name, words)?, words)?,
+        ["install", name] => {
+            refuse(words, &["--output", "--apply", "--disabled"])?;
+            files::install(&Spec::read(name, words)?, &host_name(words)?, words)?;
+        }
+        ["check", name] => {
+            refuse(words, &["--output", "--apply", "--disabled", "--dry-run", "--force"])?;
+            check::run(&Spec::read(name, words)?, &host_name(words)?)?;
+        }
+        ["example" | "generate" | "install" | "check"] => return Err(usage("name the topology")),
         other => return Err(usage(&format!("there is no 'rota topology {}'", other.join(" ")))),
     }
     Ok(())
@@ -43,21 +60,78 @@ fn usage(wrong: &str) -> Error {
     ))
 }
 
+/// Refuses options that belong to another form of the command.
+fn refuse(words: &Words<'_>, options: &[&str]) -> Result<(), Error> {
+    match options.iter().find(|option| words.has(option)) {
+        Some(option) => Err(usage(&format!("{option} does not apply to this command"))),
+        None => Ok(()),
+    }
+}
+
 fn named(name: &str) -> Result<Topology, Error> {
     let found = Topology::ALL.into_iter().find(|topology| topology.name() == name);
     found.ok_or_else(|| usage(&format!("'{name}' is not a valid topology")))
 }
 
-fn generate(topology: Topology, options: &Words<'_>, file: Option<&str>) -> Result<(), Error> {
-    let path = options.value("--spec").ok_or_else(|| usage("--spec FILE is missing"))?;
-    let spec = crate::host::input::text(path).map_err(|e| Error::File(format!("{path}: {e}")))?;
-    let plan = rota_topology::generate(topology, &spec)
-        .map_err(|mistake| Error::Refused(format!("{path}:{}: {mistake}", mistake.line)))?;
+/// The host that `install` and `check` work on.
+fn host_name(words: &Words<'_>) -> Result<String, Error> {
+    if words.file_option().is_some() {
+        return Err(usage(
+            "-f does not apply to this command, which works on the host's own files",
+        ));
+    }
+    let own = || nix::unistd::gethostname().ok()?.into_string().ok();
+    let name = words.value("--node").map(str::to_owned).or_else(own);
+    name.ok_or_else(|| usage("could not read the host name; use --node NAME"))
+}
+
+/// The file that `--spec` names.
+struct Spec<'a> {
+    topology: Topology,
+    path: &'a str,
+    text: String,
+}
+
+impl<'a> Spec<'a> {
+    fn read(topology: &str, words: &Words<'a>) -> Result<Self, Error> {
+        let topology = named(topology)?;
+        let path = words.value("--spec").ok_or_else(|| usage("--spec FILE is missing"))?;
+        let text =
+            crate::host::input::text(path).map_err(|e| Error::File(format!("{path}: {e}")))?;
+        Ok(Self { topology, path, text })
+    }
+
+    fn plan(&self) -> Result<Plan, Error> {
+        rota_topology::generate(self.topology, &self.text).map_err(|mistake| self.error(&mistake))
+    }
+
+    fn error(&self, mistake: &Mistake) -> Error {
+        Error::Refused(format!("{}:{}: {mistake}", self.path, mistake.line))
+    }
+
+    fn unknown_host(&self, name: &str) -> Error {
+        Error::Refused(format!(
+            "{} configures no host named '{name}'; correct the spec, or use --node NAME",
+            self.path
+        ))
+    }
+}
+
+fn example_password() -> Error {
+    Error::Doubted(format!(
+        "the spec still has the password {EXAMPLE_PASSWORD}; write the real one, or use --force"
+    ))
+}
+
+fn generate(spec: &Spec<'_>, options: &Words<'_>) -> Result<(), Error> {
+    refuse(options, if options.has("--apply") { &["--node"] } else { &["--node", "--disabled"] })?;
+    let plan = spec.plan()?;
+    plan.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
     if let Some(directory) = options.value("--output") {
-        write(Path::new(directory), &plan, options.has("--dry-run"))?;
+        files::write_tree(Path::new(directory), &plan, options.has("--dry-run"))?;
     }
     match (options.has("--apply"), options.value("--output")) {
-        (true, _) => apply::apply(&plan, options, file)?,
+        (true, _) => apply::apply(&plan, options, options.file().as_deref())?,
         (false, Some(_)) => {}
         (false, None) => show(&plan),
     }
@@ -79,36 +153,4 @@ fn script(cluster: &Cluster) -> String {
     let commands = cluster.commands.iter().map(|command| format!("{command}\n"));
     let members = cluster.members.join(" ");
     format!("# The cluster '{}': {members}\n{}", cluster.name, commands.collect::<String>())
-}
-
-/// `DIR/HOST/etc/…` and `DIR/CLUSTER.sh`. What is so already is not touched.
-fn write(directory: &Path, plan: &Plan, is_dry: bool) -> Result<(), Error> {
-    let scripts = plan.clusters.iter().map(|one| (format!("{}.sh", one.name), script(one)));
-    let files =
-        plan.files.iter().map(|one| (format!("{}{}", one.host, one.path), one.text.clone()));
-    let mut written = 0;
-    for (name, text) in scripts.chain(files) {
-        let path = directory.join(name);
-        let wrong = |error: std::io::Error| Error::File(format!("{}: {error}", path.display()));
-        if std::fs::read(&path).is_ok_and(|there| there == text.as_bytes()) {
-            continue;
-        }
-        written += 1;
-        if is_dry {
-            out!("would write {}", path.display());
-            continue;
-        }
-        std::fs::create_dir_all(path.parent().unwrap_or(directory)).map_err(wrong)?;
-        std::fs::write(&path, text).map_err(wrong)?;
-    }
-    let directory = directory.display();
-    match written {
-        0 => out!("{directory} is as it should be"),
-        _ if is_dry => {}
-        _ => out!(
-            "{written} files written. To install those of a host: rsync -rt {directory}/HOST/ \
-             root@HOST:/ && ssh root@HOST sysctl --system"
-        ),
-    }
-    Ok(())
 }

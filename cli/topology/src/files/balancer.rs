@@ -1,42 +1,70 @@
-//! `haproxy.cfg`: the same on each of its hosts.
+//! `haproxy.cfg`, which is the same on all load balancers.
 
-use crate::catalog::Port;
+use super::appended;
 use crate::places::{Job, Places};
-use crate::site::{DATABASE, Host, INTERNAL, Vip};
-use crate::spec::{Kind, Role};
+use crate::site::{DATABASE, Host, INTERNAL, Port, Vip};
+use crate::spec::{Distribution, Kind, Role, Seconds, Service};
 
-/// With strict limits HAProxy does not start where a process may open fewer files than twice `maxconn`.
-const BEGIN: &str = "\
+pub(super) const PATH: &str = "/etc/haproxy/haproxy.cfg";
+
+/// With strict limits, HAProxy does not start if it may open fewer files than twice `maxconn`.
+const GLOBAL: &str = "\
 global
     log /dev/log local0
     user haproxy
     group haproxy
     maxconn 20000
     no strict-limits
-    stats socket /run/haproxy/admin.sock mode 660 level admin
+";
 
+/// A refused or unanswered connection goes to another server at once. Keepalive probes find a host
+/// that lost power during a request, without a short limit on the request itself.
+const DEFAULTS: &str = "
 defaults
     log global
     mode http
     option httplog
     option dontlognull
-    option redispatch
-    timeout connect 5s
-    timeout client 2m
-    timeout server 2m
+    option redispatch 1
+    retries 3
+    option srvtcpka
+    srvtcpka-idle 2s
+    srvtcpka-intvl 1s
+    srvtcpka-cnt 3
+    timeout connect 1s
+    timeout check 10s
+    timeout http-request 10s
+    timeout client 10m
+    timeout server 10m
     timeout tunnel 1h
-    default-server inter 2s fall 3 rise 2
+    default-server inter 2s fastinter 500ms fall 3 rise 2
 ";
 
-/// Tells APIs who asked.
-const FORWARDED: &str = "    option forwardfor\n";
+/// Idle server connections would keep a stopping API from draining.
+const HTTP: &str = "    option forwardfor\n    option http-server-close\n";
 
-/// Each API tells its versions to whoever asks.
-const VERSIONS: &str = "    option httpchk GET /\n";
+/// Only requests without side effects are repeated once a server may have received them.
+const RETRY_READS: &str = "    retry-on conn-failure empty-response
+    http-request disable-l7-retry unless METH_GET
+";
 
-/// Asks `galera-health`: a node that is cut off, or is copied, takes connections as well as any other.
+/// Issuing a token stores nothing. Keystone answers 500 when its database connection breaks.
+const RETRY_TOKENS: &str = "    option http-buffer-request
+    retry-on conn-failure empty-response 500
+    http-request disable-l7-retry unless METH_GET || METH_POST { path_end /auth/tokens }
+";
+
+/// Overwrites the header, so that clients cannot forge it.
+const FORWARDED_PROTO: &str = "    http-request set-header X-Forwarded-Proto https if { ssl_fc }
+    http-request set-header X-Forwarded-Proto http unless { ssl_fc }
+";
+
+const HTTP_CHECK: &str = "check observe layer4 error-limit 2 on-error mark-down";
+
+/// The check goes to `galera-health`, because a partitioned server still accepts connections.
 const GALERA: &str = "    mode tcp
     option tcplog
+    option clitcpka
     option httpchk
     timeout check 3s
     timeout client 1h
@@ -45,49 +73,108 @@ const GALERA: &str = "    mode tcp
     stick on int(1)
 ";
 
-/// A host that is off is left out within a second: `inter` is also the time for its kernel to take the
-/// connection. One that is only busy has `timeout check` for its answer.
+/// A dead host is marked down within a second, because `inter` also limits the check's connection
+/// attempt. A busy one has `timeout check` for its answer.
 const GALERA_CHECK: &str =
     "check port 9200 inter 300ms fastinter 100ms fall 2 on-marked-down shutdown-sessions";
 
-/// Where Swift's proxies listen.
-const OBJECTS: u16 = 8080;
+/// Image uploads are idle for long while the store writes them.
+const IMAGE_TIMEOUT: Seconds = Seconds(6 * 3600);
+
+const SWIFT_PORT: u16 = 8080;
+const HTTPS_PORT: u16 = 443;
 
 /// The whole file.
 pub(super) fn haproxy(places: &Places<'_>) -> String {
-    let mut text = BEGIN.to_owned();
+    let socket = match places.site.settings.layout() {
+        Distribution::Debian | Distribution::Ubuntu => "/run/haproxy/admin.sock",
+        Distribution::Rhel => "/var/lib/haproxy/stats",
+    };
+    let mut text = format!("{GLOBAL}    stats socket {socket} mode 660 level admin\n{DEFAULTS}");
     if places.site.database.kind == Kind::Galera {
         text += &galera(places);
     }
-    // The database's own address is not for others.
-    let public: Vec<&Vip> = places.site.vips.iter().filter(|vip| vip.name != DATABASE).collect();
-    let internal: Vec<&Vip> = places.site.vips_named(INTERNAL).collect();
     for unit in places.units() {
-        let Some(port) = unit.port else { continue };
-        let (port, vips, question) = match port {
-            Port::Public(port) => (port, &public, VERSIONS),
-            Port::Pages(port) => (port, &public, ""),
-            Port::Internal(port) => (port, &internal, VERSIONS),
-        };
-        text += &section(unit.name, port, vips);
-        text += FORWARDED;
-        text += question;
-        text += &servers(&places.hosts(unit.job), port, "check");
+        let Some(port) = &unit.port else { continue };
+        let request_timeout = unit.timeouts.request;
+        let api = Api { name: &unit.name, service: unit.service, request_timeout };
+        text += &http_section(places, &api, port, &places.hosts(unit.job));
     }
     let proxies: Vec<&Host> = places.site.hosts_for(Role::ObjectProxy).collect();
     if !proxies.is_empty() {
-        text += &section("swift-proxy", OBJECTS, &public);
-        text += FORWARDED;
-        text += "    option httpchk GET /healthcheck\n";
-        text += &servers(&proxies, OBJECTS, "check");
+        let check = Some("/healthcheck".to_owned());
+        let port = Port { number: SWIFT_PORT, is_public: true, check, haproxy: Vec::new() };
+        let request = places.site.settings.request_timeout;
+        let api = Api { name: "swift-proxy", service: None, request_timeout: request };
+        text += &http_section(places, &api, &port, &proxies);
     }
     text
 }
 
-fn section(name: &str, port: u16, vips: &[&Vip]) -> String {
-    let binds: String =
-        vips.iter().map(|vip| format!("    bind {}:{port}\n", vip.address)).collect();
-    format!("\nlisten {name}\n{binds}")
+/// Changes with the file, so that applying a spec reloads HAProxy. It is FNV-1a, which unlike the
+/// standard library's hash is the same in every release.
+pub(crate) fn revision(places: &Places<'_>) -> String {
+    let text = haproxy(places) + &appended(places, PATH);
+    let step = |hash: u64, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
+    format!("{:016x}", text.bytes().fold(0xcbf2_9ce4_8422_2325, step))
+}
+
+/// The HTTP ports that HAProxy binds on at least one VIP.
+pub(crate) fn frontend_ports(places: &Places<'_>) -> Vec<u16> {
+    let site = places.site;
+    let mut ports: Vec<u16> =
+        places.units().filter_map(|unit| Some(unit.port.as_ref()?.number)).collect();
+    let has_dashboard = places.units().any(|unit| unit.service == Some(Service::Horizon));
+    ports.extend((has_dashboard && !site.settings.certificates.is_empty()).then_some(HTTPS_PORT));
+    ports.extend(site.hosts_for(Role::ObjectProxy).next().map(|_| SWIFT_PORT));
+    ports.sort_unstable();
+    ports
+}
+
+/// What an HTTP section needs to know of its service.
+struct Api<'a> {
+    name: &'a str,
+    service: Option<Service>,
+    request_timeout: Option<Seconds>,
+}
+
+fn http_section(places: &Places<'_>, api: &Api<'_>, port: &Port, hosts: &[&Host]) -> String {
+    let certificates = &places.site.settings.certificates;
+    let is_served = |vip: &&Vip| vip.name == INTERNAL || port.is_public && vip.name != DATABASE;
+    let (mut text, mut redirected) = (format!("\nlisten {}\n", api.name), Vec::new());
+    for Vip { name, address, .. } in places.site.vips.iter().filter(is_served) {
+        let number = port.number;
+        text += &match certificates.get(name) {
+            None => format!("    bind {address}:{number}\n"),
+            Some(file) if api.service == Some(Service::Horizon) => {
+                redirected.push(address.to_string());
+                format!(
+                    "    bind {address}:{number}\n    bind {address}:{HTTPS_PORT} ssl crt {file}\n"
+                )
+            }
+            Some(file) => format!("    bind {address}:{number} ssl crt {file}\n"),
+        };
+    }
+    text += HTTP;
+    if !redirected.is_empty() {
+        let addresses = redirected.join(" ");
+        text += &format!(
+            "    http-request redirect scheme https if !{{ ssl_fc }} {{ dst {addresses} }}\n"
+        );
+    }
+    if !certificates.is_empty() {
+        text += FORWARDED_PROTO;
+    }
+    text += if api.service == Some(Service::Keystone) { RETRY_TOKENS } else { RETRY_READS };
+    let default_timeout = (api.service == Some(Service::Glance)).then_some(IMAGE_TIMEOUT);
+    if let Some(Seconds(seconds)) = api.request_timeout.or(default_timeout) {
+        text += &format!("    timeout client {seconds}s\n    timeout server {seconds}s\n");
+    }
+    if let Some(path) = &port.check {
+        text += &format!("    option httpchk GET {path}\n");
+    }
+    text.extend(port.haproxy.iter().map(|line| format!("    {line}\n")));
+    text + &servers(hosts, port.number, HTTP_CHECK)
 }
 
 fn servers(hosts: &[&Host], port: u16, options: &str) -> String {
@@ -96,17 +183,13 @@ fn servers(hosts: &[&Host], port: u16, options: &str) -> String {
     hosts.iter().map(server).collect()
 }
 
-/// All writes go to one node: written to several at once, Galera refuses some. They stay there when
-/// another one comes back, and all balancers agree on which it is.
+/// All connections go to one node, because Galera aborts conflicting writes on several. They stay
+/// there when another node returns, and the load balancers share that choice.
 fn galera(places: &Places<'_>) -> String {
-    let peers: String = places
-        .hosts(Job::Balancer)
-        .iter()
-        .map(|host| format!("    peer {} {}:1024\n", host.name, host.address))
-        .collect();
-    format!(
-        "\npeers balancers\n{peers}{}{GALERA}{}",
-        section("galera", 3306, &places.site.database_vips()),
-        servers(&places.hosts(Job::Database), 3306, GALERA_CHECK),
-    )
+    let peer = |host: &&Host| format!("    peer {} {}:1024\n", host.name, host.address);
+    let peers: String = places.hosts(Job::Balancer).iter().map(peer).collect();
+    let bind = |vip: &&Vip| format!("    bind {}:3306\n", vip.address);
+    let binds: String = places.site.database_vips().iter().map(bind).collect();
+    let servers = servers(&places.hosts(Job::Database), 3306, GALERA_CHECK);
+    format!("\npeers balancers\n{peers}\nlisten galera\n{binds}{GALERA}{servers}")
 }

@@ -1,40 +1,65 @@
 //! What the database reads on each host.
 
+use std::collections::BTreeMap;
+
 use crate::places::{Job, Places};
 use crate::site::Host;
+use crate::spec::{Distribution, Sst};
 
-/// Where MariaDB's pieces of configuration are; the last one counts.
-pub(super) const PATH: &str = "/etc/mysql/mariadb.conf.d/60-rota.cnf";
+/// MariaDB reads the directory in alphabetical order, and this file must follow the package's.
+pub(super) fn path(distribution: Distribution) -> &'static str {
+    match distribution {
+        Distribution::Debian | Distribution::Ubuntu => "/etc/mysql/mariadb.conf.d/60-rota.cnf",
+        Distribution::Rhel => "/etc/my.cnf.d/zz-rota.cnf",
+    }
+}
 
-/// Galera's piece.
+/// Galera's configuration. Its ports have no authentication, so they use the host's address only.
 pub(super) fn galera(places: &Places<'_>, host: &Host) -> String {
+    let (site, address) = (places.site, host.address);
     let hosts = places.hosts(Job::Database);
     let names: Vec<&str> = hosts.iter().map(|host| host.name.as_str()).collect();
+    let library = if site.settings.layout() == Distribution::Rhel { "lib64" } else { "lib" };
+    let mut options = BTreeMap::from([
+        ("gmcast.listen_addr".to_owned(), format!("tcp://{address}:4567")),
+        ("ist.recv_bind".to_owned(), address.to_string()),
+    ]);
+    options.extend(site.database.provider_options.iter().flat_map(|more| more.get_ref().clone()));
+    let options: Vec<String> =
+        options.iter().map(|(name, value)| format!("{name}={value}")).collect();
+    let (sst_section, sst) = match site.settings.sst {
+        Sst::Rsync => (String::new(), "rsync"),
+        // The account mysql@localhost authenticates by its Unix socket.
+        Sst::Mariabackup => {
+            (format!("[sst]\nsockopt = bind={address}\n\n"), "mariabackup\nwsrep_sst_auth = mysql:")
+        }
+    };
     format!(
-        "[mysqld]
+        "{sst_section}[mysqld]
 bind-address = {address}
 max_connections = 4096
 binlog_format = ROW
 default_storage_engine = InnoDB
 innodb_autoinc_lock_mode = 2
 wsrep_on = ON
-wsrep_provider = /usr/lib/galera/libgalera_smm.so
+wsrep_provider = /usr/{library}/galera/libgalera_smm.so
+wsrep_provider_options = \"{options}\"
 wsrep_cluster_name = {cluster}
 wsrep_cluster_address = gcomm://{all}
 wsrep_node_name = {name}
 wsrep_node_address = {address}
-wsrep_sst_method = rsync
+wsrep_sst_method = {sst}
 ",
-        address = host.address,
-        cluster = places.site.name,
+        options = options.join("; "),
+        cluster = site.name,
         all = names.join(","),
         name = host.name,
     )
 }
 
-/// The piece of a primary and its replicas.
-pub(super) fn replication(places: &Places<'_>, host: &Host) -> String {
-    let number = places.hosts(Job::Database).iter().position(|other| *other == host);
+/// The configuration of a primary and its replicas. `server_id` is the host's address as a number,
+/// so that it does not change when hosts are added or removed.
+pub(super) fn replication(host: &Host) -> String {
     format!(
         "[mysqld]
 bind-address = 0.0.0.0
@@ -52,13 +77,15 @@ rpl_semi_sync_master_enabled = ON
 rpl_semi_sync_slave_enabled = ON
 rpl_semi_sync_master_wait_point = AFTER_SYNC
 ",
-        number.unwrap_or_default() + 1
+        host.address.to_bits()
     )
 }
 
 /// The disk that is copied to all of its hosts.
 pub(super) fn drbd(places: &Places<'_>) -> String {
-    let hosts = places.hosts(Job::Database);
+    let mut hosts = places.hosts(Job::Database);
+    // DRBD stores the node IDs in its metadata, so they keep following the order of the spec.
+    hosts.sort_by_key(|host| places.site.written_order.iter().position(|name| *name == host.name));
     let disk = places.site.database.device.as_ref().map(|d| d.get_ref().as_str());
     let disk = disk.unwrap_or_default();
     let names: Vec<&str> = hosts.iter().map(|host| host.name.as_str()).collect();

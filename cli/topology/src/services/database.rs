@@ -5,10 +5,12 @@ use super::{AGAIN, Orders, traffic};
 use crate::command::Command;
 use crate::places::Job;
 use crate::site::DATABASE;
-use crate::spec::Kind;
+use crate::spec::{Distribution, Kind, Sst};
 
 /// The user by which replicas follow their primary.
 pub const REPLICATION_USER: &str = "replication";
+
+const RHEL_FILES: &str = "log=/var/log/mariadb/mariadb.log pid=/run/mariadb/mariadb.pid socket=/var/lib/mysql/mysql.sock";
 
 /// The database as the spec wants it.
 pub(super) fn add(orders: &mut Orders<'_>) {
@@ -37,13 +39,22 @@ fn device(orders: &Orders<'_>) -> String {
 fn galera(orders: &mut Orders<'_>) {
     let names = names(orders);
     let (all, count) = (names.join(","), names.len());
+    let settings = &orders.places.site.settings;
+    // The agents' defaults are Debian's paths.
+    let paths = match settings.layout() {
+        Distribution::Debian | Distribution::Ubuntu => "",
+        Distribution::Rhel if orders.is_own() => {
+            &format!(" binary=/usr/libexec/mariadbd {RHEL_FILES}")
+        }
+        Distribution::Rhel => &format!(" {RHEL_FILES}"),
+    };
     let create = match orders.is_own() {
         true => format!(
-            "ocf:rota:galera wsrep_cluster_address=gcomm://{all} meta {AGAIN} promotable \
+            "ocf:rota:galera wsrep_cluster_address=gcomm://{all}{paths} meta {AGAIN} promotable \
              promoted-max={count} notify=true"
         ),
         false => format!(
-            "ocf:heartbeat:galera wsrep_cluster_address=gcomm://{all} op start timeout=120s op stop \
+            "ocf:heartbeat:galera wsrep_cluster_address=gcomm://{all}{paths} op start timeout=120s op stop \
              timeout=120s op promote timeout=3600s on-fail=block op demote timeout=120s op monitor \
              interval=20s timeout=30s op monitor interval=10s role=Promoted timeout=30s promotable \
              promoted-max={count} ordered=true"
@@ -52,20 +63,30 @@ fn galera(orders: &mut Orders<'_>) {
     orders.give(&format!("resource create galera {create}"));
     orders.place("galera-clone", Job::Database);
     // HAProxy asks it which of them takes queries. Upstream has no agent for that.
-    orders.give(&format!(
-        "resource create galera-health ocf:rota:galera-health op monitor interval=10s meta {AGAIN} \
-         clone interleave=true"
-    ));
+    let hosts = orders.places.hosts(Job::Database);
+    let addresses: Vec<String> =
+        hosts.iter().map(|host| format!("{}:{}", host.name, host.address)).collect();
+    let donor = if settings.sst == Sst::Mariabackup { "true" } else { "false" };
+    let health = Command::new("resource create galera-health ocf:rota:galera-health")
+        .with("address_map", &addresses.join(";"))
+        .with("available_when_donor", donor)
+        .then(&format!("op monitor interval=10s meta {AGAIN} clone interleave=true"));
+    orders.commands.push(health);
     orders.place("galera-health-clone", Job::Database);
 }
 
 fn replication(orders: &mut Orders<'_>) {
     let password = orders.places.site.database.password.clone().unwrap_or_default();
-    let create = Command::new(
-        "resource create mariadb ocf:heartbeat:mariadb binary=/usr/sbin/mariadbd \
-         datadir=/var/lib/mysql config=/etc/mysql/my.cnf log=/var/log/mysql/error.log \
-         pid=/run/mysqld/mysqld.pid socket=/run/mysqld/mysqld.sock",
-    )
+    let paths = match orders.places.site.settings.layout() {
+        Distribution::Debian | Distribution::Ubuntu => {
+            "binary=/usr/sbin/mariadbd datadir=/var/lib/mysql config=/etc/mysql/my.cnf \
+             log=/var/log/mysql/error.log pid=/run/mysqld/mysqld.pid socket=/run/mysqld/mysqld.sock"
+        }
+        Distribution::Rhel => &format!(
+            "binary=/usr/libexec/mariadbd datadir=/var/lib/mysql config=/etc/my.cnf {RHEL_FILES}"
+        ),
+    };
+    let create = Command::new(&format!("resource create mariadb ocf:heartbeat:mariadb {paths}"))
     .with("replication_user", REPLICATION_USER)
     .secret("replication_passwd", "REPLICATION_PASSWORD", &password)
     .with("node_list", &names(orders).join(" "))

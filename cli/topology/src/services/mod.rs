@@ -16,13 +16,22 @@ const ROLE: &str = "host-role";
 /// The tag that holds all services made from a spec.
 pub const TAG: &str = "topology";
 
+/// The tag of the services that need a bootstrapped database: OpenStack's and the additional ones.
+pub const OPENSTACK_TAG: &str = "topology-openstack";
+
 /// What did not start is tried again after this: what it needs may have come up since.
 const AGAIN: &str = "failure-timeout=60s";
 
 /// The commands that configure a cluster, from nothing.
 pub fn commands(places: &Places<'_>, part: &Part<'_>) -> Vec<Command> {
-    let mut orders =
-        Orders { places, part, commands: Vec::new(), stages: Vec::new(), all: Vec::new() };
+    let mut orders = Orders {
+        places,
+        part,
+        commands: Vec::new(),
+        stages: Vec::new(),
+        all: Vec::new(),
+        openstack: Vec::new(),
+    };
     orders.roles();
     fencing::add(&mut orders);
     for job in &part.jobs {
@@ -38,6 +47,9 @@ pub fn commands(places: &Places<'_>, part: &Part<'_>) -> Vec<Command> {
     order::add(&mut orders);
     let tag = Command::new(&format!("tag create {TAG} {}", orders.all.join(" ")));
     orders.commands.push(tag);
+    if !orders.openstack.is_empty() {
+        orders.give(&format!("tag create {OPENSTACK_TAG} {}", orders.openstack.join(" ")));
+    }
     orders.commands
 }
 
@@ -50,6 +62,8 @@ struct Orders<'a> {
     stages: Vec<(order::Stage, String)>,
     /// All services.
     all: Vec<String>,
+    /// The members of [`OPENSTACK_TAG`].
+    openstack: Vec<String>,
 }
 
 impl Orders<'_> {

@@ -3,7 +3,8 @@
 use super::order::Stage;
 use super::{AGAIN, Orders};
 use crate::places::Job;
-use crate::spec::Service;
+use crate::site::Unit;
+use crate::spec::{Seconds, Service, Timeouts};
 
 /// RabbitMQ, which makes its cluster itself and keeps its messages when all hosts lose power.
 pub(super) fn add_queue(orders: &mut Orders<'_>) {
@@ -23,51 +24,72 @@ pub(super) fn add_queue(orders: &mut Orders<'_>) {
     let told = if orders.is_own() { " notify=true" } else { "" };
     orders.give(&format!("{create} meta {AGAIN} clone interleave=true{told}"));
     orders.place("rabbitmq-clone", Job::Queue);
-    orders.stages.push((Stage::Ground, "rabbitmq-clone".to_owned()));
 }
 
 /// The cache of the APIs.
 pub(super) fn add_cache(orders: &mut Orders<'_>) {
-    add_clone(orders, "memcached", Job::Api, Stage::Ground);
+    add_clone(orders, &[&orders.places.site.cache], Stage::Ground);
 }
 
-/// The units of OpenStack that this cluster runs.
+/// The OpenStack services that this cluster runs.
 pub(super) fn add(orders: &mut Orders<'_>) {
-    for unit in orders.places.units().filter(|unit| orders.part.jobs.contains(&unit.job)) {
-        let stage = if unit.service == Service::Keystone { Stage::Identity } else { Stage::Rest };
-        match unit.job {
-            Job::Volume => add_single(orders, unit.name),
-            job => add_clone(orders, unit.name, job, stage),
-        }
+    let units: Vec<&Unit> =
+        orders.places.units().filter(|unit| orders.part.jobs.contains(&unit.job)).collect();
+    for unit in &units {
+        let is_keystone = unit.service == Some(Service::Keystone);
+        let stage = if is_keystone { Stage::Identity } else { Stage::Rest };
+        // One web server may host several APIs.
+        let sharing: Vec<&Unit> =
+            units.iter().copied().filter(|other| other.systemd == unit.systemd).collect();
+        let id = match unit.job {
+            Job::Volume => add_single(orders, unit),
+            _ if sharing[0].name == unit.name => add_clone(orders, &sharing, stage),
+            _ => continue,
+        };
+        orders.openstack.push(id);
     }
 }
 
-/// A unit on each host of its job.
-fn add_clone(orders: &mut Orders<'_>, debian: &str, job: Job, stage: Stage) {
-    let unit = orders.places.site.unit(debian);
-    let clone = format!("{unit}-clone");
-    // One web server may have several of them.
-    if orders.all.contains(&clone) {
-        return;
-    }
-    orders.give(&format!(
-        "resource create {unit} systemd:{unit} op start timeout=100s op stop timeout=100s op monitor \
-         interval=10s timeout=30s meta {AGAIN} clone interleave=true"
-    ));
-    orders.place(&clone, job);
-    orders.stages.push((stage, clone));
-}
-
-/// Exactly one, wherever it is: two would work on the same volumes.
-fn add_single(orders: &mut Orders<'_>, debian: &str) {
-    let agent = match orders.is_own() && debian == "cinder-volume" {
-        true => "ocf:rota:cinder-volume".to_owned(),
-        false => format!(
-            "systemd:{} op start timeout=200s op stop timeout=200s op monitor interval=30s",
-            orders.places.site.unit(debian)
-        ),
+/// Runs the systemd unit that these services share on each host of their job; returns the clone's ID.
+fn add_clone(orders: &mut Orders<'_>, services: &[&Unit], stage: Stage) -> String {
+    let longest = |timeout: fn(&Timeouts) -> Option<Seconds>, default| {
+        let timeouts = services.iter().map(|unit| timeout(&unit.timeouts).map_or(default, |s| s.0));
+        timeouts.max().unwrap_or(default)
     };
-    orders.give(&format!("resource create {debian} {agent} meta resource-stickiness=1000 {AGAIN}"));
-    orders.place(debian, Job::Volume);
-    orders.stages.push((Stage::Rest, debian.to_owned()));
+    let (start, monitor) = (longest(|t| t.start, 100), longest(|t| t.monitor, 30));
+    let (stop, unit) = (longest(|t| t.stop, 100), &services[0].systemd);
+    orders.give(&format!(
+        "resource create {unit} systemd:{unit} op start timeout={start}s op stop timeout={stop}s op \
+         monitor interval=10s timeout={monitor}s meta {AGAIN} clone interleave=true"
+    ));
+    let clone = format!("{unit}-clone");
+    orders.place(&clone, services[0].job);
+    orders.stages.push((stage, clone.clone()));
+    clone
+}
+
+/// Runs one instance, because two would work on the same volumes; returns its ID.
+fn add_single(orders: &mut Orders<'_>, unit: &Unit) -> String {
+    let Timeouts { start, stop, monitor, .. } = unit.timeouts;
+    let operation = |name: &str, timeout: Option<Seconds>| {
+        timeout.map_or_else(String::new, |timeout| format!(" op {name} timeout={}s", timeout.0))
+    };
+    let agent = if orders.is_own() && unit.name == "cinder-volume" {
+        // The agent's own timeouts apply unless the spec sets others.
+        let (start, stop) = (operation("start", start), operation("stop", stop));
+        format!("ocf:rota:cinder-volume{start}{stop}{}", operation("monitor interval=20s", monitor))
+    } else {
+        format!(
+            "systemd:{}{}{} op monitor interval=30s{}",
+            unit.systemd,
+            operation("start", start.or(Some(Seconds(200)))),
+            operation("stop", Some(unit.stop_timeout())),
+            monitor.map_or_else(String::new, |timeout| format!(" timeout={}s", timeout.0)),
+        )
+    };
+    let id = &unit.name;
+    orders.give(&format!("resource create {id} {agent} meta resource-stickiness=1000 {AGAIN}"));
+    orders.place(id, Job::Volume);
+    orders.stages.push((Stage::Rest, id.clone()));
+    id.clone()
 }

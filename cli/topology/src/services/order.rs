@@ -7,7 +7,7 @@ use super::Orders;
 pub(super) enum Stage {
     /// The database; what counts is its promotion.
     PromotedData,
-    /// A database without roles, RabbitMQ, memcached.
+    /// A database without roles, and memcached.
     Ground,
     /// Whom all others ask who somebody is.
     Identity,
@@ -15,9 +15,28 @@ pub(super) enum Stage {
     Rest,
 }
 
-/// One order for all. It holds among things that start at once; nothing is restarted because
-/// something before it was: clients connect again.
+/// All orderings are optional: they apply within one transition, and never restart a dependent
+/// service, because clients reconnect.
 pub(super) fn add(orders: &mut Orders<'_>) {
+    add_start_order(orders);
+    add_stop_order(orders, "rabbitmq-clone", "stop", "stop-before-queue");
+    add_stop_order(orders, "galera-clone", "demote", "stop-before-database");
+}
+
+/// Lets OpenStack's services finish their requests before a broker or database server goes away.
+fn add_stop_order(orders: &mut Orders<'_>, then: &str, action: &str, id: &str) {
+    if orders.openstack.is_empty() || !orders.all.iter().any(|known| known == then) {
+        return;
+    }
+    orders.give(&format!(
+        "constraint order set {} action=stop sequential=false set {then} action={action} \
+         setoptions id={id} kind=Optional symmetrical=false",
+        orders.openstack.join(" ")
+    ));
+}
+
+/// Galera and RabbitMQ are left out: one node can take an hour to start while the others serve.
+fn add_start_order(orders: &mut Orders<'_>) {
     let stages = [Stage::PromotedData, Stage::Ground, Stage::Identity, Stage::Rest];
     let mut sets = String::new();
     let mut count = 0;

@@ -1,6 +1,7 @@
 //! HAProxy on each of its hosts, and VIPs where it serves.
 
 use super::{AGAIN, Orders};
+use crate::files::{frontend_ports, revision};
 use crate::places::Job;
 use crate::site::{DATABASE, Vip};
 use crate::spec::Kind;
@@ -8,7 +9,9 @@ use crate::spec::Kind;
 /// HAProxy and the VIPs that it answers on.
 pub(super) fn add(orders: &mut Orders<'_>) {
     let agent = match orders.is_own() {
-        true => "ocf:rota:haproxy".to_owned(),
+        true => {
+            format!("ocf:rota:haproxy check_backends=true revision={}", revision(orders.places))
+        }
         false => format!("systemd:{}", orders.places.site.unit("haproxy")),
     };
     orders.give(&format!(
@@ -23,6 +26,13 @@ pub(super) fn add(orders: &mut Orders<'_>) {
         orders.give(&create);
         orders.place(&vip.id, Job::Balancer);
         orders.give(&format!("constraint colocation add {} with haproxy-clone", vip.id));
+        if !drain(orders, vip).is_empty() {
+            // HAProxy must outlast the draining of the VIP.
+            orders.give(&format!(
+                "constraint order stop {} then stop haproxy-clone kind=Optional symmetrical=false",
+                vip.id
+            ));
+        }
         // Addresses of one name share the work.
         for other in vips[..at].iter().filter(|other| other.name == vip.name) {
             orders.give(&format!(
@@ -39,8 +49,21 @@ pub(super) fn create(orders: &Orders<'_>, vip: &Vip) -> String {
     let (agent, interval) =
         if orders.is_own() { ("ocf:rota:vip", "2s") } else { ("ocf:heartbeat:IPaddr2", "10s") };
     format!(
-        "resource create {} {agent} ip={} cidr_netmask={} op monitor interval={interval} meta \
+        "resource create {} {agent} ip={} cidr_netmask={}{} op monitor interval={interval} meta \
          resource-stickiness=1000 {AGAIN}",
-        vip.id, vip.address, vip.prefix
+        vip.id,
+        vip.address,
+        vip.prefix,
+        drain(orders, vip)
     )
+}
+
+/// The parameters that let API requests finish before a VIP moves. Database connections are pooled and
+/// never close, so they are not drained.
+fn drain(orders: &Orders<'_>, vip: &Vip) -> String {
+    let ports: Vec<String> = frontend_ports(orders.places).iter().map(u16::to_string).collect();
+    if !orders.is_own() || vip.name == DATABASE || ports.is_empty() {
+        return String::new();
+    }
+    format!(" drain={} drain_ports={}", orders.places.site.settings.vip_drain.0, ports.join(","))
 }

@@ -1,0 +1,216 @@
+//! Writes the generated files: those of all hosts into a directory, or this host's in place.
+
+use std::collections::BTreeSet;
+use std::fs::{self, OpenOptions, Permissions};
+use std::io::{self, ErrorKind, Write as _};
+use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _, fchown};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use nix::unistd::Group;
+use rota_topology::{File, Plan, is_generated, migrations};
+
+use super::{EXAMPLE_PASSWORD, Spec, example_password, script};
+use crate::args::Words;
+use crate::error::Error;
+use crate::host::files::write_private;
+
+/// No service reads files with this suffix.
+const BACKUP_SUFFIX: &str = "before-rota";
+
+/// A generated file whose destination is missing or has other content.
+struct Update<'a> {
+    file: &'a File,
+    path: PathBuf,
+    old: Option<String>,
+}
+
+fn file_error(path: &Path) -> impl Fn(io::Error) -> Error {
+    move |error| Error::File(format!("{}: {error}", path.display()))
+}
+
+/// The files that must be written below `root`. Prints the migrations that they need.
+fn updates<'a>(
+    files: impl IntoIterator<Item = &'a File>,
+    root: impl Fn(&File) -> PathBuf,
+) -> Result<Vec<Update<'a>>, Error> {
+    let (mut updates, mut needed) = (Vec::new(), BTreeSet::new());
+    for file in files {
+        let path = root(file).join(file.path.trim_start_matches('/'));
+        let old = match fs::read(&path) {
+            Ok(bytes) => Some(String::from_utf8_lossy(&bytes).into_owned()),
+            Err(error) if error.kind() == ErrorKind::NotFound => None,
+            Err(error) => return Err(file_error(&path)(error)),
+        };
+        if old.as_ref() != Some(&file.text) {
+            needed.extend(old.iter().flat_map(|old| migrations(old, file)));
+            updates.push(Update { file, path, old });
+        }
+    }
+    needed.iter().for_each(|migration| eprintln!("migration: {migration}"));
+    Ok(updates)
+}
+
+/// `--output`: writes `DIR/CLUSTER.sh` and `DIR/HOST/etc/…`. Unchanged files are not touched.
+pub fn write_tree(directory: &Path, plan: &Plan, is_dry: bool) -> Result<(), Error> {
+    let scripts = plan
+        .clusters
+        .iter()
+        .map(|one| (directory.join(format!("{}.sh", one.name)), script(one), false));
+    let scripts =
+        scripts.filter(|(path, text, _)| !fs::read(path).is_ok_and(|old| old == text.as_bytes()));
+    let files = updates(&plan.files, |file| directory.join(&file.host))?.into_iter();
+    let files =
+        files.map(|Update { file, path, .. }| (path, file.text.clone(), file.private_to.is_some()));
+    let changed: Vec<(PathBuf, String, bool)> = scripts.chain(files).collect();
+    for (path, text, is_private) in &changed {
+        if is_dry {
+            out!("would write {}", path.display());
+            continue;
+        }
+        fs::create_dir_all(path.parent().unwrap_or(directory)).map_err(file_error(path))?;
+        let written =
+            if *is_private { write_private(path, text.as_bytes()) } else { fs::write(path, text) };
+        written.map_err(file_error(path))?;
+    }
+    let directory = directory.display();
+    match changed.len() {
+        0 => out!("{directory} is as it should be"),
+        _ if is_dry => {}
+        count if plan.files.iter().any(|file| file.private_to.is_some()) => out!(
+            "{count} files written. Those with passwords have mode 0600, and their service's group \
+             must be able to read them: 'rota topology install' on each host sees to that"
+        ),
+        count => out!(
+            "{count} files written. To install those of a host: rsync -rt {directory}/HOST/ \
+             root@HOST:/ && ssh root@HOST 'sysctl --system; systemctl daemon-reload'"
+        ),
+    }
+    Ok(())
+}
+
+/// `rota topology install`. It restarts no service.
+pub fn install(spec: &Spec<'_>, host: &str, options: &Words<'_>) -> Result<(), Error> {
+    let plan = spec.plan()?;
+    let files: Vec<&File> = plan.files.iter().filter(|file| file.host == host).collect();
+    if files.is_empty() {
+        return Err(spec.unknown_host(host));
+    }
+    let has_example = |file: &&File| file.text.contains(&format!(":{EXAMPLE_PASSWORD}@"));
+    if !options.has("--force") && files.iter().any(has_example) {
+        return Err(example_password());
+    }
+    let updates = updates(files.iter().copied(), |_| PathBuf::from("/"))?;
+    if options.has("--dry-run") {
+        updates.iter().for_each(|update| out!("would write {}", update.path.display()));
+        return Ok(());
+    }
+    // Looked up first, so that a missing package leaves the host unchanged.
+    let groups: Vec<Option<u32>> =
+        updates.iter().map(|update| group(update.file)).collect::<Result<_, _>>()?;
+    for (update, group) in updates.iter().zip(groups) {
+        replace(update, group).map_err(file_error(&update.path))?;
+    }
+    // Also without updates, because an earlier run may have failed here.
+    for file in files.iter().filter(|file| file.path.starts_with("/etc/sysctl.d/")) {
+        run("sysctl", &["--quiet", "--load", file.path])?;
+    }
+    if files.iter().any(|file| file.path.starts_with("/etc/systemd/")) {
+        run("systemctl", &["daemon-reload"])?;
+    }
+    match updates.len() {
+        0 => out!("the files of {host} are up to date"),
+        count => out!("{count} files installed. Running services read them at their next start"),
+    }
+    Ok(())
+}
+
+/// The ID of the group that may read a private file.
+fn group(file: &File) -> Result<Option<u32>, Error> {
+    let Some(name) = file.private_to else { return Ok(None) };
+    let group = Group::from_name(name).ok().flatten().ok_or_else(|| {
+        Error::Refused(format!("{} needs the group '{name}'; install its package first", file.path))
+    })?;
+    Ok(Some(group.gid.as_raw()))
+}
+
+/// Replaces a file atomically. A file that Rota did not generate is kept beside it.
+fn replace(Update { file, path, old }: &Update<'_>, group: Option<u32>) -> io::Result<()> {
+    let with_suffix = |suffix: &str| PathBuf::from(format!("{}.{suffix}", path.display()));
+    path.parent().map_or(Ok(()), create_directory)?;
+    if old.as_ref().is_some_and(|old| !is_generated(old)) {
+        let mut backup = with_suffix(BACKUP_SUFFIX);
+        for number in 2.. {
+            if backup.symlink_metadata().is_err() {
+                break;
+            }
+            backup = with_suffix(&format!("{BACKUP_SUFFIX}-{number}"));
+        }
+        fs::hard_link(path, &backup)?;
+        out!("kept the former {} as {}", path.display(), backup.display());
+    }
+    let new = with_suffix(&format!("rota-{}", std::process::id()));
+    let mut output = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&new)?;
+    let written = output.write_all(file.text.as_bytes()).and_then(|()| {
+        fchown(&output, None, group)?;
+        output.set_permissions(Permissions::from_mode(group.map_or(0o644, |_| 0o640)))?;
+        output.sync_all()?;
+        fs::rename(&new, path)
+    });
+    written.inspect_err(|_| drop(fs::remove_file(&new)))?;
+    out!("wrote {}", path.display());
+    Ok(())
+}
+
+/// Creates missing directories so that services can read them, whatever the umask is.
+fn create_directory(path: &Path) -> io::Result<()> {
+    if path.is_dir() {
+        return Ok(());
+    }
+    path.parent().map_or(Ok(()), create_directory)?;
+    fs::create_dir(path)?;
+    fs::set_permissions(path, Permissions::from_mode(0o755))
+}
+
+fn run(program: &str, arguments: &[&str]) -> Result<(), Error> {
+    let failure = match Command::new(program).args(arguments).status() {
+        Ok(status) if status.success() => return Ok(()),
+        Ok(status) => status.to_string(),
+        Err(error) => error.to_string(),
+    };
+    let command = format!("{program} {}", arguments.join(" "));
+    Err(Error::File(format!("the files are installed, but '{command}' failed: {failure}")))
+}
+
+#[cfg(test)]
+mod tests {
+    use rota_topology::{Topology, example, generate};
+
+    use super::*;
+
+    #[test]
+    fn installing_keeps_foreign_files_and_protects_passwords() {
+        let root = tempfile::tempdir().unwrap();
+        let plan = generate(Topology::Collapsed, example(Topology::Collapsed)).unwrap();
+        let install = || {
+            let own = plan.files.iter().filter(|file| file.host == "ctl1");
+            let updates = updates(own, |_| root.path().to_owned()).unwrap();
+            for update in &updates {
+                let group = update.file.private_to.map(|_| nix::unistd::getgid().as_raw());
+                replace(update, group).unwrap();
+            }
+            updates.len()
+        };
+        assert!(install() > 10);
+        assert_eq!(install(), 0);
+        let path = |name: &str| root.path().join("etc").join(name);
+        for text in ["first", "second"] {
+            fs::write(path("memcached.conf"), text).unwrap();
+            assert_eq!(install(), 1);
+        }
+        let backups = ["", "-2"].map(|end| path(&format!("memcached.conf.before-rota{end}")));
+        assert_eq!(backups.map(|path| fs::read_to_string(path).unwrap()), ["first", "second"]);
+        let mode = |name| fs::metadata(path(name)).unwrap().permissions().mode() & 0o777;
+        assert_eq!([mode("memcached.conf"), mode("nova/nova.conf.d/60-rota.conf")], [0o644, 0o640]);
+    }
+}

@@ -1,0 +1,148 @@
+//! Checks OpenStack's own configuration.
+
+use rota_oslo_config::Config;
+
+use super::Check;
+use super::network::{AMQP_PORT, listeners};
+use crate::places::Job;
+use crate::spec::{Distribution, QueueType};
+
+const GLANCE_CONFIG: &str = "/etc/glance/glance-api.conf";
+const CONSOLE_DEFAULTS: &str = "/etc/default/nova-consoleproxy";
+
+/// Types of file systems that several hosts can mount, besides FUSE.
+const SHARED_FILE_SYSTEMS: [&str; 10] =
+    ["ceph", "cifs", "gfs2", "glusterfs", "gpfs", "lustre", "nfs", "nfs4", "ocfs2", "smb3"];
+
+pub(super) fn check(check: &mut Check<'_>) {
+    check_conflicts(check);
+    check_queues(check);
+    let runs = |name| check.does(Job::Api) && check.places.units().any(|unit| unit.name == name);
+    let (has_glance, has_console) = (runs("glance-api"), runs("nova-novncproxy"));
+    if has_glance {
+        check_image_store(check);
+    }
+    if has_console && check.places.site.settings.layout() == Distribution::Debian {
+        let defaults = format!("[shell]\n{}", check.read(CONSOLE_DEFAULTS));
+        let defaults = Config::parse([defaults.as_str()]);
+        if defaults.get("shell", "NOVA_CONSOLE_PROXY_TYPE").is_some_and(|kind| kind != "novnc") {
+            check.report(format!(
+                "nova-novncproxy would exit at once. Set NOVA_CONSOLE_PROXY_TYPE=novnc in {CONSOLE_DEFAULTS}"
+            ));
+        }
+    }
+}
+
+/// A project's main file overrides the generated one for programs that are started with
+/// `--config-file`, and is overridden by it for the others.
+fn check_conflicts(check: &mut Check<'_>) {
+    for file in check.files {
+        let ["", "etc", project, directory, "60-rota.conf"] =
+            file.path.split('/').collect::<Vec<_>>()[..]
+        else {
+            continue;
+        };
+        if !directory.starts_with(project) {
+            continue;
+        }
+        let path = match project {
+            "glance" => GLANCE_CONFIG.to_owned(),
+            _ => format!("/etc/{project}/{project}.conf"),
+        };
+        let main = Config::parse([check.read(&path).as_str()]);
+        for (section, name, value) in Config::parse([file.text.as_str()]).options() {
+            let Some(found) = main.get(section, name) else { continue };
+            let is_same = found == value || value == "true" && found.eq_ignore_ascii_case(value);
+            if !is_same {
+                check.report(format!(
+                    "{path} sets '{name}' in [{section}] differently from {}. Remove it from {path}",
+                    file.path
+                ));
+            } else if (section, name) == ("default", "host") {
+                check.report(format!(
+                    "'host' in {path} gives all schedulers one name, so they abort each other's \
+                     requests. Remove it"
+                ));
+            }
+        }
+    }
+}
+
+fn check_queues(check: &mut Check<'_>) {
+    if !check.does(Job::Queue) {
+        return;
+    }
+    let remedy = match check.places.site.settings.queue_type {
+        QueueType::Classic => {
+            "Set type = \"quorum\" in [queue], and see docs/topologies/changes.md"
+        }
+        QueueType::Quorum => "Migrate them as described in docs/topologies/changes.md",
+    };
+    let is_running = listeners(check).iter().any(|listener| listener.port == AMQP_PORT);
+    if !is_running {
+        if check.places.site.settings.queue_type == QueueType::Classic {
+            check.report(format!("OpenStack's queues will not be replicated. {remedy}"));
+        }
+        return;
+    }
+    let queues = match check.system.queues() {
+        Ok(queues) => queues,
+        Err(error) => return check.report(format!("could not list RabbitMQ's queues: {error}")),
+    };
+    let unreplicated = queues.lines().filter_map(|line| {
+        let mut columns = line.split('\t');
+        let (name, kind) = (columns.next()?, columns.next()?);
+        // These belong to one client process, which declares them again when it reconnects.
+        let is_transient = name.starts_with("reply_") || name.contains("_fanout");
+        let is_mirrored = columns.next().is_some_and(|policy| policy.contains("ha-mode"));
+        (kind == "classic" && !is_transient && !is_mirrored).then_some(name)
+    });
+    let unreplicated: Vec<&str> = unreplicated.collect();
+    if let Some(example) = unreplicated.iter().min() {
+        let count = unreplicated.len();
+        check.report(format!(
+            "unreplicated RabbitMQ queues: {count}, such as '{example}'. {remedy}"
+        ));
+    }
+}
+
+/// An image in a local directory can be downloaded only through the host that received it.
+fn check_image_store(check: &mut Check<'_>) {
+    let directories = ["/etc/glance/glance.conf.d", "/etc/glance/glance-api.conf.d"];
+    let mut paths: Vec<String> =
+        directories.iter().flat_map(|one| check.system.list(one)).collect();
+    paths.retain(|path| path.ends_with(".conf"));
+    paths.push(GLANCE_CONFIG.to_owned());
+    let texts: Vec<String> = paths.iter().map(|path| check.read(path)).collect();
+    let config = Config::parse(texts.iter().map(String::as_str));
+    let backends = config.list("DEFAULT", "enabled_backends");
+    let mut stores: Vec<&str> =
+        backends.iter().filter_map(|one| one.strip_suffix(":file")).collect();
+    let default_store = config.get("glance_store", "default_store").unwrap_or("file");
+    if backends.is_empty() && ["file", "filesystem"].contains(&default_store) {
+        stores.push("glance_store");
+    }
+    let mounts = check.read("/proc/mounts");
+    for store in stores {
+        let directory =
+            config.get(store, "filesystem_store_datadir").unwrap_or("/var/lib/glance/images");
+        if !is_shared(&mounts, &check.system.real_path(directory)) {
+            check.report(format!(
+                "Glance stores images in {directory}, which is local to this host. Mount a shared \
+                 file system there, or use a store such as Ceph"
+            ));
+        }
+    }
+}
+
+/// Whether a path is on a shared file system, by the table in `/proc/mounts`.
+fn is_shared(mounts: &str, path: &str) -> bool {
+    let mounts = mounts.lines().filter_map(|line| {
+        let mut columns = line.split(' ').skip(1);
+        Some((columns.next()?.replace("\\040", " "), columns.next()?))
+    });
+    let contains =
+        |point: &str| format!("{path}/").starts_with(&format!("{}/", point.trim_end_matches('/')));
+    let mount = mounts.filter(|(point, _)| contains(point)).max_by_key(|(point, _)| point.len());
+    mount.is_some_and(|(_, kind)| SHARED_FILE_SYSTEMS.contains(&kind) || kind.starts_with("fuse."))
+}

@@ -1,0 +1,46 @@
+//! systemd drop-ins that drain an API before it is stopped.
+//!
+//! The host refuses new connections, which HAProxy sends to another server at once, and waits for the
+//! open ones. This needs no contact with HAProxy, which may be in another cluster.
+
+use std::collections::BTreeMap;
+
+use super::{Files, computed};
+use crate::spec::Seconds;
+
+/// Debian's `TimeoutStopSec`, which also limits `ExecStop`.
+const STOP_TIMEOUT: u32 = 15;
+
+pub(super) fn add(files: &mut Files<'_>) {
+    let mut units: BTreeMap<&str, (Vec<u16>, Seconds)> = BTreeMap::new();
+    // Apache's own stop is graceful.
+    for unit in files.places.units().filter(|unit| files.does(unit.job) && !unit.is_in_apache()) {
+        let Some(port) = unit.port.as_ref().filter(|_| unit.drain().0 > 0) else { continue };
+        let (ports, limit) = units.entry(unit.systemd_stem()).or_insert((Vec::new(), Seconds(0)));
+        ports.push(port.number);
+        *limit = unit.drain().max(*limit);
+    }
+    for (unit, (ports, Seconds(limit))) in units {
+        let address = files.host.address;
+        let table = format!("inet rota_drain_{}", ports[0]);
+        let list = ports.iter().map(u16::to_string).collect::<Vec<_>>().join(", ");
+        let sockets = ports.iter().map(|port| format!("src {address}:{port}"));
+        let sockets = sockets.collect::<Vec<_>>().join(" or ");
+        let mut text = format!(
+            "[Service]
+# Refuse new connections, and wait for the open ones.
+ExecStop=-+/usr/sbin/nft 'add table {table}; \
+add chain {table} input {{ type filter hook input priority -10; }}; \
+add rule {table} input ip daddr {address} tcp dport {{ {list} }} tcp flags & (syn|ack) == syn \
+reject with tcp reset'
+ExecStop=-+/usr/bin/timeout {limit} /bin/sh -c \
+'while ss -Htn state established state syn-recv {sockets} | grep -q .; do sleep 0.1; done'
+ExecStopPost=-+/usr/sbin/nft 'add table {table}; delete table {table}'
+"
+        );
+        if limit >= STOP_TIMEOUT {
+            text += &format!("TimeoutStopSec={}\n", limit + 1);
+        }
+        files.add(computed(format!("/etc/systemd/system/{unit}.service.d/60-rota.conf")), &text);
+    }
+}

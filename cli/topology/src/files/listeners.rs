@@ -1,0 +1,41 @@
+//! Binds the APIs that ignore their oslo.config options to the host's own address, because HAProxy
+//! uses the same ports on the VIPs.
+
+use super::{Files, computed};
+use crate::site::Unit;
+use crate::spec::Distribution;
+
+pub(super) fn add(files: &mut Files<'_>) {
+    let apis = files.places.units().filter(|unit| unit.port.is_some() && files.does(unit.job));
+    let (in_apache, others): (Vec<&Unit>, Vec<&Unit>) = apis.partition(|unit| unit.is_in_apache());
+    let (settings, address) = (&files.places.site.settings, files.host.address);
+    if settings.layout() == Distribution::Debian {
+        // Debian's init scripts start uwsgi with "--http-socket :PORT", and then read this file.
+        let line = format!(
+            "DAEMON_ARGS=$(printf '%s' \"$DAEMON_ARGS\" | sed 's/-socket :/-socket {address}:/')\n"
+        );
+        let mut names: Vec<&str> = others.iter().filter_map(|unit| defaults_name(unit)).collect();
+        names.sort_unstable();
+        names.dedup();
+        names.iter().for_each(|name| files.add(computed(format!("/etc/default/{name}")), &line));
+    }
+    if let Some(distribution) = settings.distribution.filter(|_| !in_apache.is_empty()) {
+        let ports = in_apache.iter().filter_map(|unit| unit.port.as_ref());
+        let text: String =
+            ports.map(|port| format!("Listen {address}:{}\n", port.number)).collect();
+        let path = match distribution {
+            Distribution::Debian | Distribution::Ubuntu => "/etc/apache2/ports.conf",
+            Distribution::Rhel => "/etc/httpd/conf.d/60-rota.conf",
+        };
+        files.add(path, &text);
+    }
+}
+
+/// The file in `/etc/default` that a service's init script reads, if it may start uwsgi.
+fn defaults_name(unit: &Unit) -> Option<&str> {
+    match unit.systemd_stem() {
+        "neutron-api" => Some("neutron-server"),
+        "nova-novncproxy" => None,
+        name => Some(name),
+    }
+}

@@ -1,0 +1,184 @@
+//! The oslo.config options that high availability depends on.
+
+use std::collections::BTreeSet;
+
+use super::{Files, computed};
+use crate::catalog::project;
+use crate::places::Job;
+use crate::spec::{Distribution, QueueType, Role, Service};
+
+/// The RabbitMQ user of all services.
+const RABBITMQ_USER: &str = "openstack";
+
+/// Options by section, in the order in which they were set.
+#[derive(Default)]
+struct Snippet {
+    sections: Vec<(&'static str, String)>,
+    has_password: bool,
+}
+
+impl Snippet {
+    fn set(&mut self, section: &'static str, name: &str, value: impl std::fmt::Display) {
+        let line = format!("{name} = {value}\n");
+        match self.sections.iter_mut().find(|(known, _)| *known == section) {
+            Some((_, lines)) => *lines += &line,
+            None => self.sections.push((section, line)),
+        }
+    }
+
+    fn add_to(&self, files: &mut Files<'_>, project: &'static str, directory: &str) {
+        let sections = self.sections.iter().map(|(name, lines)| format!("[{name}]\n{lines}"));
+        let text = sections.collect::<Vec<_>>().join("\n");
+        let path = computed(format!("/etc/{project}/{directory}/60-rota.conf"));
+        files.add_private(path, &text, self.has_password.then_some(project));
+    }
+}
+
+pub(super) fn add(files: &mut Files<'_>) {
+    let site = files.places.site;
+    let on_host = |jobs: &[Job]| -> BTreeSet<&'static str> {
+        let units =
+            site.units.iter().filter(|unit| jobs.contains(&unit.job) && files.does(unit.job));
+        units.filter_map(|unit| project(unit.service?)).collect()
+    };
+    let (servers, mut agents) = (on_host(&[Job::Api, Job::Volume]), on_host(&[Job::Network]));
+    if files.host.role == Role::Compute {
+        // All clients of a RabbitMQ cluster must agree on the queue type.
+        let services = [Service::Nova, Service::Neutron].into_iter();
+        agents.extend(services.filter(|one| site.openstack.contains(one)).filter_map(project));
+    }
+    for &project in servers.union(&agents) {
+        let is_server = servers.contains(project);
+        let snippet = snippet(files, project, is_server);
+        snippet.add_to(files, project, &format!("{project}.conf.d"));
+        // Neutron's units pass --config-dir, which turns off the default directory.
+        let directories = match (project, site.settings.layout()) {
+            ("neutron", Distribution::Debian) => {
+                vec![("server.conf.d", is_server), ("agent.conf.d", agents.contains(project))]
+            }
+            ("neutron", Distribution::Rhel) => vec![("conf.d/common", true)],
+            _ => Vec::new(),
+        };
+        for (directory, _) in directories.into_iter().filter(|(_, is_read)| *is_read) {
+            snippet.add_to(files, project, directory);
+        }
+    }
+    if files.does(Job::Volume) {
+        add_shared_names(files);
+    }
+}
+
+fn snippet(files: &Files<'_>, project: &str, is_server: bool) -> Snippet {
+    let mut snippet = Snippet::default();
+    if is_server && files.does(Job::Api) {
+        set_api(&mut snippet, files, project);
+    }
+    if project != "placement" {
+        set_messaging(&mut snippet, files, project);
+    }
+    if is_server {
+        set_database(&mut snippet, files, project);
+    }
+    snippet
+}
+
+fn set_api(snippet: &mut Snippet, files: &Files<'_>, project: &str) {
+    let listeners: &[(&str, &str)] = match project {
+        "glance" | "neutron" => &[("DEFAULT", "bind_host")],
+        "nova" => &[
+            ("DEFAULT", "osapi_compute_listen"),
+            ("DEFAULT", "metadata_listen"),
+            ("vnc", "novncproxy_host"),
+        ],
+        "cinder" => &[("DEFAULT", "osapi_volume_listen")],
+        "manila" => &[("DEFAULT", "osapi_share_listen")],
+        "heat" => &[("heat_api", "bind_host")],
+        _ => &[],
+    };
+    listeners.iter().for_each(|(section, name)| snippet.set(section, name, files.host.address));
+    if !files.places.site.settings.certificates.is_empty() {
+        snippet.set("oslo_middleware", "enable_proxy_headers_parsing", true);
+    }
+    let hosts = files.places.hosts(Job::Api);
+    let caches: Vec<String> = hosts.iter().map(|host| format!("{}:11211", host.address)).collect();
+    let caches = caches.join(",");
+    // Each connection waits for the socket timeout once before it skips a dead server.
+    if ["keystone", "nova", "heat"].contains(&project) {
+        snippet.set("cache", "enabled", true);
+        snippet.set("cache", "backend", "oslo_cache.memcache_pool");
+        snippet.set("cache", "memcache_servers", &caches);
+        snippet.set("cache", "memcache_socket_timeout", 1);
+        snippet.set("cache", "memcache_dead_retry", 60);
+    }
+    if project != "keystone" {
+        snippet.set("keystone_authtoken", "memcached_servers", &caches);
+        snippet.set("keystone_authtoken", "memcache_pool_socket_timeout", 1);
+        snippet.set("keystone_authtoken", "memcache_pool_dead_retry", 60);
+    }
+}
+
+fn set_messaging(snippet: &mut Snippet, files: &Files<'_>, project: &str) {
+    let settings = &files.places.site.settings;
+    // Keystone uses RabbitMQ only if the site turns on its notifications.
+    if let Some(password) = settings.rabbitmq_password().filter(|_| project != "keystone") {
+        let account = format!("{RABBITMQ_USER}:{}", percent_encoded(password));
+        let hosts = files.places.hosts(Job::Queue);
+        let brokers: Vec<String> =
+            hosts.iter().map(|host| format!("{account}@{}:5672", host.address)).collect();
+        snippet.set("DEFAULT", "transport_url", format!("rabbit://{}/", brokers.join(",")));
+        snippet.has_password = true;
+    }
+    if settings.queue_type == QueueType::Quorum {
+        snippet.set("oslo_messaging_rabbit", "rabbit_quorum_queue", true);
+    }
+}
+
+fn set_database(snippet: &mut Snippet, files: &Files<'_>, project: &str) {
+    let site = files.places.site;
+    let databases: &[(&'static str, &str)] = match project {
+        "placement" => &[("placement_database", "placement")],
+        "nova" => &[("database", "nova"), ("api_database", "nova_api")],
+        _ => &[("database", project)],
+    };
+    let account =
+        site.settings.database_password(project).zip(site.database_vips().first().copied());
+    for (section, name) in databases {
+        if let Some((password, vip)) = account {
+            // A single $ would refer to another option.
+            let (password, address) = (password.replace('$', "$$"), vip.address);
+            let url = format!("mysql+pymysql://{project}:{password}@{address}/{name}");
+            snippet.set(section, "connection", url);
+            snippet.has_password = true;
+        }
+        // A service that starts before the database waits for it.
+        snippet.set(section, "max_retries", -1);
+        snippet.set(section, "retry_interval", 2);
+        // HAProxy closes connections that are idle for an hour.
+        snippet.set(section, "connection_recycle_time", 600);
+    }
+}
+
+/// Gives the services that move between hosts one name. It goes into the program's own directory,
+/// because schedulers that share a name abort each other's requests.
+fn add_shared_names(files: &mut Files<'_>) {
+    let site = files.places.site;
+    for unit in site.units.iter().filter(|unit| unit.job == Job::Volume) {
+        let Some(project) = unit.service.and_then(project) else { continue };
+        let host = if project == "cinder" { &site.settings.volume_host } else { &site.name };
+        let mut text = format!("[DEFAULT]\nhost = {host}\n");
+        for backend in site.settings.volume_backends.iter().filter(|_| unit.name == "cinder-volume")
+        {
+            text += &format!("\n[{backend}]\nbackend_host = {host}\n");
+        }
+        files.add(computed(format!("/etc/{project}/{}.conf.d/60-rota.conf", unit.name)), &text);
+    }
+}
+
+/// RFC 3986. This also hides `$` from oslo.config's substitution.
+fn percent_encoded(text: &str) -> String {
+    let encode = |byte: u8| match byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
+        true => char::from(byte).to_string(),
+        false => format!("%{byte:02X}"),
+    };
+    text.bytes().map(encode).collect()
+}
