@@ -31,10 +31,14 @@ fn found(seeds: RangeInclusive<u64>, setup: &Setup, profile: &Profile, bug: Bug)
             setup: Some(setup.clone()),
             ..Plan::of(seed, 4)
         };
-        if let Some(violation) = run(&plan).violation {
-            println!("{bug:?} shows in seed {seed}");
-            return violation.what;
+        let Some(violation) = run(&plan).violation else { continue };
+        if violation.what.starts_with("no peace after founding") {
+            // The bug has disturbed the set-up, and the run never reached its faults.
+            assert_eq!(run(&Plan { bug: None, ..plan }).violation, None, "seed {seed}");
+            continue;
         }
+        println!("{bug:?} shows in seed {seed}");
+        return violation.what;
     }
     panic!("nobody noticed the bug in the seeds {seeds:?}");
 }
