@@ -75,8 +75,7 @@ impl System for Host {
 
 #[test]
 fn a_correct_host_has_no_problems() {
-    let queues =
-        "a\tquorum\t\nreply_1\tclassic\t\na_fanout_2\tclassic\t\nb\tclassic\t[{ha-mode,all}]\n";
+    let queues = "a\tquorum\t\nreply_1\tclassic\t\na_fanout_2\tclassic\t\nb\tclassic\t[<rabbit@ctl2.1.2.0>]\n";
     let ceph = "[DEFAULT]\nenabled_backends = fast:rbd\nbind_host = 10.3.1.11\n";
     for host in [
         Host::installed().listening("0B01030A:1388"),
@@ -93,7 +92,7 @@ fn each_fault_is_reported_once() {
     let file = |path, text| Host::installed().with(path, text);
     let mut without_file = Host::installed();
     without_file.files.remove("/etc/default/keystone");
-    let classic = Host { queues: "scheduler\tclassic\t\n", ..Host::installed() };
+    let classic = Host { queues: "scheduler\tclassic\t[]\n", ..Host::installed() };
     let local_store =
         "[DEFAULT]\nenabled_backends = a:file\n[a]\nfilesystem_store_datadir = /var/lib/glance2";
     for (host, expected) in [

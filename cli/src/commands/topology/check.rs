@@ -81,8 +81,10 @@ impl System for ThisHost {
         let options = ["--silent", "--timeout", "60"];
         let mut queues = String::new();
         for vhost in output("rabbitmqctl", &[&options[..], &["list_vhosts"]].concat())?.lines() {
-            let list = ["list_queues", "-p", vhost, "name", "type", "effective_policy_definition"];
-            queues += &output("rabbitmqctl", &[&options[..], &list].concat())?;
+            let list = [&options[..], &["list_queues", "-p", vhost, "name", "type"]].concat();
+            // RabbitMQ 4 has no mirrored queues, and rejects the column.
+            let with_mirrors = output("rabbitmqctl", &[&list[..], &["slave_pids"]].concat());
+            queues += &with_mirrors.or_else(|_| output("rabbitmqctl", &list))?;
         }
         Ok(queues)
     }

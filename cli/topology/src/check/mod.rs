@@ -31,7 +31,7 @@ pub trait System {
     /// The addresses that a host name resolves to.
     fn resolve(&self, name: &str) -> Vec<IpAddr>;
 
-    /// RabbitMQ's queues, as lines of name, type and policy definition separated by tabs. Called only
+    /// RabbitMQ's queues, as lines of name, type and mirror processes separated by tabs. Called only
     /// while the local broker listens.
     fn queues(&self) -> Result<String, String>;
 }

@@ -94,7 +94,7 @@ fn check_queues(check: &mut Check<'_>) {
         let (name, kind) = (columns.next()?, columns.next()?);
         // These belong to one client process, which declares them again when it reconnects.
         let is_transient = name.starts_with("reply_") || name.contains("_fanout");
-        let is_mirrored = columns.next().is_some_and(|policy| policy.contains("ha-mode"));
+        let is_mirrored = columns.next().is_some_and(|mirrors| mirrors.contains('@'));
         (kind == "classic" && !is_transient && !is_mirrored).then_some(name)
     });
     let unreplicated: Vec<&str> = unreplicated.collect();
