@@ -26,6 +26,7 @@ agents            full           metadata and validation of the installed OCF ag
 topologies        full           each documented topology, applied to a running cluster
 services          full           real databases and queues under faults
 services-smoke    full           the collapsed topology with all its services under faults
+openstack         full           Debian's Keystone, Glance and Cinder in each topology, under faults and changes
 differential      full           every option of Pacemaker's tools, and pcs, compared with Rota on CIB files
 clients           full           pcs, crmsh, crm_mon, and a takeover from Pacemaker
 client-programs   full           exporters, Ansible, alert agents and Masakari
@@ -215,6 +216,14 @@ suite_services_smoke() {
     require_service_packages
     build_release
     tests/services/smoke
+}
+
+suite_openstack() {
+    require_service_packages
+    require_packages mariadb-backup socat keystone glance-api cinder-api cinder-scheduler \
+        python3-{memcache,openstackclient}
+    build_release
+    run_all "tests/openstack/run "{collapsed,mixed,segregated}
 }
 
 suite_differential() {

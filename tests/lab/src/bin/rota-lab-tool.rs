@@ -1,6 +1,6 @@
 //! The lab's helper: `names PORT` tells the host's name to whoever connects; `power SOCKET HOST
 //! WORDS...` passes a BMC's question to the lab; `hostile COUNT SECONDS SEED TARGETS...` attacks
-//! heartbeats; `up COUNT [rota]` holds a lab, with a cluster if asked, for programs that are no
+//! heartbeats; `up COUNT [rota|systemd]` holds a lab, with a cluster or systemd if asked, for programs that are no
 //! tests (`tests/services`), and ends it with its own standard input.
 
 use std::io::{Read, Write};
@@ -9,7 +9,7 @@ use std::os::unix::net::UnixStream;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use rota_lab::{Cluster, Lab, hostile};
+use rota_lab::{Cluster, Init, Lab, hostile};
 
 fn main() -> Result<()> {
     let args: Vec<String> = std::env::args().skip(1).collect();
@@ -24,6 +24,7 @@ fn main() -> Result<()> {
             Ok(())
         }
         ["up", count] => hold(&Lab::up(count.parse()?)?),
+        ["up", count, "systemd"] => hold(&Lab::up_with(count.parse()?, Init::Systemd)?),
         ["up", count, "rota"] => {
             let lab = Lab::up(count.parse()?)?;
             Cluster::form(&lab)?;

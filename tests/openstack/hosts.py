@@ -1,0 +1,73 @@
+"""Lab hosts with systemd, through the driver of tests/services."""
+
+import importlib
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Iterable
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "tests/services"))
+driver: Any = importlib.import_module("lab")
+
+
+def number(host: str) -> int:
+    return int(host.removeprefix("node"))
+
+
+def address(host: str, network: int = 0) -> str:
+    """Networks 0 and 1 are the cluster's links, and 9 has the BMCs."""
+    return f"10.10.{network}.{10 + number(host)}"
+
+
+def log(text: str) -> None:
+    print(f"{time.strftime('%T')} {text}", flush=True)
+
+
+def wait_until(what: str, fact: Callable[[], object], limit: float = 600, interval: float = 3) -> None:
+    """Polls until `fact` is true. An exception counts as false."""
+    driver.wait_until(what, limit, fact, interval)
+
+
+def in_parallel(action: Callable[[str], object], hosts: Iterable[str]) -> None:
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(action, hosts))
+
+
+class Hosts:
+    """node1 and so on. The calling thread moves into the network of the lab's client."""
+
+    def __init__(self, count: int) -> None:
+        self.programs, tool = driver.built()
+        self._lab = driver.Lab(tool, "systemd", hosts=count)
+        self.names = [f"node{index + 1}" for index in range(count)]
+        self._lab.by_age = list(self.names)
+        #: A directory that all hosts see.
+        self.shared = Path(self._lab.files)
+
+    def run(self, host: str, script: str, given: bytes = b"") -> str:
+        """The output of a shell script; raises RuntimeError if a command fails."""
+        return str(self._lab.run(host, f"set -e\n{script}", given, 900).decode())
+
+    def write(self, host: str, path: str, text: str) -> None:
+        self._lab.write(host, path, text)
+
+    def power_off(self, host: str) -> None:
+        self._lab.power_off(host)
+
+    def power_on(self, host: str) -> None:
+        self._lab.power_on(host)
+
+    def save_logs(self) -> Path:
+        """Copies the hosts' /var/log out of the lab."""
+        saved = Path(f"{self.shared}-logs")
+        saved.mkdir(exist_ok=True)
+        for host in self.names:
+            subprocess.run(["cp", "-aT", self.shared / host / "disk/var/log", saved / host], check=False)
+        return saved
+
+    def down(self) -> None:
+        self._lab.down()
