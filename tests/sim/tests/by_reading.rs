@@ -90,9 +90,10 @@ fn without_fencing_nothing_waits_for_what_was_under_way_on_a_lost_host() {
 fn a_daemon_that_opens_its_log_slowly_costs_no_host() {
     let mut world = cluster();
     let host = bystander(&world);
-    world.crash(host, 200 * MS);
-    let lives = |world: &World| world.hosts[host].daemon.is_some();
-    until(&mut world, 5 * SECOND, "the new daemon", lives);
+    world.crash(host, SECOND);
+    world.run_for(200 * MS);
+    // Before its main loop has run once.
+    world.start_daemon(host);
     world.hang(host, 8 * SECOND);
     world.run_for(60 * SECOND);
     peace(&world);
