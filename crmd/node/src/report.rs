@@ -24,6 +24,7 @@ pub use rota_status::{
     NodeCondition, NodeReport, ResourceReport, Severity,
 };
 pub use warnings::NO_FENCER;
+pub use warnings::awaits_powered_peer;
 
 /// The whole report. Programs read it as JSON; fields are only ever added.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

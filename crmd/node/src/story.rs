@@ -249,6 +249,9 @@ fn votes_alone(f: &mut fmt::Formatter<'_>, without: &NodeName) -> fmt::Result {
     )
 }
 
+/// The reason in [`Story::AwaitsPeer`] when a fence device reports that the peer has power.
+pub(crate) const PEER_IS_ON: &str = "it is powered on, but does not respond";
+
 fn awaits_peer(f: &mut fmt::Formatter<'_>, peer: &NodeName, why: &Text) -> fmt::Result {
     write!(
         f,

@@ -202,6 +202,8 @@ fn a_restored_sole_voter_waits_for_its_running_peer() {
         Ok(status["warnings"].to_string().contains("it is powered on, but does not respond"))
     };
     rota_lab::wait_until("the restored node says why it waits", SOON, waits).unwrap();
+    let confirm = life.cluster.run(restored, "stonith confirm node2 --i-verified-it-is-off");
+    assert!(format!("{:#}", confirm.unwrap_err()).contains("node2 is powered on"));
     assert!(life.holds(current) && !life.holds(restored));
 
     let boots = lab.boots();

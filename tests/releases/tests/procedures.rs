@@ -139,7 +139,9 @@ fn a_resource_that_was_left_running_on_a_stopped_node_cannot_be_renamed() {
     cluster.settled("resource create db ocf:t:parameters name=a");
     cluster.settled("property set maintenance-mode=true");
     cluster.stop("n3");
-    until("n3 has left", || cluster.warns("n1", "n3 left the cluster with unmanaged resources running: db"));
+    until("n3 has left", || {
+        cluster.warns("n1", "n3 left the cluster with unmanaged resources running: db")
+    });
     let refusal = rename_db(&cluster).unwrap_err();
     assert!(refusal.contains("left running on n3"), "{refusal}");
 }

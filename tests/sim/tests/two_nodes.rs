@@ -138,3 +138,48 @@ fn a_sole_voter_that_cannot_see_its_peer_waits_for_a_confirmation() {
     world.ask(0, Step::Change, Ask::Confirm { target: world.name(1), by: "root".into() });
     until(&mut world, 10 * SECOND, "n1 does not continue", |w| w.active("vip") == [0]);
 }
+
+#[test]
+fn a_restored_node_that_took_charge_after_a_false_confirmation_reports_a_fork() {
+    let mut world = pair();
+    let backup = stop_one_after_the_other(&mut world);
+    (0..2).for_each(|host| world.power_on(host, SECOND));
+    world.run_for(30 * SECOND);
+    shut_down(&mut world, 0);
+    // The peer's log gets a later term, and stays the longer one.
+    world.crash(1, 200 * MS);
+    world.run_for(5 * SECOND);
+    world.start_daemon(0);
+    for _ in 0..20 {
+        world.run_for(SECOND);
+        world.later(0, What::Client(Step::Change));
+    }
+    shut_down(&mut world, 0);
+    cut_off(&mut world, 0, true);
+    world.power_off(0);
+    world.hosts[0].disk.log = backup;
+    world.power_on(0, SECOND);
+    world.run_for(10 * SECOND);
+    let report = rota_node::report::status(&sight(&world, 0), &world.name(0), Default::default());
+    assert!(
+        rota_node::report::awaits_powered_peer(&report, &world.name(1)),
+        "{:?}",
+        report.warnings
+    );
+
+    world.ask(0, Step::Change, Ask::Confirm { target: world.name(1), by: "root".into() });
+    let mut fatal = None;
+    for step in 0..1_000 {
+        if step == 300 {
+            world.net.heal();
+        }
+        world.run_for(10 * MS);
+        // The checkers rightly object to the two masters.
+        fatal = fatal.or(world.violation.take().filter(|it| it.what.contains("cannot go on")));
+    }
+    assert!(
+        fatal.as_ref().is_some_and(|it| it.what.contains("Diverged")),
+        "{fatal:?}\n{}",
+        tail(&world)
+    );
+}

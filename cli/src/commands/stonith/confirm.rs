@@ -28,10 +28,16 @@ pub fn confirm(words: &Words<'_>) -> Result<(), Error> {
             let why = format!("{node} is not a node; 'rota status nodes' lists them");
             return Err(Error::Refused(why));
         };
+        if rota_node::report::awaits_powered_peer(&report, &node.into()) {
+            return Err(Error::Refused(format!(
+                "{node} is powered on, and may be running resources. Start the cluster there or power it off. If \
+                 you have verified that neither Rota nor a cluster service runs there, use --force"
+            )));
+        }
         let looks = asked(&mut client, &report, node);
         looks.iter().for_each(|look| out!("{}", line(look)));
         if let Some(now) = report.fencing_now.iter().find(|now| now.target.as_str() == node) {
-            out!("its fencing: {}", now.phase);
+            out!("fencing status: {}", now.phase);
         }
         if let Some(look) = looks.iter().find(|look| look.reply == Reply::On) {
             return Err(Error::Refused(format!(

@@ -127,7 +127,14 @@ impl<S: LogStore> Node<S> {
         let is_shunned = matches!(self.replica.role(), Role::Follower | Role::Candidate)
             && self.neighbours.is_lost_to_most(from, &self.replica.members());
         if self.listens_to(from) && !is_shunned {
-            self.replica.step(replica::Input::Received { from, message })?;
+            let was_in_charge = self.replica.is_sole_voter() && self.fencing.restart.is_none();
+            match self.replica.step(replica::Input::Received { from, message }) {
+                // It has committed entries by itself, so its store is not merely old: it is a fork.
+                Err(replica::Error::Inconsistent(_)) if was_in_charge => {
+                    return Err(replica::Error::Diverged(self.replica.commit_index().0).into());
+                }
+                result => result?,
+            }
         }
         Ok(())
     }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use rota_ids::{NodeName, Text};
 
 use crate::sight::Sight;
+use crate::story::{PEER_IS_ON, Story};
 
 use super::{NodeCondition, StatusReport, votes};
 
@@ -23,6 +24,12 @@ impl StatusReport {
             && !self.resources.iter().any(|one| one.agent.starts_with("stonith:"))
             && self.nodes.iter().all(|node| node.watchdog_s.is_none())
     }
+}
+
+/// Whether the reporting node, a restarted sole voter, waits for this peer and knows that it has power.
+pub fn awaits_powered_peer(report: &StatusReport, peer: &NodeName) -> bool {
+    let warning = Story::AwaitsPeer { peer: peer.clone(), why: PEER_IS_ON.into() }.to_string();
+    report.warnings.iter().any(|known| known.ends_with(&warning))
 }
 
 fn no_quorum(sight: &Sight) -> Text {

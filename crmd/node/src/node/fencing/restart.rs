@@ -14,7 +14,7 @@ use crate::node::Node;
 use crate::protocol::level::INSTANCES;
 use crate::protocol::message::Message;
 use crate::retries::Retry;
-use crate::story::Story;
+use crate::story::{PEER_IS_ON, Story};
 
 /// How long the peer may take to respond where fencing is disabled, as after any cold start.
 const WAIT_WITHOUT_FENCING: Duration = Duration::from_secs(20);
@@ -69,9 +69,7 @@ impl<S: LogStore> Node<S> {
         }
         match result {
             Some((off, None)) => check.cleared.extend([off]),
-            Some((peer, Some(Reply::On))) => {
-                self.wait_for(peer, "it is powered on, but does not respond".into())
-            }
+            Some((peer, Some(Reply::On))) => self.wait_for(peer, PEER_IS_ON.into()),
             Some((peer, Some(reply))) => {
                 self.wait_for(peer, format!("its power status is unknown: {reply}").into());
             }
