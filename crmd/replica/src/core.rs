@@ -121,7 +121,11 @@ impl<S: LogStore> Replica<S> {
         self.drive_members();
         if self.begun.is_none() && self.raw.has_ready() {
             let mut ready = self.raw.ready();
-            self.send(types::messages_from_raft(ready.take_messages()), out);
+            // A sole voter elects itself in memory. After a crash it would use that term again for
+            // other entries, and its learner would hold a newer log than its own.
+            if !self.is_sole_voter() {
+                self.send(types::messages_from_raft(ready.take_messages()), out);
+            }
             self.begun = Some(ready);
         }
     }
@@ -153,6 +157,7 @@ impl<S: LogStore> Replica<S> {
 
     fn round(&mut self, mut ready: Ready, out: &mut Vec<Effect>) -> Result<(), Error> {
         self.persist(&mut ready, out)?;
+        self.send(types::messages_from_raft(ready.take_messages()), out);
         self.send(types::messages_from_raft(ready.take_persisted_messages()), out);
         let reads = ready.take_read_states();
         let mut committed = ready.take_committed_entries();

@@ -110,6 +110,21 @@ fn a_leader_sends_before_its_own_disk_has_the_entry_but_a_follower_answers_after
 }
 
 #[test]
+fn a_sole_voter_sends_its_learner_nothing_that_its_own_disk_lacks() {
+    let mut world = World::cluster(5, 2);
+    let leader = world.leader().unwrap();
+    let other = world.up().into_iter().find(|id| *id != leader).unwrap();
+    assert!(world.replica(leader).vote_alone(other));
+    world.run(10);
+    let replica = world.replica(leader);
+    replica.propose(b"not on disk".to_vec()).unwrap();
+    replica.store_mut().fail_after(0);
+    let mut out = Vec::new();
+    assert!(replica.flush(&mut out).is_err());
+    assert_eq!(out, vec![]);
+}
+
+#[test]
 fn when_the_detector_loses_the_leader_a_new_one_acts_within_one_tick() {
     for seed in 0..50 {
         let mut world = World::cluster(seed, 3);
