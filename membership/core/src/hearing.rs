@@ -127,11 +127,18 @@ impl Matrix {
         self.unsettled_since = self.unsettled_since.map(|_| now);
     }
 
+    /// Whether this node was in a minority of `nodes`, and has regained some of the others but not all.
+    fn is_healing(&self, nodes: usize) -> bool {
+        let (before, now) = (self.told.rows.len(), self.current.rows.len());
+        before * 2 <= nodes && before < now && now < nodes
+    }
+
     /// The matrix to tell now, if there is one. `late` says that somebody in it may be lost in a moment,
     /// `doubtful` that somebody is late or new.
     pub(crate) fn review(
         &mut self,
         now: Moment,
+        nodes: usize,
         (late, doubtful): (impl FnOnce() -> bool, impl FnOnce() -> bool),
         options: &Options,
     ) -> Option<Hearing> {
@@ -139,7 +146,8 @@ impl Matrix {
         let silence = options.timing().silence;
         let patience = if self.current.is_complete() {
             // Who is deaf loses one after the other: what is left in between is complete, too.
-            if late() { silence } else { Duration::ZERO }
+            // A partition heals one heartbeat at a time: a node must not be fenced for being the last.
+            if late() || (self.is_healing(nodes) && doubtful()) { silence } else { Duration::ZERO }
         } else if doubtful() {
             silence * DOUBTS_IN_A_ROW
         } else if !self.current.is_symmetric() {

@@ -52,7 +52,8 @@ impl Membership {
         }
         let late = || self.peers.values().any(|peer| peer.is_late(now, &self.options));
         let doubtful = || self.peers.values().any(|peer| peer.is_doubtful(now, &self.options));
-        if let Some(hearing) = self.matrix.review(now, (late, doubtful), &self.options) {
+        let nodes = self.peers.len() + 1;
+        if let Some(hearing) = self.matrix.review(now, nodes, (late, doubtful), &self.options) {
             todo.push(Effect::Report(Report::HearingChanged(hearing)));
         }
     }

@@ -26,9 +26,10 @@ pub fn stands_at(level: u32, setup: Setup) -> World {
     world
 }
 
-/// The end of the story, for whoever reads why a test failed.
+/// The end of the story, for whoever reads why a test failed: 100 lines, or `ROTA_SIM_TAIL`.
 pub fn tail(world: &World) -> String {
-    let lines = world.story.iter().rev().take(100).rev();
+    let count = std::env::var("ROTA_SIM_TAIL").ok().and_then(|count| count.parse().ok());
+    let lines = world.story.iter().rev().take(count.unwrap_or(100)).rev();
     lines.map(|(at, line)| format!("{:>9.3} {line}\n", *at as f64 / 1e9)).collect()
 }
 
