@@ -16,12 +16,16 @@ fn slow_cibadmin_waits_until_the_lost_peer_is_fenced() {
     let xml = "<rsc_location id='handler' rsc='bmc' node='n2' score='-INFINITY'/>";
     std::fs::write(&constraint, xml).unwrap();
     let create = format!("cibadmin -C -o constraints -x {}", constraint.display());
+    // A change that has timed out may still be made, so it must not collide with the handler's.
+    let other = hosts.path("other.xml");
+    std::fs::write(&other, xml.replace("handler", "other")).unwrap();
+    let create_other = format!("cibadmin -C -o constraints -x {} -t 2", other.display());
     hosts.power_cut("n2");
     hosts.until("n1", "status", |said| said.contains("WITHOUT quorum"));
 
     scope(|scope| {
         let handler = scope.spawn(|| hosts.tool(&create, None));
-        let limited = hosts.tool(&format!("{create} -t 2"), None);
+        let limited = hosts.tool(&create_other, None);
         // These two start later than the handler, and outlast its former limit.
         let agent = scope.spawn(|| hosts.tool("crm_attribute -n batch-limit -v 3", Some("r")));
         let operator = hosts.run("n1", "property set cluster-delay=61s");
