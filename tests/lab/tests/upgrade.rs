@@ -258,7 +258,10 @@ fn from_deba5c04_by_package_under_systemd() {
             let is_back = || Ok(host.sh(is_replaced).is_ok() && installed::is_whole(host));
             wait_until("the node is back", SOON, is_back).unwrap();
         }
+        assert_eq!((lab.boots(), starts()), before);
         assert!(rota(&hosts[0], "upgrade finalize").contains("finalized"));
     });
-    assert_eq!((lab.boots(), starts()), before);
+    // Finalizing replaces the history with new probes, so any start in it is a restart.
+    wait_until("the probes are done", SOON, || Ok(installed::is_whole(&hosts[0]))).unwrap();
+    assert_eq!((lab.boots(), starts()), (before.0, String::new()));
 }
