@@ -1,5 +1,5 @@
-//! Configuration as the commands that make it: `--output-format cmd`. What no command makes is said in a
-//! comment (`# not exported: …`): nobody is to believe that it is there.
+//! Exports the configuration as commands: `--output-format cmd`. An element that no command can create
+//! becomes a comment (`# not exported: …`), so that the omission is visible.
 
 mod around;
 mod people;

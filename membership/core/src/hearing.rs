@@ -145,8 +145,8 @@ impl Matrix {
         let waited = now.since(self.unsettled_since?);
         let silence = options.timing().silence;
         let patience = if self.current.is_complete() {
-            // Who is deaf loses one after the other: what is left in between is complete, too.
-            // A partition heals one heartbeat at a time: a node must not be fenced for being the last.
+            // An isolated node loses its peers one by one, and each intermediate matrix is complete too.
+            // After a partition, wait for the remaining heartbeats, or the last peer would be fenced.
             if late() || (self.is_healing(nodes) && doubtful()) { silence } else { Duration::ZERO }
         } else if doubtful() {
             silence * DOUBTS_IN_A_ROW

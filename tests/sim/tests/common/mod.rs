@@ -26,7 +26,7 @@ pub fn stands_at(level: u32, setup: Setup) -> World {
     world
 }
 
-/// The end of the story, for whoever reads why a test failed: 100 lines, or `ROTA_SIM_TAIL`.
+/// The last lines of the simulation log, for failure messages. `ROTA_SIM_TAIL` sets how many (default 100).
 pub fn tail(world: &World) -> String {
     let count = std::env::var("ROTA_SIM_TAIL").ok().and_then(|count| count.parse().ok());
     let lines = world.story.iter().rev().take(count.unwrap_or(100)).rev();
