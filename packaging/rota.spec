@@ -35,6 +35,7 @@ for tool in /usr/lib/rota/tools/*; do
 done
 if [ -d /run/systemd/system ]; then
     systemctl daemon-reload
+    systemctl try-restart rota-remoted.service || true
     if systemctl --quiet is-active rotad.service && ! systemctl reload rotad.service; then
         echo "rota: reloading rotad failed, so the previous version may still be running." \
             "'journalctl -u rotad' says why. Fix that, then run 'systemctl reload rotad'." >&2
@@ -44,7 +45,7 @@ fi
 %preun
 # An upgrade leaves the daemon running. A removal moves the resources away first.
 if [ "$1" = 0 ]; then
-    [ ! -d /run/systemd/system ] || systemctl disable --now rotad.service || true
+    [ ! -d /run/systemd/system ] || systemctl disable --now rotad.service rota-remoted.service || true
     for tool in /usr/lib/rota/tools/*; do
         link=/usr/sbin/$(basename "$tool")
         case "$(readlink "$link")" in ../lib/rota/tools/*) rm -f "$link" ;; esac

@@ -107,6 +107,9 @@ impl AgentMetadata for HostAgents {
 
     fn describe(&self, agent: &AgentSpec) -> Option<AgentInfo> {
         match (agent.class.as_str(), &agent.provider) {
+            ("ocf", Some(provider)) if provider == "pacemaker" && agent.agent == "remote" => {
+                Some(crate::edit::connection_agent())
+            }
             ("ocf", Some(provider)) => ocf(&self.ocf().join(provider).join(&agent.agent)),
             ("stonith", _) => fence_agent(&agent.agent),
             // As the runner does: a unit if there is one.

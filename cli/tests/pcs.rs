@@ -35,6 +35,7 @@ const SHOP: &str = r#"<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9
 /// Resources themselves.
 const RESOURCES: &str = "\
 resource create x ocf:heartbeat:Dummy
+resource bundle create x container podman image=i replicas=3 network ip-range-start=10.0.0.5 port-map port=80 internal-port=8080 port-map range=90-95 storage-map source-dir=/a target-dir=/b storage-map source-dir-root=/c target-dir=/d meta priority=1 --disabled
 resource create x ocf:heartbeat:IPaddr2 ip=10.0.0.8 cidr_netmask=24 op monitor interval=30s timeout=9s meta priority=2
 resource create x ocf:pacemaker:Stateful promotable promoted-max=1
 resource create x ocf:heartbeat:Dummy clone interleave=true

@@ -18,6 +18,8 @@ packages          full           the Debian package under lintian, and a failove
 upgrade           full           lab: mixed clusters with earlier releases
 recover           full           lab: recovery from one surviving disk
 pairs             full           lab: two nodes, with and without a witness
+fleet             full           lab: 100 remote nodes lose their gateway
+bundles           full           lab: HAProxy and Galera in podman containers
 nine              full           lab: nine nodes
 siege             full           lab: floods of connections and requests
 ignored           full           tests marked #[ignore], such as the installation of Pacemaker for comparison
@@ -163,6 +165,8 @@ suite_sim() { nextest -E 'package(rota-sim)'; }
 suite_seeds() { nextest --ignore-default-filter -E 'package(rota-sim) & test(/^seeds::long_/)'; }
 suite_recover() { lab_module recover; }
 suite_pairs() { lab_module pairs; }
+suite_fleet() { lab_module fleet; }
+suite_bundles() { require_packages podman crun mariadb-server galera-4 rsync && lab_module bundles; }
 suite_nine() { lab_module nine; }
 suite_siege() { lab_module siege; }
 

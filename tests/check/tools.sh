@@ -132,7 +132,8 @@ install_test_packages() {
         systemd:/lib/systemd/systemd dbus:/lib/systemd/system/dbus.service \
         iproute2:ip nftables:nft iputils-arping:arping iputils-ping:ping \
         strace:strace psmisc:fuser procps:ps util-linux:unshare xz-utils:xz openssl:openssl \
-        redis-server:redis-server redis-tools:redis-cli haproxy:haproxy ansible-core:ansible-playbook python3-apt
+        redis-server:redis-server redis-tools:redis-cli haproxy:haproxy ansible-core:ansible-playbook python3-apt \
+        python3-keystoneauth1
 }
 
 # The databases and queues of tests/services, and their Python clients.

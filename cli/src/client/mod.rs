@@ -26,6 +26,7 @@ use rota_wire::admin::{
     RemoveNodeRequest, SetDelayedRequest, SetPrivateRequest, StatusRequest, StopRequest,
     TryDevicesRequest,
 };
+pub use tokens::TOKEN_VALID;
 use tokio::runtime::LocalRuntime;
 use tonic::metadata::MetadataValue;
 use tonic::transport::{Endpoint, Uri};

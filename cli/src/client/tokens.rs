@@ -2,12 +2,24 @@
 
 use std::time::Duration;
 
-use rota_wire::admin::{TokenRequest, WebLinkRequest};
+use rota_wire::admin::{RemoteTokenRequest, TokenRequest, WebLinkRequest};
 
 use super::Client;
 use crate::error::Error;
 
+/// How long a join token is valid by default.
+pub const TOKEN_VALID: Duration = Duration::from_secs(24 * 3600);
+
 impl Client {
+    /// A join token for a remote or guest node. It replaces an unused one.
+    ///
+    /// # Errors
+    /// When there is no such node, or the cluster has no quorum.
+    pub fn remote_token(&mut self, node: &str, valid: Duration) -> Result<String, Error> {
+        let request = RemoteTokenRequest { valid_seconds: valid.as_secs(), node: node.to_owned() };
+        Ok(self.write(async |mut admin| admin.remote_token(request).await)?.join_line)
+    }
+
     /// A new join line.
     ///
     /// # Errors

@@ -19,13 +19,10 @@ const AT_ONCE: &str = "rename the node in one step: rota cluster node rename OLD
 const JOIN: &str = "Rota has no pcsd and no accounts; 'rota cluster token' prints a join token";
 const NO_ACCOUNTS: &str = "Nothing to do: Rota stores no credentials for other hosts.";
 const HISTORY: &str = "Nothing to do: the fencing history is replicated, and old entries expire.";
-const REMOTE: &str = "remote and guest nodes are not supported; add the host as a full node: rota cluster \
-         token";
 const SITES: &str = "multi-site clusters are not supported; to grant a ticket manually: rota compat \
          crm_ticket --grant";
 const PLACED: &str =
     "'rota resource why ID' explains the placement, and 'rota resource move ID' changes it";
-const BUNDLES: &str = "bundles are not supported; configure the service as a primitive";
 
 const WHICH: &str = "a resource: rota resource enable | disable | restart ID; the daemon: rota cluster \
                      start | stop";
@@ -38,7 +35,10 @@ pub(super) const OLD: &[Command] = &[
     Command::renamed("cluster node clear", "cluster node remove"),
     Command::unsupported("cluster corosync", "write: rota compat corosync.conf"),
     Command::renamed("cluster pcsd-status", "host auth"),
-    Command::unsupported("cluster remote-node", REMOTE),
+    Command::unsupported(
+        "cluster remote-node",
+        "write: rota cluster node add-guest NODE RESOURCE, or remove-guest NODE",
+    ),
     Command::unsupported("cluster edit", EDIT),
     Command::unnecessary("cluster sync", SAME),
     Command::unnecessary("cluster reload", SAME),
@@ -140,8 +140,6 @@ pub(super) const PCS: &[Command] = &[
     Command::unnecessary("host deauth", NO_ACCOUNTS),
     Command::unsupported("pcsd", JOIN),
     Command::unsupported("client", JOIN),
-    Command::unsupported("cluster node add-remote", REMOTE),
-    Command::unsupported("cluster node add-guest", REMOTE),
     Command::unsupported("cluster node rename-corosync", AT_ONCE),
     Command::unsupported("quorum update", MAJORITY),
     Command::unsupported("quorum device", MAJORITY),
@@ -151,7 +149,6 @@ pub(super) const PCS: &[Command] = &[
     Command::unsupported("booth", SITES),
     Command::unsupported("dr", SITES),
     Command::unsupported("resource relocate", PLACED),
-    Command::unsupported("resource bundle", BUNDLES),
     Command::unnecessary("stonith history cleanup", HISTORY),
     Command::unsupported(
         "stonith sbd",

@@ -33,8 +33,18 @@ pub fn status(words: &Words<'_>) -> Result<Option<ExitCode>, Error> {
 
 /// `pcs status nodes [corosync | both | config]`; none for other words.
 pub fn nodes(report: &StatusReport, which: &[&str]) -> Option<String> {
-    let members = || format!("Corosync Nodes:\n{}", by_state(report, &MEMBERS));
-    let managed = || format!("Pacemaker Nodes:\n{}", by_state(report, &STATES));
+    let members = || format!("Corosync Nodes:\n{}", by_state(report, &report.nodes, &MEMBERS));
+    let remotes: Vec<NodeReport> =
+        report.remotes.iter().map(|remote| remote.node.clone()).collect();
+    let managed = || {
+        let remotes = (!remotes.is_empty())
+            .then(|| format!("Pacemaker Remote Nodes:\n{}", by_state(report, &remotes, &STATES)));
+        format!(
+            "Pacemaker Nodes:\n{}{}",
+            by_state(report, &report.nodes, &STATES),
+            remotes.unwrap_or_default()
+        )
+    };
     Some(match which {
         [] => managed(),
         ["corosync"] => members(),
@@ -109,11 +119,11 @@ const fn is_away(node: &NodeReport) -> bool {
     matches!(node.state, NodeCondition::Offline | NodeCondition::Unclean | NodeCondition::Pending)
 }
 
-fn by_state(report: &StatusReport, titles: &[Title]) -> String {
+fn by_state(report: &StatusReport, nodes: &[NodeReport], titles: &[Title]) -> String {
     let runs =
         |node: &NodeReport| report.resources.iter().any(|one| one.nodes.contains(&node.name));
     let line = |(title, is_meant): &Title| {
-        let names = report.nodes.iter().filter(|node| is_meant(node, runs(node)));
+        let names = nodes.iter().filter(|node| is_meant(node, runs(node)));
         let names: String = names.map(|node| format!(" {}", node.name)).collect();
         format!(" {title}:{names}\n")
     };

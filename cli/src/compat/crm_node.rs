@@ -58,7 +58,7 @@ pub fn run(words: &[String]) -> Outcome {
         "quorum" => out!("{}", u8::from(report.quorum)),
         _ => {
             let id = value.unwrap_or_default();
-            let node = report.nodes.iter().find(|node| node.id.to_string() == id);
+            let node = report.each_node().find(|node| node.id.to_string() == id);
             let node = node.ok_or_else(|| {
                 Failure::new(NO_SUCH, format!("crm_node: no node has the number {id}"))
             })?;
@@ -77,7 +77,7 @@ pub fn is_member(node: &NodeReport) -> bool {
 }
 
 fn me(report: &StatusReport) -> Result<&NodeReport, Failure> {
-    let found = report.nodes.iter().find(|node| node.name == report.via);
+    let found = report.each_node().find(|node| node.name == report.via);
     found.ok_or_else(|| Failure::new(NO_SUCH, "crm_node: this node is not a member"))
 }
 

@@ -250,6 +250,13 @@ impl Source {
         if let Some(name) = given.filter(|name| !is_here(name)) {
             return Ok(name.into());
         }
+        let by_host = std::env::var("OCF_RESKEY_CRM_meta_container_attribute_target")
+            .is_ok_and(|it| it == "host");
+        if let Some(host) =
+            std::env::var("OCF_RESKEY_CRM_meta_physical_host").ok().filter(|_| by_host)
+        {
+            return Ok(host.into());
+        }
         // Agents run for a remote node are told on whose behalf.
         if let Ok(name) = std::env::var("OCF_RESKEY_CRM_meta_on_node") {
             return Ok(name.into());

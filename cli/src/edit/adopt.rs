@@ -5,15 +5,16 @@ use std::collections::BTreeSet;
 use rota_cib::resource::Resource;
 use rota_cib::validate::closed::{closed, is_remote};
 use rota_cib::validate::{Problem, Severity, validate};
-use rota_cib::{Cib, Config, Text};
+use rota_cib::{Cib, Config, Text, remote, zone};
+use rota_ids::WallTime;
 
 use super::agents::AgentMetadata;
 use super::{idle, refs, resource};
 
-/// The configuration without what no member could reach, and a line for all that will not be as it was.
+/// The configuration without what Rota cannot run, and a line for all that will not be as it was.
 pub fn adopt(theirs: &Config, agents: &dyn AgentMetadata) -> (Config, Vec<String>) {
     let mut cib = Cib { config: theirs.clone(), ..Cib::default() };
-    rota_node::unreachable::leave_out(&mut cib);
+    rota_node::unreachable::leave_out_invalid(&mut cib);
     let mut kept = cib.config;
     kept.templates.retain(|template| !is_remote(template));
     let gone = &ids(theirs) - &ids(&kept);
@@ -24,6 +25,12 @@ pub fn adopt(theirs: &Config, agents: &dyn AgentMetadata) -> (Config, Vec<String
         }
     }
     remarks.extend(refs::remove(&mut kept, &gone));
+    let remotes = remote::definitions(&kept, WallTime(0), &zone::UTC).into_iter();
+    let hosts = remotes.filter(|it| !matches!(it.kind, remote::Kind::Replica(_)));
+    remarks
+        .extend(hosts.map(|it| {
+            format!("needs rota-remoted: {0}: rota cluster token --remote {0}", it.name)
+        }));
     remarks.extend(validate(&kept).iter().map(|found| match found.severity {
         Severity::Error => format!("error: {found}"),
         Severity::Warning => format!("warning: {found}"),

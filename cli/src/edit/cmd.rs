@@ -9,7 +9,7 @@ pub(super) use around::{all, defaults, levels, nodes, properties, tags};
 use rota_cib::constraint::{Colocation, Constraint, Location, Order, ResourceSet, Role, Ticket};
 use rota_cib::fresh::Ids;
 use rota_cib::nvset::NvSet;
-use rota_cib::resource::{AgentClass, CloneChild, Group, Operation, Primitive, Resource};
+use rota_cib::resource::{AgentClass, Bundle, CloneChild, Group, Operation, Primitive, Resource};
 use rota_cib::rule::Rule;
 use rota_cib::rule_words::to_words;
 use rota_cib::{Config, Text};
@@ -24,8 +24,12 @@ pub(super) fn resources<'c>(
     all: impl Iterator<Item = &'c Resource> + Clone,
     secrets: bool,
 ) -> Vec<String> {
-    let primitives = all.clone().flat_map(Resource::primitives);
-    let mut lines: Vec<String> = primitives.flat_map(|one| primitive(one, secrets)).collect();
+    let mut lines = Vec::new();
+    for resource in all.clone() {
+        let home = if let Resource::Bundle(one) = resource { Some(one) } else { None };
+        lines.extend(home.into_iter().flat_map(bundle));
+        lines.extend(resource.primitives().iter().flat_map(|one| primitive(one, home, secrets)));
+    }
     lines.extend(all.clone().filter_map(Resource::group).flat_map(group));
     for resource in all {
         match resource {
@@ -40,10 +44,7 @@ pub(super) fn resources<'c>(
                 lines.extend(description(&clone.id, &clone.description));
                 lines.extend(no_parameters(&clone.id, &clone.parameters));
             }
-            Resource::Bundle(bundle) => {
-                lines.push(not_written(&bundle.id, "a bundle"));
-            }
-            Resource::Primitive(_) | Resource::Group(_) => {}
+            Resource::Primitive(_) | Resource::Group(_) | Resource::Bundle(_) => {}
         }
     }
     lines
@@ -136,7 +137,27 @@ fn after(keyword: &str, words: Vec<String>) -> Vec<String> {
     }
 }
 
-fn primitive(one: &Primitive, secrets: bool) -> Vec<String> {
+fn bundle(one: &Bundle) -> Vec<String> {
+    let options = |all: &[(Text, Text)]| {
+        all.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>()
+    };
+    let mut words = ["resource", "bundle", "create", &one.id, "container", &one.engine]
+        .map(str::to_owned)
+        .to_vec();
+    words.extend(options(&one.container));
+    if let Some(network) = &one.network {
+        words.extend(after("network", options(&network.attributes)));
+        words.extend(network.ports.iter().flat_map(|map| after("port-map", options(map))));
+    }
+    words.extend(one.storage.iter().flat_map(|map| after("storage-map", options(map))));
+    words.extend(after("meta", pairs(&one.meta)));
+    let rest = conditional(&one.id, &[&one.meta])
+        .into_iter()
+        .chain(description(&one.id, &one.description));
+    [line(words)].into_iter().chain(rest).collect()
+}
+
+fn primitive(one: &Primitive, home: Option<&Bundle>, secrets: bool) -> Vec<String> {
     if let Some(template) = &one.template {
         return vec![not_written(&one.id, &format!("a resource of the template '{template}'"))];
     }
@@ -150,7 +171,12 @@ fn primitive(one: &Primitive, secrets: bool) -> Vec<String> {
     let begin = [area, "create", "--no-default-ops", "--force", "--", &one.id, &agent];
     let operations = one.operations.ops.iter().flat_map(operation).collect();
     let Parameters { open, hidden } = Parameters::of(&one.id, &one.parameters, secrets);
-    let rest = [after("op", operations), after("meta", pairs(&one.meta))].concat();
+    let rest = [
+        after("op", operations),
+        after("meta", pairs(&one.meta)),
+        after("bundle", home.iter().map(|it| it.id.to_string()).collect()),
+    ]
+    .concat();
     let blank = if rest.is_empty() { "" } else { " " };
     let begin = line([begin.map(str::to_owned).to_vec(), open].concat());
     let mut lines = vec![format!("{begin}{hidden}{blank}{}", quoted(&rest))];

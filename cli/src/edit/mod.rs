@@ -7,6 +7,7 @@ mod acl;
 mod adopt;
 mod agents;
 mod alert;
+mod bundle;
 mod catalog;
 mod cmd;
 mod complete;
@@ -25,6 +26,7 @@ mod property;
 mod query;
 mod refs;
 mod relations;
+mod remote;
 mod request;
 mod resource;
 mod rule;
@@ -47,6 +49,7 @@ pub use forecast::consequences;
 pub use verb::{Needs, Verb};
 
 pub use lost::objection as objection_for_lost_nodes;
+pub use remote::connection_agent;
 pub use request::Request;
 pub use rota_cib::secret::{VEIL, is_secret};
 pub use scores::MovedRole;
@@ -72,9 +75,11 @@ pub fn verbs() -> impl Iterator<Item = &'static Verb> + Clone {
         query::VERBS,
         whole::VERBS,
         resource::VERBS,
+        bundle::VERBS,
         constraint::VERBS,
         stonith::VERBS,
         node::VERBS,
+        remote::VERBS,
         property::VERBS,
         tag::VERBS,
         acl::VERBS,

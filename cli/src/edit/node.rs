@@ -68,6 +68,8 @@ pub(super) fn node_names(work: &Work<'_>) -> Vec<String> {
             names.push(guest.to_string());
         }
     }
+    let mut seen = std::collections::BTreeSet::new();
+    names.retain(|name| seen.insert(name.clone()));
     names
 }
 

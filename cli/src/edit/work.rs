@@ -80,6 +80,8 @@ pub struct Outcome {
     pub stopped_first: Option<Config>,
     /// Resources that are gone from the configuration, and are not to run any more when the command ends.
     pub deleted: Vec<Text>,
+    /// A new remote or guest node, for which a join token is printed.
+    pub new_node: Option<Text>,
 }
 
 /// A restart: what has to stop, and how much of it is to run again.

@@ -7,7 +7,7 @@ use std::path::Path;
 use rota_cib::change::{Change, ReplaceConfig};
 use rota_cib::{Config, xml};
 
-use super::place::{CACHE_PORT, Crew, Host, Place, WEB_PORT, file};
+use super::place::{CACHE_PORT, Crew, Place, WEB_PORT, file};
 use crate::client::Client;
 use crate::error::Error;
 
@@ -88,7 +88,7 @@ fn parse(document: &str) -> Result<Config, Error> {
 fn document(place: &Place, crew: Crew, password: &str) -> String {
     let mut resources = String::new();
     let mut constraints = String::new();
-    for host in Host::ALL.into_iter().filter(|host| !crew.is_witness(*host)) {
+    for host in place.hosts().filter(|host| !crew.is_witness(*host)) {
         let device = format!("bmc-{}", host.name());
         resources.push_str(&primitive(
             &device,
@@ -103,6 +103,9 @@ fn document(place: &Place, crew: Crew, password: &str) -> String {
                 ("pcmk_host_list", &host.name()),
             ],
         ));
+        if host.is_remote() {
+            continue;
+        }
         // A host that is to be fenced cannot be trusted to do it.
         constraints.push_str(&format!(
             r#"<rsc_location id="{device}-not-at-home" rsc="{device}" node="{}" score="-INFINITY"/>"#,

@@ -99,15 +99,16 @@ pub fn cut(place: &Place, what: &str, rest: &[&str]) -> Result<(), Error> {
     let follow = Follow::begin(place);
     let all_links = links.len() == usize::from(LINKS);
     if let Some((a, b)) = what.split_once('-') {
-        let (a, b) = (Host::named(a)?, Host::named(b)?);
-        let both = [a, b].into_iter().all(|host| show::would_be_fenced(place, host));
+        let (a, b) = (place.host(a)?, place.host(b)?);
+        let both =
+            [a, b].into_iter().all(|host| !host.is_remote() && show::would_be_fenced(place, host));
         let pair: Vec<Cut> = links.iter().map(|link| wires::between(a, b, *link)).collect();
         wires::set(place, true, &pair)?;
         out!("{} and {} can no longer reach each other.", a.name(), b.name());
         let ends = if all_links && both { Ends::FencedAny } else { Ends::Quiet };
         return follow.until(&ends);
     }
-    let host = Host::named(what)?;
+    let host = place.host(what)?;
     let ends = ends_of_loss(place, host);
     wires::set(place, true, &wires::all_of(host, &links))?;
     if !all_links {
@@ -130,8 +131,8 @@ pub fn cut(place: &Place, what: &str, rest: &[&str]) -> Result<(), Error> {
 pub fn mend(place: &Place, words: &[&str]) -> Result<(), Error> {
     let all: Vec<u8> = (0..LINKS).collect();
     let hosts = match words {
-        [] => Host::ALL.to_vec(),
-        [name] => vec![Host::named(name)?],
+        [] => place.hosts().collect(),
+        [name] => vec![place.host(name)?],
         _ => return Err(Error::Usage("rota sandbox mend [HOST]".to_owned())),
     };
     let cuts: Vec<Cut> = hosts.into_iter().flat_map(|host| wires::all_of(host, &all)).collect();
@@ -155,11 +156,11 @@ pub fn crash(place: &Place, host: Host) -> Result<(), Error> {
     follow.until(&Ends::Quiet)
 }
 
-/// The daemon: `rotad`, but neither its supervisor nor the keepers of its agents.
+/// The daemon, but neither its supervisor nor the keepers of its agents.
 fn daemons(place: &Place, host: Host) -> Vec<nix::unistd::Pid> {
     find(Whose::Of(&place.host_dir(host)))
         .into_iter()
-        .filter(|pid| program(*pid).as_deref() == Some("rotad"))
+        .filter(|pid| program(*pid).as_deref() == Some(host.daemon()))
         .filter(|pid| {
             let line = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
             let mut words = line.split(|byte| *byte == 0);
@@ -174,7 +175,7 @@ fn daemons(place: &Place, host: Host) -> Vec<nix::unistd::Pid> {
 /// When it does not run.
 pub fn fail(place: &Place, name: &str) -> Result<(), Error> {
     let pid_file = |host| place.run_dir(host).join(format!("services/{name}.pid"));
-    let running = Host::ALL.into_iter().find_map(|host| {
+    let running = place.hosts().find_map(|host| {
         let pid: i32 = std::fs::read_to_string(pid_file(host)).ok()?.trim().parse().ok()?;
         let pid = nix::unistd::Pid::from_raw(pid);
         let alive = find(Whose::Of(&place.host_dir(host))).contains(&pid);

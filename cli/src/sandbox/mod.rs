@@ -27,7 +27,7 @@ use place::{Crew, Host, Place};
 /// The commands of this module.
 pub const COMMANDS: &[args::Command] = &[args::Command::new(
     "sandbox",
-    "[up] [--hosts HOSTS]\nstatus | watch | down\n\
+    "[up] [--hosts HOSTS] [--remotes COUNT]\nstatus | watch | down\n\
      kill | freeze | thaw | cut | mend | crash HOST\nexec HOST COMMAND…",
     concat!("Run a three-node test cluster on this machine\n\n", include_str!("help.txt")),
     |words| run(words.owned()),
@@ -44,32 +44,34 @@ const HELP: &str = include_str!("help.txt");
 pub fn run(args: &[String]) -> Result<(), Error> {
     let words: Vec<&str> = args.iter().map(String::as_str).collect();
     match words.as_slice() {
-        [] | ["up"] => up::up(Crew::Three),
+        [] | ["up"] => up::up((Crew::Three, 0)),
         ["up", rest @ ..] | rest
-            if rest.first().is_some_and(|word| word.starts_with("--hosts")) =>
+            if rest.first().is_some_and(|word| {
+                word.starts_with("--hosts") || word.starts_with("--remotes")
+            }) =>
         {
             up::up(Crew::named(rest)?)
         }
 
         ["status"] => show::status(&Place::existing()?),
         ["watch"] => story::watch(&Place::existing()?),
-        ["kill", host] => faults::kill(&Place::existing()?, Host::named(host)?),
-        ["freeze", host] => faults::freeze(&Place::existing()?, Host::named(host)?),
-        ["thaw", host] => faults::thaw(&Place::existing()?, Host::named(host)?),
+        ["kill", host] => faults::kill(&Place::existing()?, Place::existing()?.host(host)?),
+        ["freeze", host] => faults::freeze(&Place::existing()?, Place::existing()?.host(host)?),
+        ["thaw", host] => faults::thaw(&Place::existing()?, Place::existing()?.host(host)?),
         ["cut", what, rest @ ..] => faults::cut(&Place::existing()?, what, rest),
         ["mend", rest @ ..] => faults::mend(&Place::existing()?, rest),
-        ["crash", host] => faults::crash(&Place::existing()?, Host::named(host)?),
+        ["crash", host] => faults::crash(&Place::existing()?, Place::existing()?.host(host)?),
         ["fail", service] => faults::fail(&Place::existing()?, service),
         ["log", rest @ ..] => show::log(&Place::existing()?, rest),
         ["down"] => down::down(),
         ["exec", host, ..] => {
-            exec(&Place::existing()?, Host::named(host)?, args.get(2..).unwrap_or(&[]))
+            exec(&Place::existing()?, Place::existing()?.host(host)?, args.get(2..).unwrap_or(&[]))
         }
         // What its own parts call.
         ["power", host, words @ ..] => {
-            power::command(&Place::existing()?, Host::named(host)?, words)
+            power::command(&Place::existing()?, Place::existing()?.host(host)?, words)
         }
-        ["boot", host] => power::boot(&Place::existing()?, Host::named(host)?),
+        ["boot", host] => power::boot(&Place::existing()?, Place::existing()?.host(host)?),
         ["wires"] => wires::run(&Place::existing()?),
         ["serve", rest @ ..] => service::run(rest),
         _ => Err(Error::Usage(format!("there is no 'rota sandbox {}'\n\n{HELP}", args.join(" ")))),

@@ -41,22 +41,30 @@ const SOCKET_PATH_MAX: usize = 107 - "/n1/run/rota.sock".len();
 pub struct Host(pub u8);
 
 impl Host {
-    /// All hosts.
-    pub const ALL: [Self; 3] = [Self(1), Self(2), Self(3)];
+    /// The members.
+    pub const MEMBERS: [Self; 3] = [Self(1), Self(2), Self(3)];
 
-    /// The host of that name.
-    ///
-    /// # Errors
-    /// When there is none.
-    pub fn named(name: &str) -> Result<Self, Error> {
-        Self::ALL.into_iter().find(|host| host.name() == name).ok_or_else(|| {
-            Error::Usage(format!("there is no host '{name}'; the hosts are n1, n2 and n3"))
-        })
+    /// The most remote nodes that a sandbox can have.
+    pub const REMOTES_MAX: u8 = 6;
+
+    /// The members, then this many remote nodes.
+    pub fn with_remotes(remotes: u8) -> impl Iterator<Item = Self> {
+        (1..=3 + remotes).map(Self)
+    }
+
+    /// Whether it runs `rota-remoted`.
+    pub const fn is_remote(self) -> bool {
+        self.0 > 3
     }
 
     /// Its name.
     pub fn name(self) -> String {
-        format!("n{}", self.0)
+        if self.is_remote() { format!("r{}", self.0 - 3) } else { format!("n{}", self.0) }
+    }
+
+    /// The name of its daemon.
+    pub const fn daemon(self) -> &'static str {
+        if self.is_remote() { "rota-remoted" } else { "rotad" }
     }
 }
 
@@ -70,18 +78,34 @@ pub enum Crew {
 }
 
 impl Crew {
-    /// What `--hosts 2+1` or `--hosts=2+1` says.
+    /// The members and the number of remote nodes that `--hosts` and `--remotes` ask for.
     ///
     /// # Errors
-    /// For other numbers.
-    pub fn named(words: &[&str]) -> Result<Self, Error> {
-        match words {
-            ["--hosts", "3"] | ["--hosts=3"] => Ok(Self::Three),
-            ["--hosts", "2+1"] | ["--hosts=2+1"] => Ok(Self::TwoAndWitness),
-            _ => {
-                Err(Error::Usage("--hosts: give 3, or 2+1 for two hosts and a witness".to_owned()))
+    /// For other options or numbers.
+    pub fn named(words: &[&str]) -> Result<(Self, u8), Error> {
+        let words: Vec<&str> = words.iter().flat_map(|word| word.splitn(2, '=')).collect();
+        let (mut crew, mut remotes) = (Self::Three, 0);
+        for option in words.chunks(2) {
+            match option {
+                ["--hosts", "3"] => crew = Self::Three,
+                ["--hosts", "2+1"] => crew = Self::TwoAndWitness,
+                ["--remotes", rest @ ..] => {
+                    let count = rest
+                        .first()
+                        .and_then(|it| it.parse().ok())
+                        .filter(|it| *it <= Host::REMOTES_MAX);
+                    remotes = count.ok_or_else(|| {
+                        Error::Usage(format!("--remotes: give 0 to {}", Host::REMOTES_MAX))
+                    })?;
+                }
+                _ => {
+                    return Err(Error::Usage(
+                        "--hosts: give 3, or 2+1 for two hosts and a witness".to_owned(),
+                    ));
+                }
             }
         }
+        Ok((crew, remotes))
     }
 
     /// Whether this host is there for its vote. It has a power switch, and no fence device: it needs none.
@@ -95,9 +119,26 @@ impl Crew {
 pub struct Place {
     dir: PathBuf,
     network: u8,
+    remotes: u8,
 }
 
 impl Place {
+    /// Its hosts, members first.
+    pub fn hosts(&self) -> impl Iterator<Item = Host> + use<> {
+        Host::with_remotes(self.remotes)
+    }
+
+    /// The host of that name.
+    ///
+    /// # Errors
+    /// When there is none.
+    pub fn host(&self, name: &str) -> Result<Host, Error> {
+        self.hosts().find(|host| host.name() == name).ok_or_else(|| {
+            let names: Vec<String> = self.hosts().map(Host::name).collect();
+            Error::Usage(format!("there is no host '{name}'; the hosts are {}", names.join(", ")))
+        })
+    }
+
     /// Where the sandbox of this user is, or would be.
     pub fn directory() -> PathBuf {
         if let Some(dir) = std::env::var_os(VARIABLE) {
@@ -124,7 +165,11 @@ impl Place {
             .ok()
             .and_then(|text| text.trim().parse().ok())
             .ok_or_else(none)?;
-        Ok(Self { dir, network })
+        let remotes = (1..=Host::REMOTES_MAX)
+            .take_while(|it| dir.join(format!("r{it}")).exists())
+            .last()
+            .unwrap_or(0);
+        Ok(Self { dir, network, remotes })
     }
 
     /// Makes the directory for a new one and picks addresses that nobody uses. No other sandbox picks them
@@ -132,7 +177,7 @@ impl Place {
     ///
     /// # Errors
     /// When the directory cannot be made, or no network is free.
-    pub fn create() -> Result<(Self, Claim), Error> {
+    pub fn create(remotes: u8) -> Result<(Self, Claim), Error> {
         let dir = Self::directory();
         if dir.as_os_str().len() > SOCKET_PATH_MAX || !dir.is_absolute() {
             return Err(Error::Usage(format!(
@@ -152,9 +197,9 @@ impl Place {
                 "no network in 127.0.0.0/8 is free: too many sandboxes are running".to_owned(),
             )
         })?;
-        let place = Self { dir, network };
+        let place = Self { dir, network, remotes };
         place.write("network", &network.to_string())?;
-        for host in Host::ALL {
+        for host in place.hosts() {
             let dir = place.host_dir(host);
             fs::create_dir(&dir).map_err(|error| file("creating", &dir, &error))?;
         }
@@ -207,7 +252,7 @@ impl Place {
 
     /// What a host's daemon writes.
     pub fn log(&self, host: Host) -> PathBuf {
-        self.host_dir(host).join("rotad.log")
+        self.host_dir(host).join(format!("{}.log", host.daemon()))
     }
 
     /// Where a host's daemon answers the command line.
@@ -234,7 +279,7 @@ impl Place {
     pub fn owner(&self, ip: IpAddr) -> Option<Host> {
         let IpAddr::V4(ip) = ip else { return None };
         let [_, network, host, _] = ip.octets();
-        Host::ALL.into_iter().find(|h| network == self.network && host == h.0 + 10)
+        self.hosts().find(|h| network == self.network && host == h.0 + 10)
     }
 
     /// A host's BMC.
@@ -301,7 +346,7 @@ fn free_network() -> Option<(u8, Claim)> {
 }
 
 fn is_free(network: u8) -> bool {
-    let place = Place { dir: PathBuf::new(), network };
+    let place = Place { dir: PathBuf::new(), network, remotes: 0 };
     TcpListener::bind(place.known(Host(1), 0)).is_ok()
         && TcpListener::bind(place.service()).is_ok()
         && std::net::UdpSocket::bind(place.bmc(Host(1))).is_ok()
@@ -319,9 +364,9 @@ mod tests {
 
     #[test]
     fn every_address_is_another_one_and_cables_know_their_host() {
-        let place = Place { dir: "/nowhere".into(), network: 7 };
+        let place = Place { dir: "/nowhere".into(), network: 7, remotes: Host::REMOTES_MAX };
         let mut all = vec![place.service()];
-        for host in Host::ALL {
+        for host in place.hosts() {
             all.push(place.bmc(host));
             all.push((place.services_of(host), WEB_PORT).into());
             for link in 0..LINKS {

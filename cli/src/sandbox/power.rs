@@ -107,7 +107,7 @@ pub fn boot(place: &Place, host: Host) -> Result<(), Error> {
         fs::remove_dir_all(&kept).map_err(|error| file("erasing", &kept, &error))?;
     }
     fs::create_dir(&kept).map_err(|error| file("creating", &kept, &error))?;
-    let program = sibling("rotad");
+    let program = sibling(host.daemon());
     let error =
         Command::new(&program).args(["supervise", "--config"]).arg(place.host_dir(host)).exec();
     Err(Error::File(format!("starting {}: {error}", program.display())))

@@ -34,7 +34,7 @@ pub fn report_of(place: &Place, host: Host) -> Option<StatusReport> {
 
 /// The report of whoever knows best: with quorum before without, a later view before an earlier.
 pub fn best_report(place: &Place) -> Option<StatusReport> {
-    Host::ALL
+    Host::MEMBERS
         .into_iter()
         .filter_map(|host| report_of(place, host))
         .max_by_key(|report| (report.quorum, report.view, report.dc.as_ref() == Some(&report.via)))
@@ -43,7 +43,7 @@ pub fn best_report(place: &Place) -> Option<StatusReport> {
 /// Whether the others count on a host, and would fence it if it fell silent.
 pub fn would_be_fenced(place: &Place, host: Host) -> bool {
     let Some(report) = best_report(place) else { return false };
-    let found = report.nodes.iter().find(|node| node.name.as_str() == host.name());
+    let found = report.each_node().find(|node| node.name.as_str() == host.name());
     let is_there = |state| !matches!(state, NodeCondition::Offline | NodeCondition::Pending);
     report.fencing && found.is_some_and(|node| !node.witness && is_there(node.state))
 }
@@ -70,7 +70,7 @@ pub fn status(place: &Place) -> Result<(), Error> {
 pub fn text(place: &Place) -> Result<String, Error> {
     let cuts = wires::cuts(place)?;
     let mut out = format!("Sandbox in {}\n", place.dir().display());
-    for host in Host::ALL {
+    for host in place.hosts() {
         let name = host.name();
         out.push_str(&format!("  {name}  {}", condition(place, host)));
         out.push_str(&cables(host, &cuts));
@@ -96,7 +96,7 @@ fn cables(host: Host, cuts: &BTreeSet<Cut>) -> String {
             out.push_str(&format!(", cable {link} cut"));
             continue;
         }
-        for other in Host::ALL.into_iter().filter(|other| *other != host) {
+        for other in Host::MEMBERS.into_iter().filter(|other| *other != host) {
             // Of a host whose cable is pulled nothing need be said at the others.
             let deaf = cuts.contains(&wires::between(host, other, link));
             if deaf && !is_cut_off(other, link) {
@@ -127,8 +127,8 @@ fn condition(place: &Place, host: Host) -> &'static str {
 /// When there is no such host or log.
 pub fn log(place: &Place, words: &[&str]) -> Result<(), Error> {
     let hosts = match words {
-        [] => Host::ALL.to_vec(),
-        [name] => vec![Host::named(name)?],
+        [] => place.hosts().collect(),
+        [name] => vec![place.host(name)?],
         _ => return Err(Error::Usage("rota sandbox log [HOST]".to_owned())),
     };
     for host in hosts {

@@ -101,8 +101,9 @@ impl Follow {
         let mut proven = BTreeSet::new();
         loop {
             for line in self.logs.new_lines() {
-                if let Some(host) = Host::ALL
-                    .into_iter()
+                if let Some(host) = self
+                    .place
+                    .hosts()
                     .find(|host| line.text.starts_with(&format!("{} is off", host.name())))
                 {
                     proven.insert(host);
@@ -234,8 +235,8 @@ impl Line {
 impl Logs {
     fn from_now(place: &Place) -> Self {
         let began = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        let files = Host::ALL
-            .into_iter()
+        let files = place
+            .hosts()
             .map(|host| {
                 let path = place.log(host);
                 let length = std::fs::metadata(&path).map_or(0, |found| found.len());

@@ -1,5 +1,6 @@
 //! `rota sandbox up`: from nothing to a cluster that serves.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::io::{BufRead, BufReader, Write};
 use std::os::unix::fs::PermissionsExt;
@@ -28,7 +29,7 @@ const LOOK_AGAIN: Duration = Duration::from_millis(20);
 ///
 /// # Errors
 /// When it does not come up; what came up stays, to be looked at.
-pub fn up(crew: Crew) -> Result<(), Error> {
+pub fn up((crew, remotes): (Crew, u8)) -> Result<(), Error> {
     let dir = Place::directory();
     if check_ours(&dir)? {
         if !find(Whose::Below(&dir)).is_empty() {
@@ -38,16 +39,17 @@ pub fn up(crew: Crew) -> Result<(), Error> {
         // Its processes are gone, with the machine's power perhaps; nothing of it is of use.
         down::down()?;
     }
-    for program in ["rotad", "rota-bmc"] {
+    for program in ["rotad", "rota-bmc"].into_iter().chain((remotes > 0).then_some("rota-remoted"))
+    {
         if !found(&sibling(program)) {
             return Err(Error::Refused(format!(
-                "{program} is not beside this program: build it too (-p rotad -p \
+                "{program} is not beside this program: build it too (-p rotad -p rota-remoted -p \
                  rota-fencing-devices), or run ./sandbox at the repository's top"
             )));
         }
     }
     let began = Instant::now();
-    let (place, _claim) = Place::create()?;
+    let (place, _claim) = Place::create(remotes)?;
     build(&place, crew).map_err(|error| {
         Error::Refused(format!(
             "the sandbox failed to start: {error}\n'rota sandbox log' shows the daemon logs, and 'rota sandbox down' \
@@ -80,10 +82,10 @@ fn build(place: &Place, crew: Crew) -> Result<(), Error> {
     let path = place.dir().join("bmc-accounts");
     fs::set_permissions(&path, fs::Permissions::from_mode(0o600))
         .map_err(|error| file("protecting", &path, &error))?;
-    for host in Host::ALL {
+    for host in place.hosts() {
         start_bmc(place, host, &path)?;
     }
-    for host in Host::ALL {
+    for host in Host::MEMBERS {
         step(&if host == Host(1) {
             "n1 founds the cluster".to_owned()
         } else {
@@ -99,6 +101,15 @@ fn build(place: &Place, crew: Crew) -> Result<(), Error> {
     step("fencing and services are configured");
     let mut client = Client::connect_to(&place.socket(Host(1)))?;
     agents::configure(&mut client, place, crew, &password)?;
+    for host in place.hosts().filter(|host| host.is_remote()) {
+        step(&format!("{} joins as a remote node", host.name()));
+        enroll_remote(place, host)?;
+        power::on(place, host)?;
+    }
+    until("the remote nodes are online", || {
+        show::report_of(place, Host(1))
+            .is_some_and(|report| report.remotes.iter().all(|it| it.node.is_well()))
+    })?;
     until("the service answers", || {
         service::ask(place.service(), Duration::from_secs(1)).is_some()
     })?;
@@ -161,7 +172,7 @@ fn enroll(place: &Place, host: Host, crew: Crew) -> Result<(), Error> {
     if host == Host(1) {
         words.extend(["init".into(), "sandbox".into()]);
     } else {
-        words.extend(["join".into(), join_line(place)?]);
+        words.extend(["join".into(), token(place, &["cluster", "token"])?]);
     }
     words.extend(["--config".into(), place.host_dir(host).to_string_lossy().into_owned()]);
     words.extend(["--node".into(), host.name(), "--no-start".into()]);
@@ -172,8 +183,30 @@ fn enroll(place: &Place, host: Host, crew: Crew) -> Result<(), Error> {
     rota(place, host, &words).map(drop)
 }
 
-fn join_line(place: &Place) -> Result<String, Error> {
-    let told = rota(place, Host(1), &["cluster".into(), "token".into()])?;
+/// The members check both of a remote node's cables.
+fn enroll_remote(place: &Place, host: Host) -> Result<(), Error> {
+    let (name, first) = (host.name(), place.known(host, 0));
+    let (address, port) = (first.ip().to_string(), format!("port={}", first.port()));
+    let networks = format!("networks=second:{}", place.known(host, 1).ip());
+    let token =
+        token(place, &["cluster", "node", "add-remote", &name, &address, &port, &networks])?;
+    // A JSON string is also a TOML string.
+    let line = |name: &str, value: &str| format!("{name} = {}\n", serde_json::Value::from(value));
+    let mut settings = line("bind", &place.own(host, 0).ip().to_string());
+    settings += &line("ocf_root", &place.ocf_root().to_string_lossy());
+    settings += &line("tools_dir", &place.tools().to_string_lossy());
+    settings += "[agent_env]\n";
+    settings.extend(agent_env(place, host)?.iter().map(|(name, value)| line(name, value)));
+    place.write(&format!("{name}/rota-remoted.toml"), &settings)?;
+    let mut join = Command::new(sibling(host.daemon()));
+    output(join.args(["join", &token, "--no-start", "--config"]).arg(place.host_dir(host)))
+        .map(drop)
+}
+
+/// The token that a command prints on n1.
+fn token(place: &Place, command: &[&str]) -> Result<String, Error> {
+    let told =
+        rota(place, Host(1), &command.iter().map(|word| (*word).to_owned()).collect::<Vec<_>>())?;
     told.split_whitespace()
         .find(|word| word.starts_with("rota1-"))
         .map(str::to_owned)
@@ -182,9 +215,11 @@ fn join_line(place: &Place) -> Result<String, Error> {
 
 /// Runs `rota WORDS` and gives back what it printed.
 fn rota(place: &Place, host: Host, words: &[String]) -> Result<String, Error> {
-    let done = Command::new(own_program()?)
-        .args(words)
-        .env("ROTA_SOCKET", place.socket(host))
+    output(Command::new(own_program()?).args(words).env("ROTA_SOCKET", place.socket(host)))
+}
+
+fn output(command: &mut Command) -> Result<String, Error> {
+    let done = command
         .env_remove(MARK)
         .stdin(Stdio::null())
         .output()
@@ -203,8 +238,13 @@ fn adapt(place: &Place, host: Host) -> Result<(), Error> {
     settings.ocf_root = Some(place.ocf_root());
     settings.tools_dir = Some(place.tools());
     settings.metrics = Some(place.page(host));
+    settings.agent_env = agent_env(place, host)?;
+    Ok(directory.write_settings(&settings)?)
+}
+
+fn agent_env(place: &Place, host: Host) -> Result<BTreeMap<String, String>, Error> {
     let text = |path: PathBuf| path.to_string_lossy().into_owned();
-    settings.agent_env = [
+    Ok([
         (MARK.to_owned(), text(place.host_dir(host))),
         // Where agents keep what a boot forgets: the hosts share one /run.
         ("HA_RSCTMP".to_owned(), text(place.agents_dir(host))),
@@ -212,8 +252,7 @@ fn adapt(place: &Place, host: Host) -> Result<(), Error> {
         ("ROTA_SANDBOX_IP".to_owned(), place.services_of(host).to_string()),
         ("ROTA_SANDBOX_PROGRAM".to_owned(), text(own_program()?)),
     ]
-    .into();
-    Ok(directory.write_settings(&settings)?)
+    .into())
 }
 
 fn is_member(place: &Place, name: &str) -> bool {
@@ -267,6 +306,10 @@ fn what_next(place: &Place, crew: Crew) -> String {
                 "power it on again, which the cluster does not do".into(),
             ),
         );
+    }
+    if place.hosts().any(Host::is_remote) {
+        tries
+            .insert(2, (format!("{me} kill r1"), "cut a remote node's power: it is fenced".into()));
     }
     let width = tries.iter().map(|(command, _)| command.len()).max().unwrap_or(0);
     let mut out = "Three hosts, each with two cables and a BMC. What to try next:".to_owned();

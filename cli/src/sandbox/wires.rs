@@ -39,7 +39,8 @@ pub fn between(a: Host, b: Host, link: u8) -> Cut {
 
 /// All cuts that part a host from all others on the given links.
 pub fn all_of(host: Host, links: &[u8]) -> Vec<Cut> {
-    let others = Host::ALL.into_iter().filter(|other| *other != host);
+    let others = Host::with_remotes(if host.is_remote() { 0 } else { Host::REMOTES_MAX })
+        .filter(|other| *other != host);
     others.flat_map(|other| links.iter().map(move |link| between(host, other, *link))).collect()
 }
 
@@ -104,10 +105,14 @@ pub fn run(place: &Place) -> Result<(), Error> {
 
 async fn serve(place: &Place) -> std::io::Result<()> {
     let (cuts, seen) = watch::channel(Cuts::new());
-    for host in Host::ALL {
+    for host in place.hosts() {
         for link in 0..LINKS {
             let end = Arc::new(End { place: place.clone(), host, link, cuts: seen.clone() });
             let udp = UdpSocket::bind(place.known(host, link)).await?;
+            if host.is_remote() {
+                tokio::spawn(end.relay_checks(Arc::new(udp)));
+                continue;
+            }
             let tcp = TcpListener::bind(place.known(host, link)).await?;
             tokio::spawn(Arc::clone(&end).relay_datagrams(udp));
             tokio::spawn(end.relay_connections(tcp));
@@ -165,6 +170,25 @@ impl End {
             if let (false, Some(datagram)) = (is_cut, buffer.get(..length)) {
                 let _ = socket.send_to(datagram, to).await;
             }
+        }
+    }
+
+    /// A network check does not name its sender, so it is dropped only if the cable is cut for all members.
+    async fn relay_checks(self: Arc<Self>, socket: Arc<UdpSocket>) {
+        let (to, own) = (self.place.own(self.host, 0), self.place.known(self.host, self.link).ip());
+        loop {
+            let mut datagram = [0; 64];
+            let Ok((length, from)) = socket.recv_from(&mut datagram).await else { continue };
+            if all_of(self.host, &[self.link]).iter().all(|cut| self.cuts.borrow().contains(cut)) {
+                continue;
+            }
+            let socket = Arc::clone(&socket);
+            tokio::spawn(tokio::time::timeout(PATIENCE, async move {
+                let far = UdpSocket::bind((own, 0)).await?;
+                far.send_to(&datagram[..length], to).await?;
+                let length = far.recv(&mut datagram).await?;
+                socket.send_to(&datagram[..length], from).await
+            }));
         }
     }
 
@@ -233,7 +257,8 @@ mod tests {
         for cut in all_of(Host(2), &[0, 1]) {
             assert_eq!(read_cut(&write_cut(&cut)), Some(cut));
         }
-        assert_eq!(all_of(Host(2), &[0, 1]).len(), 4);
+        assert_eq!(all_of(Host(2), &[0, 1]).len(), 16);
+        assert_eq!(all_of(Host(4), &[0, 1]).len(), 6);
         assert_eq!(read_cut("1-x-0"), None);
     }
 }

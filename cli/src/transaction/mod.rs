@@ -165,6 +165,11 @@ fn finish(
         eprintln!("{message}");
     }
     crate::output::say(&outcome.text);
+    if let Some(node) = &outcome.new_node {
+        let token = client.remote_token(node, crate::client::TOKEN_VALID)?;
+        eprintln!("Run this on {node} (the token is valid once, for a day):");
+        out!("rota-remoted join {token}");
+    }
     let asked = timeout(outcome);
     let (is_passing, is_deletion) =
         (!outcome.remove_when_settled.is_empty(), !outcome.deleted.is_empty());

@@ -87,7 +87,7 @@ impl Restart {
     /// Its instances that are active, with their places. What a lost host had is recovered, and not restarted.
     fn active<'r>(&self, report: &'r StatusReport) -> Vec<(&'r ResourceReport, &'r NodeName)> {
         let is_lost = |name: &NodeName| {
-            let node = report.nodes.iter().find(|node| node.name == *name);
+            let node = report.each_node().find(|node| node.name == *name);
             node.is_some_and(|node| {
                 matches!(node.state, NodeCondition::Unclean | NodeCondition::Offline)
             })

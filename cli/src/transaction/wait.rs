@@ -103,7 +103,7 @@ fn give_up_a_failed_role(client: &mut Client, put: &Temporary) -> Result<(), Err
 
 /// Names, once each, the lost nodes that may be waited for: that can take until somebody acts.
 fn tell_who_holds_up(client: &mut Client, told: &mut BTreeSet<NodeName>) {
-    let nodes = client.status().into_iter().flat_map(|report| report.nodes);
+    let nodes = client.status().into_iter().flat_map(|report| report.absent_nodes());
     for name in nodes.filter(|node| node.state == NodeCondition::Unclean).map(|node| node.name) {
         if told.insert(name.clone()) {
             eprintln!(

@@ -112,7 +112,11 @@ fn nodes(screen: &Screen, size: Size, look: Look) -> Vec<Line<'static>> {
     let shown = window(all.len(), at, size.height);
     let mut lines = vec![look.title(heading("Nodes", &shown, all.len(), ""))];
     for (place, node) in all.iter().enumerate().take(shown.end).skip(shown.start) {
-        let text = format!("  {:<16} {}", node.name.as_str(), status::of_node(node));
+        let text = format!(
+            "  {:<16} {}",
+            node.name.as_str(),
+            status::of_any_node(node, screen.report.as_ref())
+        );
         lines.push(look.row(text, look.of_node(node), has_keys && place == at, size.width));
     }
     lines
@@ -130,7 +134,7 @@ fn resources(screen: &Screen, size: Size, look: Look) -> Vec<Line<'static>> {
         only.push_str(&format!(", with '{}'", screen.filter));
     }
     let mut lines = vec![look.title(heading("Resources", &shown, all.len(), &only))];
-    let known = screen.report.as_ref().map_or(&[][..], |report| &report.nodes);
+    let known = &screen.report.as_ref().map(|report| report.absent_nodes()).unwrap_or_default();
     let widest = all.iter().map(|one| name_of(one).chars().count()).max().unwrap_or_default();
     let column = widest.min(size.width * 2 / 5);
     for (place, one) in all.iter().enumerate().take(shown.end).skip(shown.start) {

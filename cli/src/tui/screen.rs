@@ -148,16 +148,17 @@ impl Screen {
 
     /// The nodes that are shown.
     pub fn nodes(&self) -> Vec<&NodeReport> {
-        self.report.iter().flat_map(|report| &report.nodes).collect()
+        self.report.iter().flat_map(StatusReport::each_node).collect()
     }
 
     /// The resources that are shown.
     pub fn resources(&self) -> Vec<&ResourceReport> {
         let Some(report) = &self.report else { return Vec::new() };
         let filter = self.filter.to_lowercase();
+        let absent = report.absent_nodes();
         let fits = |one: &&ResourceReport| {
-            let line = || format!("{} {}", name_of(one), status::of_resource(one, &report.nodes));
-            (!self.is_only_trouble || one.health(&report.nodes).needs_attention())
+            let line = || format!("{} {}", name_of(one), status::of_resource(one, &absent));
+            (!self.is_only_trouble || one.health(&absent).needs_attention())
                 && (filter.is_empty() || line().to_lowercase().contains(&filter))
         };
         report.resources.iter().filter(fits).collect()

@@ -177,13 +177,15 @@ fn doors() -> [(&'static str, String); 5] {
              <resources>{resources}</resources><constraints/>{rest}</configuration><status/></cib>"
         )
     };
-    let remote = "<primitive id='r1' class='ocf' provider='pacemaker' type='remote'/>";
+    let remote = "<primitive id='r1' class='ocf' provider='pacemaker' type='remote'>\
+                  <instance_attributes id='i'><nvpair id='n' name='fence_when_lost' value='storage'/>\
+                  </instance_attributes></primitive>";
     let template = "<template id='t' class='ocf' provider='pacemaker' type='remote'/>";
     let guest = "<primitive id='vm' class='ocf' provider='heartbeat' type='VirtualDomain'>\
-                 <meta_attributes id='m'><nvpair id='n' name='remote-node' value='g1'/>\
+                 <meta_attributes id='m'><nvpair id='n' name='remote-node' value='vm'/>\
                  </meta_attributes></primitive>";
     let bundle = "<bundle id='b'><docker image='i'/>\
-                  <primitive id='in' class='ocf' provider='heartbeat' type='Dummy'/></bundle>";
+                  <primitive id='in' class='ocf' provider='pacemaker' type='remote'/></bundle>";
     let long = format!(
         "<primitive id='big' class='ocf' provider='heartbeat' type='Dummy'>\
          <instance_attributes id='m'><nvpair id='n' name='state' value='{}'/>\
@@ -194,7 +196,7 @@ fn doors() -> [(&'static str, String); 5] {
         ("r1", configuration("", remote, "")),
         ("t", configuration("", template, "")),
         ("vm", configuration("", guest, "")),
-        ("b", configuration("", bundle, "")),
+        ("in", configuration("", bundle, "")),
         ("big", configuration("", &long, "")),
     ]
 }

@@ -11,9 +11,9 @@ use rota_tree::Element;
 use tonic::Status;
 
 use crate::access::user::User;
-use crate::clock::now;
 use crate::inputs::Inputs;
 use crate::rpc::{run_blocking, shutting_down};
+use rota_host::clock::now;
 
 /// The permission that a request needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -6,7 +6,7 @@ mod cluster;
 mod commit;
 mod fence;
 mod history;
+pub mod restricted;
 pub mod server;
-mod socket;
 pub mod status;
 pub mod web;

@@ -28,15 +28,24 @@ use crate::peer::keys::Keys;
 use crate::peer::links::Links;
 use crate::peer::server::Listener;
 use crate::planner::Planner;
+use crate::remotes::checks::NetworkChecks;
+use crate::remotes::replicas::Replicas;
+use crate::remotes::streams::Streams;
 use crate::storage::consistency::{self, Digester};
 use crate::storage::disk_space::DiskSpace;
-use crate::storage::{runtime, versions};
-use crate::systemd;
+use crate::storage::versions;
+use rota_host::{runtime, systemd};
 
 /// The components that act for the node.
 pub struct Effects {
     /// Resource agents.
     pub agents: Agents,
+    /// The streams of remote nodes.
+    pub streams: Streams,
+    /// The sockets of the bundle replicas on this host.
+    pub replicas: Replicas,
+    /// The network checks of remote nodes.
+    pub network_checks: NetworkChecks,
     /// Fence devices.
     pub devices: Devices,
     /// The tie-breaker of a two-node fence race.
@@ -92,9 +101,11 @@ impl Effects {
         match effect {
             Effect::Raft { to, message } => self.peers.send_raft(to, message),
             Effect::Peer { to, message } => self.peers.send(to, &message),
-            Effect::RunAgent { run, op } => self.agents.run(run, *op),
-            Effect::CancelAgent(run) => self.agents.cancel(run),
-            Effect::ForgetRun(run) => self.agents.forget(run),
+            Effect::RunAgent { run, op } => self.agents.run(run, self.replicas.prepare(*op, state)),
+            Effect::CancelAgent(run) => self.agents.resources.cancel(run),
+            Effect::ForgetRun(run) => self.agents.resources.forget(run),
+            Effect::Remote { stream, message } => self.streams.send(stream, &message),
+            Effect::CheckNetworks(targets) => self.network_checks.run(targets),
             Effect::Plan(job) => self.planner.ask(job),
             Effect::Digest(job) => self.digester.submit(job),
             Effect::Diverged(diverged) => consistency::record(&self.settings.state_dir, diverged),

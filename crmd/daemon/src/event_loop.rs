@@ -14,11 +14,11 @@ use rota_replica::limits::TICK_MS;
 use rota_store::Store;
 use tokio::sync::oneshot;
 
-use crate::clock::now;
 use crate::config::timing;
 use crate::effects::Effects;
 use crate::inputs::Input;
-use crate::systemd;
+use rota_host::clock::now;
+use rota_host::systemd;
 
 /// Owns the node.
 pub struct EventLoop {

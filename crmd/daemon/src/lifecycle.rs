@@ -4,8 +4,6 @@
 mod allocator;
 mod backoff;
 mod components;
-mod incarnation;
-mod machine;
 mod priority;
 pub mod reload;
 mod signals;

@@ -7,13 +7,11 @@
 mod access;
 mod admin;
 mod agents;
-mod clock;
 mod config;
 mod effects;
 mod event_loop;
 mod exit;
 mod fencing;
-mod files;
 #[cfg(test)]
 mod fixtures;
 mod inputs;
@@ -23,18 +21,18 @@ mod observer;
 mod peer;
 mod plan_inputs;
 mod planner;
+mod remotes;
 mod rpc;
 mod storage;
-mod systemd;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
-use crate::agents::KEEPER;
 use crate::lifecycle::{reload, start, supervisor};
 use crate::storage::{recover, store};
+use rota_host::agents::KEEPER;
 
 /// The daemon of a Rota cluster node.
 #[derive(Parser)]

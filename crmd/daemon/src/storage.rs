@@ -1,8 +1,7 @@
-//! The state and run directories.
+//! The state directory.
 
 pub mod consistency;
 pub mod disk_space;
 pub mod recover;
-pub mod runtime;
 pub mod store;
 pub mod versions;

@@ -141,10 +141,15 @@ impl Executor {
     /// A report is in the log, and [`Self::follow`] has been given its effect.
     pub fn committed(&mut self, report: &Report) {
         if report.incarnation == self.incarnation {
-            self.memory.reports.retain(|own| own.sequence != report.sequence);
-            self.changed.insert(report.instance.clone());
-            self.is_unsaved = true;
+            self.sequence_committed(&report.instance, report.sequence);
         }
+    }
+
+    /// The same for a report of this daemon, by its instance and number.
+    pub fn sequence_committed(&mut self, instance: &Text, sequence: i64) {
+        self.memory.reports.retain(|own| own.sequence != sequence);
+        self.changed.insert(instance.clone());
+        self.is_unsaved = true;
     }
 
     /// Begins what can begin, and returns everything that has to be done since the last call.
@@ -188,7 +193,7 @@ impl Executor {
         token: Token,
     ) -> Option<RunId> {
         let (instance, run) = (request.resource.clone(), self.next_run());
-        let needs_agent = request.class != "stonith";
+        let needs_agent = runs_something(&request);
         let logged = self.slots.get(&instance).map(|slot| &slot.row.definitions);
         let definitions =
             self.memory.running.get(&instance).or(logged).cloned().unwrap_or_default();
@@ -322,9 +327,8 @@ impl Executor {
     fn call(&mut self, now: Now, instance: &Text) {
         let Some(job) = self.current_job(instance) else { return };
         let (run, call) = (job.run, job.call());
-        // A fence device is "started" by testing it from this node; nothing runs.
         let without_agent = match job.op {
-            _ if call.class != "stonith" => None,
+            _ if runs_something(&call) => None,
             Op::Probe { .. } if !job.was_running => Some(OcfCode::NotRunning),
             Op::Probe { .. } | Op::Stop => Some(OcfCode::Success),
             _ => None,
@@ -422,4 +426,9 @@ impl Executor {
 
 fn lost_at(now: Now, call: &ResourceOp) -> Moment {
     now.moment + Duration::from_millis(call.timeout_ms.into()) + RESULT_LOST_AFTER
+}
+
+/// A fence device or a guest's connection is "started" by testing it, so it has nothing to stop or probe.
+fn runs_something(call: &ResourceOp) -> bool {
+    call.class != "stonith" && !call.is_connection()
 }

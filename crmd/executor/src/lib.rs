@@ -11,6 +11,7 @@ mod memory;
 pub mod notices;
 pub mod order;
 pub mod record;
+pub mod remote;
 mod report;
 mod row;
 

@@ -8,8 +8,10 @@ use rota_fencing::{HistoryEntry, Outcome, Proof, Wish};
 use rota_ids::{NodeId, NodeName, Text};
 use rota_membership::ViewChange;
 use rota_node::entry::Entry;
-use rota_node::state::{ClusterState, News};
+use rota_node::remotes::Response;
+use rota_node::state::{ClusterState, News, RemoteChange};
 
+use crate::history::Passage;
 use crate::operation::Operation;
 use crate::watcher::{AttributeNews, Me};
 
@@ -90,14 +92,30 @@ pub(crate) fn common(
 ) -> Vec<Happening> {
     let mut all = Vec::new();
     for one in news {
-        if let News::View(change) = one {
-            all.extend(of_view(change, state, me));
+        match one {
+            News::View(change) => all.extend(of_view(change, state, me)),
+            News::Remotes(changes) => all.extend(changes.iter().filter_map(|&(id, change)| {
+                let is_member = passage(change)? == Passage::Came;
+                Some(Happening::Node { node: state.name_of(id)?.clone(), id, is_member })
+            })),
+            _ => {}
         }
     }
     if let Entry::FencingNote(note) = entry {
         all.extend(fencing(note, state));
     }
     all
+}
+
+/// How a change of a remote node appears in the history. A loss counts once the DC acts on it, so that an alert
+/// agent does not recover a node whose fencing is withheld.
+pub(crate) const fn passage(change: RemoteChange) -> Option<Passage> {
+    match change {
+        RemoteChange::Joined | RemoteChange::Returned => Some(Passage::Came),
+        RemoteChange::Lost(Response::Recover) => Some(Passage::Lost),
+        RemoteChange::Left | RemoteChange::Stopped => Some(Passage::Left),
+        _ => None,
+    }
 }
 
 fn of_view(change: &ViewChange, state: &ClusterState, me: &Me) -> Vec<Happening> {

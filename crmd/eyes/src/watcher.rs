@@ -193,8 +193,9 @@ impl Watcher {
 
     /// What changed in attributes. Those that go with their node are no news.
     fn attribute_news(&mut self, entry: &Entry, news: &[News]) -> Vec<AttributeNews> {
-        let is_passage =
-            |news: &News| matches!(news, News::View(_) | News::Ended { .. } | News::Roster);
+        let is_passage = |news: &News| {
+            matches!(news, News::View(_) | News::Ended { .. } | News::Roster | News::Remotes(_))
+        };
         let is_written = happening::touches_attributes(entry);
         if !is_written && !news.iter().any(is_passage) {
             return Vec::new();

@@ -14,6 +14,7 @@ use crate::protocol::entry::Member;
 use crate::protocol::keys::{KeyChange, Step};
 use crate::protocol::links::LinkTrial;
 use crate::protocol::message::{DeviceOrder, Message, StateDigest};
+use crate::protocol::stream::{CheckTarget, StreamEvent, StreamId};
 use crate::state::DigestJob;
 use crate::story::Story;
 
@@ -84,6 +85,15 @@ pub enum Event {
     SnapshotWanted,
     /// This host has done its part of what all nodes do together.
     Followed(Followed),
+    /// Something has happened on the stream of a remote node.
+    Remote {
+        /// The stream.
+        stream: StreamId,
+        /// What.
+        event: StreamEvent,
+    },
+    /// The result of [`Effect::CheckNetworks`]: whether each target has answered.
+    NetworksChecked(Vec<bool>),
     /// A client on this host asks for something.
     Asked {
         /// For the answer.
@@ -172,6 +182,15 @@ pub enum Effect {
         /// Their addresses.
         devices: std::collections::BTreeSet<Text>,
     },
+    /// Send a message to a remote node, and close the stream if the message is final.
+    Remote {
+        /// The stream.
+        stream: StreamId,
+        /// The message.
+        message: rota_executor::remote::Downstream,
+    },
+    /// Send each target a network check; [`Event::NetworksChecked`] follows within a second.
+    CheckNetworks(std::sync::Arc<Vec<CheckTarget>>),
     /// Answer a client.
     Tell {
         /// The question.

@@ -13,6 +13,7 @@ mod proposing;
 mod quorum_loss;
 mod read_index;
 mod reads;
+mod remotes;
 mod shutdown;
 mod snapshot;
 mod together;
@@ -74,6 +75,7 @@ pub struct Node<S: LogStore> {
     following: Following,
     controller: Option<Controller>,
     fencing: fencing::Fencing,
+    remotes: remotes::Remotes,
     minority: Minority,
     watchdog: watchdog::Guard,
     unchanged: read_index::Unchanged,
@@ -123,6 +125,7 @@ impl<S: LogStore> Node<S> {
             following: Following::default(),
             controller: None,
             fencing: fencing::Fencing::new(&config, owed, now),
+            remotes: remotes::Remotes::default(),
             minority: Minority::new(now, has_past),
             watchdog: watchdog::Guard::new(now.moment),
             unchanged: read_index::Unchanged::default(),
@@ -191,6 +194,8 @@ impl<S: LogStore> Node<S> {
             Event::DeviceEnded { attempt, reply } => self.device_ended(now, attempt, reply),
             Event::DevicesLooked(shown) => self.devices_looked(now, shown),
             Event::CutOff { race, who } => self.fencing.two_node.arp_checked(now.moment, race, who),
+            Event::Remote { stream, event } => self.stream_event(now, stream, event),
+            Event::NetworksChecked(answered) => self.networks_checked(&answered),
             Event::Asked { request, ask } => self.asked(now, request, ask),
             Event::Followed(followed) => self.followed(now, followed),
             Event::SnapshotWanted => self.snapshot_wanted |= self.replica.applied().0 > 0,
@@ -349,6 +354,7 @@ impl<S: LogStore> Node<S> {
         self.watch_followers(now);
         self.advance_race(now);
         self.propose_view(now);
+        self.advance_remotes(now);
         self.advance_fencing(now);
         self.release_what_waited(now);
         self.advance_controller(now, quorate);

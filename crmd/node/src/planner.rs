@@ -162,6 +162,7 @@ impl PlanJob {
         zone: Zone,
     ) -> Self {
         let lost = state.lost_nodes().filter_map(|(node, _)| state.name_of(node));
+        let lost = lost.chain(state.lost_remotes().map(|(remote, _)| &remote.node.name));
         Self {
             ticket,
             cib: Arc::clone(&state.cib),
@@ -228,6 +229,8 @@ impl PlanJob {
         let fences = rota_policy::fences(&cib, self.now, &self.zone);
         let (mut plan, refusal) =
             refusal::accepted(plan, &mut cib, fences, |cib| self.plan(cib, options));
+        // Every node executes its own intents, whichever member holds its connection.
+        plan.graph.actions.iter_mut().for_each(|action| action.router = None);
         self.lately.moves = self.lately.moves.next(&plan);
         self.lately.recovers = std::mem::take(&mut plan.recovers);
         let stuck = plan.stuck.iter().map(|s| (s.resource.clone(), Text::from(s.line())));

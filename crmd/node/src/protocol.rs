@@ -8,5 +8,7 @@ pub mod keys;
 pub mod level;
 pub mod links;
 pub mod message;
+pub mod remote;
+pub mod stream;
 pub mod timing;
 pub mod watchdog;

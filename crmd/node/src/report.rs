@@ -7,6 +7,7 @@ mod ailing;
 mod fences;
 mod keys;
 mod made;
+mod remotes;
 mod replicas;
 mod restraint;
 pub mod said;
@@ -21,7 +22,7 @@ pub use made::status;
 pub use restraint::Restraint;
 pub use rota_status::{
     DatagramReport, FailureReport, FencingNow, FencingReport, Health, KeysReport, LinkReport,
-    NodeCondition, NodeReport, ResourceReport, Severity,
+    NodeCondition, NodeReport, RemoteKind, RemoteReport, ResourceReport, Severity,
 };
 pub use warnings::NO_FENCER;
 pub use warnings::awaits_powered_peer;
@@ -44,8 +45,11 @@ pub struct StatusReport {
     pub term: u64,
     /// The view.
     pub view: u64,
-    /// All nodes, in the order of their numbers.
+    /// All members, in the order of their numbers.
     pub nodes: Vec<NodeReport>,
+    /// All remote and guest nodes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub remotes: Vec<RemoteReport>,
     /// All resource instances, in configured order.
     pub resources: Vec<ResourceReport>,
     /// Operations whose failure still counts.
@@ -73,4 +77,17 @@ pub struct StatusReport {
     /// Who is not fenced for what fails there.
     #[serde(default)]
     pub restraint: Restraint,
+}
+
+impl StatusReport {
+    /// The members, then the remote and guest nodes.
+    pub fn each_node(&self) -> impl Iterator<Item = &NodeReport> {
+        self.nodes.iter().chain(self.remotes.iter().map(|remote| &remote.node))
+    }
+
+    /// The nodes that decide a resource's [`ResourceReport::health`]: a node that is not listed counts as
+    /// online.
+    pub fn absent_nodes(&self) -> Vec<NodeReport> {
+        self.each_node().filter(|node| !node.state.is_member()).cloned().collect()
+    }
 }

@@ -30,6 +30,7 @@ mod nodes;
 mod notifications;
 mod private;
 mod recovery;
+mod remotes;
 mod roster;
 mod settings;
 mod strangers;
@@ -45,6 +46,7 @@ pub use digest::DigestJob;
 use fencing_cost::Cost;
 pub use private::PrivateAttributes;
 pub use recovery::Gone;
+pub use remotes::{FIRST_REMOTE, Remote, RemoteChange};
 pub use roster::NO_SUCH_TOKEN;
 pub use rota_fencing::lifecycle::FenceAsked;
 pub use watchdogs::Watchdogs;
@@ -75,6 +77,9 @@ pub struct ClusterState {
     /// Nodes that joined as witnesses: they vote, and run no service ever.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub witnesses: BTreeSet<NodeId>,
+    /// The remote and guest nodes.
+    #[serde(default, skip_serializing_if = "remotes::Remotes::is_unused")]
+    remotes: Arc<remotes::Remotes>,
     /// Who belongs together.
     pub view: View,
     /// Node and power state, from feature level 31 on. The next six fields are then its projection.
@@ -214,6 +219,8 @@ pub enum News {
     Roster,
     /// A configuration named nodes that are none of this cluster; they were left out.
     LeftOut(Vec<Text>),
+    /// Remote or guest nodes have changed.
+    Remotes(Vec<(NodeId, RemoteChange)>),
 }
 
 /// The answer to a proposer.
@@ -352,6 +359,7 @@ impl ClusterState {
             }
             Entry::Removed { node, keys } => self.remove(*node, keys.as_deref(), at, news),
             Entry::Agreed(common) => self.agree(common, at, news).map(|()| None),
+            Entry::Remote(events) => self.remote_events(events, at, news).map(|()| None),
             Entry::Rejected { why } => Err(why.clone()),
             Entry::Finalize { .. }
             | Entry::TokenMade { .. }

@@ -6,6 +6,9 @@ use rota_fencing::Proof;
 use rota_ids::{NodeId, NodeName, Term, Text, ViewId};
 use rota_transition::AbortReason;
 
+use crate::protocol::remote::Response;
+use crate::state::RemoteChange;
+
 /// One sentence of the story, as data; the shell writes it into the log.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Story {
@@ -162,6 +165,20 @@ pub enum Story {
     QuorumLost,
     /// This node has quorum again.
     QuorumBack,
+    /// Remote or guest nodes have changed.
+    Remotes {
+        /// The nodes.
+        nodes: Vec<NodeName>,
+        /// How.
+        change: RemoteChange,
+    },
+    /// This gateway has closed the session of a node that exceeded its permissions.
+    RemoteRefused {
+        /// The node.
+        node: NodeName,
+        /// What it did.
+        why: Text,
+    },
 }
 
 impl fmt::Display for Story {
@@ -225,6 +242,10 @@ impl fmt::Display for Story {
                 "delaying shutdown for up to a minute: {target} may still need to be powered on after fencing"
             ),
             Self::PlanIsSlow { since } => plan_is_slow(f, since.as_secs()),
+            Self::Remotes { nodes, change } => remotes(f, nodes, *change),
+            Self::RemoteRefused { node, why } => {
+                write!(f, "disconnected remote node {node}: {why}")
+            }
             Self::QuorumLost => f.write_str("quorum lost"),
             Self::QuorumBack => f.write_str("quorum regained"),
             Self::NotAdmitted { key, node, why } => write!(f, "{key} on {node} refused: {why}"),
@@ -272,7 +293,39 @@ fn plan_is_slow(f: &mut fmt::Formatter<'_>, seconds: u64) -> fmt::Result {
     write!(f, "the scheduler has been running for {seconds} s; in-flight actions continue")
 }
 
-struct Names<'a>(&'a [NodeName]);
+fn remotes(f: &mut fmt::Formatter<'_>, nodes: &[NodeName], change: RemoteChange) -> fmt::Result {
+    let noun = if nodes.len() == 1 { "node" } else { "nodes" };
+    write!(f, "remote {noun} {}: ", Names(nodes).first(12))?;
+    match change {
+        RemoteChange::Added => f.write_str("added"),
+        RemoteChange::Removed => f.write_str("removed"),
+        RemoteChange::Admitted => f.write_str("join token used"),
+        RemoteChange::Joined | RemoteChange::Returned => f.write_str("online"),
+        RemoteChange::Reconnected => f.write_str("reconnected"),
+        RemoteChange::Lost(Response::Recover) => f.write_str("lost"),
+        RemoteChange::Lost(response) => {
+            write!(f, "unreachable, and not fenced: {}", response.reason())
+        }
+        RemoteChange::Left => f.write_str("shut down"),
+        RemoteChange::Stopped => {
+            f.write_str("offline, because the resource that it ran in has stopped")
+        }
+        RemoteChange::Network => f.write_str("a network has gone up or down; see 'rota status'"),
+    }
+}
+
+/// A list of node names.
+pub(crate) struct Names<'a>(pub &'a [NodeName]);
+
+impl Names<'_> {
+    /// At most `count` of them, and how many are left out.
+    pub fn first(&self, count: usize) -> String {
+        match self.0.split_at_checked(count).filter(|(_, rest)| !rest.is_empty()) {
+            Some((shown, rest)) => format!("{} and {} more", Names(shown), rest.len()),
+            None => self.to_string(),
+        }
+    }
+}
 
 impl fmt::Display for Names<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -69,7 +69,7 @@ impl Table {
         all.filter(move |(key, _)| key.name == name || leaf(name) == name)
     }
 
-    /// The instances on a node that may be running a service; fence devices do not.
+    /// The instances on a node that may be running a service; fence devices and connections do not.
     pub fn services_on(&self, node: NodeId) -> impl Iterator<Item = (&Key, &Instance)> {
         self.rows_on(node).filter(|(key, _)| self.may_serve(key))
     }
@@ -90,6 +90,20 @@ impl Table {
     /// Whether the node is a member, or lost and not fenced yet.
     pub(crate) fn is_present(&self, node: NodeId) -> bool {
         self.hosts.get(&node).is_some_and(|host| !host.has_departed)
+    }
+
+    /// Whether the node is not known to be off.
+    pub(crate) fn has_host(&self, node: NodeId) -> bool {
+        self.hosts.contains_key(&node)
+    }
+
+    pub(crate) fn has_departed(&self, node: NodeId) -> bool {
+        self.hosts.get(&node).is_some_and(|host| host.has_departed)
+    }
+
+    /// The rows that the entry being applied has touched so far.
+    pub(crate) fn changed(&self) -> impl Iterator<Item = &Key> {
+        self.changed.iter()
     }
 
     pub(crate) fn departed_nodes(&self) -> impl Iterator<Item = NodeId> {
@@ -235,8 +249,13 @@ impl Table {
         let Some(host) = self.hosts.get_mut(&node).filter(|host| host.boot == boot) else {
             self.powered_off(node);
             self.hosts.insert(node, Host { boot, executor: None, has_departed: false });
-            let is_busy =
-                |it: &Resource| it.instances.rows.values().any(|row| !row.pending.is_empty());
+            let is_busy = |it: &Resource| {
+                it.instances
+                    .rows
+                    .values()
+                    .flat_map(|row| &row.pending)
+                    .any(|it| it.op == Op::MigrateTo(node))
+            };
             for resource in self.resources.values_mut().filter(|it| is_busy(it)) {
                 self.changed.extend(Arc::make_mut(resource).instances.rebooted(node));
             }
@@ -301,8 +320,12 @@ impl Table {
     }
 
     fn may_serve(&self, key: &Key) -> bool {
-        self.get(key).is_some_and(Instance::may_be_active)
-            && self.identity(key).class.is_none_or(|class| class != "stonith")
+        let is_service = |it: ResourceHistory| {
+            it.class.as_deref() != Some("stonith")
+                && (it.provider.as_deref(), it.agent.as_deref())
+                    != (Some("pacemaker"), Some("remote"))
+        };
+        self.get(key).is_some_and(Instance::may_be_active) && is_service(self.identity(key))
     }
 
     fn monitor(&self, key: &Key, operation: &str, interval: u32) -> Option<&Intent> {

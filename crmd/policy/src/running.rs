@@ -9,7 +9,7 @@ use rota_ids::{NodeName, WallTime};
 
 use crate::asked::Options;
 use crate::facts::state;
-use crate::model::{Rid, World};
+use crate::model::{EnrolledConnection, Rid, World};
 use crate::picture::text::doing;
 
 /// One primitive or instance as the history has it.
@@ -77,6 +77,21 @@ pub fn running_under(cib: &Cib, now: WallTime, options: &Options) -> Vec<Running
     for &top in &world.top {
         collect(&world, top, Spares::LeftOut, &mut Vec::new(), &mut found);
     }
+    found.extend(world.connections.iter().map(|connection| Running {
+        id: world.nodes[connection.node].name.clone(),
+        agent: EnrolledConnection::AGENT.into(),
+        parents: Vec::new(),
+        role: connection.role(),
+        nodes: connection.gateway.iter().cloned().map(NodeName).collect(),
+        doing: None,
+        failed: false,
+        role_is_open: false,
+        managed: connection.is_managed && !world.opts.maintenance,
+        blocked: false,
+        disabled: connection.is_disabled,
+        orphan: false,
+        spare: false,
+    }));
     found
 }
 
@@ -104,7 +119,7 @@ fn collect(
         }
         // What runs nowhere at all must be seen: its first instance stands for it.
         if found.len() == before
-            && rsc.parent.is_none()
+            && (rsc.parent.is_none() || rsc.is_clone())
             && let Some(&first) = rsc.children.first()
         {
             collect(world, first, Spares::Wanted, parents, found);

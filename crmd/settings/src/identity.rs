@@ -113,7 +113,7 @@ impl Authority {
         Ok(certificate.pem())
     }
 
-    fn issuer(&self) -> Result<Issuer<'static, KeyPair>, Error> {
+    pub(crate) fn issuer(&self) -> Result<Issuer<'static, KeyPair>, Error> {
         let key = KeyPair::from_pem(&self.key).map_err(Error::certificate)?;
         Issuer::from_ca_cert_pem(&self.certificate, key).map_err(Error::certificate)
     }

@@ -18,6 +18,7 @@ mod join_line;
 pub mod marks;
 pub mod private;
 pub mod reload;
+pub mod remote;
 mod seen;
 mod settings;
 pub mod supervisor;

@@ -6,10 +6,12 @@ mod fencing;
 mod health;
 mod network;
 mod node;
+mod remote;
 mod resource;
 
 pub use fencing::{FencingNow, FencingReport};
 pub use health::{Health, Severity};
 pub use network::{DatagramReport, KeysReport, LinkReport};
 pub use node::{NodeCondition, NodeReport};
+pub use remote::{RemoteKind, RemoteReport};
 pub use resource::{FailureReport, ResourceReport};

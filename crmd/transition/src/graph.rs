@@ -289,6 +289,13 @@ impl ResourceOp {
         self.operation == "notify"
     }
 
+    /// Whether it is of a guest node's connection, for which no agent is run.
+    pub fn is_connection(&self) -> bool {
+        self.class == "ocf"
+            && self.provider.as_deref() == Some("pacemaker")
+            && self.agent == "remote"
+    }
+
     /// Whether it only looks how the resource is.
     pub fn is_look(&self) -> bool {
         self.operation == "monitor"

@@ -20,3 +20,9 @@ pub mod admin {
     #![expect(missing_docs, reason = "generated; documented in proto/admin.proto")]
     tonic::include_proto!("rota.admin.v1");
 }
+
+/// What a member offers to remote nodes.
+pub mod remote {
+    #![expect(missing_docs, reason = "generated; documented in proto/remote.proto")]
+    tonic::include_proto!("rota.remote.v1");
+}

@@ -295,6 +295,11 @@ impl Fencer {
         self.strangers.next_look().is_some()
     }
 
+    /// The nodes whose devices are suspected or known to switch another host.
+    pub fn suspected(&self) -> impl Iterator<Item = &NodeName> {
+        self.strangers.targets()
+    }
+
     /// The verdict that already ended the life this request is about.
     fn known(&self, request: &Request) -> Option<&Verdict> {
         let life = request.incarnation?;

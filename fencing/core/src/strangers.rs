@@ -124,6 +124,11 @@ impl Strangers {
         known.map(|one| reason(&one.device, target, one.doubt.is_some())).collect()
     }
 
+    /// The nodes that have such a device.
+    pub fn targets(&self) -> impl Iterator<Item = &NodeName> {
+        self.0.keys()
+    }
+
     /// All that is certain.
     pub fn certain(&self) -> impl Iterator<Item = Mistaken> {
         self.0.iter().flat_map(|(target, known)| {

@@ -36,6 +36,8 @@ pub struct Founding<'a> {
     pub daemon: Option<&'a Path>,
     /// Whether the last host joins as a witness.
     pub witness: bool,
+    /// How many hosts at the end are left out, to become remote nodes.
+    pub remotes: usize,
 }
 
 /// Rota on every host of a lab.
@@ -91,7 +93,9 @@ impl<'a> Cluster<'a> {
         for host in lab.hosts() {
             cluster.install(host, founding.daemon)?;
         }
-        let (first, others) = lab.hosts().split_first().context("no hosts")?;
+        let (first, others) = lab.hosts()[..lab.hosts().len() - founding.remotes]
+            .split_first()
+            .context("no hosts")?;
         let mut init = words(&["cluster", "init", "lab", "--no-start", "--node", first.name()]);
         init.extend(links(first));
         cluster.rota(first, &init)?;
@@ -118,7 +122,8 @@ impl<'a> Cluster<'a> {
     /// It is refused.
     pub fn configure(&self) -> Result<()> {
         let via = self.first()?;
-        let xml = configuration(self.lab.hosts(), &tool()?);
+        let members = self.status(via)?["nodes"].as_array().map_or(0, Vec::len);
+        let xml = configuration(self.lab.hosts(), members, &tool()?);
         via.sh(&format!("cat > /run/configuration.xml <<'END'\n{xml}\nEND"))?;
         self.rota(via, &words(&["cib", "replace", "/run/configuration.xml", "--force"])).map(drop)
     }
@@ -225,6 +230,37 @@ impl<'a> Cluster<'a> {
         host.sh("kill -HUP $(cat /run/rotad-supervised.pid)").map(drop)
     }
 
+    /// The path of one of the programs under test.
+    pub fn program(&self, name: &str) -> String {
+        self.bin.join(name).display().to_string()
+    }
+
+    /// Makes a host a remote node with these options, and starts its daemon now and at each boot.
+    ///
+    /// # Errors
+    /// A command fails, or the node does not come online.
+    pub fn add_remote(&self, host: &Host, options: &str) -> Result<()> {
+        let (via, name, daemon) = (self.first()?, host.name(), self.program("rota-remoted"));
+        let join = self.run(via, &format!("cluster node add-remote {name} {options}"))?;
+        host.sh(&format!(
+            "{}\ncat > /etc/rota-lab/boot <<'END'\n#!/bin/sh\nmkdir -p -m 1755 /run/resource-agents\n\
+             exec {daemon} supervise >>/var/log/rota-remoted.log 2>&1\nEND\nchmod 755 /etc/rota-lab/boot\n\
+             setsid /etc/rota-lab/boot </dev/null >>/var/log/boot.log 2>&1 &",
+            join.replacen("rota-remoted", &daemon, 1)
+        ))?;
+        self.wait_state(name, "online")
+    }
+
+    /// Waits until a member sees a node of any kind in this state.
+    ///
+    /// # Errors
+    /// It does not within a minute.
+    pub fn wait_state(&self, node: &str, state: &str) -> Result<()> {
+        let is_so =
+            || Ok(self.state_of(node, self.first()?).is_ok_and(|it| it.as_deref() == Some(state)));
+        wait_until(&format!("{node} is {state}"), Duration::from_secs(60), is_so).map(drop)
+    }
+
     /// The first host that is on.
     ///
     /// # Errors
@@ -257,11 +293,13 @@ impl<'a> Cluster<'a> {
     }
 }
 
-fn configuration(hosts: &[Arc<Host>], tool: &Path) -> String {
+fn configuration(hosts: &[Arc<Host>], members: usize, tool: &Path) -> String {
     let (mut nodes, mut devices, mut places) = (String::new(), String::new(), String::new());
     for host in hosts {
         let (name, number) = (host.name(), host.number());
-        nodes += &format!("<node id=\"{number}\" uname=\"{name}\"/>\n");
+        if usize::from(number) <= members {
+            nodes += &format!("<node id=\"{number}\" uname=\"{name}\"/>\n");
+        }
         let params = [
             ("ip", format!("10.10.9.{}", 10 + number)),
             ("username", BMC_USER.to_owned()),
@@ -322,6 +360,6 @@ fn links(host: &Host) -> Vec<String> {
 /// (name, state) of every node in what `rota status` says.
 fn states(status: &Value) -> Vec<(String, String)> {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    let nodes = status["nodes"].as_array().into_iter().flatten();
+    let nodes = ["nodes", "remotes"].into_iter().flat_map(|kind| status[kind].as_array()).flatten();
     nodes.map(|node| (text(&node["name"]), text(&node["state"]))).collect()
 }

@@ -4,10 +4,12 @@
 #![cfg(test)]
 
 mod ansible;
+mod bundles;
 mod chaos;
 mod common;
 mod failover;
 mod fencing;
+mod fleet;
 mod hostile;
 mod installed;
 mod modes;
@@ -17,6 +19,7 @@ mod operations;
 mod pairs;
 mod partition;
 mod recover;
+mod remotes;
 mod restart;
 mod services;
 mod siege;

@@ -14,7 +14,8 @@ const COLD_START: Duration = Duration::from_secs(25);
 const REHEARSED: Duration = Duration::from_secs(7);
 
 fn begin(lab: &Lab) -> Life<'_> {
-    let life = Life::begin(lab, Founding { witness: lab.hosts().len() == 3, daemon: None });
+    let life =
+        Life::begin(lab, Founding { witness: lab.hosts().len() == 3, ..Founding::default() });
     // The test says who is on.
     life.run(life.host(1), "property set stonith-action=off");
     life

@@ -122,7 +122,11 @@ impl Checks {
                 true
             }
             Story::Ordered { .. } | Story::Fencing { .. } | Story::Leader { .. } => true,
-            Story::Stuck { .. } | Story::QuorumLost => true,
+            Story::Stuck { .. } | Story::QuorumLost | Story::Remotes { .. } => true,
+            Story::RemoteRefused { .. } => {
+                self.refused.get_or_insert_with(|| story.to_string().into());
+                true
+            }
             Story::NotFollowing { .. } | Story::NobodyFollows | Story::VotesAlone { .. } => true,
             Story::PlanRefused { why } => {
                 self.refused.get_or_insert_with(|| why.clone());
@@ -177,6 +181,7 @@ impl World {
             }
         }
         self.check_table(changed);
+        self.check_remote_instances();
     }
 
     /// Whoever says goodbye leaves nothing behind.

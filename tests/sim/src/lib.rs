@@ -20,6 +20,7 @@ pub mod host;
 pub mod net;
 mod operator;
 pub mod pieces;
+pub mod remotes;
 pub mod rng;
 mod rounds;
 pub mod run;

@@ -295,7 +295,7 @@ impl Setup {
 /// # Panics
 /// When the document is wrong: a world without it is of no use.
 #[expect(clippy::panic, reason = "the document is part of this program")]
-fn edits_of(document: &str) -> Vec<Edit> {
+pub(crate) fn edits_of(document: &str) -> Vec<Edit> {
     let cib = match rota_cib::xml::read(document.as_bytes()) {
         Ok(cib) => cib,
         Err(error) => panic!("the simulator's own configuration is wrong: {error}"),
@@ -323,7 +323,7 @@ fn leaves_of(resource: &Resource) -> Vec<Text> {
     }
 }
 
-fn primitive(id: &str, interval_ms: u32) -> String {
+pub(crate) fn primitive(id: &str, interval_ms: u32) -> String {
     let interval = interval_ms.max(1_000);
     format!(
         "<primitive id='{id}' class='ocf' provider='sim' type='Service'><operations>\
@@ -334,7 +334,7 @@ fn primitive(id: &str, interval_ms: u32) -> String {
     )
 }
 
-fn promotable(id: &str) -> String {
+pub(crate) fn promotable(id: &str) -> String {
     let roles = [("Promoted", 5), ("Unpromoted", 6)].map(|(role, seconds)| {
         format!(
             "<op id='{id}-{role}' name='monitor' role='{role}' interval='{seconds}s' timeout='4s'/>"

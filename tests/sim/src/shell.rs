@@ -357,6 +357,8 @@ impl World {
                     self.hosts[place].run.services.runs.remove(&run);
                 }
             }
+            Effect::Remote { stream, message } => self.send_to_remote(stream, message),
+            Effect::CheckNetworks(targets) => self.check_networks(place, serial, &targets),
             Effect::Plan(job) => self.make_plan(place, serial, *job),
             Effect::Digest(job) => self.compute_digest(place, serial, &job),
             Effect::Diverged(diverged) => self.record_divergence(place, diverged),

@@ -1,14 +1,16 @@
 //! Checks the invariant of the instance table against what really runs.
 
+use rota_ids::{NodeId, NodeName};
 use rota_node::table::{Key, Role, Table};
 
+use crate::agents::Services;
 use crate::world::World;
 
 /// The table at the highest log index that any replica has applied.
 #[derive(Default)]
 pub(crate) struct LatestTable {
     index: u64,
-    table: Option<Table>,
+    pub table: Option<Table>,
 }
 
 impl World {
@@ -28,6 +30,7 @@ impl World {
             self.checks.latest =
                 LatestTable { index, table: state.table().filter(is_complete).cloned() };
             (0..self.hosts.len()).for_each(|host| self.check_table(host));
+            self.check_remote_tables();
         }
     }
 
@@ -37,21 +40,26 @@ impl World {
         let applies = self.setup.fences && self.bug.is_none();
         let Some(table) = self.checks.latest.table.as_ref().filter(|_| applies) else { return };
         let host = &mut self.hosts[place];
-        let services = &mut host.run.services;
-        services.activated.retain(|name, role| {
-            *role = if services.promoted.contains(name) { *role } else { Role::Started };
-            services.active.contains(name)
-        });
-        let hidden = services.activated.iter().find_map(|(name, role)| {
-            let possible =
-                table.get(&Key { node: host.id, name: name.clone() }).map(|it| it.possible());
-            let is_hidden = possible.is_none_or(|roles| roles.highest() < *role);
-            is_hidden.then(|| {
-                format!("{name} is {role:?} on {}, and the table allows {possible:?}", host.name)
-            })
-        });
-        if let Some(what) = hidden {
+        if let Some(what) = hidden(table, (host.id, &host.name), &mut host.run.services) {
             self.violated(what);
         }
     }
+}
+
+/// A role that an agent has brought about on a node, and that the table rules out.
+pub(crate) fn hidden(
+    table: &Table,
+    (node, host): (NodeId, &NodeName),
+    services: &mut Services,
+) -> Option<String> {
+    services.activated.retain(|name, role| {
+        *role = if services.promoted.contains(name) { *role } else { Role::Started };
+        services.active.contains(name)
+    });
+    services.activated.iter().find_map(|(name, role)| {
+        let possible = table.get(&Key { node, name: name.clone() }).map(|it| it.possible());
+        let is_hidden = possible.is_none_or(|roles| roles.highest() < *role);
+        is_hidden
+            .then(|| format!("{name} is {role:?} on {host}, and the table allows {possible:?}"))
+    })
 }

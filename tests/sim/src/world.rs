@@ -80,6 +80,8 @@ pub enum What {
     Client(crate::client::Step),
     /// An administrator changes the configuration.
     Admin(crate::admin::Deed),
+    /// Something happens to a remote node or its stream.
+    Remote(crate::remotes::Step),
     /// The checkers look around.
     Look,
 }
@@ -145,6 +147,8 @@ pub struct World {
     pub rng: Rng,
     /// The hosts.
     pub hosts: Vec<Host>,
+    /// The remote and guest nodes.
+    pub remotes: crate::remotes::Remotes,
     /// The networks.
     pub net: Net,
     /// The checkers.
@@ -197,6 +201,7 @@ impl World {
             expect: crate::expect::Expect::new(&setup),
             client: Client::default(),
             net,
+            remotes: Default::default(),
             hosts,
             rng,
             setup,
@@ -269,6 +274,7 @@ impl World {
             self.now = item.at;
             self.events += 1;
             self.happen(item.what);
+            self.follow_parents();
         }
     }
 
@@ -353,6 +359,7 @@ impl World {
             What::Undo(undo) => self.undo(undo),
             What::Client(step) => self.client_step(step),
             What::Admin(deed) => self.administer(deed),
+            What::Remote(step) => self.remote_step(step),
             What::Look => {
                 self.look();
                 self.expect_now();
@@ -385,6 +392,7 @@ impl World {
             | What::Undo(_)
             | What::Client(_)
             | What::Admin(_)
+            | What::Remote(_)
             | What::Look => return Some(what),
         };
         let host = &mut self.hosts[place];

@@ -22,6 +22,7 @@ mod random;
 mod read;
 mod redefined;
 mod regressions;
+mod remotes;
 mod roles;
 mod rough;
 mod seeds;

@@ -35,7 +35,7 @@ use rota_settings::{
 
 use crate::args::Command;
 use crate::args::Words;
-use crate::client::Client;
+use crate::client::{Client, TOKEN_VALID};
 use crate::error::Error;
 use crate::host::beside;
 use bindable::Ports;
@@ -50,11 +50,13 @@ pub const COMMANDS: &[Command] = &[
         "Create a cluster on this host, and print a join token",
         init,
     ),
-    Command::new("cluster token", "[--valid TIME]", "Print a new join token", token),
+    Command::new(
+        "cluster token",
+        "[--remote NODE] [--valid TIME]",
+        "Print a new join token, for a member or for a remote node",
+        token,
+    ),
 ];
-
-/// How long a join line is good unless asked otherwise.
-const TOKEN_VALID: Duration = Duration::from_secs(24 * 3600);
 
 /// How long a node may take to empty itself.
 const STOP_PATIENCE: Duration = Duration::from_secs(20 * 60);
@@ -169,8 +171,11 @@ fn token(options: &Words<'_>) -> Result<(), Error> {
         Some(word) => rota_cib::value::parse_duration(word)
             .ok_or_else(|| Error::Usage(format!("--valid {word}: give seconds, 30min or 2h")))?,
     };
-    let line = Client::connect()?.token(valid)?;
-    out!("rota cluster join {line}");
+    let mut client = Client::connect()?;
+    match options.value("--remote") {
+        Some(node) => out!("rota-remoted join {}", client.remote_token(node, valid)?),
+        None => out!("rota cluster join {}", client.token(valid)?),
+    }
     Ok(())
 }
 

@@ -82,6 +82,12 @@ fn text(agreed: &AgreedReply) -> String {
         };
         format!("  {:<width$}  {supports}", node.name)
     }));
+    let remotes: std::collections::BTreeMap<_, _> = agreed.remote_versions.iter().collect();
+    lines.extend(
+        remotes
+            .iter()
+            .map(|(version, count)| format!("  remote nodes with rota {version}: {count}")),
+    );
     let behind = holding_back(agreed).join(", ");
     lines.push(match (level < newest, behind.is_empty()) {
         (false, _) => "No upgrade is pending.".to_owned(),
@@ -110,6 +116,7 @@ fn json(agreed: &AgreedReply) -> String {
         "level": agreed.level,
         "finalized": agreed.level >= newest(agreed),
         "quorum": agreed.quorum,
+        "remote_versions": agreed.remote_versions,
         "held_back_by": holding_back(agreed),
         "nodes": agreed.nodes.iter().map(node).collect::<Vec<_>>(),
     });

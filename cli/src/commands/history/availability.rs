@@ -84,7 +84,7 @@ fn account(
     report: &StatusReport,
 ) -> Option<Account> {
     let is_there = |name: &NodeName| {
-        report.nodes.iter().all(|node| node.name != *name || node.state != NodeCondition::Unclean)
+        report.each_node().all(|node| node.name != *name || node.state != NodeCondition::Unclean)
     };
     let serves = |id: &str| {
         let all = report.resources.iter().filter(|one| rota_ids::leaf(&one.id) == id);

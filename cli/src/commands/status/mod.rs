@@ -1,6 +1,7 @@
 //! `rota status`: what the cluster looks like from here.
 
 mod narrow;
+mod remotes;
 pub mod views;
 mod watch;
 mod words;
@@ -10,6 +11,7 @@ use std::fmt::Write;
 use rota_node::report::trouble::{self, Trouble};
 use rota_node::report::{ResourceReport, StatusReport};
 
+pub use remotes::of_any_node;
 pub use words::{colour, counts, headline, of_node, of_resource};
 
 use crate::args::Words;
@@ -141,8 +143,13 @@ fn write_text(out: &mut String, whole: &StatusReport, report: &StatusReport) -> 
     for node in &report.nodes {
         writeln!(out, "  {:<16} {}", node.name.as_str(), of_node(node))?;
     }
+    remotes::write(out, report)?;
     if whole.resources.is_empty() || !report.resources.is_empty() {
-        write_resources(out, report)?;
+        write_resources(
+            out,
+            report,
+            !whole.remotes.is_empty() && whole.resources.len() == report.resources.len(),
+        )?;
     }
     write_fencing(out, report)?;
     if !report.pending.is_empty() {
@@ -173,13 +180,16 @@ fn write_troubles(out: &mut String, report: &StatusReport) -> std::fmt::Result {
     }
 }
 
-fn write_resources(out: &mut String, report: &StatusReport) -> std::fmt::Result {
+/// With `summarize`, healthy instances on many remote nodes take one line.
+fn write_resources(out: &mut String, report: &StatusReport, summarize: bool) -> std::fmt::Result {
     writeln!(out, "\nResources:")?;
     if report.resources.is_empty() {
         writeln!(out, "  none; 'rota resource create' makes one")?;
     }
     let mut parents: &[rota_ids::Text] = &[];
-    for resource in &report.resources {
+    let absent = report.absent_nodes();
+    let resources = if summarize { remotes::summarized(report) } else { report.resources.clone() };
+    for resource in &resources {
         if resource.parents != parents {
             for (depth, parent) in resource.parents.iter().enumerate() {
                 if parents.get(depth) != Some(parent) {
@@ -196,7 +206,7 @@ fn write_resources(out: &mut String, report: &StatusReport) -> std::fmt::Result 
             "",
             resource.id,
             resource.agent,
-            of_resource(resource, &report.nodes)
+            of_resource(resource, &absent)
         )?;
         if let Some(why) = &resource.why {
             writeln!(out, "  {:indent$}  {why}", "")?;

@@ -29,8 +29,9 @@ pub fn narrow(report: &mut StatusReport, what: &str) -> Result<(), Error> {
     };
     if what == FAILURES {
         report.resources.retain(|one| one.failed || one.blocked || one.nodes.is_empty());
-    } else if report.nodes.iter().any(|node| node.name.as_str() == what) {
+    } else if report.each_node().any(|node| node.name.as_str() == what) {
         report.nodes.retain(|node| node.name.as_str() == what);
+        report.remotes.retain(|remote| remote.node.name.as_str() == what);
         report.resources.retain(|one| one.nodes.iter().any(|node| node.as_str() == what));
         report.failures.retain(|failure| failure.node.as_str() == what);
         report.fencing_history.retain(|past| past.target.as_str() == what);
@@ -56,7 +57,7 @@ fn unknown(report: &StatusReport, what: &str) -> Error {
         ));
     }
     let parts = ["resources", "nodes", "cluster", "quorum", "xml", "wait", "query", FAILURES];
-    let nodes = report.nodes.iter().map(|node| node.name.as_str());
+    let nodes = report.each_node().map(|node| node.name.as_str());
     let resources = report.resources.iter().flat_map(|one| {
         one.parents.iter().chain([&one.id]).map(|id| id.split(':').next().unwrap_or_default())
     });

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use rota_cib::value::parse_duration;
-use rota_node::report::NodeCondition;
+use rota_node::report::{NodeCondition, NodeReport};
 
 use crate::args::Command;
 use crate::args::Words;
@@ -95,6 +95,15 @@ fn nodes(words: &Words<'_>) -> Result<(), Error> {
         out!(" {}", names.join(" "));
         return Ok(());
     }
+    by_state(&report.nodes.iter().collect::<Vec<_>>());
+    if !report.remotes.is_empty() && words.words() != ["corosync"] {
+        out!("Remote Nodes:");
+        by_state(&report.remotes.iter().map(|remote| &remote.node).collect::<Vec<_>>());
+    }
+    Ok(())
+}
+
+fn by_state(nodes: &[&NodeReport]) {
     for (title, condition) in [
         ("Online", NodeCondition::Online),
         ("Standby", NodeCondition::Standby),
@@ -103,9 +112,8 @@ fn nodes(words: &Words<'_>) -> Result<(), Error> {
         ("Unclean", NodeCondition::Unclean),
         ("Offline", NodeCondition::Offline),
     ] {
-        let names = report.nodes.iter().filter(|node| node.state == condition);
+        let names = nodes.iter().filter(|node| node.state == condition);
         let names: Vec<String> = names.map(|node| format!(" {}", node.name)).collect();
         out!(" {title}:{}", names.concat());
     }
-    Ok(())
 }

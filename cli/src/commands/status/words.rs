@@ -22,7 +22,8 @@ pub fn headline(report: &StatusReport) -> String {
 pub fn counts(report: &StatusReport) -> String {
     let online = report.nodes.iter().filter(|node| node.is_well()).count();
     let all = report.resources.len();
-    let run = report.resources.iter().filter(|one| one.is_active(&report.nodes)).count();
+    let absent = report.absent_nodes();
+    let run = report.resources.iter().filter(|one| one.is_active(&absent)).count();
     let disabled = report.resources.iter().filter(|one| trouble::is_disabled(one)).count();
     let disabled = if disabled == 0 { String::new() } else { format!(", {disabled} disabled") };
     let nodes = report.nodes.len();
@@ -33,7 +34,16 @@ pub fn counts(report: &StatusReport) -> String {
     };
     let resting = at_rest(NodeCondition::Standby, "standby")
         + &at_rest(NodeCondition::Maintenance, "maintenance");
-    format!("{online} of {nodes} nodes online{resting}, {run} of {all} resources active{disabled}")
+    let remotes = match report.remotes.len() {
+        0 => String::new(),
+        all => format!(
+            ", {} of {all} remote nodes online",
+            report.remotes.iter().filter(|it| it.node.is_well()).count()
+        ),
+    };
+    format!(
+        "{online} of {nodes} nodes online{resting}{remotes}, {run} of {all} resources active{disabled}"
+    )
 }
 
 /// What a node is.

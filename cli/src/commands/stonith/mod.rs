@@ -52,7 +52,7 @@ pub fn node_named<'a>(
     report: &'a rota_node::report::StatusReport,
     written: &str,
 ) -> Option<&'a str> {
-    rota_ids::NodeName::resolve(written, report.nodes.iter().map(|node| node.name.as_str()))
+    rota_ids::NodeName::resolve(written, report.each_node().map(|node| node.name.as_str()))
 }
 
 fn one_node<'a>(words: &Words<'a>) -> Result<&'a str, Error> {
@@ -106,7 +106,7 @@ pub fn history(words: &Words<'_>) -> Result<(), Error> {
         ["show", rest @ ..] | rest => rest.first(),
     };
     let node = node.map(|node| node_named(&report, node).unwrap_or(node));
-    let known = || report.nodes.iter().map(|node| node.name.as_str());
+    let known = || report.each_node().map(|node| node.name.as_str());
     if let Some(node) = node.filter(|node| !known().any(|known| known == *node)) {
         let all: Vec<&str> = known().collect();
         return Err(Error::Refused(format!(

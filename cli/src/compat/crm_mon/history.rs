@@ -123,7 +123,7 @@ pub fn known_as<'h>(view: &View, history: &'h str) -> &'h str {
 pub fn pending(view: &View) -> Vec<(String, String)> {
     let Some(report) = &view.report else { return Vec::new() };
     let origin = report.dc.as_ref().unwrap_or(&report.via).to_string();
-    let lost = report.nodes.iter().filter(|node| node.state == NodeCondition::Unclean);
+    let lost = report.each_node().filter(|node| node.state == NodeCondition::Unclean);
     let mut names: Vec<String> = lost.map(|node| node.name.to_string()).collect();
     names.extend(report.fencing_now.iter().map(|job| job.target.to_string()));
     names.sort();

@@ -141,10 +141,10 @@ fn was_fenced(events: &[FencingReport], name: &str, now: WallTime, tolerance: Du
 /// The name of the node that is meant; with `--as-node-id` it was given by its number.
 fn name_of(node: &str, report: &StatusReport, args: &Args) -> Result<String, Failure> {
     if !args.has("as-node-id") {
-        let names = report.nodes.iter().map(|known| known.name.as_str());
+        let names = report.each_node().map(|known| known.name.as_str());
         return Ok(rota_ids::NodeName::resolve(node, names).unwrap_or(node).to_owned());
     }
-    let known = report.nodes.iter().find(|known| known.id.to_string() == node);
+    let known = report.each_node().find(|known| known.id.to_string() == node);
     let missing = || Failure::new(NO_SUCH, format!("stonith_admin: no node has the id {node}"));
     Ok(known.ok_or_else(missing)?.name.to_string())
 }

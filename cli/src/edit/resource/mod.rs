@@ -32,7 +32,7 @@ pub(super) use defaults::{
 pub(super) use failures::{Depth, FAILCOUNT_FORMS, cleanup, failcount, is_reset};
 pub(super) use operations::default_operations;
 pub(super) use state::{disable, enable};
-pub(super) use update::{agent_of, update};
+pub(super) use update::{agent_of, check_meta, update};
 
 /// What `rota resource` knows.
 pub(super) const VERBS: &[Verb] = &[

@@ -151,7 +151,10 @@ fn check_known(work: &mut Work<'_>, id: &str, given: &[(&str, &str)]) -> Result<
 }
 
 /// Meta attributes must be known, and their values of their kind.
-pub(super) fn check_meta(work: &mut Work<'_>, given: &[(&str, &str)]) -> Result<(), UserError> {
+pub(in super::super) fn check_meta(
+    work: &mut Work<'_>,
+    given: &[(&str, &str)],
+) -> Result<(), UserError> {
     for (name, value) in given {
         match find_option(META, name) {
             _ if value.is_empty() => {}

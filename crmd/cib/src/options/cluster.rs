@@ -92,6 +92,24 @@ pub const CLUSTER: &[Known] = &[
         "false",
         "Whether one of two nodes fences at once if its peer does not answer ARP",
     ),
+    Known::new(
+        "remote-timeout",
+        Duration,
+        "5s",
+        "How long a remote or guest node may be unreachable before it is lost",
+    ),
+    Known::new(
+        "remote-max-lost",
+        Percentage,
+        "10%",
+        "Automatic fencing of remote nodes pauses while more than this share, and more than one, is lost",
+    ),
+    Known::new(
+        "remote-fencing-rate",
+        Integer,
+        "30",
+        "How many lost remote nodes are fenced per minute at most",
+    ),
     Known::new("startup-fencing", Truth, "true", "Whether nodes never seen are fenced"),
     Known::new(
         "priority-fencing-delay",

@@ -68,8 +68,13 @@ pub const META: &[Known] = &[
     Known::new("provides", Text, "", "'unfencing', for a fence device that must unfence nodes"),
     Known::new("container", Text, "", "The resource that contains this one (set by the cluster)"),
     Known::new("remote-node", Text, "", "The name of the guest node that this resource provides"),
-    Known::new("remote-addr", Text, "", "The guest node's address; by default its name"),
-    Known::new("remote-port", Integer, "3121", "Port of that node's executor"),
+    Known::new(
+        "remote-addr",
+        Text,
+        "",
+        "The guest node's address for network checks; by default the one that it connects from",
+    ),
+    Known::new("remote-port", Integer, "3121", "The guest node's UDP port for network checks"),
     Known::new(
         "remote-connect-timeout",
         Duration,

@@ -1,15 +1,18 @@
-//! What a configuration may say and nobody would do: refused where it comes in, ignored loudly
-//! where it stands already.
-//!
-//! A remote node that no member can reach would be waited for, and fenced, for ever.
+//! What a live cluster would not act on. A change that introduces it is refused, and the status warns
+//! of what exists already.
+
+use std::collections::BTreeSet;
+
+use rota_ids::WallTime;
 
 use super::{Finding, Findings, Problem};
+use crate::constraint::Constraint;
 use crate::nvset::NvPair;
-use crate::resource::{AgentClass, Primitive, Resource};
+use crate::resource::{AgentClass, Primitive};
 use crate::walk::SetKind;
-use crate::{Config, Text};
+use crate::{Config, Text, remote, zone};
 
-/// What is configured here and not built yet, as warnings.
+/// What is configured here and not supported, as warnings.
 pub fn closed(config: &Config) -> Vec<Finding> {
     let mut findings = Findings::default();
     check(config, &mut findings);
@@ -20,29 +23,48 @@ pub(super) fn check(config: &Config, findings: &mut Findings) {
     let mut not_built = |id: &str, what: &str| {
         findings.warning(id, Problem::NotBuilt { what: what.into() });
     };
-    for primitive in config.all_primitives().filter(|primitive| is_remote(primitive)) {
-        not_built(&primitive.id, "a remote node (ocf:pacemaker:remote)");
+    for invalid in remote::read(config, WallTime(0), &zone::UTC).into_iter().filter_map(Result::err)
+    {
+        not_built(&invalid.resource, &invalid.what);
     }
-    for resource in &config.resources {
-        if let Resource::Bundle(bundle) = resource
-            && bundle.primitive.is_some()
-        {
-            not_built(&bundle.id, "a bundle with a resource inside");
-        }
+    for template in config.templates.iter().filter(|template| is_remote(template)) {
+        not_built(&template.id, "a remote connection as a template");
     }
-    config.all_sets(|kind, owner, set| match kind {
-        SetKind::Meta | SetKind::ResourceDefaults
-            if set.get("remote-node").is_some_and(|name| !name.is_empty()) =>
-        {
-            not_built(owner, "a guest node (remote-node)");
+    for id in constraints_on_connections(config) {
+        not_built(id, "an order, colocation or ticket constraint on a remote connection");
+    }
+    let is_template = |owner: &str| config.templates.iter().any(|it| it.id == owner);
+    config.all_sets(|kind, owner, set| {
+        let is_inherited = || match kind {
+            SetKind::Meta => is_template(owner) || config.all_primitives().all(|it| it.id != owner),
+            other => other == SetKind::ResourceDefaults,
+        };
+        if set.get("remote-node").is_some_and(|name| !name.is_empty()) && is_inherited() {
+            not_built(owner, "remote-node outside a primitive's own meta attributes");
         }
-        _ => {}
     });
     config.all_sets(|kind, owner, set| {
         if matches!(kind, SetKind::Parameters | SetKind::Meta) {
             set.pairs.iter().for_each(|pair| too_long(owner, pair, findings));
         }
     });
+}
+
+/// A remote node connects by itself, so its connection resource has no actions to order.
+fn constraints_on_connections(config: &Config) -> Vec<&Text> {
+    let connections = config.all_primitives().filter(|primitive| is_remote(primitive));
+    let connections: BTreeSet<&Text> = connections.map(|primitive| &primitive.id).collect();
+    let names_one = |constraint: &&Constraint| {
+        let (named, sets) = match constraint {
+            Constraint::Location(_) => return false,
+            Constraint::Order(it) => ([it.first.as_ref(), it.then.as_ref()], &it.sets),
+            Constraint::Colocation(it) => ([it.rsc.as_ref(), it.with_rsc.as_ref()], &it.sets),
+            Constraint::Ticket(it) => ([it.rsc.as_ref(), None], &it.sets),
+        };
+        let in_sets = sets.iter().flat_map(|set| &set.resources);
+        named.into_iter().flatten().chain(in_sets).any(|id| connections.contains(id))
+    };
+    config.constraints.iter().filter(names_one).map(Constraint::id).collect()
 }
 
 /// Longer a name with its value cannot be handed to a program on Linux (MAX_ARG_STRLEN, execve(2)),

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use rota_cib::remote::Kind;
 use rota_ids::{NodeId, NodeName};
 use rota_node::common::{Common, LinkMode};
 use rota_node::level::{KEYS, LEVEL};
@@ -23,6 +24,9 @@ const LINK_TRIAL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long a restarted daemon may take to rejoin and compare its state.
 const COMPARISON_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How long the DC may take to enroll a remote node that was just defined.
+const ENROLLMENT_TIMEOUT: Duration = Duration::from_secs(5);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -83,7 +87,12 @@ pub fn settings(node: &Node<Store>, local_lost_after: Option<Duration>) -> Agree
     let versions = sight.replicas.iter().filter_map(|(node, status)| {
         Some((state.name_of(*node)?.to_string(), status.version.to_string()))
     });
+    let mut remote_versions = HashMap::new();
+    for remote in state.remotes().filter(|remote| !remote.version.is_empty()) {
+        *remote_versions.entry(remote.version.to_string()).or_default() += 1;
+    }
     AgreedReply {
+        remote_versions,
         versions: versions.collect(),
         link_mode: mode.map(LinkMode::name).unwrap_or_default().to_owned(),
         link_priorities: priorities.map(|(link, high)| (link.0.into(), (*high).into())).collect(),
@@ -153,6 +162,33 @@ pub async fn await_link_trial(inputs: &Inputs) -> (bool, String) {
             }
             None => tokio::time::sleep(POLL_INTERVAL).await,
         }
+    }
+}
+
+/// The id of a remote or guest node that needs a token. The DC enrolls a node just after its definition.
+pub async fn await_remote(inputs: &Inputs, name: String) -> Result<NodeId, Status> {
+    let deadline = tokio::time::Instant::now() + ENROLLMENT_TIMEOUT;
+    loop {
+        let name = super::fence::target(inputs, name.clone()).await?;
+        let wanted = name.clone();
+        let found = inputs.query(move |node| {
+            node.state().remote_named(&wanted).map(|it| (it.node.id, it.kind.clone()))
+        });
+        return match found.await.flatten() {
+            Some((_, Kind::Replica(_))) => Err(Status::failed_precondition(format!(
+                "{name} is a replica of a bundle, and needs no token"
+            ))),
+            Some((id, _)) => Ok(id),
+            None if tokio::time::Instant::now() > deadline => {
+                Err(Status::failed_precondition(format!(
+                    "{name} is not a remote or guest node; define it with 'rota cluster node add-remote' or 'add-guest'"
+                )))
+            }
+            None => {
+                tokio::time::sleep(POLL_INTERVAL).await;
+                continue;
+            }
+        };
     }
 }
 

@@ -9,16 +9,16 @@ use rota_node::sight::Sight;
 use rota_wire::admin::FenceReply;
 use tonic::Status;
 
-use crate::clock::now;
 use crate::inputs::Inputs;
 use crate::rpc::{run_blocking, shutting_down};
+use rota_host::clock::now;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Resolves a node name as the client spelled it.
 pub async fn target(inputs: &Inputs, name: String) -> Result<NodeName, Status> {
     let resolved = inputs.query(move |node| {
-        NodeName::canonical(&name, node.state().roster.values().map(|member| member.name.as_str()))
+        NodeName::canonical(&name, node.state().all_nodes().map(|member| member.name.as_str()))
     });
     resolved.await.ok_or_else(shutting_down)
 }
@@ -113,7 +113,7 @@ impl Waiter {
 
     fn progress(&self, report: &StatusReport, has_failed: Option<&Text>) -> String {
         let stuck = report.fencing_now.iter().find(|job| job.target == self.target);
-        let mut nodes = report.nodes.iter();
+        let mut nodes = report.each_node();
         let unclean =
             nodes.any(|node| node.name == self.target && node.state == NodeCondition::Unclean);
         let phase = stuck.map_or_else(|| "no result yet".to_owned(), |job| job.phase.to_string());

@@ -7,6 +7,7 @@ use anyhow::Result;
 use rota_fencing::Wish;
 use rota_ids::{NodeName, WallTime};
 use rota_node::entry::Dampening;
+use rota_node::remotes::RemoteEvent;
 use rota_node::sight::Sight;
 use rota_node::{Ask, Told};
 use rota_settings::{JoinLine, Settings, secret_digest};
@@ -14,10 +15,10 @@ use rota_wire::admin::admin_server::{Admin, AdminServer};
 use rota_wire::admin::{
     AgreedReply, AgreedRequest, AlterReply, AlterRequest, ChangeReply, ChangeRequest, CibReply,
     CibRequest, FenceReply, FenceRequest, HistoryRequest, PlanInputReply, PlanInputRequest,
-    PrivateReply, PrivateRequest, RemoveNodeReply, RemoveNodeRequest, SetDelayedRequest,
-    SetPrivateRequest, StatusReply, StatusRequest, StopReply, StopRequest, TokenReply,
-    TokenRequest, TryDevicesReply, TryDevicesRequest, WaitReply, WaitRequest, WebLinkReply,
-    WebLinkRequest,
+    PrivateReply, PrivateRequest, RemoteTokenRequest, RemoveNodeReply, RemoveNodeRequest,
+    SetDelayedRequest, SetPrivateRequest, StatusReply, StatusRequest, StopReply, StopRequest,
+    TokenReply, TokenRequest, TryDevicesReply, TryDevicesRequest, WaitReply, WaitRequest,
+    WebLinkReply, WebLinkRequest,
 };
 use tokio_stream::wrappers::UnixListenerStream;
 use tonic::transport::Server;
@@ -29,13 +30,14 @@ use crate::admin::commit::{self, Wait};
 use crate::admin::fence::{self, Waiter};
 use crate::admin::status::Reporter;
 use crate::admin::web::WebServer;
-use crate::admin::{attributes, cib, cluster, history, socket};
-use crate::clock::now;
+use crate::admin::{attributes, cib, cluster, history};
 use crate::fencing::reachability::DeviceChecker;
 use crate::inputs::Inputs;
 use crate::peer::keys::Keys;
 use crate::plan_inputs::PlanInputs;
 use crate::rpc::{RequestGate, run_blocking, shutting_down};
+use rota_host::clock::now;
+use rota_host::socket;
 
 /// A CIB may be large.
 const MESSAGE_MAX: usize = 256 << 20;
@@ -112,6 +114,23 @@ impl AdminService {
         self.submit(ask, Wait::Limited).await
     }
 
+    async fn issue_token(
+        &self,
+        ask: impl FnOnce([u8; 32]) -> Ask,
+    ) -> Result<Response<TokenReply>, Status> {
+        let internal = |error: rota_settings::Error| Status::internal(error.to_string());
+        let mut line =
+            JoinLine::new(Vec::new(), self.handlers.keys.authorities()).map_err(internal)?;
+        if let (false, why) = cluster::outcome(self.ask(ask(secret_digest(&line.secret))).await?) {
+            return Err(Status::failed_precondition(why));
+        }
+        // Read after the commit: a new cluster has no node list until then.
+        let me = self.settings.node_id;
+        let addresses = self.inputs().query(move |node| cluster::join_addresses(node, me));
+        line.addresses = addresses.await.ok_or_else(shutting_down)?;
+        Ok(Response::new(TokenReply { join_line: line.encode().map_err(internal)? }))
+    }
+
     async fn submit(&self, ask: Ask, wait: Wait) -> Result<Told, Status> {
         let _no_reload = self.handlers.gate.begin_write()?;
         // Without quorum, requests would accumulate without limit.
@@ -124,7 +143,7 @@ impl AdminService {
     }
 }
 
-fn change_reply(reply: Told) -> ChangeReply {
+pub(super) fn change_reply(reply: Told) -> ChangeReply {
     match reply {
         Told::Done(version) => ChangeReply {
             admin_epoch: version.admin_epoch,
@@ -136,7 +155,7 @@ fn change_reply(reply: Told) -> ChangeReply {
     }
 }
 
-fn decode_error(error: rmp_serde::decode::Error) -> Status {
+pub(super) fn decode_error(error: rmp_serde::decode::Error) -> Status {
     Status::invalid_argument(format!(
         "could not decode the change ({error}); are rota and rotad the same version?"
     ))
@@ -287,23 +306,19 @@ impl Admin for AdminService {
     async fn token(&self, request: Request<TokenRequest>) -> Result<Response<TokenReply>, Status> {
         self.authorize(&request, Need::Administer).await?;
         let valid = i64::try_from(request.into_inner().valid_seconds).unwrap_or(i64::MAX);
-        let mut line = JoinLine::new(Vec::new(), self.handlers.keys.authorities())
-            .map_err(|e| Status::internal(e.to_string()))?;
-        let ask = Ask::Token {
-            digest: secret_digest(&line.secret),
-            expires: WallTime(now().wall.0.saturating_add(valid)),
-        };
-        match cluster::outcome(self.ask(ask).await?) {
-            (true, _) => {
-                // Read after the commit: a new cluster has no node list until then.
-                let me = self.settings.node_id;
-                let addresses = self.inputs().query(move |node| cluster::join_addresses(node, me));
-                line.addresses = addresses.await.ok_or_else(shutting_down)?;
-                let join_line = line.encode().map_err(|e| Status::internal(e.to_string()))?;
-                Ok(Response::new(TokenReply { join_line }))
-            }
-            (false, why) => Err(Status::failed_precondition(why)),
-        }
+        let expires = WallTime(now().wall.0.saturating_add(valid));
+        self.issue_token(|digest| Ask::Token { digest, expires }).await
+    }
+
+    async fn remote_token(
+        &self,
+        request: Request<RemoteTokenRequest>,
+    ) -> Result<Response<TokenReply>, Status> {
+        self.authorize(&request, Need::Administer).await?;
+        let RemoteTokenRequest { valid_seconds: seconds, node } = request.into_inner();
+        let node = cluster::await_remote(self.inputs(), node).await?;
+        self.issue_token(|digest| Ask::Remote(RemoteEvent::TokenMade { node, digest, seconds }))
+            .await
     }
 
     async fn stop(&self, request: Request<StopRequest>) -> Result<Response<StopReply>, Status> {

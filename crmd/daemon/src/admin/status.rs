@@ -17,7 +17,6 @@ use rota_settings::{Directory, Settings};
 use tonic::Status;
 
 use crate::access::Access;
-use crate::clock::now;
 use crate::config;
 use crate::fencing::reachability::{self, DeviceChecker};
 use crate::inputs::Inputs;
@@ -27,6 +26,7 @@ use crate::peer::server::Listener;
 use crate::peer::{heartbeat, link_status, links};
 use crate::rpc::{run_blocking, shutting_down};
 use crate::storage::disk_space::DiskSpace;
+use rota_host::clock::now;
 
 /// Why resources are stopped or unmanaged, by id.
 type Reasons = BTreeMap<Text, Text>;
@@ -154,7 +154,9 @@ fn explain(
 
 /// Runs the scheduler as the DC would with no action in flight.
 fn reasons(state: &ClusterState, restraint: Restraint, dc: Option<NodeId>, zone: &Zone) -> Reasons {
-    let lost = state.lost_nodes().filter_map(|(node, _)| state.name_of(node));
+    let members = state.lost_nodes().filter_map(|(node, _)| state.name_of(node));
+    let given_up = state.lost_remotes().filter(|(remote, _)| remote.is_given_up());
+    let lost = members.chain(given_up.map(|(remote, _)| &remote.node.name));
     let job = PlanJob {
         ticket: Ticket { term: Term(0), number: 0 },
         cib: Arc::clone(&state.cib),

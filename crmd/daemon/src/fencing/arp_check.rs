@@ -16,9 +16,9 @@ use rota_wire::peer::{NeighbourReply, NeighbourRequest};
 use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
 
-use crate::clock::now;
 use crate::inputs::{Input, Inputs};
 use crate::peer::connections::Peers;
+use rota_host::clock::now;
 
 /// Addresses can change without notice.
 const DRY_RUN_INTERVAL: Duration = Duration::from_secs(5);

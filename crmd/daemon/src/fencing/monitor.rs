@@ -9,7 +9,7 @@ use rota_ids::{NodeName, Text};
 use rota_node::{AgentOutcome, ExecStatus};
 use rota_transition::ResourceOp;
 
-use crate::clock::now;
+use rota_host::clock::now;
 
 /// Runs the operation. `nodes` are the cluster's node names.
 pub async fn run(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> AgentOutcome {

@@ -21,12 +21,12 @@ use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::{sleep, timeout};
 use tonic::Status;
 
-use crate::clock::now;
 use crate::fencing::arp_check;
 use crate::inputs::{Input, Inputs};
 use crate::peer::connections::Peers;
 use crate::peer::server::FencingHandler;
 use crate::rpc::{run_blocking, shutting_down};
+use rota_host::clock::now;
 
 /// How often the DC looks for a check that is due.
 const SCHEDULE_INTERVAL: Duration = Duration::from_secs(5);

@@ -6,8 +6,8 @@ use rota_ids::NodeId;
 use rota_node::fences;
 use rota_node::sight::Sight;
 
-use crate::clock::now;
 use crate::inputs::Inputs;
+use rota_host::clock::now;
 
 /// Runs until the daemon ends.
 pub async fn maintain(inputs: Inputs, me: NodeId) {

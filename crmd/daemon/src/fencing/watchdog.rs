@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use rota_ids::{Moment, Text};
 use rota_settings::Settings;
 
-use crate::clock::now;
+use rota_host::clock::now;
 
 /// A watchdog without it is stopped by a daemon that dies.
 const HAS_MAGIC_CLOSE: u32 = 0x0100;

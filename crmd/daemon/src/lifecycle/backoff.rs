@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use crate::files;
+use rota_host::files;
 
 /// An uptime that resets the back-off.
 pub const STABLE_UPTIME: Duration = Duration::from_secs(2);

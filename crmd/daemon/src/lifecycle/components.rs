@@ -25,6 +25,10 @@ use crate::peer::links::Links;
 use crate::peer::server::Listener;
 use crate::plan_inputs::PlanInputs;
 use crate::planner::Planner;
+use crate::remotes::checks::NetworkChecks;
+use crate::remotes::replicas::Replicas;
+use crate::remotes::service::Services;
+use crate::remotes::streams::Streams;
 use crate::rpc::RequestGate;
 use crate::storage::consistency::Digester;
 use crate::storage::disk_space::DiskSpace;
@@ -57,7 +61,12 @@ pub fn start(base: Base, gate: Arc<RequestGate>) -> Result<Effects> {
         Peers::new(&directory, &settings, Arc::clone(&keys), exclusion.clone(), inputs.clone())?;
     let peers = Arc::new(peers);
     let checker = DeviceChecker::new(inputs.clone(), Arc::clone(&peers), me, registry.clone());
+    let streams = Streams::new(inputs.clone());
+    let services =
+        Services::new(inputs.clone(), Arc::clone(&keys), streams.clone(), Arc::clone(&gate));
+    let replicas = Replicas::new(&settings, services.clone());
     let handlers = peer::server::Handlers {
+        remotes: Box::new(services),
         name: settings.node.as_str().into(),
         inputs: inputs.clone(),
         keys: Arc::clone(&keys),
@@ -76,6 +85,9 @@ pub fn start(base: Base, gate: Arc<RequestGate>) -> Result<Effects> {
     tokio::spawn(exclusion.clone().hold_back_elections(inputs.clone()));
     let effects = Effects {
         agents,
+        streams,
+        replicas,
+        network_checks: NetworkChecks::start(inputs.clone()),
         devices: Devices::new(inputs.clone(), registry),
         arp_check: ArpCheck::start(inputs.clone(), Arc::clone(&peers), me),
         watchdog: watchdog::Watchdog::of(&settings),

@@ -18,9 +18,9 @@ use rota_store::Store;
 use tokio::sync::RwLockWriteGuard;
 use tokio::time::{sleep, timeout};
 
-use crate::files;
 use crate::inputs::{Input, Inputs};
 use crate::rpc::RequestGate;
+use rota_host::files;
 
 /// Set in the successor's environment to `0` if there is no quorum for it to wait for.
 pub const HAD_QUORUM: &str = "ROTA_RELOAD_QUORUM";

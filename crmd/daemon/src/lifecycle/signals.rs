@@ -19,7 +19,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use crate::config::timing;
 use crate::inputs::Inputs;
 use crate::lifecycle::reload::{HAD_QUORUM, Reload};
-use crate::systemd;
+use rota_host::systemd;
 
 /// How long resources may take to move away. `rota cluster stop` waits as long.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(20 * 60);

@@ -15,17 +15,18 @@ use rota_replica::Replica;
 use rota_settings::{Directory, Settings, private};
 use rota_store::Store;
 
-use crate::clock::now;
+use crate::config;
 use crate::effects::Effects;
 use crate::event_loop::EventLoop;
 use crate::exit::NEEDS_OPERATOR;
 use crate::inputs::Inputs;
 use crate::lifecycle::signals::{self, Signals};
-use crate::lifecycle::{backoff, components, incarnation, priority};
+use crate::lifecycle::{backoff, components, priority};
 use crate::peer::heartbeat;
 use crate::peer::keys::Keys;
-use crate::storage::{consistency, disk_space, runtime, store, versions};
-use crate::{config, systemd};
+use crate::storage::{consistency, disk_space, store, versions};
+use rota_host::clock::now;
+use rota_host::{incarnation, runtime, systemd};
 
 /// Runs the daemon until it exits.
 pub fn run(config_dir: &Path) -> Result<ExitCode> {
@@ -165,9 +166,10 @@ fn run_node(directory: Directory, settings: Settings, signals: Signals) -> Resul
     signals::handle(signals, daemon);
 
     let mut node = node(directory, settings, incarnation, replica)?;
-    node.resume(now(), &agents.known_runs());
-    agents.adopt_recovered();
+    node.resume(now(), &agents.resources.known_runs());
+    agents.resources.adopt_recovered();
     agents.watch_units();
+    effects.replicas.resume();
     config::save_fallback(directory, settings);
     runtime::clear_shutdown(&settings.run_dir);
     EventLoop::new(node, effects, queue).run()

@@ -3,7 +3,7 @@
 use rota_ids::NodeId;
 use rota_membership::{LinkState, LostReason, Report};
 use rota_node::Story;
-use rota_node::state::ClusterState;
+use rota_node::state::{ClusterState, RemoteChange};
 
 /// Logs a report of the heartbeat thread.
 pub fn membership(report: &Report, cluster: &ClusterState) {
@@ -52,6 +52,8 @@ pub fn story(story: &Story, cluster: &ClusterState) {
             tracing::error!("{story}");
         }
         Story::Fencing { .. }
+        | Story::Remotes { change: RemoteChange::Lost(_), .. }
+        | Story::RemoteRefused { .. }
         | Story::NotFollowing { .. }
         | Story::NobodyFollows
         | Story::VotesAlone { .. }
@@ -72,6 +74,7 @@ pub fn story(story: &Story, cluster: &ClusterState) {
         | Story::Finished { .. }
         | Story::Ordered { .. }
         | Story::Ended { unexpected: false, .. }
+        | Story::Remotes { .. }
         | Story::StaysFor { .. }
         | Story::QuorumBack => tracing::info!("{story}"),
     }

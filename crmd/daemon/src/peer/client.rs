@@ -13,15 +13,12 @@ use rota_ids::NodeId;
 use rota_settings::server_name;
 use rota_wire::peer::peer_client::PeerClient;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
-use tokio::net::{TcpSocket, TcpStream};
+use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
-use tokio_rustls::rustls::crypto::ring;
-use tokio_rustls::rustls::pki_types::pem::PemObject as _;
-use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
-use tokio_rustls::rustls::version::TLS13;
-use tokio_rustls::rustls::{ClientConfig, Error as TlsError, RootCertStore};
+use tokio_rustls::rustls::pki_types::ServerName;
+use tokio_rustls::rustls::{ClientConfig, Error as TlsError};
 use tonic::codegen::http::Uri;
 use tonic::transport::{Channel, Endpoint};
 use tower::service_fn;
@@ -45,23 +42,7 @@ pub struct Credentials(Arc<ClientConfig>);
 impl Credentials {
     /// Parses PEM certificates and a PEM key.
     pub fn new(trusted: &str, certificate: &str, key: &str) -> Result<Self> {
-        let mut roots = RootCertStore::empty();
-        for root in CertificateDer::pem_slice_iter(trusted.as_bytes()) {
-            roots.add(root.map_err(Error::other)?).map_err(Error::other)?;
-        }
-        let chain = CertificateDer::pem_slice_iter(certificate.as_bytes());
-        let chain = chain.collect::<std::result::Result<_, _>>().map_err(Error::other)?;
-        let key = PrivateKeyDer::from_pem_slice(key.as_bytes()).map_err(Error::other)?;
-        let provider = Arc::new(ring::default_provider());
-        let mut config = ClientConfig::builder_with_provider(provider)
-            // Before TLS 1.3 a rejection arrives before the server is authenticated.
-            .with_protocol_versions(&[&TLS13])
-            .map_err(Error::other)?
-            .with_root_certificates(roots)
-            .with_client_auth_cert(chain, key)
-            .map_err(Error::other)?;
-        config.alpn_protocols = vec![b"h2".to_vec()];
-        Ok(Self(Arc::new(config)))
+        rota_host::tls::client_config(trusted, Some((certificate, key))).map(Self)
     }
 
     /// Connects, and verifies that the server is `peer`.
@@ -91,7 +72,9 @@ impl Credentials {
     ) -> Result<BufReader<TlsStream<TcpStream>>> {
         let timed_out = |_| Error::from(ErrorKind::TimedOut);
         let name = ServerName::try_from(server_name(peer)).map_err(Error::other)?;
-        let stream = timeout(limits.connect, dial(route)).await.map_err(timed_out)??;
+        let stream = timeout(limits.connect, rota_host::tls::dial(route.to, route.from))
+            .await
+            .map_err(timed_out)??;
         let handshake = async {
             let stream = TlsConnector::from(Arc::clone(&self.0)).connect(name, stream);
             let mut stream = BufReader::new(stream.await.map_err(discard_unauthenticated_alert)?);
@@ -109,16 +92,6 @@ fn discard_unauthenticated_alert(error: Error) -> Error {
         Some(TlsError::AlertReceived(_)) => ErrorKind::ConnectionAborted.into(),
         _ => error,
     }
-}
-
-async fn dial(route: Route) -> Result<TcpStream> {
-    let socket = if route.to.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
-    if let Some(from) = route.from {
-        socket.bind(SocketAddr::new(from, 0))?;
-    }
-    let stream = socket.connect(route.to).await?;
-    stream.set_nodelay(true)?;
-    Ok(stream)
 }
 
 #[cfg(test)]

@@ -20,9 +20,9 @@ use rota_settings::Directory;
 use tonic::metadata::MetadataMap;
 use tonic::{Code, Status};
 
-use crate::files;
 use crate::inputs::{Input, Inputs};
 use crate::peer::tls_errors::WrongClock;
+use rota_host::files;
 
 /// Part of the protocol: all releases compare this text.
 const REMOVED: &str = "you are no node of this cluster any more";

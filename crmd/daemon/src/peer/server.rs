@@ -24,6 +24,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Server;
 use tonic::transport::server::Router;
 
+pub use self::admission::Ticket;
 use self::auth::members_only;
 use self::dedup::Dedup;
 use self::join::JoinService;
@@ -42,6 +43,12 @@ const STREAMS_MAX: u32 = 4;
 
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
 
+/// The services for remote nodes, which share the peers' port.
+pub trait RemoteServices: Send + Sync {
+    /// Adds them to a server that trusts keys from this generation on.
+    fn add_to(&self, router: Router, trusted_generation: u64) -> Router;
+}
+
 /// The components that serve incoming requests.
 pub struct Handlers {
     /// This node's name.
@@ -56,6 +63,8 @@ pub struct Handlers {
     pub heartbeat: Weak<Handle>,
     /// Answers requests about fence devices.
     pub fencing: Box<dyn FencingHandler>,
+    /// Serves remote nodes.
+    pub remotes: Box<dyn RemoteServices>,
     /// Keeps joins from overlapping with a reload.
     pub gate: Arc<RequestGate>,
 }
@@ -208,7 +217,7 @@ impl Listener {
             gate: Arc::clone(&self.handlers.gate),
             join_lock: Arc::clone(&self.join_lock),
         };
-        Ok(Server::builder()
+        let router = Server::builder()
             .tls_config(tls.server.clone())?
             .max_concurrent_streams(STREAMS_MAX)
             // Streams from a peer that lost power would otherwise stay open.
@@ -218,6 +227,7 @@ impl Listener {
                 self.removed.subscribe(),
                 self.handlers.exclusion.clone(),
             ))
-            .add_service(join.service()))
+            .add_service(join.service());
+        Ok(self.handlers.remotes.add_to(router, tls.oldest_trusted))
     }
 }

@@ -8,9 +8,9 @@ use anyhow::{Context, Result};
 use rota_node::Event;
 use rota_node::consistency::{COMPARE_EVERY, DigestJob};
 
-use crate::files;
 use crate::inputs::{Input, Inputs};
 use crate::storage::store;
+use rota_host::files;
 
 /// The thread that computes digests and looks for forked stores.
 pub struct Digester(Sender<Box<DigestJob>>);

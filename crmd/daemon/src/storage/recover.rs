@@ -17,10 +17,10 @@ use rota_replica::{LogIndex, Replica};
 use rota_settings::{Directory, Member, Seen, Settings};
 use rota_store::Opened;
 
-use crate::clock::now;
 use crate::config;
 use crate::peer::exclusion;
 use crate::storage::store;
+use rota_host::clock::now;
 
 /// A single probe could miss a daemon that is restarting.
 const PROBE_ATTEMPTS: u32 = 3;

@@ -17,9 +17,9 @@ use rota_replica::{Replica, StoreId};
 use rota_settings::{Directory, Settings};
 use rota_store::{Opened, Store};
 
-use crate::clock::now;
-use crate::files;
 use crate::storage::consistency;
+use rota_host::clock::now;
+use rota_host::files;
 
 const STORE_FILE: &str = "log.redb";
 

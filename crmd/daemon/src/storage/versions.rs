@@ -14,7 +14,7 @@ use rota_settings::{Directory, Settings};
 use rota_store::{Opened, Store};
 
 use crate::exit::NEEDS_OPERATOR;
-use crate::files;
+use rota_host::files;
 
 fn directories<'a>(directory: &'a Directory, settings: &'a Settings) -> [(Formats, &'a Path); 3] {
     [(CONFIG, directory.path()), (STATE, &settings.state_dir), (RUN, &settings.run_dir)]

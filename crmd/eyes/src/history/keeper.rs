@@ -17,7 +17,7 @@ use rota_node::state::{ClusterState, News};
 use super::passwords;
 use super::record::{Configured, Passage, PlanId, Record, What};
 use super::services::{Services, Turn};
-use crate::happening::Happening;
+use crate::happening::{Happening, passage};
 use crate::operation::Operation;
 use crate::watcher::{Before, Me, Seen, Step, epoch};
 
@@ -100,7 +100,7 @@ impl Keeper {
     ) -> Vec<Record> {
         let is_member = |name: &str| {
             let member = state.node_named(&NodeName::from(name));
-            member.is_some_and(|member| state.view.members.contains_key(&member.id))
+            member.is_some_and(|member| state.incarnation_of(member.id).is_some())
         };
         let config = &state.cib.config;
         let services = Services::of(&state.cib, is_member);
@@ -142,6 +142,13 @@ impl Keeper {
                 lost_ms = since.min().filter(|_| step.is_live).unwrap_or(lost_ms);
                 all.extend(self.view(change, state));
             }
+            if let News::Remotes(changes) = news {
+                for &(node, change) in changes {
+                    all.extend(
+                        passage(change).into_iter().flat_map(|how| self.node(node, how, state)),
+                    );
+                }
+            }
         }
         if let Some(operation) = Operation::of(entry).filter(|_| step.is_done) {
             all.extend(self.operation(operation, entry, &state.cib));
@@ -169,35 +176,37 @@ impl Keeper {
     }
 
     fn view(&mut self, change: &ViewChange, state: &ClusterState) -> Vec<What> {
-        let mut all = Vec::new();
-        let name = |node: NodeId| state.name_of(node).cloned();
-        for (how, nodes) in [(Passage::Lost, &change.lost), (Passage::Left, &change.left)] {
-            for node in nodes.iter().filter_map(|(node, _)| name(*node)) {
-                let why: Text = match how {
-                    Passage::Left => format!("{node} left").into(),
-                    _ => format!("{node} was lost").into(),
-                };
-                all.push(What::Node { node: node.clone(), how });
-                let turns = self.services.node_gone(&node, &state.cib.config);
-                let is_wanted = how == Passage::Left;
-                all.extend(turns.into_iter().map(|t| self.turned(t, why.clone(), is_wanted)));
+        let kinds = [
+            (Passage::Lost, &change.lost),
+            (Passage::Left, &change.left),
+            (Passage::Came, &change.joined),
+            (Passage::Restarted, &change.restarted),
+        ];
+        let nodes =
+            kinds.into_iter().flat_map(|(how, nodes)| nodes.iter().map(move |it| (it.0, how)));
+        nodes.flat_map(|(node, how)| self.node(node, how, state)).collect()
+    }
+
+    /// A node's arrival or departure, and the resources that become available or unavailable with it.
+    fn node(&mut self, node: NodeId, how: Passage, state: &ClusterState) -> Vec<What> {
+        let (Some(node), config) = (state.name_of(node), &state.cib.config) else {
+            return Vec::new();
+        };
+        let (turns, why) = match how {
+            Passage::Lost => (self.services.node_gone(node, config), "was lost"),
+            Passage::Left => (self.services.node_gone(node, config), "left"),
+            // A node that was only cut off still runs its resources. A new boot has no history.
+            _ => {
+                let own = state.cib.status.nodes.iter().find(|own| {
+                    how == Passage::Came && own.uname == node.0 && !own.history.is_empty()
+                });
+                (own.map(|own| self.services.node_back(own, config)).unwrap_or_default(), "is back")
             }
-        }
-        for (how, nodes) in
-            [(Passage::Came, &change.joined), (Passage::Restarted, &change.restarted)]
-        {
-            for node in nodes.iter().filter_map(|(node, _)| name(*node)) {
-                // Who was only cut off went on with its services; of a new boot nothing is known.
-                let mut own = state.cib.status.nodes.iter().filter(|_| how == Passage::Came);
-                let own = own.find(|own| own.uname == node.0);
-                let turns = own.map(|own| self.services.node_back(own, &state.cib.config));
-                let why = Text::from(format!("{node} is back"));
-                all.push(What::Node { node, how });
-                let turns = turns.into_iter().flatten();
-                all.extend(turns.map(|turn| self.turned(turn, why.clone(), false)));
-            }
-        }
-        all
+        };
+        let turns = turns
+            .into_iter()
+            .map(|turn| self.turned(turn, format!("{node} {why}").into(), how == Passage::Left));
+        [What::Node { node: node.clone(), how }].into_iter().chain(turns).collect()
     }
 
     fn operation(&mut self, operation: Operation, entry: &Entry, cib: &Cib) -> Vec<What> {

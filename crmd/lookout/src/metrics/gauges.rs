@@ -84,10 +84,22 @@ fn nodes(page: &mut Page, report: &StatusReport) {
         NodeCondition::Unclean => "unclean",
         NodeCondition::Offline => "offline",
     };
-    let states = report.nodes.iter().map(|node| {
+    let states = report.each_node().map(|node| {
         (vec![("node", node.name.to_string()), ("state", word(node.state).to_owned())], 1)
     });
     page.all("node_state", "1 for the current state of each node", states);
+    let networks = report.remotes.iter().flat_map(|remote| {
+        let labels =
+            |name: &str| vec![("node", remote.node.name.to_string()), ("network", name.to_owned())];
+        remote.networks.iter().map(move |(name, is_up)| (labels(name), i64::from(*is_up)))
+    });
+    page.all("remote_network_up", "Whether a remote node answers on a network", networks);
+    let withheld = report.remotes.iter().filter(|remote| remote.fencing_withheld.is_some());
+    page.one(
+        "remote_fencing_withheld",
+        "Remote nodes that are unreachable and are not being fenced",
+        number(withheld.count()),
+    );
 }
 
 fn replicas(page: &mut Page, sight: &Sight) {
@@ -108,6 +120,7 @@ fn replicas(page: &mut Page, sight: &Sight) {
 fn resources(page: &mut Page, report: &StatusReport) {
     // Instances of an anonymous clone are told apart by nobody.
     let name = |id: &str| leaf(id).to_owned();
+    let absent = report.absent_nodes();
     let active = report.resources.iter().flat_map(|resource| {
         let labels = move |node: &dyn std::fmt::Display| {
             vec![
@@ -116,7 +129,7 @@ fn resources(page: &mut Page, report: &StatusReport) {
                 ("role", resource.role.to_lowercase()),
             ]
         };
-        resource.active_nodes(&report.nodes).map(move |node| (labels(node), 1))
+        resource.active_nodes(&absent).map(move |node| (labels(node), 1))
     });
     page.all("resource_active", "Instances of a resource that are active on a node", active);
     for (metric, help, of) in [

@@ -24,9 +24,10 @@ struct ResourceHealth<'a> {
 /// # Errors
 /// If serialization fails.
 pub fn status_json(report: &StatusReport) -> serde_json::Result<String> {
+    let absent = report.absent_nodes();
     let resources = report.resources.iter().map(|resource| {
-        let health = resource.health(&report.nodes);
-        let active_nodes = resource.active_nodes(&report.nodes).collect();
+        let health = resource.health(&absent);
+        let active_nodes = resource.active_nodes(&absent).collect();
         ResourceHealth { health, severity: health.severity(), active_nodes }
     });
     serde_json::to_string(&Document { report, resource_health: resources.collect() })

@@ -38,6 +38,10 @@ pub enum Purpose {
     Dispatch(OrderId),
     /// It declares a lost node down without fencing.
     AssumeDown(NodeId),
+    /// It begins sessions of remote nodes with this gateway.
+    Sessions,
+    /// It holds the DC's decisions about remote nodes.
+    Remotes,
     /// It was to install a view.
     View,
     /// The log forgets what this node did: it has lost its own memory of it.
@@ -129,8 +133,13 @@ impl Proposals {
             | Purpose::Void(_)
             | Purpose::Dispatch(_)
             | Purpose::AssumeDown(_)
+            | Purpose::Remotes
             | Purpose::Starving => false,
-            Purpose::Client(_) | Purpose::Itself | Purpose::Watchdog | Purpose::Plain => true,
+            Purpose::Sessions
+            | Purpose::Client(_)
+            | Purpose::Itself
+            | Purpose::Watchdog
+            | Purpose::Plain => true,
         });
     }
 
@@ -193,8 +202,10 @@ impl Proposals {
         let mut told_of = BTreeSet::new();
         for waiting in self.waiting.values_mut() {
             let is_due = waiting.sent.is_none_or(|sent| now.moment.since(sent) >= RESEND_PROPOSAL);
-            let is_next =
-                waiting.proposal.result_of().is_none_or(|what| told_of.insert(what.clone()));
+            let is_next = waiting
+                .proposal
+                .result_of()
+                .is_none_or(|(node, id)| told_of.insert((node.clone(), id.clone())));
             if !is_due || (!is_next && leader != self.me) {
                 continue;
             }

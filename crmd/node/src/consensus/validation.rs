@@ -76,6 +76,9 @@ fn validate(state: &ClusterState, change: &change::Change, at: WallTime) -> Resu
     let mut cib = Cib::clone(&state.cib);
     change::apply_live(&mut cib, change, at).map_err(|why| why.to_string())?;
     let (before, after) = (&state.cib.config, &cib.config);
+    if let Some(why) = state.why_not_these_remotes(after, at) {
+        return Err(why);
+    }
     // A stopped node cannot be probed, so nothing would find its service under a new name.
     for (node, services) in state.left_running() {
         let removed = before.all_primitives().filter(|old| {

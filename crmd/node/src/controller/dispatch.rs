@@ -1,10 +1,12 @@
 //! Action requests go through the Raft log, and are in flight for as long as the table holds them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use rota_executor::Definition;
+use rota_cib::nvset::NvSet;
+use rota_cib::remote::Kind;
 use rota_executor::order::{Order, OrderId, OrderTask};
+use rota_executor::{Definition, Instance};
 use rota_ids::{NodeId, NodeName, Text, leaf};
 use rota_instance::{ActiveLimit, Limits, Op};
 use rota_transition::{Action, ResourceOp, Task};
@@ -16,9 +18,9 @@ use crate::consensus::proposals::Purpose;
 use crate::event::Effect;
 use crate::planner::relations::comes_up;
 use crate::protocol::entry::{Entry, ExecutorEvent, Member, Request};
-use crate::state::{Answer, ClusterState, Ended};
+use crate::state::{Answer, ClusterState, Ended, FIRST_REMOTE, Remote};
 use crate::story::Story;
-use crate::table::Key;
+use crate::table::{Key, Table};
 
 #[derive(Default)]
 pub(super) struct Dispatcher {
@@ -91,7 +93,10 @@ impl Controller {
         let state = desk.state;
         let mut request =
             Request::parse(node, order.clone(), |name| Some(state.node_named(name)?.id))?;
-        let configured = self.dispatcher.configured(state, &request.key.name);
+        let configured = match order.operation()?.is_connection() {
+            true => Some(Configured::CONNECTION),
+            false => self.dispatcher.configured(state, &request.key.name),
+        };
         if let Op::MigrateTo(_) = request.intent.op {
             let call = order.operation()?;
             let arrival = place.and_then(|place| self.arrival(&call.key.resource, place));
@@ -109,11 +114,17 @@ impl Controller {
         let (state, op) = (desk.state, request.intent.op);
         let Configured { active, promoted, .. } = configured;
         let is_exclusive = op == Op::Promote || op.activates() && active != ActiveLimit::OnePerNode;
-        let absent = state
-            .roster
-            .keys()
-            .filter(|node| is_exclusive && !state.view.members.contains_key(node));
-        let mut disregarded: Vec<NodeId> = absent.copied().collect();
+        let absent =
+            state.roster.keys().copied().filter(|node| !state.view.members.contains_key(node));
+        // A remote node whose fencing is withheld is probably still running its resources.
+        let is_absent = |it: &&Remote| {
+            !state.is_online(it.node.id) && (it.is_given_up() || !state.is_lost(it.node.id))
+        };
+        let remotes = state.remotes().take_while(|_| is_exclusive).filter(is_absent);
+        let remotes = remotes
+            .map(|it| it.node.id)
+            .filter(|it| state.table().is_some_and(|table| table.has_host(*it)));
+        let mut disregarded: Vec<NodeId> = absent.filter(|_| is_exclusive).chain(remotes).collect();
         if !disregarded.is_empty()
             && configured.requires_fencing
             && rota_policy::fences(&state.cib, desk.now.wall, &self.zone)
@@ -127,7 +138,9 @@ impl Controller {
                 && !state.is_witness(*node)
                 && !disregarded.contains(node)
         };
-        let probed_on = state.roster.keys().copied().filter(is_probed).collect();
+        let members = state.roster.keys().copied().filter(is_probed);
+        let remotes = probed_remotes(request.key.node, is_exclusive, state).into_iter();
+        let probed_on = members.chain(remotes.filter(is_probed)).collect();
         Limits { active, promoted, probed_on, disregarded }
     }
 
@@ -180,7 +193,9 @@ impl Controller {
                 && !self.relations.is_configured(&other.resource)
         };
         op.is_probe && under_way.iter().any(is_orphan_action)
-            || comes_up(&op.operation) && state.unregistered().next().is_some()
+            || comes_up(&op.operation)
+                && (state.unregistered().next().is_some()
+                    || waits_for_guest_stop(op, under_way, state))
     }
 
     /// A request is committed, and was admitted or refused.
@@ -237,11 +252,17 @@ impl Controller {
     /// Takes over the intents that earlier DCs have logged for a node.
     pub(crate) fn adopt_intents(&mut self, node: NodeId, state: &ClusterState) {
         for (_, row) in state.table().into_iter().flat_map(|table| table.rows_on(node)) {
-            let monitors = row.monitors.iter().filter(|it| it.last.is_none()).map(|it| &it.intent);
-            self.take_over(
-                node,
-                row.pending.iter().chain(monitors).map(|it| Order::clone(&it.payload)),
-            );
+            self.take_over(node, open_orders(row));
+        }
+    }
+
+    /// The same for all remote nodes, which a new DC does not ask.
+    pub(crate) fn adopt_remote_intents(&mut self, state: &ClusterState) {
+        let rows = state.table().into_iter().flat_map(Table::rows);
+        for (key, row) in rows.filter(|(key, _)| key.node >= FIRST_REMOTE) {
+            let is_lost_guest = state.is_lost(key.node)
+                && state.remote(key.node).is_some_and(|it| it.kind.parent().is_some());
+            self.take_over(key.node, open_orders(row).filter(|_| !is_lost_guest));
         }
     }
 
@@ -262,4 +283,40 @@ impl Controller {
         let mut actions = self.given.values().filter_map(|given| given.order.operation());
         state.table().is_none() && actions.any(|op| op.interval == 0)
     }
+}
+
+/// The requests whose result a transition waits for.
+fn open_orders(row: &Instance) -> impl Iterator<Item = Order> {
+    let monitors = row.monitors.iter().filter(|it| it.last.is_none()).map(|it| &it.intent);
+    row.pending.iter().chain(monitors).map(|it| Order::clone(&it.payload))
+}
+
+/// The remote hosts that the scheduler probes: all of them, or only the target of the action. A guest
+/// is not probed before its first start.
+fn probed_remotes(target: NodeId, all: bool, state: &ClusterState) -> Vec<NodeId> {
+    const SWITCH: &str = "resource-discovery-enabled";
+    let hosts: Vec<&Remote> = match all {
+        true => state.remotes().collect(),
+        false => state.remote(target).into_iter().collect(),
+    };
+    if hosts.is_empty() {
+        return Vec::new();
+    }
+    let transient = state.cib.status.nodes.iter().map(|it| (&it.uname, &it.attributes));
+    let permanent = state.cib.config.nodes.iter().map(|it| (&it.uname, &it.attributes));
+    let has_switch =
+        |(_, sets): &(_, &Vec<NvSet>)| sets.iter().any(|set| set.get(SWITCH).is_some());
+    let exempt: BTreeSet<&Text> =
+        transient.chain(permanent).filter(has_switch).map(|it| it.0).collect();
+    let is_probed = |it: &&Remote| it.kind == Kind::Host && !exempt.contains(&it.node.name.0);
+    hosts.into_iter().filter(is_probed).map(|it| it.node.id).collect()
+}
+
+/// Whether the resource may be active in a guest whose parent is being stopped, which will end it.
+fn waits_for_guest_stop(op: &ResourceOp, under_way: &[Doing], state: &ClusterState) -> bool {
+    let stops = under_way.iter().filter(|it| it.operation == "stop");
+    stops.filter_map(|it| state.guest_in(&it.resource)).any(|node| {
+        let key = Key { node, name: op.resource.clone() };
+        state.table().and_then(|table| table.get(&key)).is_some_and(Instance::may_be_active)
+    })
 }

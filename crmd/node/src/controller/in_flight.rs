@@ -96,7 +96,7 @@ impl Holds<'_> {
             }),
             Task::Shutdown => {
                 let member = action.node.as_ref().and_then(|n| self.state.node_named(n));
-                controller.all_leave
+                controller.all_leave && member.is_none_or(|it| self.state.remote(it.id).is_none())
                     || member.is_some_and(|member| controller.is_busy(member.id, &member.name))
             }
             Task::Fence { target, .. } if is_shot(action) => {
@@ -368,9 +368,7 @@ pub(super) fn is_probe(op: &ResourceOp) -> bool {
 }
 
 fn expect(node: &NodeName, what: ExpectedEnd, state: &ClusterState) -> Expected {
-    let is_there = state.node_named(node).is_some_and(|member| {
-        state.view.members.contains_key(&member.id) && !state.is_lost(member.id)
-    });
+    let is_there = state.node_named(node).is_some_and(|member| state.is_online(member.id));
     Expected { node: node.clone(), what, order: None, is_there }
 }
 

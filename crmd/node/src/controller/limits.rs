@@ -8,6 +8,7 @@ use rota_cib::Config;
 use rota_cib::constraint::Constraint;
 use rota_cib::index::Index;
 use rota_cib::nvset::NvSet;
+use rota_cib::remote;
 use rota_cib::resource::{AgentClass, Resource};
 use rota_cib::value::{lenient_integer, parse_bool};
 use rota_ids::Text;
@@ -20,8 +21,19 @@ pub(super) struct Configured {
     pub promoted: u32,
     pub is_fence_device: bool,
     pub requires_fencing: bool,
-    /// No `resource-discovery` applies to it.
+    /// No `resource-discovery` applies to it, and it does not run inside a container.
     pub is_probed_everywhere: bool,
+}
+
+impl Configured {
+    /// A guest's connection only tests the session, so any number of them are safe.
+    pub const CONNECTION: Self = Self {
+        active: ActiveLimit::OnePerNode,
+        promoted: 0,
+        is_fence_device: false,
+        requires_fencing: false,
+        is_probed_everywhere: false,
+    };
 }
 
 pub(super) fn read(config: &Config) -> BTreeMap<Text, Configured> {
@@ -43,18 +55,38 @@ pub(super) fn read(config: &Config) -> BTreeMap<Text, Configured> {
             let (active, promoted) = match top {
                 _ if is_fence_device => (ActiveLimit::OnePerNode, 0),
                 Resource::Primitive(_) | Resource::Group(_) => (ActiveLimit::Total(1), 0),
-                Resource::Clone(_) | Resource::Bundle(_) => meta.clone_limits(),
+                Resource::Clone(_) => meta.clone_limits(),
+                Resource::Bundle(bundle) => {
+                    let promoted = u32::try_from(remote::promoted_replicas(bundle)).unwrap_or(0);
+                    (ActiveLimit::OnePerNode, promoted.max(meta.clone_limits().1))
+                }
             };
             let configured = Configured {
                 active,
                 promoted,
                 is_fence_device,
-                requires_fencing: meta
-                    .values(&["requires"])
-                    .all(|it| it != "quorum" && it != "nothing"),
-                is_probed_everywhere: !has_restriction && !own().any(|it| is_restricted(&it.id)),
+                requires_fencing: meta.requires_fencing(),
+                is_probed_everywhere: !matches!(top, Resource::Bundle(_))
+                    && !has_restriction
+                    && !own().any(|it| is_restricted(&it.id)),
             };
             all.insert(primitive.id.clone(), configured);
+        }
+        if let Resource::Bundle(bundle) = top {
+            let meta = Meta {
+                index: &index,
+                sets: bundle.meta.iter().chain(&config.rsc_defaults).collect(),
+            };
+            let part = Configured {
+                active: ActiveLimit::Total(1),
+                promoted: 0,
+                is_fence_device: false,
+                requires_fencing: meta.requires_fencing(),
+                is_probed_everywhere: !has_restriction,
+            };
+            all.extend(
+                remote::containers(bundle).chain(remote::addresses(bundle)).map(|id| (id, part)),
+            );
         }
     }
     all
@@ -74,6 +106,10 @@ impl Meta<'_> {
             let name = pair.name.as_ref().or(target.name.as_ref())?;
             target.value.as_ref().filter(|_| names.contains(&name.as_str()))
         })
+    }
+
+    fn requires_fencing(&self) -> bool {
+        self.values(&["requires"]).all(|it| it != "quorum" && it != "nothing")
     }
 
     fn most(&self, names: &[&str]) -> Option<u32> {

@@ -57,8 +57,10 @@ impl Controller {
             .filter_map(|(node, op)| Some((state.node_named(node)?, op)))
             .filter(|(member, op)| {
                 // Who has just come back may be hearing of it still, and says so in a moment.
-                let has_answered = member.id == self.me || self.sync.answered.contains(&member.id);
-                state.view.members.contains_key(&member.id)
+                let has_answered = member.id == self.me
+                    || self.sync.answered.contains(&member.id)
+                    || state.remote(member.id).is_some();
+                state.incarnation_of(member.id).is_some()
                     && has_answered
                     && !self.is_told(member.id, op)
             })

@@ -12,6 +12,7 @@ use crate::event::Effect;
 use crate::limits::{RESEND_ORDER, RESEND_SYNC};
 use crate::protocol::entry::{Entry, Member};
 use crate::protocol::message::Message;
+use crate::protocol::remote::RemoteEvent;
 use crate::state::ClusterState;
 use crate::story::Story;
 use rota_executor::order::{Order, OrderId, OrderTask, Token};
@@ -104,6 +105,16 @@ impl Controller {
         }
     }
 
+    /// A remote node has left, or a guest's parent has stopped. The transition that caused it goes on:
+    /// it may start the guest again.
+    pub(crate) fn remote_ended(&mut self, node: NodeId, desk: &mut Desk<'_>) {
+        let open =
+            self.given.values().filter(|given| given.node == node).map(|given| given.order.id);
+        for order in open.collect::<Vec<_>>() {
+            self.end_is_void(order, desk);
+        }
+    }
+
     /// This node has stood still for so long that members may have lost their quorum, and stopped what they ran:
     /// nothing is planned until each has answered again, or is lost. No plan of before goes on, be it one in the
     /// making.
@@ -157,7 +168,13 @@ impl Controller {
                 operation: operation.clone(),
                 interval: *interval,
             },
-            Task::Shutdown => OrderTask::Leave,
+            Task::Shutdown => match remote_shutdown(action, desk.state) {
+                Some(entry) => {
+                    let purpose = Purpose::Action { transition, action: id };
+                    return desk.wants.push(Want::Propose(Box::new(entry), purpose));
+                }
+                None => OrderTask::Leave,
+            },
             // See [`Self::to_be_let_in`].
             Task::Fence { action: FenceAction::On, .. } => return,
             Task::Fence { target, action, delay_s, .. } => {
@@ -342,4 +359,12 @@ impl Controller {
         let arrival = arrival.cloned().map(Box::new);
         Some(Entry::Migrating { resource, source, target, arrival })
     }
+}
+
+/// A remote node is shut down by a log entry, which its gateway passes on.
+fn remote_shutdown(action: &Action, state: &ClusterState) -> Option<Entry> {
+    let node = state.remote_named(action.node.as_ref()?)?.node.id;
+    let left =
+        state.incarnation_of(node).map(|incarnation| RemoteEvent::Left { node, incarnation });
+    Some(Entry::Remote(left.into_iter().collect()))
 }

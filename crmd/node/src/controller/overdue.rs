@@ -57,7 +57,7 @@ impl Controller {
 }
 
 fn is_there(given: &Given, state: &ClusterState) -> bool {
-    state.view.members.contains_key(&given.node) && !state.is_lost(given.node)
+    state.is_online(given.node)
 }
 
 /// When the answer to an order that has just been taken must have come.

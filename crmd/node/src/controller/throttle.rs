@@ -14,7 +14,7 @@ use crate::limits::{
     MAY_HAVE_HIT, RESTART_PAUSE, RESTART_PAUSE_MAX, RESTARTS_AT_ONCE, RESTARTS_IN_A_ROW_WITHIN,
 };
 use crate::planner::Restraint;
-use crate::state::ClusterState;
+use crate::state::{ClusterState, FIRST_REMOTE};
 
 use super::{Controller, Desk, Want};
 
@@ -222,7 +222,15 @@ impl QuorumGuard {
         let is_there = |(id, _): &(&NodeId, _)| state.node_state(**id).live().is_some();
         let members = state.view.members.iter().filter(is_there);
         let named = |(id, _): (&NodeId, _)| Some((state.name_of(*id)?.clone(), *id));
-        let there: BTreeMap<NodeName, NodeId> = members.filter_map(named).collect();
+        let mut there: BTreeMap<NodeName, NodeId> = members.filter_map(named).collect();
+        // Online remote nodes have no vote, but they too are fenced one at a time.
+        let planned =
+            controller.executor.iter().flat_map(rota_transition::Executor::fencing_waiting);
+        let planned = planned.filter_map(|action| action.node.as_ref());
+        let remotes =
+            planned.chain(&controller.fencing).filter_map(|name| state.remote_named(name));
+        let remotes = remotes.filter(|remote| state.is_online(remote.node.id));
+        there.extend(remotes.map(|remote| (remote.node.name.clone(), remote.node.id)));
         let mut alive = there.clone();
         alive.retain(|_, id| !controller.throttle.silent.contains(id));
         let target = |action: &Action| match &action.task {
@@ -258,7 +266,9 @@ impl QuorumGuard {
 
     /// Whether to lose this live member would cost the quorum.
     pub fn is_needed(&self, target: &NodeName) -> bool {
-        let Some(lost) = self.alive.get(target) else { return false };
+        let Some(lost) = self.alive.get(target).filter(|it| **it < FIRST_REMOTE) else {
+            return false;
+        };
         let is_there = |node| self.alive.values().any(|alive| *alive == node);
         // Who leaves as well costs the quorum nothing more: the whole cluster may be about to stop.
         let stays = |node| self.leaving.contains(lost) || !self.leaving.contains(&node);

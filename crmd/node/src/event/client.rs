@@ -81,6 +81,8 @@ pub enum Ask {
     LostAfter(Option<std::time::Duration>),
     /// Something that all nodes are to go by.
     Agree(crate::protocol::common::Common),
+    /// Make a join token for a remote node, or use one.
+    Remote(crate::protocol::remote::RemoteEvent),
     /// Raise the cluster to this node's feature level.
     Finalize,
     /// Say when there is nothing left to do.

@@ -72,6 +72,9 @@ impl Execution {
 /// Runs the scheduler for a node that cannot fence.
 pub(crate) fn schedule_alone(cib: &mut Cib, now: WallTime, zone: &Zone) -> Graph {
     unreachable::leave_out(cib);
+    // Only the DC can stop resources in a guest. Stopping its parent ends them.
+    let remotes = cib.status.nodes.iter_mut().filter(|state| state.is_enrolled_remote());
+    remotes.for_each(|state| state.history = Default::default());
     let options = rota_policy::Options { alone: true, zone: zone.clone(), ..Default::default() };
     rota_policy::plan(cib, now, &options).graph
 }

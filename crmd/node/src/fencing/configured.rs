@@ -25,7 +25,7 @@ pub fn devices(state: &ClusterState, now: WallTime, zone: &Zone) -> Vec<Device> 
         if let Some(hosts) = state.listed.get(&device.id.0) {
             device.has_listed(&names::with_node_spellings(hosts, &nodes));
         }
-        device.is_for(state.roster.values().map(|member| &member.name));
+        device.is_for(state.hosts().map(|member| &member.name));
     }
     devices
 }
@@ -99,7 +99,7 @@ fn primitives(config: &Config) -> impl Iterator<Item = &Primitive> {
 pub fn topology(state: &ClusterState) -> Topology {
     let mut topology = Topology::new();
     let (config, nodes) = (&state.cib.config, names::of_cluster(state));
-    for member in state.roster.values() {
+    for member in state.hosts().filter(|_| !config.fencing_topology.is_empty()) {
         let levels = config.fencing_topology.iter();
         let levels = levels
             .filter(|level| names::is_target(config, &nodes, &level.target, member.name.as_str()));

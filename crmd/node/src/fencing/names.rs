@@ -15,7 +15,7 @@ pub(super) fn of_config(config: &Config) -> Vec<&str> {
 }
 
 pub(super) fn of_cluster(state: &ClusterState) -> Vec<&str> {
-    state.roster.values().map(|member| member.name.as_str()).collect()
+    state.hosts().map(|member| member.name.as_str()).collect()
 }
 
 pub(super) fn means(written: &str, nodes: &[&str], node: &str) -> bool {

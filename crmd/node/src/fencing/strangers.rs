@@ -44,7 +44,7 @@ pub fn noted<'a>(state: &'a ClusterState, target: &NodeName) -> &'a str {
 
 /// Devices that are still what they were when they were found to switch another host.
 pub fn known(state: &ClusterState, now: WallTime, zone: &Zone) -> Vec<Mistaken> {
-    let names = state.roster.values().map(|member| &member.name);
+    let names = state.hosts().map(|member| &member.name);
     let noted: Vec<(&NodeName, &str)> = names
         .map(|name| (name, noted(state, name)))
         .filter(|(_, words)| !words.is_empty())

@@ -49,6 +49,13 @@ impl<S: LogStore> Node<S> {
             }
             Ask::Private { node, name, value } => Entry::Private { node, name, value },
             Ask::Dampened(asked) => Entry::Dampened(asked),
+            Ask::Fence { target, .. } if self.parent_of(&target).is_some() => {
+                let parent = self.parent_of(&target).cloned().unwrap_or_default();
+                let why = format!(
+                    "{target} is a guest node: restart the resource {parent} that it runs in"
+                );
+                return self.refuse(request, why.into());
+            }
             // The wish would outlive whoever has it, and be carried out when somebody makes a device.
             Ask::Fence { target, wish, .. } if !self.can_fence(now, &target, wish) => {
                 return self.refuse(request, unreached(&target));
@@ -88,6 +95,7 @@ impl<S: LogStore> Node<S> {
                 }
                 Err(why) => return self.refuse(request, why),
             },
+            Ask::Remote(event) => Entry::Remote(vec![event]),
             Ask::Finalize => return self.finalize(now, request),
             Ask::WaitIdle => return self.wait_for_idle(request),
             Ask::Leave => {
@@ -101,6 +109,10 @@ impl<S: LogStore> Node<S> {
             }
         };
         self.submit_of_client(now, request, entry);
+    }
+
+    fn parent_of(&self, guest: &NodeName) -> Option<&Text> {
+        self.state.remote_named(guest)?.kind.parent()
     }
 
     fn confirm_fencing(&mut self, now: Now, request: RequestId, target: &NodeName, by: Text) {
@@ -184,10 +196,18 @@ impl<S: LogStore> Node<S> {
             }
             _ if !self.state.is_unversioned() => None,
             // The rules of release bbe5289 would let these through.
-            Entry::Change(change) => apply_live(&mut Cib::clone(&self.state.cib), change, now.wall)
-                .err()
-                .filter(|why| matches!(why, Refused::NotBuilt(_) | Refused::Unwritable(_)))
-                .map(|why| why.to_string().into()),
+            Entry::Change(change) => {
+                let mut cib = Cib::clone(&self.state.cib);
+                match apply_live(&mut cib, change, now.wall) {
+                    Ok(_) => {
+                        self.state.why_not_these_remotes(&cib.config, now.wall).map(Text::from)
+                    }
+                    Err(why @ (Refused::NotBuilt(_) | Refused::Unwritable(_))) => {
+                        Some(why.to_string().into())
+                    }
+                    Err(_) => None,
+                }
+            }
             _ => (entry.level() > 0).then(|| super::upgrade::NOT_FINALIZED.into()),
         }
     }
@@ -274,6 +294,12 @@ impl<S: LogStore> Node<S> {
         let Some(member) = self.state.node_named(name) else {
             return Err(format!("{name} is not a node; 'rota status' lists them").into());
         };
+        if self.state.remote(member.id).is_some() {
+            return Err(format!(
+                "{name} is not a member; use 'rota cluster node remove-remote' or 'remove-guest'"
+            )
+            .into());
+        }
         if self.neighbours.hears(member.id) {
             return Err(format!("{name} is running: run 'rota cluster stop' there first").into());
         }

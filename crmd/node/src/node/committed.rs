@@ -6,7 +6,7 @@ use crate::event::{AgentOutcome, Effect, Now, RunId};
 use crate::limits::REMEMBERED_ORDERS;
 use crate::protocol::entry::{Entry, Proposal};
 use crate::retries::Retry;
-use crate::state::{Answer, Ended, News};
+use crate::state::{Answer, Ended, News, RemoteChange};
 use crate::story::Story;
 use rota_cib::change::Change;
 use rota_executor::order::{OrderId, Token};
@@ -36,7 +36,7 @@ impl<S: LogStore> Node<S> {
             self.waits.remove(name);
         }
         self.legacy_committed(now, proposal);
-        let changes_table = self.follow_table(proposal, &applied);
+        let changes_table = self.follow_table(now, proposal, &applied);
         for news in applied.news {
             self.news(now, news);
         }
@@ -55,7 +55,9 @@ impl<S: LogStore> Node<S> {
             (Some(Purpose::Void(order)), _) => {
                 self.with_controller(now, |c, desk| c.end_is_void(order, desk));
             }
-            (Some(Purpose::Client(_) | Purpose::View | Purpose::Itself | Purpose::Plain), _)
+            (Some(Purpose::Sessions), _) => self.sessions_committed(now),
+            (Some(Purpose::Remotes), _)
+            | (Some(Purpose::Client(_) | Purpose::View | Purpose::Itself | Purpose::Plain), _)
             | (Some(Purpose::Watchdog | Purpose::Starving | Purpose::AssumeDown(_)) | None, _) => {}
         }
         if matches!(proposal.entry, Entry::Executor { .. }) {
@@ -75,7 +77,13 @@ impl<S: LogStore> Node<S> {
     }
 
     pub(super) fn news(&mut self, now: Now, news: News) {
-        self.fencing.needs_refresh |= !matches!(news, News::Instances(_));
+        self.fencing.needs_refresh |= match &news {
+            News::Instances(_) => false,
+            News::Remotes(changes) => changes.iter().any(|(_, it)| *it == RemoteChange::Added),
+            // Only members test fence devices.
+            News::Operation { node, .. } => self.state.remote_named(node).is_none(),
+            _ => true,
+        };
         match news {
             News::Instances(_) => {}
             News::Configuration => {
@@ -107,6 +115,7 @@ impl<S: LogStore> Node<S> {
             }
             News::Ended { node, proof } => self.incarnation_fenced(now, &node, proof),
             News::LeftOut(names) => self.tell_of_the_log(Story::LeftOut { names }),
+            News::Remotes(changes) => self.remotes_changed(now, &changes),
             News::FenceAsked(target) => self.fence_asked(now, &target, true),
         }
     }
@@ -120,6 +129,7 @@ impl<S: LogStore> Node<S> {
         self.tell_of_the_log(Story::Proven { target: node.clone(), proof: proof.clone() });
         let id = self.state.node_named(node).map(|member| member.id);
         self.end_if_proven_over(now, id);
+        id.into_iter().for_each(|id| self.review_session(now, id));
         if matches!(proof, Proof::Watchdog { .. }) {
             self.fencer_step(now, rota_fencing::Event::Waited { target: node.clone(), proof });
         }

@@ -23,7 +23,12 @@ impl<S: LogStore> Node<S> {
     }
 
     /// Passes an applied entry on to the executor. Returns whether the table has changed.
-    pub(super) fn follow_table(&mut self, proposal: &Proposal, applied: &Applied) -> bool {
+    pub(super) fn follow_table(
+        &mut self,
+        now: Now,
+        proposal: &Proposal,
+        applied: &Applied,
+    ) -> bool {
         let me = self.config.me;
         if let (Entry::Dispatch(request), Some(Answer::Done(_))) =
             (&proposal.entry, &applied.answer)
@@ -52,6 +57,7 @@ impl<S: LogStore> Node<S> {
                 executor.committed(report);
             }
         }
+        self.forward_rows(now, proposal, changed);
         !changed.is_empty() || matches!(proposal.entry, Entry::Finalize { .. })
     }
 
@@ -79,10 +85,18 @@ impl<S: LogStore> Node<S> {
     pub(super) fn run_executor(&mut self, now: Now) {
         let permit = self.permit(now);
         let Some(executor) = self.execution.executor_mut() else { return };
+        let connections = &mut self.remotes.connections;
+        for (run, outcome) in connections.take_ended(now, &self.state) {
+            executor.call_ended(now, run, outcome);
+        }
         for output in executor.advance(now, permit) {
             match output {
+                Output::Call(run, op) if op.is_connection() => connections.call(now, run, op),
                 Output::Call(run, op) => self.todo.push(Effect::RunAgent { run, op }),
-                Output::Cancel(run) => self.todo.push(Effect::CancelAgent(run)),
+                Output::Cancel(run) => {
+                    connections.cancel(run);
+                    self.todo.push(Effect::CancelAgent(run));
+                }
                 Output::Forget(run) => self.todo.push(Effect::ForgetRun(run)),
                 Output::Report(report) => {
                     self.proposals.submit(now, Entry::Report(report), Purpose::Plain)

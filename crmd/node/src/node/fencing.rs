@@ -225,7 +225,10 @@ impl<S: LogStore> Node<S> {
 
     fn tell_fencer_who_is_heard(&mut self, now: Now) {
         self.tell_fencer_of_new_boots(now);
-        let nodes = self.heard_in_their_lives();
+        let mut nodes = self.heard_in_their_lives();
+        let fencer = &self.fencing.fencer;
+        let targets = fencer.jobs().map(|job| job.target).chain(fencer.suspected());
+        nodes.extend(targets.filter(|target| self.is_remote_alive(target)).cloned());
         let state = &self.state;
         let copies = self.neighbours.audible().filter(|(id, life)| state.is_copy(*id, *life));
         let copies = copies.filter_map(|(id, _)| state.name_of(id).cloned()).collect();
@@ -259,7 +262,7 @@ impl<S: LogStore> Node<S> {
     pub(super) fn life_of(&self, target: &NodeName) -> Option<Incarnation> {
         let id = self.state.node_named(target)?.id;
         let unclean = self.state.node_state(id).lost();
-        let present = unclean.or_else(|| self.state.view.members.get(&id).copied());
+        let present = unclean.or_else(|| self.state.incarnation_of(id));
         present.or_else(|| self.state.life_left_behind(id))
     }
 

@@ -77,6 +77,7 @@ impl<S: LogStore> Node<S> {
             Message::CompareState { index } => self.compare_at(now, from, index),
             Message::QueryLog => self.report_log_state(from),
             Message::LogState(theirs) => self.compare_logs(from, theirs),
+            Message::Remotes(observation) => self.remotes.supervisor.observe(from, *observation),
             Message::AskLease(lease) => self.asked_for_lease(from, lease),
             Message::Leased(lease) => self.leased(now, lease),
             Message::StoreIsNew { store } => self.seat_again(from, store),

@@ -21,6 +21,7 @@ impl<S: LogStore> Node<S> {
         let state = Box::new(self.state.clone());
         self.todo.push(Effect::Log(Logged::Restored { at, state }));
         self.execution.follow_all(&self.state, self.config.me);
+        self.restart_remotes(now);
         self.roster_changed();
         self.fencing.power_on.has_read(at, now.moment);
         self.owe_by_the_snapshot(now);

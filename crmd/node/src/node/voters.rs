@@ -41,7 +41,8 @@ impl<S: LogStore> Node<S> {
     pub(super) fn take_charge(&mut self, now: Now, term: rota_ids::Term) {
         let controller = Controller::new(self.config.me, term, now).in_zone(self.zone.clone());
         self.execution.see(controller.token(&self.state));
-        self.controller = Some(controller);
+        self.controller.insert(controller).adopt_remote_intents(&self.state);
+        self.remotes.supervisor = Default::default();
         self.adopt_own_actions();
     }
 
@@ -233,7 +234,7 @@ impl<S: LogStore> Node<S> {
         let regroup = self.controller.as_ref().is_some_and(|controller| {
             self.neighbours.are_regrouping(now.moment, controller.began(), &self.state, &members)
         });
-        let may_act = quorate && !regroup && !self.is_in_doubt();
+        let may_act = quorate && !regroup && !self.is_in_doubt() && !self.lacks_remote_nodes();
         if let Some(controller) = &mut self.controller {
             let armed = &self.state.watchdogs.armed;
             let mut silent = self.neighbours.silent(&self.state);

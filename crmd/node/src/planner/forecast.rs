@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_cib::Cib;
 use rota_cib::status::ResourceHistory;
+use rota_cib::{Cib, remote, zone};
 use rota_executor::order::{Order, OrderId, OrderTask, Token};
-use rota_executor::{AgentOutcome, Now, OperationResult, record};
+use rota_executor::{AgentOutcome, Instance, Now, OperationResult, record};
 use rota_ids::{BootId, Incarnation, NodeId, NodeName, StartId, Text, WallTime};
 use rota_instance::Op;
 use rota_policy::observed::Observations;
@@ -50,17 +50,24 @@ pub(super) fn write(
             }
         }
     }
+    let is_stopped = |parent: &Text| table.rows_of(parent).all(|(_, row)| !row.may_be_active());
+    let guests = remote::definitions(&cib.config, now, &zone::UTC).into_iter();
+    let stopped = guests.filter(|guest| guest.kind.parent().is_some_and(is_stopped));
+    let stopped: BTreeSet<NodeId> = stopped.filter_map(|it| ids.get(&it.name.0).copied()).collect();
+    stopped.iter().for_each(|guest| table.powered_off(*guest));
+    let mut rows: BTreeMap<NodeId, Vec<(&Key, &Instance)>> = BTreeMap::new();
+    table.rows().for_each(|(key, row)| rows.entry(key.node).or_default().push((key, row)));
     let mut observations = Observations::new();
     for state in &mut cib.status.nodes {
         let Some(node) = cib::node_id(&state.id) else { continue };
-        let observe = |(key, row): (&Key, _)| {
+        let rows = rows.remove(&node).unwrap_or_default();
+        let observe = |&(key, row): &(&Key, _)| {
             (key.name.clone(), table.observe(key, row, |id| online.get(&id).cloned()))
         };
-        observations.insert(state.uname.clone(), table.rows_on(node).map(observe).collect());
-        if table.is_present(node) {
-            let histories =
-                histories(&table, (node, &NodeName(state.uname.clone())), &state.history);
-            state.history = histories.into_iter().collect();
+        observations.insert(state.uname.clone(), rows.iter().map(observe).collect());
+        if table.is_present(node) || stopped.contains(&node) {
+            let name = NodeName(state.uname.clone());
+            state.history = histories(&table, (&name, &rows), &state.history).into_iter().collect();
         }
     }
     let settling = cib::favour_new_primaries(cib, |node, history| {
@@ -73,13 +80,13 @@ pub(super) fn write(
 /// Shutdown locks are kept in the CIB, because they outlast a reboot.
 fn histories(
     table: &Table,
-    (node, name): (NodeId, &NodeName),
+    (name, rows): (&NodeName, &[(&Key, &Instance)]),
     before: &[ResourceHistory],
 ) -> Vec<ResourceHistory> {
     let locked = before.iter().filter(|history| history.shutdown_lock.is_some());
     let mut locked: BTreeMap<&Text, &ResourceHistory> = locked.map(|it| (&it.id, it)).collect();
-    let mut histories: Vec<_> = table
-        .rows_on(node)
+    let mut histories: Vec<_> = rows
+        .iter()
         .filter(|(key, row)| row.may_be_active() || !table.records(key).is_empty())
         .map(|(key, row)| ResourceHistory {
             shutdown_lock: locked.remove(&key.name).and_then(|it| it.shutdown_lock),

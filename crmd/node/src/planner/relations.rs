@@ -10,9 +10,9 @@ use std::collections::BTreeMap;
 
 use rota_cib::constraint::{Constraint, Order, OrderKind, ResourceSet, opposite_action};
 use rota_cib::nvset::NvSet;
-use rota_cib::resource::{Primitive, Resource};
-use rota_cib::{Cib, Config};
-use rota_ids::{NodeName, Text, leaf};
+use rota_cib::resource::{Bundle, Primitive, Resource};
+use rota_cib::{Cib, Config, remote, zone};
+use rota_ids::{NodeName, Text, WallTime, leaf};
 use rota_transition::ResourceOp;
 
 /// Something that is, or is to be, under way on a node.
@@ -82,6 +82,8 @@ pub struct Relations {
     firsts: BTreeMap<Text, Vec<usize>>,
     /// Whether what stops on a node makes room for what starts there.
     capacity: bool,
+    /// The resource that each guest node runs in. A guest's connection has the guest's name.
+    parents: BTreeMap<Text, Text>,
 }
 
 impl Relations {
@@ -91,6 +93,11 @@ impl Relations {
         let mut relations = Self { capacity: counts_capacity(config), ..Self::default() };
         for top in &config.resources {
             relations.add_family(config, top);
+        }
+        for guest in remote::definitions(config, WallTime(0), &zone::UTC) {
+            relations
+                .parents
+                .extend(guest.kind.parent().map(|it| (guest.name.0.clone(), it.clone())));
         }
         for constraint in &config.constraints {
             if let Constraint::Order(order) = constraint {
@@ -114,6 +121,9 @@ impl Relations {
         if wanted.resource == under_way.resource && wanted.node == under_way.node {
             return true;
         }
+        if self.is_held_by_guest(wanted, under_way) {
+            return true;
+        }
         if wanted.operation == "monitor" {
             return false;
         }
@@ -127,7 +137,7 @@ impl Relations {
 
     /// Whether a primitive is in the configuration.
     pub(crate) fn is_configured(&self, resource: &str) -> bool {
-        self.families.contains_key(resource)
+        self.families.contains_key(resource) || self.parents.contains_key(resource)
     }
 
     /// What comes up only after this resource has.
@@ -137,6 +147,17 @@ impl Relations {
         rules
             .filter(|rule| comes_up(&rule.first_action) && comes_up(&rule.then_action))
             .flat_map(|rule| &rule.then)
+    }
+
+    /// A guest's parent, its connection and the actions inside it take turns.
+    fn is_held_by_guest(&self, wanted: &Doing, under_way: &Doing) -> bool {
+        let is_beneath = |lower: &Doing, upper: &Doing| {
+            let inside = self.parents.get(&upper.node.0);
+            inside.is_some_and(|parent| [parent, &upper.node.0].contains(&&lower.resource))
+                || self.parents.get(&upper.resource) == Some(&lower.resource)
+        };
+        is_beneath(under_way, wanted)
+            || wanted.operation != "monitor" && is_beneath(wanted, under_way)
     }
 
     fn is_held_by_family(&self, wanted: &Doing, under_way: &Doing) -> bool {
@@ -187,8 +208,15 @@ impl Relations {
                 };
                 (kind, top.group().is_some())
             }
-            // What is in one is refused, and left out of what is planned with.
-            Resource::Bundle(_) => return,
+            Resource::Bundle(bundle) => {
+                // A container has to be stopped, as its guest's fencing, whatever the other replicas do.
+                for part in parts(bundle) {
+                    let family =
+                        Family { top: part.clone(), kind: Kind::OneAtATime, together: false };
+                    self.families.insert(part, family);
+                }
+                (Kind::OneAtATime, false)
+            }
         };
         for member in top.primitives() {
             let family = Family { top: top.id().clone(), kind, together };
@@ -304,6 +332,14 @@ fn members_of_resource(config: &Config, id: &str) -> Vec<Text> {
             is_whole || leaf(id) == one.id || one.template.as_deref() == Some(id)
         };
         members.extend(top.primitives().iter().filter(is_meant).map(|one| one.id.clone()));
+        if let Resource::Bundle(bundle) = top {
+            members.extend(parts(bundle).filter(|_| is_whole));
+        }
     }
     members
+}
+
+/// The containers and addresses of a bundle.
+fn parts(bundle: &Bundle) -> impl Iterator<Item = Text> {
+    remote::containers(bundle).chain(remote::addresses(bundle))
 }

@@ -1,25 +1,36 @@
-//! Nodes that no member can reach (remote nodes, guests, replicas of bundles) and that an old or
-//! imported configuration names all the same: nothing is planned for them, and nobody is shot for
-//! them. `rota status` says that they are ignored.
+//! Remote nodes, guests and bundle replicas that are configured and not enrolled: the definition is
+//! invalid, or the cluster's feature level is too low. They are neither scheduled nor fenced.
 
 use std::collections::BTreeSet;
 
 use rota_cib::node::NodeKind;
+use rota_cib::nvset::NvPair;
 use rota_cib::resource::{CloneChild, Resource};
 use rota_cib::validate::closed::{closed, is_remote};
-use rota_cib::{Cib, Text};
+use rota_cib::{Cib, Text, remote};
 
 /// Takes them out of a Cib that is to be planned with, with what is known of their connections:
 /// what was tried in vain must not be stopped in vain.
 pub fn leave_out(cib: &mut Cib) {
-    let is_member = |kind: Option<NodeKind>| kind != Some(NodeKind::Remote);
     let all_members = cib.config.nodes.iter().all(|node| is_member(node.kind));
-    if all_members && closed(&cib.config).is_empty() {
+    if all_members && !remote::is_used(&cib.config) && closed(&cib.config).is_empty() {
         return;
     }
+    let states = cib.status.nodes.iter().filter(|state| state.is_enrolled_remote());
+    let enrolled: BTreeSet<Text> = states.map(|state| state.uname.clone()).collect();
+    keep_only(cib, &enrolled);
+}
+
+/// The same for a configuration that is imported: the nodes with a valid definition stay.
+pub fn leave_out_invalid(cib: &mut Cib) {
+    let valid = remote::definitions(&cib.config, rota_ids::WallTime(0), &rota_cib::zone::UTC);
+    keep_only(cib, &valid.into_iter().map(|it| it.name.0).collect());
+}
+
+fn keep_only(cib: &mut Cib, enrolled: &BTreeSet<Text>) {
     let mut gone: BTreeSet<Text> = BTreeSet::new();
     let config = &mut cib.config;
-    let remote = config.all_primitives().filter(|primitive| is_remote(primitive));
+    let remote = config.templates.iter().filter(|primitive| is_remote(primitive));
     let templates: BTreeSet<Text> = remote.map(|primitive| primitive.id.clone()).collect();
     let is_connection = |primitive: &rota_cib::resource::Primitive| {
         is_remote(primitive)
@@ -41,34 +52,44 @@ pub fn leave_out(cib: &mut Cib) {
                 }
                 CloneChild::Primitive(_) => connections.is_empty(),
             },
-            Resource::Primitive(_) => connections.is_empty(),
+            Resource::Primitive(it) => connections.is_empty() || enrolled.contains(&it.id),
             // What a bundle is without its nodes nobody knows.
             Resource::Bundle(bundle) => match &bundle.primitive {
-                Some(inside) => {
+                Some(inside)
+                    if !remote::replicas(bundle).all(|it| enrolled.contains(&it.name.0)) =>
+                {
                     gone.extend([bundle.id.clone(), inside.id.clone()]);
                     false
                 }
-                None => true,
+                _ => true,
             },
         }
     });
-    let guests = leave_out_guests(cib);
-    gone.extend(guests);
+    gone.extend(leave_out_guests(cib, enrolled));
+    gone.retain(|name| !enrolled.contains(name));
     let members: BTreeSet<Text> =
         cib.config.nodes.iter().filter(|n| is_member(n.kind)).map(|n| n.uname.clone()).collect();
-    cib.config.nodes.retain(|node| is_member(node.kind));
+    cib.config.nodes.retain(|node| is_member(node.kind) || enrolled.contains(&node.uname));
     cib.status.nodes.retain(|state| {
         let is_remote = state.other.iter().any(|(name, _)| name == "remote_node");
-        !is_remote && (members.contains(&state.uname) || !is_of(&gone, &state.uname))
+        enrolled.contains(&state.uname)
+            || !is_remote && (members.contains(&state.uname) || !is_of(&gone, &state.uname))
     });
+    if gone.is_empty() {
+        return;
+    }
     let stays: BTreeSet<&str> = cib.config.resources.iter().flat_map(Resource::ids).collect();
     for state in &mut cib.status.nodes {
         state.history.retain(|known| stays.contains(&*known.id) || !is_of(&gone, &known.id));
     }
 }
 
+fn is_member(kind: Option<NodeKind>) -> bool {
+    kind != Some(NodeKind::Remote)
+}
+
 /// The names of the guests; what they run on goes on as what it is.
-fn leave_out_guests(cib: &mut Cib) -> Vec<Text> {
+fn leave_out_guests(cib: &mut Cib, enrolled: &BTreeSet<Text>) -> Vec<Text> {
     let mut names = Vec::new();
     let primitives = cib.config.resources.iter_mut().flat_map(Resource::primitives_mut);
     let sets = primitives
@@ -76,10 +97,13 @@ fn leave_out_guests(cib: &mut Cib) -> Vec<Text> {
         .flat_map(|primitive| &mut primitive.meta)
         .chain(&mut cib.config.rsc_defaults);
     for set in sets {
-        let guest = |name: &Option<Text>| name.as_deref() == Some("remote-node");
-        let values = set.pairs.iter().filter(|pair| guest(&pair.name));
+        let guest = |pair: &NvPair| {
+            pair.name.as_deref() == Some("remote-node")
+                && pair.value.as_ref().is_none_or(|name| !enrolled.contains(name))
+        };
+        let values = set.pairs.iter().filter(|pair| guest(pair));
         names.extend(values.filter_map(|pair| pair.value.clone()));
-        set.pairs.retain(|pair| !guest(&pair.name));
+        set.pairs.retain(|pair| !guest(pair));
     }
     names
 }

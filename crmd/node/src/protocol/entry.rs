@@ -214,6 +214,8 @@ pub enum Entry {
         /// What happened.
         event: ExecutorEvent,
     },
+    /// Something changes about remote and guest nodes.
+    Remote(Vec<crate::protocol::remote::RemoteEvent>),
 }
 
 /// A write with a delay (`attrd_updater --delay`).
@@ -292,12 +294,12 @@ impl Entry {
 }
 
 impl Proposal {
-    /// The resource of which it tells that an operation has ended, or is repeated no more.
-    pub(crate) fn result_of(&self) -> Option<&Text> {
+    /// The node and resource of which it tells that an operation has ended, or is repeated no more.
+    pub(crate) fn result_of(&self) -> Option<(&NodeName, &Text)> {
         match &self.entry {
-            Entry::Result(result) if result.recorded => Some(&result.resource),
-            Entry::Cancelled { resource, .. } => Some(resource),
-            Entry::Report(report) => Some(&report.instance),
+            Entry::Result(result) if result.recorded => Some((&result.node, &result.resource)),
+            Entry::Cancelled { node, resource, .. } => Some((node, resource)),
+            Entry::Report(report) => Some((&report.node, &report.instance)),
             _ => None,
         }
     }

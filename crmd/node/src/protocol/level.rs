@@ -8,7 +8,7 @@ use crate::protocol::entry::Entry;
 
 /// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
 /// and when an old kind makes something else of the state.
-pub const LEVEL: u32 = INSTANCES;
+pub const LEVEL: u32 = REMOTES;
 
 /// Since then the cluster's keys can be changed.
 pub const KEYS: u32 = 1;
@@ -113,6 +113,9 @@ pub const VALIDATED: u32 = 30;
 /// Actions are logged before they run, and the instance table replaces the operation history.
 pub const INSTANCES: u32 = 31;
 
+/// Remote nodes, guests and bundles with a resource inside can be configured.
+pub const REMOTES: u32 = 32;
+
 /// The highest level that a cluster reaches without `rota upgrade finalize`.
 pub const AUTOMATIC_MAX: u32 = OWED;
 
@@ -133,6 +136,7 @@ impl Entry {
             Self::Watchdog { .. } | Self::FenceTakenBack { .. } => WATCHDOGS,
             Self::Finalize { .. } | Self::Rejected { .. } => VALIDATED,
             Self::Dispatch(_) | Self::Report(_) | Self::Executor { .. } => INSTANCES,
+            Self::Remote(_) => REMOTES,
             Self::LostAfter(_) => TIMING,
             Self::Migrating { arrival: Some(_), .. } => SENT_AS,
             Self::Agreed(Common::LinkMode(_)) => MODES,

@@ -106,6 +106,8 @@ pub enum Message {
     QueryLog,
     /// The answer.
     LogState(LogState),
+    /// To the DC, each second: the remote nodes that the sender cannot reach.
+    Remotes(Box<crate::protocol::remote::Observation>),
 }
 
 /// A run of a fence device.

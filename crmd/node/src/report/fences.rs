@@ -9,6 +9,7 @@ use crate::fencing::{configured, strangers};
 use crate::protocol::entry::Member;
 use crate::sight::Sight;
 use crate::state::ClusterState;
+use crate::story::Names;
 
 /// Nodes that no fence device reaches, where others have one: it is too late to hear of it when they
 /// are lost.
@@ -25,15 +26,17 @@ pub(super) fn unprotected(sight: &Sight, fencing: bool, now: WallTime) -> Option
         state.cib.config.resources.iter().flat_map(|top| top.primitives()).any(is_device)
             || !devices.is_empty();
     // Who is away says anew whether it has a watchdog.
-    let may_have_one = |id| has_watchdogs && !state.view.members.contains_key(&id);
+    let may_have_one = |id| {
+        has_watchdogs && state.roster.contains_key(&id) && !state.view.members.contains_key(&id)
+    };
     let needs_one = |member: &&Member| !state.is_witness(member.id) && !may_have_one(member.id);
-    let names = sight.state.roster.values().filter(needs_one).map(|member| &member.name);
-    let bare: Vec<&str> = names.filter(|name| !is_reached(name)).map(|n| n.0.as_str()).collect();
+    let names = sight.state.hosts().filter(needs_one).map(|member| &member.name);
+    let bare: Vec<NodeName> = names.filter(|name| !is_reached(name)).cloned().collect();
     (fencing && (has_watchdogs || has_devices) && !bare.is_empty()).then(|| {
         format!(
             "no fence device is configured for {}, so resources could not be recovered from there. Add the node to \
              the pcmk_host_list of an enabled device, or create one ('rota stonith create')",
-            bare.join(", ")
+            Names(&bare).first(12)
         )
         .into()
     })
@@ -89,9 +92,7 @@ pub(super) fn still_wanted(state: &ClusterState) -> impl Iterator<Item = Text> {
             .last_of_fencing(target)
             .is_some_and(|last| matches!(last.outcome, Outcome::Exhausted { .. }))
     };
-    let is_member = |target| {
-        state.node_named(target).is_some_and(|node| state.view.members.contains_key(&node.id))
-    };
+    let is_member = |target| state.node_named(target).is_some_and(|node| state.is_online(node.id));
     let failed =
         state.fence_requests().filter(move |(target, _)| has_failed(target) && is_member(target));
     failed.map(|(target, asked)| {

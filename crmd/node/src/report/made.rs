@@ -10,7 +10,7 @@ use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 use super::warnings::{NO_LOG, warnings};
 use super::{
     DatagramReport, FailureReport, FencingReport, NodeCondition, NodeReport, ResourceReport,
-    Restraint, StatusReport, ailing, fences, keys, replicas, watchdogs,
+    Restraint, StatusReport, ailing, fences, keys, remotes, replicas, watchdogs,
 };
 use crate::cib;
 use crate::sight::Sight;
@@ -24,15 +24,17 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     let running =
         rota_policy::running_under(cib, now, &restraint.clone().into_options(sight.zone.clone()));
     let failed = rota_policy::in_standby_by_failure(cib, now, &sight.zone);
+    let fencing = rota_policy::fences(cib, now, &sight.zone);
     let mut report = StatusReport {
         cluster: state.name.clone(),
         via: via.clone(),
         dc: sight.leader.and_then(|id| state.name_of(id)).cloned(),
         quorum: sight.quorum,
-        fencing: rota_policy::fences(cib, now, &sight.zone),
+        fencing,
         term: sight.term.0,
         view: state.view.id.0,
         nodes: nodes(sight, &failed),
+        remotes: remotes::all(state, fencing, &failed),
         resources: running.into_iter().map(|found| resource(sight, &restraint, found)).collect(),
         failures: failures(cib),
         fencing_history: fencing_history(state),
@@ -55,6 +57,8 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     // What nobody acts upon stands in the configuration, and is ignored.
     let ignored = rota_cib::validate::closed::closed(&state.cib.config);
     report.warnings.extend(ignored.into_iter().map(|f| format!("ignored: {f}").into()));
+    report.warnings.extend(remotes::warnings(state, &report.remotes));
+    report.warnings.extend(remotes::not_finalized(state));
     let spoiling = rota_cib::validate::spoiling(&state.cib.config);
     report
         .warnings
@@ -287,7 +291,7 @@ impl ClusterState {
     pub(crate) fn why_fenced(&self, target: &NodeName) -> &'static str {
         match self.node_named(target).map(|member| member.id) {
             Some(id) if self.is_lost(id) => "it was lost unexpectedly",
-            Some(id) if self.view.members.contains_key(&id) => {
+            Some(id) if self.incarnation_of(id).is_some() => {
                 "a resource has failed there, and may still be running"
             }
             Some(_) | None => "the state of its resources is unknown",

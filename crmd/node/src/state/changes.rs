@@ -100,7 +100,10 @@ impl ClusterState {
         let changed = self.change(change, at)?;
         self.forget_hosts(devices);
         self.legacy_configuration_changed(at)?;
-        let strangers = strangers::leave_out(Arc::make_mut(&mut self.cib), &before, &self.roster);
+        let remotes = self.remotes().map(|it| (it.node.name.0.clone(), it.node.id)).collect();
+        let cib = Arc::make_mut(&mut self.cib);
+        strangers::keep_remotes(cib, &before, &remotes);
+        let strangers = strangers::leave_out(cib, &before, &self.roster);
         news.extend((!strangers.is_empty()).then_some(News::LeftOut(strangers)));
         Ok(changed)
     }

@@ -71,7 +71,7 @@ impl ClusterState {
 
     /// Whether the DC fences this node, now or once it is lost. `fences` says whether the scheduler does.
     pub(crate) fn is_to_be_off(&self, target: &NodeName, fences: bool) -> bool {
-        let is_live = |id| self.is_lost(id) || self.view.members.contains_key(&id);
+        let is_live = |id| self.is_lost(id) || self.incarnation_of(id).is_some();
         let is_planned = |id| fences && is_live(id) && !self.runs_nothing(id);
         self.fence_request(target).is_some_and(|request| request.wish.needs_off())
             || self.node_named(target).is_some_and(|member| is_planned(member.id))
@@ -80,6 +80,6 @@ impl ClusterState {
     /// The incarnation with which a node is in the membership.
     pub(crate) fn member_incarnation(&self, target: &NodeName) -> Option<Incarnation> {
         let node = self.node_named(target).filter(|_| self.level() >= level::LOCKS)?.id;
-        self.view.members.get(&node).copied()
+        self.incarnation_of(node)
     }
 }

@@ -86,7 +86,7 @@ impl ClusterState {
     }
 
     /// A life that was not in the view before.
-    fn joined(
+    pub(super) fn joined(
         &mut self,
         node: NodeId,
         life: Incarnation,
@@ -143,7 +143,7 @@ impl ClusterState {
             return Err(Text::from(format!("{target} is not a node of this cluster")));
         };
         self.check_wait(node, verdict)?;
-        let present = self.view.members.get(&node).copied();
+        let present = self.incarnation_of(node);
         let Some(life) = verdict.incarnation else {
             return self.no_life_ended(node, verdict, at, news);
         };
@@ -176,7 +176,7 @@ impl ClusterState {
             self.node_event(node, NodeEvent::Fenced(life), at);
             self.legacy.powered_off(target);
             self.update_table(|table| table.powered_off(node));
-            self.change_all(cib::node_ended(node, target), at)?;
+            self.record_end(node, target, at)?;
             self.legacy_end_migrations_from(target, at, news)?;
         } else {
             self.node_event(node, NodeEvent::Fenced(life), at);
@@ -204,7 +204,7 @@ impl ClusterState {
     /// running: whoever proved the old one over may have been cut off since. What waits for the end of the new one
     /// has to go on waiting.
     fn is_about_an_old_life(&self, node: NodeId, life: Incarnation) -> bool {
-        let newer = self.node_state(node).lost().or_else(|| self.view.members.get(&node).copied());
+        let newer = self.node_state(node).lost().or_else(|| self.incarnation_of(node));
         let left = self.life_left_behind(node).filter(|_| self.level() >= LEFT_RUNNING);
         self.level() >= VERDICTS && newer.or(left).is_some_and(|newer| newer.boot != life.boot)
     }
@@ -222,7 +222,7 @@ impl ClusterState {
         if self.fence_request(target).is_some_and(|asked| asked.life.is_none()) {
             self.node_event(node, NodeEvent::Answered(verdict), at);
         }
-        if !self.view.members.contains_key(&node) && !self.is_lost(node) {
+        if self.incarnation_of(node).is_none() && !self.is_lost(node) {
             self.change_all(cib::node_ended(node, target), at)?;
             news.push(News::Ended { node: target.clone(), proof: verdict.proof.clone() });
         }
@@ -234,7 +234,11 @@ impl ClusterState {
     /// The incarnation with which a node left, if it left resources running.
     pub fn life_left_behind(&self, node: NodeId) -> Option<Incarnation> {
         let life = self.last_ended(node)?;
-        self.left_running().contains_key(self.name_of(node)?).then_some(life)
+        let has_left_some = match self.table() {
+            Some(table) => table.has_departed(node) && table.services_on(node).next().is_some(),
+            None => self.left_running().contains_key(self.name_of(node)?),
+        };
+        has_left_some.then_some(life)
     }
 
     /// Whether the cluster considers this boot of a node fenced.

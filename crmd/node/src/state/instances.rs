@@ -3,13 +3,14 @@
 mod cleanup;
 mod queries;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use rota_cib::change::{Change, OperationFilter, Recorded};
 use rota_cib::status::ResourceHistory;
 use rota_executor::order::OrderId;
-use rota_executor::{Instance, OperationResult, Report};
-use rota_ids::{NodeId, NodeName, Text, WallTime, leaf};
+use rota_executor::{Definition, Instance, OperationResult, Report};
+use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime, leaf};
 use rota_instance::{Op, ProbeCause, Refusal};
 
 use super::{ClusterState, Ended, News};
@@ -140,7 +141,7 @@ impl ClusterState {
         let changes = if result.is_failure() {
             cib::count_failure(&self.cib, key.node, result).to_vec()
         } else if result.record.operation == "promote" {
-            cib::forget_scores(&self.cib, leaf(&key.name), |id| self.view.members.contains_key(&id))
+            cib::forget_scores(&self.cib, leaf(&key.name), |id| self.incarnation_of(id).is_some())
         } else {
             Vec::new()
         };
@@ -174,33 +175,14 @@ impl ClusterState {
         at: WallTime,
         news: &mut Vec<News>,
     ) -> Result<(), Text> {
-        let forget = |resource: &Text, filter| Change::ForgetOperations {
-            resource: resource.clone(),
-            node: Some(cib::uuid(node)),
-            filter,
-        };
         match event {
             ExecutorEvent::Registered { incarnation, reprobe, running } => {
                 if !self.is_member(node, *incarnation) || self.unregistered().all(|it| it != node) {
                     return Err("the daemon is not a new member".into());
                 }
-                let table = self.table_mut()?;
-                table.register(node, *incarnation);
-                for (name, definitions) in running {
-                    let key = Key { node, name: name.clone() };
-                    if table.get(&key).is_none_or(|row| row.probe_due.is_none()) {
-                        table.step(&key, Event::Invalidated(ProbeCause::Unknown));
-                    }
-                    table.step(&key, Event::Suspected(Role::Started, definitions.clone()));
-                }
-                let Some(cause) = *reprobe else { return Ok(()) };
-                for key in table.keys_on(node) {
-                    self.table_mut()?.step(&key, Event::Invalidated(cause));
-                    // As after a departure that was committed.
-                    if cause == ProbeCause::Refresh {
-                        self.table_mut()?.reset(&key, cause);
-                        self.change(&forget(&key.name, OperationFilter::Failures), at)?;
-                    }
+                self.register((node, *incarnation), *reprobe, running, at)?;
+                if reprobe.is_none() {
+                    return Ok(());
                 }
             }
             ExecutorEvent::AssumedDown(incarnation)
@@ -210,7 +192,7 @@ impl ClusterState {
             }
             ExecutorEvent::AssumedDown(_) => return Ok(()),
             ExecutorEvent::HistoryDeleted(name) => {
-                self.change(&forget(name, OperationFilter::All), at)?;
+                self.change(&forget(node, name, OperationFilter::All), at)?;
                 let table = self.table_mut()?;
                 table.reset(&Key { node, name: name.clone() }, ProbeCause::Unknown);
                 // The CIB has lost the histories of its numbered instances too.
@@ -222,11 +204,41 @@ impl ClusterState {
         Ok(())
     }
 
+    /// Lets a daemon run the node's intents. See [`ExecutorEvent::Registered`].
+    pub(super) fn register(
+        &mut self,
+        (node, daemon): (NodeId, Incarnation),
+        reprobe: Option<ProbeCause>,
+        running: &BTreeMap<Text, Vec<Arc<Definition>>>,
+        at: WallTime,
+    ) -> Result<(), Text> {
+        let table = self.table_mut()?;
+        table.register(node, daemon);
+        for (name, definitions) in running {
+            let key = Key { node, name: name.clone() };
+            if table.get(&key).is_none_or(|row| row.probe_due.is_none()) {
+                table.step(&key, Event::Invalidated(ProbeCause::Unknown));
+            }
+            table.step(&key, Event::Suspected(Role::Started, definitions.clone()));
+        }
+        let Some(cause) = reprobe else { return Ok(()) };
+        for key in table.keys_on(node) {
+            self.table_mut()?.step(&key, Event::Invalidated(cause));
+            // As after a departure that was committed.
+            if cause == ProbeCause::Refresh {
+                self.table_mut()?.reset(&key, cause);
+                self.change(&forget(node, &key.name, OperationFilter::Failures), at)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Brings the CIB's operation history up to date with the rows that an entry has changed.
     pub(crate) fn project(&mut self, at: WallTime, news: &mut Vec<News>) {
         if !self.table().is_some_and(Table::has_changes) {
             return;
         }
+        self.end_stopped_guests(at, news);
         let changed = self.update_table(Table::take_changes).unwrap_or_default();
         changed.iter().for_each(|key| self.project_row(key, None, at));
         let lacks_probe = |row: &Instance| {
@@ -269,4 +281,8 @@ impl ClusterState {
         }
         cib.header.version.num_updates = cib.header.version.num_updates.saturating_add(1);
     }
+}
+
+fn forget(node: NodeId, resource: &Text, filter: OperationFilter) -> Change {
+    Change::ForgetOperations { resource: resource.clone(), node: Some(cib::uuid(node)), filter }
 }

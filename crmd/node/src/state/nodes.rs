@@ -3,7 +3,7 @@
 use rota_fencing::lifecycle::{FenceAsked, NodeEvent, NodeRecord, NodeState, PowerState};
 use rota_ids::{BootId, Incarnation, NodeId, NodeName, WallTime};
 
-use super::ClusterState;
+use super::{ClusterState, FIRST_REMOTE};
 use crate::protocol::level::INSTANCES;
 
 impl ClusterState {
@@ -24,7 +24,11 @@ impl ClusterState {
 
     /// All pending manual fencing requests.
     pub fn fence_requests(&self) -> impl Iterator<Item = (&NodeName, &FenceAsked)> {
-        self.roster.values().filter_map(|node| Some((&node.name, self.fence_request(&node.name)?)))
+        let members =
+            self.roster.values().filter_map(|it| Some((&it.name, self.fence_request(&it.name)?)));
+        let remotes =
+            self.remote_records().filter_map(|(id, it)| Some((*id, it.request.as_ref()?)));
+        members.chain(remotes.filter_map(|(id, request)| Some((self.name_of(id)?, request))))
     }
 
     /// The nodes whose power is not as they left it.
@@ -33,10 +37,16 @@ impl ClusterState {
             let record = self.nodes.get(&node.id);
             (&node.name, record.map_or_else(|| self.legacy_power(&node.name), |it| it.power))
         });
-        all.filter(|(_, power)| *power != PowerState::On)
+        let remotes = self.remote_records().filter(|(_, record)| record.power != PowerState::On);
+        let remotes = remotes.filter_map(|(id, record)| Some((self.name_of(*id)?, record.power)));
+        all.filter(|(_, power)| *power != PowerState::On).chain(remotes)
     }
 
-    /// The unclean nodes.
+    pub(super) fn remote_records(&self) -> impl Iterator<Item = (&NodeId, &NodeRecord)> {
+        self.nodes.range(FIRST_REMOTE..)
+    }
+
+    /// The unclean members.
     pub fn lost_nodes(&self) -> impl Iterator<Item = (NodeId, Incarnation)> {
         self.roster.keys().filter_map(|node| Some((*node, self.node_state(*node).lost()?)))
     }
@@ -90,10 +100,10 @@ impl ClusterState {
         self.nodes.remove(&node);
     }
 
-    /// Forgets which incarnations were lost or have ended, and makes the view's members the live ones.
+    /// Forgets which incarnations of members were lost or have ended, and makes the view's members the live ones.
     pub(super) fn forget_incarnations(&mut self) {
         self.legacy_forget_incarnations();
-        for (node, record) in &mut self.nodes {
+        for (node, record) in self.nodes.range_mut(..FIRST_REMOTE) {
             let member = self.view.members.get(node).copied();
             (record.state, record.previous) =
                 (member.map_or(NodeState::Unknown, NodeState::Member), None);

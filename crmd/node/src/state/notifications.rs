@@ -35,7 +35,7 @@ impl ClusterState {
             let member = self.node_named(node);
             let is_there = |id: &rota_ids::NodeId| {
                 let may_return = self.level() >= ROLES && self.is_lost(*id);
-                self.view.members.contains_key(id) || may_return
+                self.incarnation_of(*id).is_some() || may_return
             };
             counts_all || member.is_some_and(|member| is_there(&member.id))
         };

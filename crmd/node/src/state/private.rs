@@ -106,9 +106,9 @@ impl ClusterState {
     /// What lasts until a node ends goes.
     pub(super) fn forget_private(&mut self, change: &Change) {
         if let Change::ClearTransient { node, attributes: true, .. } = change {
-            let ended = self.roster.values().find(|member| cib::uuid(member.id) == *node);
-            if let Some(ended) = ended {
-                self.private.remove(&ended.name);
+            if let Some(ended) = self.node_with_uuid(node).and_then(|id| self.name_of(id)).cloned()
+            {
+                self.private.remove(&ended);
             }
         }
     }
@@ -124,13 +124,16 @@ impl ClusterState {
                 if asked.lifetime == Lifetime::UntilReboot
                     && asked.kind == AttributeKind::Plain =>
             {
-                let member =
-                    self.roster.values().find(|member| cib::uuid(member.id) == asked.node)?;
+                let node = self.node_with_uuid(&asked.node)?;
                 let (name, value) = (asked.name.clone(), asked.value.clone());
-                Some(Write { node: member.id, name, value, wants_private: false })
+                Some(Write { node, name, value, wants_private: false })
             }
             _ => None,
         }
+    }
+
+    fn node_with_uuid(&self, uuid: &Text) -> Option<NodeId> {
+        cib::node_id(uuid).filter(|id| cib::uuid(*id) == *uuid && self.name_of(*id).is_some())
     }
 
     fn is_private(&self, name: &Text) -> bool {

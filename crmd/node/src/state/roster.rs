@@ -15,14 +15,15 @@ pub const NO_SUCH_TOKEN: &str = "the join token has expired or was already used;
      token' on a member";
 
 impl ClusterState {
-    /// The full node of this name.
+    /// The member, remote node or guest of this name.
     pub fn node_named(&self, name: &NodeName) -> Option<&Member> {
-        self.roster.values().find(|member| member.name == *name)
+        let member = self.roster.values().find(|member| member.name == *name);
+        member.or_else(|| self.remote_named(name).map(|remote| &remote.node))
     }
 
-    /// The name of the full node with this number.
+    /// The name of the member, remote node or guest with this id.
     pub fn name_of(&self, node: NodeId) -> Option<&NodeName> {
-        self.roster.get(&node).map(|member| &member.name)
+        self.roster.get(&node).or_else(|| Some(&self.remote(node)?.node)).map(|it| &it.name)
     }
 
     /// Whether the node is a member of the present view with this very life.

@@ -3,11 +3,11 @@
 //! A configuration that was imported or restored names nodes that are none here: they would be planned
 //! for, waited for and fenced. And it may lack some that are.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::Cib;
 use rota_cib::node::{Node as NodeEntry, NodeKind};
-use rota_ids::Text;
+use rota_ids::{NodeId, Text};
 
 use crate::cib;
 use crate::protocol::entry::Roster;
@@ -50,4 +50,16 @@ pub(super) fn leave_out(cib: &mut Cib, before: &[NodeEntry], roster: &Roster) ->
         is_remote || roster.values().any(|member| member.name.0 == state.uname)
     });
     strangers
+}
+
+/// Gives the entries of enrolled remote nodes their ids and kind, and restores those that are missing.
+pub(super) fn keep_remotes(cib: &mut Cib, before: &[NodeEntry], remotes: &BTreeMap<Text, NodeId>) {
+    let mut known = BTreeSet::new();
+    cib.config.nodes.retain_mut(|entry| {
+        let Some(id) = remotes.get(&entry.uname) else { return true };
+        (entry.id, entry.kind) = (cib::uuid(*id), Some(NodeKind::Remote));
+        known.insert(*id)
+    });
+    let is_missing = |it: &&NodeEntry| remotes.get(&it.uname).is_some_and(|id| !known.contains(id));
+    cib.config.nodes.extend(before.iter().filter(is_missing).cloned());
 }

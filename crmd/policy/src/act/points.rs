@@ -197,7 +197,10 @@ fn enters_maintenance(world: &Assignment<'_>, node: &Node) -> bool {
     let says_so = |(name, value): &(rota_cib::Text, rota_cib::Text)| {
         name == "node_in_maintenance" && value != "0"
     };
-    node.is_remote() && node.maintenance && state().is_some_and(|s| !s.other.iter().any(says_so))
+    node.is_remote()
+        && !node.is_enrolled
+        && node.maintenance
+        && state().is_some_and(|s| !s.other.iter().any(says_so))
 }
 
 /// Takes points out of the graph; who waited for one waits for what that waited for.

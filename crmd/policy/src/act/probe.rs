@@ -176,7 +176,7 @@ fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid) {
 }
 
 /// Whether a primitive is to be looked for on a node.
-fn is_wanted(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
+pub(crate) fn is_wanted(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     let rsc = &world.rscs[rid];
     if known(world, rid, nid) {
         return false;

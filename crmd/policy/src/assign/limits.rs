@@ -284,7 +284,10 @@ fn not_on_itself(world: &mut Assignment<'_>) {
         }
         let bundled = world.rscs[rid].parent.is_some_and(|p| world.rscs[p].is_bundle());
         for nid in world.nodes.ids() {
-            let nested = if bundled { world.is_replica(nid) } else { world.nodes[nid].is_remote() };
+            // In a Rota cluster a replica connects to the member that it runs on.
+            let may_nest = bundled && !world.nodes[nid].is_enrolled;
+            let nested =
+                if may_nest { world.is_replica(nid) } else { world.nodes[nid].is_remote() };
             if nested && world.choice[rid].allowed[nid].present {
                 world.choice[rid].allowed[nid].score = -INF;
             }

@@ -286,6 +286,8 @@ fn meta(
         }
     }
     instance_meta(world, rid, &mut meta);
+    let target = crate::values::get(&world.rscs[rid].meta.pairs, "container-attribute-target");
+    meta.extend(target.map(|it| ("CRM_meta_container_attribute_target".into(), it.clone())));
     let options = world.op_conf(rid, name, act.interval).into_iter().flat_map(|op| &op.options);
     for (n, v) in options.filter(|(n, _)| n == "on-fail" || n == "role") {
         meta.push((format_smolstr!("CRM_meta_{}", n.replace('-', "_")), v.clone()));

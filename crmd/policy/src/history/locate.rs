@@ -155,8 +155,10 @@ pub(super) fn orphan(world: &mut World<'_>, history: &ResourceHistory, id: &Text
             Some(&nid) => nid,
             None => crate::read::connection::add_node(world, name.clone(), NodeSort::Remote),
         };
-        world.nodes[nid].connection = Some(rid);
-        world.rscs[rid].serves = Some(nid);
+        if !world.nodes[nid].connects_itself() {
+            world.nodes[nid].connection = Some(rid);
+            world.rscs[rid].serves = Some(nid);
+        }
     }
     rid
 }

@@ -88,6 +88,7 @@ fn ready(world: &World<'_>, nid: Nid) -> bool {
         NodeSort::Member | NodeSort::Ping => {
             node.found.online || world.opts.fencing || world.opts.shutdown_lock
         }
+        NodeSort::Remote if node.connects_itself() => true,
         NodeSort::Remote | NodeSort::Guest => {
             let up = node.connection.is_some_and(|c| world.rscs[c].role == Role::Started);
             let host_up = node.container.is_none_or(|c| world.rscs[c].role == Role::Started);

@@ -21,4 +21,4 @@ pub(crate) use self::properties::{Health, NoQuorum, Placement, Properties};
 pub(crate) use self::resource::{BundleConf, CloneConf, FailCount, Kind, Replica, Rsc};
 pub(crate) use self::table::{Id, Nid, Rid, Table, id};
 pub(crate) use self::verdict::{Banned, Condition, Control, Limit, Spared};
-pub(crate) use self::world::{Chore, TicketInfo, World};
+pub(crate) use self::world::{Chore, EnrolledConnection, TicketInfo, World};

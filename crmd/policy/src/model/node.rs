@@ -1,6 +1,8 @@
 //! Nodes, and nodes as candidates.
 
 use rota_cib::Text;
+#[cfg(doc)]
+use rota_cib::status::NodeState;
 use rustc_hash::FxHashMap;
 
 use super::{Nid, Rid, Table};
@@ -93,6 +95,8 @@ pub(crate) struct Node {
     pub container: Option<Rid>,
     /// Made by a bundle and named in no list of nodes.
     pub from_bundle: bool,
+    /// A remote or guest node of a Rota cluster; see [`NodeState::is_enrolled_remote`].
+    pub is_enrolled: bool,
     /// Whether it was fenced since its connection was lost.
     pub remote_was_fenced: bool,
     /// Resources active here according to history.
@@ -102,6 +106,16 @@ pub(crate) struct Node {
 impl Node {
     pub fn is_remote(&self) -> bool {
         matches!(self.sort, NodeSort::Remote | NodeSort::Guest)
+    }
+
+    /// Whether its presence is recorded like a member's, and not inferred from a connection resource.
+    pub fn connects_itself(&self) -> bool {
+        self.is_enrolled && self.sort == NodeSort::Remote
+    }
+
+    /// Whether it is unreachable and its fencing is withheld, so that its resources are left alone.
+    pub fn is_suspended(&self) -> bool {
+        self.connects_itself() && self.pending
     }
 
     /// Whether resources may be placed here at all.

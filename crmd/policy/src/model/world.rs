@@ -1,5 +1,6 @@
 //! All tables together, and what is asked of them.
 
+use rota_cib::constraint::Role;
 use rota_cib::{Cib, Text, options};
 use rustc_hash::FxHashMap;
 
@@ -67,6 +68,31 @@ pub(crate) struct World<'a> {
     pub known_by_name: FxHashMap<(Rid, Text), Vec<Nid>>,
     /// Pairs that are together by nature: address and container.
     pub implied: Vec<(Rid, Rid)>,
+    /// The connections of the remote nodes that connect themselves.
+    pub connections: Vec<EnrolledConnection>,
+}
+
+/// An `ocf:pacemaker:remote` resource of a Rota cluster. It is only displayed.
+#[derive(Clone, Debug)]
+pub(crate) struct EnrolledConnection {
+    /// Its node, whose name is its id.
+    pub node: Nid,
+    /// The member that the node is connected to.
+    pub gateway: Option<Text>,
+    /// Whether it has `target-role=Stopped`.
+    pub is_disabled: bool,
+    /// Whether the cluster manages it.
+    pub is_managed: bool,
+}
+
+impl EnrolledConnection {
+    /// The agent that it is configured with.
+    pub const AGENT: &'static str = "ocf:pacemaker:remote";
+
+    /// Started while its node is connected.
+    pub const fn role(&self) -> Role {
+        if self.gateway.is_some() { Role::Started } else { Role::Stopped }
+    }
 }
 
 /// A ticket and its state.
@@ -146,7 +172,10 @@ impl<'a> World<'a> {
     /// Whether a node left, and is taken at its word, since there is no fencing.
     pub fn has_left(&self, nid: Nid) -> bool {
         let node = &self.nodes[nid];
-        !node.found.online && !node.found.unclean && !self.opts.fencing && !node.is_remote()
+        !node.found.online
+            && !node.found.unclean
+            && !self.opts.fencing
+            && (!node.is_remote() || node.connects_itself())
     }
 
     /// The state of a ticket; one that nobody has heard of is not granted.

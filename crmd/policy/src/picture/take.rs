@@ -9,7 +9,7 @@ use super::{
 };
 use crate::asked::Options;
 use crate::facts::state;
-use crate::model::{Kind, Nid, NodeSort, Rid, World};
+use crate::model::{EnrolledConnection, Kind, Nid, NodeSort, Rid, World};
 
 /// What there is, as a Cib has it.
 pub fn take(cib: &Cib, now: WallTime, options: &Options) -> Picture {
@@ -28,11 +28,13 @@ pub(crate) fn of(world: &World<'_>) -> Picture {
         .collect();
     let disabled = |r: &&Rid| world.rscs[**r].meta.target_role == Some(Role::Stopped);
     let tops = world.top.iter().filter(|&&rid| is_shown(world, rid));
+    let connections = world.connections.iter().map(|it| Shown::Primitive(connection(world, it)));
+    let disabled_connections = world.connections.iter().filter(|it| it.is_disabled).count();
     Picture {
         nodes: world.nodes.ids().map(|nid| node(world, nid)).collect(),
-        resources: tops.map(|&rid| shown(world, rid)).collect(),
-        count: counted.len(),
-        disabled: counted.iter().filter(disabled).count(),
+        resources: tops.map(|&rid| shown(world, rid)).chain(connections).collect(),
+        count: counted.len() + world.connections.len(),
+        disabled: counted.iter().filter(disabled).count() + disabled_connections,
         blocked: counted.iter().filter(|&&r| world.rscs[r].is_blocked()).count(),
         maintenance: world.opts.maintenance,
         stop_all: world.opts.stop_all,
@@ -62,12 +64,13 @@ fn node(world: &World<'_>, nid: Nid) -> Node {
             NodeSort::Guest => Sort::Guest,
             NodeSort::Ping => Sort::Ping,
         },
-        online: node.found.online,
+        // Masakari evacuates a host that is shown offline, which is safe only after its fencing.
+        online: node.found.online || node.connects_itself() && node.found.unclean,
         pending: node.pending,
         unclean: node.found.unclean,
         standby: node.standby,
         standby_by_failure: node.standby_by_failure,
-        maintenance: node.maintenance,
+        maintenance: node.maintenance && !node.is_suspended(),
         shutdown: node.found.shutdown,
         expected_up: node.expected_up,
         health: health.max().unwrap_or_default(),
@@ -77,6 +80,33 @@ fn node(world: &World<'_>, nid: Nid) -> Node {
             let host = world.rscs[rid].running_on.first();
             (world.rscs[rid].id.clone(), host.map(|&host| world.nodes[host].name.clone()))
         }),
+    }
+}
+
+fn connection(world: &World<'_>, connection: &EnrolledConnection) -> Instance {
+    let id = world.nodes[connection.node].name.clone();
+    Instance {
+        full_id: id.clone(),
+        id,
+        numbered: true,
+        agent: EnrolledConnection::AGENT.into(),
+        role: connection.role(),
+        target_role: connection.is_disabled.then_some(Role::Stopped),
+        promotable: false,
+        nodes: connection.gateway.iter().cloned().collect(),
+        on_online: connection.gateway.is_some(),
+        on_unclean: false,
+        on_lost_guest: false,
+        pending: None,
+        failed: false,
+        failure_ignored: false,
+        probe_error: None,
+        managed: connection.is_managed && !world.opts.maintenance,
+        maintenance: world.opts.maintenance,
+        blocked: false,
+        orphan: false,
+        connects_guest: false,
+        locked_to: None,
     }
 }
 

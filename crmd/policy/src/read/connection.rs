@@ -3,9 +3,15 @@
 use std::sync::Arc;
 
 use rota_cib::Text;
+use rota_cib::constraint::Role;
+use rota_cib::resource::Resource;
+use rota_cib::validate::closed::is_remote;
+use rustc_hash::FxHashMap;
 
-use crate::model::{Cand, Discover, Kind, Nid, NodeSort, OpConf, PrimConf, Rid, World};
-use crate::read::resources::{self, Instance, New};
+use crate::model::{
+    Cand, Discover, EnrolledConnection, Kind, Nid, NodeSort, OpConf, PrimConf, Rid, World,
+};
+use crate::read::resources::{self, Instance, Maker, New};
 use crate::values::{Pairs, get};
 
 /// Adds a node that only the status knows of. Nothing is for it that does not name it.
@@ -21,6 +27,47 @@ pub(crate) fn add_node(world: &mut World<'_>, name: Text, sort: NodeSort) -> Nid
         rsc.candidates.push(Cand::ABSENT);
     }
     nid
+}
+
+/// The connection of a remote node that connects itself. It gets no row and no actions.
+pub(crate) fn of_enrolled<'a>(
+    maker: &Maker<'_, 'a>,
+    resource: &'a Resource,
+) -> Option<EnrolledConnection> {
+    let Resource::Primitive(primitive) = resource else { return None };
+    let world = &*maker.world;
+    let node = *world.node_by_name.get(&primitive.id)?;
+    (is_remote(primitive) && world.nodes[node].connects_itself()).then(|| {
+        let agent = Some(("ocf", Some("pacemaker"), "remote"));
+        let own = maker.said(&primitive.meta, None, &Pairs::new(), agent);
+        let role = get(&own, "target-role");
+        let is_disabled =
+            role.is_some_and(|role| role.eq_ignore_ascii_case(Role::Stopped.as_str()));
+        let meta =
+            resources::meta(maker.with_defaults(own, agent), &world.opts, false, true, false);
+        let is_managed = meta.managed && !meta.maintenance;
+        EnrolledConnection { node, gateway: None, is_disabled, is_managed }
+    })
+}
+
+/// A node whose connection is unmanaged is in maintenance. One whose connection is disabled or deleted
+/// is shut down.
+pub(crate) fn follow_connections(world: &mut World<'_>) {
+    if !world.nodes.iter().any(|node| node.connects_itself()) {
+        return;
+    }
+    let states = world.cib.status.nodes.iter();
+    let gateways: FxHashMap<_, _> = states.map(|it| (&it.uname, it.gateway())).collect();
+    let mut is_wanted = world.nodes.map(|node| !node.connects_itself());
+    for connection in &mut world.connections {
+        let node = &mut world.nodes[connection.node];
+        connection.gateway = gateways.get(&node.name).copied().flatten().cloned();
+        node.maintenance |= !connection.is_managed;
+        is_wanted[connection.node] = !connection.is_disabled || !connection.is_managed;
+    }
+    for (nid, node) in world.nodes.each_mut() {
+        node.found.shutdown |= !is_wanted[nid] && node.found.is_sound();
+    }
 }
 
 /// Ties remote and guest nodes to their connections.

@@ -47,6 +47,7 @@ pub(crate) fn world<'a>(cib: &'a Cib, now: i64, zone: &Zone) -> World<'a> {
         records: Vec::new(),
         known_by_name: FxHashMap::default(),
         implied: Vec::new(),
+        connections: Vec::new(),
     };
     for tag in &cib.config.tags {
         world.tags.entry(tag.id.clone()).or_default().extend(tag.references.iter().cloned());
@@ -65,8 +66,12 @@ pub(crate) fn world<'a>(cib: &'a Cib, now: i64, zone: &Zone) -> World<'a> {
         cib.config.templates.iter().map(|t| (t.id.as_str(), t)).collect();
     let mut maker = Maker { world: &mut world, templates };
     for resource in &cib.config.resources {
-        top(&mut maker, resource);
+        match crate::read::connection::of_enrolled(&maker, resource) {
+            Some(connection) => maker.world.connections.push(connection),
+            None => top(&mut maker, resource),
+        }
     }
+    crate::read::connection::follow_connections(&mut world);
     crate::read::connection::connect(&mut world);
     world
 }

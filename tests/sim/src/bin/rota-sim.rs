@@ -7,6 +7,7 @@ use clap::Parser;
 use rota_sim::bugs::Bug;
 use rota_sim::chaos::Profile;
 use rota_sim::clock::SECOND;
+use rota_sim::remotes;
 use rota_sim::run::{Plan, run};
 use rota_sim::setup::Setup;
 
@@ -94,6 +95,12 @@ struct Args {
     /// All hosts run a program of this level.
     #[arg(long, default_value_t = rota_node::level::LEVEL)]
     level: u32,
+    /// Remote and guest nodes, with faults of their own.
+    #[arg(long, conflicts_with = "rough")]
+    remotes: bool,
+    /// Measure the cost of fleets with these numbers of remote nodes.
+    #[arg(long, value_delimiter = ',')]
+    fleets: Vec<usize>,
     /// Put this bug into each world.
     #[arg(long)]
     bug: Option<Bug>,
@@ -150,15 +157,36 @@ fn plan(args: &Args, seed: u64) -> Plan {
     }
 }
 
+/// Prints the time that each phase takes, for all members and remote nodes together.
+fn measure(fleets: &[usize]) -> ExitCode {
+    for &hosts in fleets {
+        let mut since = Instant::now();
+        let figures = remotes::scale::run(hosts, |phase| {
+            println!(
+                "{hosts} remote nodes, {phase}: {:.2} s",
+                std::mem::replace(&mut since, Instant::now()).elapsed().as_secs_f64()
+            );
+        });
+        println!("{hosts} remote nodes: {figures:?}");
+        if figures.is_err() {
+            return ExitCode::FAILURE;
+        }
+    }
+    ExitCode::SUCCESS
+}
+
 fn main() -> ExitCode {
     let args = Args::parse();
+    if !args.fleets.is_empty() {
+        return measure(&args.fleets);
+    }
     let (from, seeds) = args.seed.map_or((args.from, args.seeds), |seed| (seed, 1));
     let began = Instant::now();
     let (mut events, mut plans, mut fenced, mut promises, mut views) = (0, 0, 0, 0, 0);
     let mut failed = Vec::new();
     let (mut calm, mut not_admitted) = ((0, 0), 0);
     for seed in from..from + seeds {
-        let outcome = run(&plan(&args, seed));
+        let outcome = if args.remotes { remotes::run } else { run }(&plan(&args, seed));
         let world = &outcome.world;
         events += world.events;
         plans += world.checks.plans;

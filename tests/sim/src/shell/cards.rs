@@ -16,9 +16,10 @@ impl World {
     /// To "start" or "monitor" a fence device is to try whether its card answers.
     pub(super) fn try_device(&mut self, place: usize, serial: u64, run: RunId, op: &ResourceOp) {
         let target = op.params.iter().find(|(name, _)| name == "pcmk_host_list");
+        let otherwise = if op.resource == crate::remotes::DEVICE { Mood::Good } else { Mood::Dead };
         let card = target
             .and_then(|(_, value)| self.place_named(&value.as_str().into()))
-            .map_or(Mood::Dead, |target| self.hosts[target].card);
+            .map_or(otherwise, |target| self.hosts[target].card);
         let works = !matches!(card, Mood::Dead | Mood::Refusing) && !self.net.no_bmc[place];
         let timeout = u64::from(op.timeout_ms) * MS;
         let takes = if works { 50 * MS } else { timeout.min(5 * SECOND) };
@@ -28,7 +29,9 @@ impl World {
 
     pub(super) fn run_device(&mut self, place: usize, serial: u64, order: DeviceOrder) {
         let attempt = order.attempt;
-        let Some(target) = self.place_named(&order.target) else { return };
+        let Some(target) = self.place_named(&order.target) else {
+            return self.switch_remote(place, serial, order);
+        };
         let timeout = order.timeout_ms * MS;
         self.tell(format!(
             "{}: card of {} is told '{}' ({:?})",

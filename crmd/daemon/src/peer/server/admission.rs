@@ -75,9 +75,15 @@ impl Pending {
 pub struct Ticket {
     admission: Arc<Admission>,
     number: u64,
+    from: IpAddr,
 }
 
 impl Ticket {
+    /// The client's address.
+    pub const fn source(&self) -> IpAddr {
+        self.from.to_canonical()
+    }
+
     /// Exempts the connection from the limits.
     pub fn mark_authenticated(&self) {
         let mut pending = self.admission.pending.lock().unwrap_or_else(PoisonError::into_inner);
@@ -132,7 +138,7 @@ impl Admission {
         pending.waiting.push_back(Waiting { number, from, notify });
         pending.evict();
         let timeout = Box::pin(tokio::time::sleep(self.timeout));
-        let ticket = Ticket { admission: Arc::clone(self), number };
+        let ticket = Ticket { admission: Arc::clone(self), number, from };
         Connection {
             stream,
             ticket,

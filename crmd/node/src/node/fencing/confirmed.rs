@@ -41,6 +41,12 @@ impl<S: LogStore> Node<S> {
             )
             .into());
         }
+        if self.is_remote_alive(target) {
+            return Err(format!(
+                "{target} is not off: it answers network checks. Power it off first"
+            )
+            .into());
+        }
         let proof = rota_fencing::Proof::Administrator { who: by };
         let in_place_of = heard.filter(|_| displaced == Some(life));
         Ok(Verdict { in_place_of, ..Verdict::new(target.clone(), Some(life), proof) })

@@ -9,6 +9,7 @@ use crate::cib;
 use crate::event::{Effect, Now};
 use crate::fencing::{Seen, configured};
 use crate::limits::ON_AGAIN_WITHIN_S;
+use crate::membership::views::Neighbours;
 use crate::protocol::message::DeviceOrder;
 use crate::state::ClusterState;
 use crate::story::Story;
@@ -18,6 +19,14 @@ use crate::node::Node;
 /// Whether a device is one of several that have to be off together.
 fn is_supply(state: &ClusterState, target: &NodeName, device: &Text) -> bool {
     !configured::topology(state).stands_alone(target, &DeviceId(device.clone()))
+}
+
+/// Whether a member sends heartbeats, or a remote node has a session.
+fn is_up(target: &NodeName, state: &ClusterState, neighbours: &Neighbours) -> bool {
+    match state.remote_named(target) {
+        Some(remote) => state.is_online(remote.node.id),
+        None => state.node_named(target).is_some_and(|member| neighbours.talks(member.id)),
+    }
 }
 
 impl<S: LogStore> Node<S> {
@@ -62,9 +71,7 @@ impl<S: LogStore> Node<S> {
     pub(in crate::node) fn waits_for_fence_device(&mut self, now: Now) -> bool {
         let (state, neighbours, has_successor) =
             (&self.state, &self.neighbours, self.can_be_spared());
-        let is_reachable = |target: &NodeName| {
-            state.node_named(target).is_some_and(|member| neighbours.talks(member.id))
-        };
+        let is_reachable = |target: &NodeName| is_up(target, state, neighbours);
         let is_inherited =
             |target: &NodeName| has_successor && state.power(target) != PowerState::On;
         let in_flight = self.fencing.executing.shots().find(|order| order.then_on);
@@ -83,7 +90,7 @@ impl<S: LogStore> Node<S> {
         let (state, neighbours, zone) = (&self.state, &self.neighbours, &self.zone);
         let driven = &self.fencing.executing;
         let look = |DeviceOrder { target, device, .. }: &DeviceOrder| Seen {
-            is_heard: state.node_named(target).is_some_and(|member| neighbours.talks(member.id)),
+            is_heard: is_up(target, state, neighbours),
             is_to_be_off: state.is_to_be_off(target, cib::plans_fence(&state.cib, now.wall, zone)),
             is_unclean: state.node_named(target).is_some_and(|m| state.is_lost(m.id)),
             is_noted: state.power(target) != PowerState::On,
@@ -106,8 +113,7 @@ impl<S: LogStore> Node<S> {
         });
         let owed: Vec<(NodeName, bool)> = owed.collect();
         for (target, was_done) in owed {
-            let is_heard =
-                self.state.node_named(&target).is_some_and(|m| self.neighbours.talks(m.id));
+            let is_heard = is_up(&target, &self.state, &self.neighbours);
             let is_at_it = self.fencing.fencer.jobs().any(|job| *job.target == target);
             if is_heard || is_at_it || !self.fencing.power_on.is_due(&target, was_done, now.moment)
             {

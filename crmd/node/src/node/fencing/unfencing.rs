@@ -94,8 +94,12 @@ impl<S: LogStore> Node<S> {
         if self.controller.is_none() || !self.retries.is_due(Retry::TellStrangers, now.moment) {
             return;
         }
-        let names = self.state.roster.values().map(|member| &member.name);
-        let known = names.map(|name| {
+        let strangers = self.fencing.fencer.suspected();
+        let noted =
+            self.state.private.iter().filter(|(_, it)| it.contains_key(strangers::ATTRIBUTE));
+        let mut names: BTreeSet<&NodeName> = noted.map(|(name, _)| name).collect();
+        names.extend(strangers.filter_map(|name| Some(&self.state.node_named(name)?.name)));
+        let known = names.into_iter().map(|name| {
             (
                 name,
                 strangers::words(self.fencing.fencer.strangers().filter(|one| one.target == *name)),
@@ -152,8 +156,9 @@ impl<S: LogStore> Node<S> {
             Step::Ask(attempt, device) => {
                 let token = controller.token(&self.state);
                 let order = Box::new(to_let_in(attempt, token, device, target));
-                if node == self.config.me {
-                    self.drive(now, node, order);
+                // A remote node never gets the credentials of a fence device.
+                if node == self.config.me || self.state.remote(node).is_some() {
+                    self.drive(now, self.config.me, order);
                 } else {
                     let effect = self.fencing.requested.ask(now, node, order);
                     self.todo.push(effect);

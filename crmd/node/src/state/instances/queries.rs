@@ -30,9 +30,10 @@ impl ClusterState {
 
     /// The instances that may be active and are due a probe, whatever `resource-discovery` says.
     pub fn doubted(&self) -> BTreeSet<(Text, NodeName)> {
-        let due = self.roster.values().flat_map(|member| {
-            self.unprobed_on(member.id).map(|name| (name.clone(), member.name.clone()))
-        });
+        let rows = self.table().into_iter().flat_map(Table::rows);
+        let due = rows.filter(|(_, row)| row.probe_due.is_some() && row.may_be_active());
+        let due =
+            due.filter_map(|(key, _)| Some((key.name.clone(), self.name_of(key.node)?.clone())));
         due.chain(self.legacy_doubted()).collect()
     }
 

@@ -64,6 +64,8 @@ pub(super) fn starts_wait(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, 
             continue;
         }
         let waits = match rsc.meta.requires {
+            // Among thousands of compute hosts one is often lost, and its fence device may be dead.
+            _ if world.nodes[nid].is_enrolled && !may_run_on(world, rid, nid) => false,
             Requires::Fencing | Requires::Unfencing => true,
             Requires::Quorum => {
                 !rsc.known_on.contains(&nid) && world.choice[rid].allowed[nid].present
@@ -81,4 +83,11 @@ pub(super) fn starts_wait(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, 
             }
         }
     }
+}
+
+/// Whether a resource or another instance of its clone is active on a node, or has to be probed there.
+fn may_run_on(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
+    let owner = world.instance_owner(rid).unwrap_or(rid);
+    world.nodes[nid].running.iter().any(|&it| world.instance_owner(it).unwrap_or(it) == owner)
+        || world.nodes[nid].discovery && crate::act::probe::is_wanted(world, rid, nid)
 }

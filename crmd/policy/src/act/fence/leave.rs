@@ -13,7 +13,8 @@ pub(super) fn shutdowns(world: &Assignment<'_>, acts: &mut Actions, fences: &[(N
         let leaving = world.presence[nid].online
             && world.presence[nid].shutdown
             && !world.presence[nid].unclean
-            && matches!(node.sort, NodeSort::Member | NodeSort::Ping);
+            && (matches!(node.sort, NodeSort::Member | NodeSort::Ping)
+                || node.connects_itself() && !node.pending);
         if !leaving {
             continue;
         }

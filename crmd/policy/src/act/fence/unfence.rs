@@ -25,6 +25,7 @@ pub(super) fn unfence(world: &Assignment<'_>, acts: &mut Actions) {
             && !node.pending
             && !world.presence[nid].shutdown
             && node.sort != NodeSort::Ping
+            && !(node.is_enrolled && node.sort == NodeSort::Guest)
             && (!done || again.is_some())
             && !acts.fences.contains_key(&nid);
         if !wanted {

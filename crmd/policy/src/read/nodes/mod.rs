@@ -88,8 +88,11 @@ pub(crate) fn unpack<'a>(cib: &'a Cib, opts: &Properties, values: &Values<'a>) -
 
 /// Adds the nodes that resources bring along.
 fn add_remote<'a>(nodes: &mut Vec<Node>, cib: &'a Cib, opts: &Properties, values: &Values<'a>) {
+    let mut places: FxHashMap<Text, usize> =
+        nodes.iter().enumerate().rev().map(|(at, node)| (node.name.clone(), at)).collect();
     for (name, guest) in remote_names(cib, values) {
-        if let Some(node) = nodes.iter_mut().find(|node| node.name == name) {
+        let at = *places.entry(name.clone()).or_insert(nodes.len());
+        if let Some(node) = nodes.get_mut(at) {
             // Configured as a node as well: keep its attributes.
             if guest {
                 node.sort = NodeSort::Guest;
@@ -111,6 +114,11 @@ fn add_remote<'a>(nodes: &mut Vec<Node>, cib: &'a Cib, opts: &Properties, values
             Some(node) => {
                 node.sort = NodeSort::Guest;
                 node.found.unclean = false;
+                node.from_bundle = cib
+                    .status
+                    .nodes
+                    .iter()
+                    .any(|state| state.uname == name && state.is_enrolled_remote());
             }
             None => {
                 let mut node = new(name.clone(), name, NodeSort::Guest);
@@ -145,6 +153,7 @@ pub(crate) fn new(id: Text, name: Text, sort: NodeSort) -> Node {
         connection: None,
         container: None,
         from_bundle: false,
+        is_enrolled: false,
         remote_was_fenced: false,
         running: Vec::new(),
     }

@@ -45,7 +45,12 @@ pub(super) fn settle(
     }
     if let Some(state) = state {
         node.unseen = false;
-        if node.is_remote() {
+        node.is_enrolled = node.is_remote() && state.is_enrolled_remote();
+        if node.connects_itself() {
+            node.found.unclean = false;
+            member_state(node, state, opts, values);
+            node.maintenance |= node.pending;
+        } else if node.is_remote() {
             node.found.unclean = false;
             let other =
                 |name: &str| state.other.iter().find(|(n, _)| n == name).map(|(_, v)| v.as_str());

@@ -77,7 +77,7 @@ impl<'a> Maker<'_, 'a> {
         let unique = wants_unique && !self.has_plain_service(&c.child);
         let members = self.known_nodes().max(1);
         // Those that cannot be told apart after all are one a node at most.
-        let most = if wants_unique && !unique { members } else { INSTANCES_MAX };
+        let most = if wants_unique && !unique { members } else { INSTANCES_MAX.max(members) };
         let max = options::CLONE_MAX.said(pairs).map_or(members, count).min(most);
         CloneConf {
             max,

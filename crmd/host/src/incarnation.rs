@@ -14,8 +14,8 @@ use rota_ids::{BootId, Incarnation, StartId};
 // The marker has the same name in the run and state directories.
 use rota_settings::marks::{BOOT as MARKER, KERNEL_BOOT, OF_BOOT};
 
-use super::machine::machine;
 use crate::files::{replace, replace_durably};
+use crate::machine::machine;
 
 /// The marker's name in the configuration directory.
 const CONFIG_MARKER: &str = "last-boot";

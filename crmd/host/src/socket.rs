@@ -1,4 +1,4 @@
-//! The Unix socket for the command line.
+//! Unix sockets for local clients.
 
 use std::fs::{Permissions, remove_file, rename, set_permissions};
 use std::io::ErrorKind;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rota_ids::Text;
-use rota_node::AgentParams;
+use rota_policy::agents::AgentParams;
 use rota_runner::metadata::{Metadata, MetadataError};
 use rota_runner::{Agent, Class, Outcome, Request, Runner};
 use tokio::task::JoinHandle;

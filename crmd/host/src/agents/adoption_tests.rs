@@ -44,14 +44,15 @@ async fn the_output_of_an_adopted_agent_is_logged() {
         _ = before.run(start) => {}
         () = async { while !host.path().join("begun").exists() { pause().await } } => {}
     }
-    let text = format!(
-        "cluster='c'\nnode='n1'\nnode_id=1\nlinks=['127.0.0.1:1']\nstate_dir='{place}'\n\
-         run_dir='{place}'\nocf_root='{place}'\n"
-    );
-    std::fs::write(host.path().join("rotad.toml"), text).expect("test set-up");
-    let settings = rota_settings::Directory::at(&place).settings().expect("good settings");
-    let (inputs, _ended) = std::sync::mpsc::channel();
-    let agents = Agents::open(&settings, Inputs::new(inputs), Registry::default());
+    let options = Options {
+        name: "n1".into(),
+        uuid: "1".into(),
+        run_dir: place.clone().into(),
+        ocf_root: Some(place.into()),
+        tools_dir: None,
+        agent_env: BTreeMap::new(),
+    };
+    let agents = Agents::open(options, |_, _| {});
     agents.expect("a journal").adopt_recovered();
     std::fs::write(host.path().join("adopted"), "").expect("a file");
     let logged = || log.text();

@@ -1,0 +1,190 @@
+//! Commands that add and remove remote and guest nodes.
+
+use rota_cib::resource::Resource;
+use rota_cib::validate::closed::is_remote;
+
+use super::agents::{AgentInfo, AgentSpec, Parameter};
+use super::find::{self, Found};
+use super::node::node_names;
+use super::verb::Verb;
+use super::work::Work;
+use super::{resource, sets, words};
+use crate::error::UserError;
+
+pub(super) const VERBS: &[Verb] = &[
+    Verb::edit(
+        "cluster node add-remote",
+        "NAME [ADDRESS] [NAME=VALUE…] [op ACTION NAME=VALUE…]… [meta NAME=VALUE…] [--no-default-ops]",
+        "Add a remote node, and print its join token\n\n'rota resource describe ocf:pacemaker:remote' lists the options.",
+        add_remote,
+    )
+    .implying(&["--skip-offline"]),
+    Verb::edit(
+        "cluster node remove-remote|delete-remote",
+        "NODE",
+        "Move the resources off a remote node, remove it and revoke its certificate",
+        remove_remote,
+    )
+    .implying(&["--skip-offline"]),
+    Verb::edit(
+        "cluster node add-guest",
+        "NAME RESOURCE [NAME=VALUE…]",
+        "Make a virtual machine resource a guest node, and print its join token\n\n\
+         The options are remote-addr, remote-port and remote-connect-timeout.",
+        add_guest,
+    )
+    .implying(&["--skip-offline"]),
+    Verb::edit(
+        "cluster node remove-guest|delete-guest",
+        "NODE",
+        "Remove a guest node; its virtual machine stays a resource",
+        remove_guest,
+    )
+    .implying(&["--skip-offline"]),
+];
+
+const GUEST_OPTIONS: [&str; 3] = ["remote-addr", "remote-port", "remote-connect-timeout"];
+
+/// The description of `ocf:pacemaker:remote`, which is built into the cluster.
+pub fn connection_agent() -> AgentInfo {
+    let parameter = |(name, default, meaning): (&str, &str, &str)| Parameter {
+        name: name.to_owned(),
+        default: (!default.is_empty()).then(|| default.to_owned()),
+        meaning: meaning.to_owned(),
+        ..Parameter::default()
+    };
+    let parameters = [
+        (
+            "server",
+            "",
+            "The node's management IP address. Otherwise the address that it connects from is checked.",
+        ),
+        ("addr", "", "Another name for server."),
+        ("port", "3121", "The UDP port on which the node answers network checks."),
+        (
+            "reconnect_interval",
+            "0",
+            "How long the node is kept out after it was lost and recovered.",
+        ),
+        ("networks", "", "Further networks to check, as NAME:IP,NAME:IP."),
+        (
+            "fence_when_lost",
+            "all",
+            "The network losses that mean fencing: all, any, or a list such as storage,management+tenant.",
+        ),
+    ];
+    AgentInfo {
+        summary: "a remote node".to_owned(),
+        description: "A host that runs rota-remoted. Location constraints on this resource select its gateway.".to_owned(),
+        parameters: parameters.map(parameter).into(),
+        ..AgentInfo::default()
+    }
+}
+
+fn check_new_node(work: &Work<'_>, name: &str) -> Result<(), UserError> {
+    // An entry that only holds attributes is taken over.
+    let is_entry = |known: &String| {
+        let mut states = work.context.cib.status.nodes.iter();
+        let mut entries = work.config.nodes.iter().filter(|it| it.uname == known);
+        entries.any(|it| it.kind == Some(rota_cib::node::NodeKind::Remote))
+            && states.all(|it| it.uname != known)
+    };
+    match node_names(work).iter().find(|known| known.eq_ignore_ascii_case(name) && !is_entry(known))
+    {
+        Some(known) => Err(UserError::refused(
+            format!("there is already a node named {known}"),
+            format!(
+                "choose another name; for a new join token: rota cluster token --remote {known}"
+            ),
+        )),
+        None => Ok(()),
+    }
+}
+
+fn add_remote(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
+    let [name, rest @ ..] = given else { return Err(UserError::Form) };
+    let (server, rest) = match rest {
+        [address, rest @ ..] if !address.contains('=') && !["op", "meta"].contains(address) => {
+            (Some(format!("server={address}")), rest)
+        }
+        _ => (None, rest),
+    };
+    let mut sections = resource::primitive_words(rest)?;
+    if sections.clone.is_some() || sections.group.is_some() || sections.bundle.is_some() {
+        return Err(UserError::Form);
+    }
+    check_new_node(work, name)?;
+    sections.parameters.extend(server.as_deref());
+    let agent = AgentSpec {
+        class: "ocf".into(),
+        provider: Some("pacemaker".into()),
+        agent: "remote".into(),
+    };
+    let mut ids = work.ids();
+    let primitive = resource::build(work, name, &agent, &sections, &mut ids)?;
+    work.config.resources.push(primitive.into());
+    work.out.new_node = Some((*name).into());
+    Ok(())
+}
+
+fn remove_remote(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
+    let [name] = given else { return Err(UserError::Form) };
+    let connections =
+        || work.config.resources.iter().flat_map(Resource::primitives).filter(|it| is_remote(it));
+    let by_address = || {
+        connections()
+            .find(|it| sets::value(&it.parameters, "server").is_some_and(|server| server == name))
+    };
+    let found = connections().find(|it| it.id == *name).or_else(by_address).map(|it| it.id.clone());
+    let id = found.ok_or_else(|| {
+        UserError::not_found("remote node", name, connections().map(|it| it.id.as_str()))
+    })?;
+    resource::delete(work, &[&id])
+}
+
+fn add_guest(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
+    let [name, id, options @ ..] = given else { return Err(UserError::Form) };
+    let mut pairs = words::pairs(options)?;
+    let unknown: Vec<_> =
+        pairs.iter().copied().filter(|(name, _)| !GUEST_OPTIONS.contains(name)).collect();
+    words::nothing_left(&unknown, &GUEST_OPTIONS)?;
+    check_new_node(work, name)?;
+    let mut ids = work.ids();
+    resource::check_new_id(name, &ids)?;
+    let Found::Primitive(parent) = find::need(&mut work.config, id)? else {
+        return Err(UserError::refused(
+            format!("'{id}' is not a primitive resource"),
+            "name the resource of the virtual machine",
+        ));
+    };
+    if let Some(guest) = sets::value(&parent.meta, "remote-node") {
+        return Err(UserError::refused(
+            format!("'{id}' is already the guest node {guest}"),
+            "remove that node first",
+        ));
+    }
+    pairs.push(("remote-node", name));
+    sets::set_values(&mut parent.meta, &format!("{id}-meta_attributes"), &pairs, &mut ids);
+    work.out.new_node = Some((*name).into());
+    Ok(())
+}
+
+fn remove_guest(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
+    let [name] = given else { return Err(UserError::Form) };
+    let mut known = Vec::new();
+    for parent in work.config.resources.iter_mut().flat_map(Resource::primitives_mut) {
+        let Some(guest) = sets::value(&parent.meta, "remote-node").cloned() else { continue };
+        if [Some(&guest), Some(&parent.id), sets::value(&parent.meta, "remote-addr")]
+            .into_iter()
+            .flatten()
+            .any(|it| it == name)
+        {
+            for option in GUEST_OPTIONS.into_iter().chain(["remote-node", "remote-allow-migrate"]) {
+                sets::remove_value(&mut parent.meta, option);
+            }
+            return Ok(());
+        }
+        known.push(guest);
+    }
+    Err(UserError::not_found("guest node", name, known.iter().map(|it| it.as_str())))
+}

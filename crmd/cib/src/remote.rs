@@ -1,0 +1,322 @@
+//! The remote and guest nodes that a configuration defines.
+//!
+//! A remote node is an `ocf:pacemaker:remote` resource, a guest is the `remote-node` meta attribute of
+//! the resource that it runs in, and each replica of a bundle with a resource inside is a guest too.
+
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+use std::time::Duration;
+
+use rota_ids::{NodeName, WallTime};
+use serde::{Deserialize, Serialize};
+
+use crate::evaluate::{Resolved, RuleContext, resolve};
+use crate::index::Index;
+use crate::resource::{Bundle, Primitive, Resource};
+use crate::validate::closed::is_remote;
+use crate::value::{lenient_integer, parse_bool, parse_duration};
+use crate::zone::Zone;
+use crate::{Config, Text};
+
+/// The UDP port on which a remote node answers network checks.
+pub const DEFAULT_PORT: u16 = 3121;
+
+/// The network that carries a remote node's connection.
+pub const MANAGEMENT: &str = "management";
+
+/// The prefix of the node attributes that say whether a network is `up` or `down`.
+pub const NETWORK_ATTRIBUTE: &str = "remote-network-";
+
+/// The attribute of a node's state that names the member which it is connected to.
+pub const GATEWAY: &str = "connection_host";
+
+/// The scheduler creates no more replicas than this.
+const REPLICAS_MAX: i64 = 1_000;
+
+/// What a node without a vote runs on.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Kind {
+    /// A host of its own, which a fence device powers off.
+    Host,
+    /// A virtual machine. Stopping this resource powers it off.
+    Guest(Text),
+    /// A container of a bundle. Stopping this resource removes it.
+    Replica(Text),
+}
+
+impl Kind {
+    /// The resource that the node runs in.
+    pub const fn parent(&self) -> Option<&Text> {
+        match self {
+            Self::Host => None,
+            Self::Guest(parent) | Self::Replica(parent) => Some(parent),
+        }
+    }
+}
+
+/// A remote or guest node as it is configured.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Definition {
+    /// The node's name.
+    pub name: NodeName,
+    /// What it runs on.
+    pub kind: Kind,
+    /// Its management address. Without one, the address that it connects from is used.
+    pub address: Option<IpAddr>,
+    /// Its port for network checks.
+    pub port: u16,
+    /// Its further networks, and its address on each.
+    pub networks: Vec<(Text, IpAddr)>,
+    /// It is fenced when all networks of one of these sets are down.
+    pub fence_when_lost: Vec<Vec<Text>>,
+    /// How long it is kept out after it was lost and recovered.
+    pub reconnect_interval: Duration,
+    /// Its connection has `target-role=Stopped`.
+    pub is_disabled: bool,
+    /// Its connection is unmanaged or in maintenance.
+    pub is_unmanaged: bool,
+}
+
+impl Definition {
+    fn new(name: &Text, kind: Kind) -> Self {
+        Self {
+            name: NodeName(name.clone()),
+            kind,
+            address: None,
+            port: DEFAULT_PORT,
+            networks: Vec::new(),
+            fence_when_lost: vec![vec![MANAGEMENT.into()]],
+            reconnect_interval: Duration::ZERO,
+            is_disabled: false,
+            is_unmanaged: false,
+        }
+    }
+
+    /// Whether the networks that are down call for fencing.
+    pub fn calls_for_fencing(&self, is_down: impl Fn(&str) -> bool) -> bool {
+        self.fence_when_lost.iter().any(|set| set.iter().all(|network| is_down(network)))
+    }
+
+    /// The names of all its networks.
+    pub fn network_names(&self) -> impl Iterator<Item = &str> {
+        [MANAGEMENT].into_iter().chain(self.networks.iter().map(|(name, _)| name.as_str()))
+    }
+}
+
+/// A definition that cannot be used.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Invalid {
+    /// The resource that holds it.
+    pub resource: Text,
+    /// What is wrong, as a noun phrase.
+    pub what: String,
+}
+
+/// The usable definitions.
+pub fn definitions(config: &Config, now: WallTime, zone: &Zone) -> Vec<Definition> {
+    read(config, now, zone).into_iter().flatten().collect()
+}
+
+/// Whether a configuration has a remote node, a guest, or a bundle with a resource inside.
+pub fn is_used(config: &Config) -> bool {
+    config.resources.iter().any(|top| match top {
+        Resource::Bundle(bundle) => bundle.primitive.is_some(),
+        other => other.primitives().iter().any(|it| is_remote(it) || names_guest(it)),
+    })
+}
+
+/// All definitions, in configured order.
+pub fn read(config: &Config, now: WallTime, zone: &Zone) -> Vec<Result<Definition, Invalid>> {
+    if !is_used(config) {
+        return Vec::new();
+    }
+    let index = Index::new(config);
+    let context = RuleContext { zone, ..RuleContext::new(now, &index) };
+    let ids: BTreeSet<&str> = config.resources.iter().flat_map(Resource::ids).collect();
+    let members = config.nodes.iter().filter(|it| it.kind != Some(crate::node::NodeKind::Remote));
+    let mut taken: BTreeSet<String> = members.map(|it| it.uname.to_ascii_lowercase()).collect();
+    let mut all = Vec::new();
+    for top in &config.resources {
+        for (resource, found) in of_resource(top, &context) {
+            let checked = found.and_then(|it: Definition| {
+                let name = &it.name;
+                if name.check().is_err() {
+                    Err(format!("the node name {:?}", name.as_str()))
+                } else if !taken.insert(name.as_str().to_ascii_lowercase()) {
+                    Err(format!("a second node named {name}"))
+                } else if it.kind != Kind::Host && ids.contains(name.as_str()) {
+                    Err(format!("a guest node with the name of the resource {name}"))
+                } else {
+                    Ok(it)
+                }
+            });
+            all.push(checked.map_err(|what| Invalid { resource: resource.clone(), what }));
+        }
+    }
+    all
+}
+
+fn of_resource<'c>(
+    top: &'c Resource,
+    context: &RuleContext<'c>,
+) -> Vec<(&'c Text, Result<Definition, String>)> {
+    let of_primitive = |primitive: &'c Primitive| {
+        let found = match top {
+            Resource::Primitive(_) if is_remote(primitive) => Some(host(primitive, context)),
+            _ if is_remote(primitive) => {
+                Some(Err("a remote connection inside a group, clone or bundle".to_owned()))
+            }
+            Resource::Primitive(_) | Resource::Group(_) => guest(primitive, context),
+            _ => {
+                names_guest(primitive).then(|| Err("a guest node in a clone or bundle".to_owned()))
+            }
+        };
+        Some((&primitive.id, found?))
+    };
+    let mut found: Vec<_> = top.primitives().iter().filter_map(of_primitive).collect();
+    if let Resource::Bundle(bundle) = top {
+        found.extend(replicas(bundle).map(|replica| (&bundle.id, Ok(replica))));
+    }
+    found
+}
+
+fn names_guest(primitive: &Primitive) -> bool {
+    let pairs = primitive.meta.iter().flat_map(|set| &set.pairs);
+    pairs.into_iter().any(|pair| pair.name.as_deref() == Some("remote-node"))
+}
+
+fn host<'c>(primitive: &'c Primitive, context: &RuleContext<'c>) -> Result<Definition, String> {
+    let params = resolve(&primitive.parameters, None, context);
+    let meta = resolve(&primitive.meta, None, context);
+    let (role, flag) = (meta.get("target-role"), |name| parse_bool(meta.get(name)?));
+    let mut host = Definition {
+        address: params.get("server").or(params.get("addr")).and_then(|it| it.parse().ok()),
+        port: port(&params, "port")?,
+        is_disabled: role.is_some_and(|role| role.eq_ignore_ascii_case("stopped")),
+        is_unmanaged: flag("is-managed") == Some(false) || flag("maintenance") == Some(true),
+        ..Definition::new(&primitive.id, Kind::Host)
+    };
+    if let Some(value) = params.get("reconnect_interval") {
+        host.reconnect_interval = parse_duration(value)
+            .ok_or_else(|| format!("reconnect_interval={value}, which is not a duration,"))?;
+    }
+    for word in words(params.get("networks").map_or("", |it| it)) {
+        let parsed = word.split_once(':').and_then(|(name, at)| Some((name, at.parse().ok()?)));
+        let is_new = |name: &str| {
+            !["", "all", "any"].contains(&name)
+                && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'))
+                && host.network_names().all(|known| known != name)
+        };
+        let (name, address) = parsed.filter(|(name, _)| is_new(name)).ok_or_else(|| {
+            format!("the network '{word}', which is not a new NAME with an address (NAME:IP),")
+        })?;
+        host.networks.push((name.into(), address));
+    }
+    host.fence_when_lost = loss_rule(params.get("fence_when_lost").map_or("", |it| it), &host)?;
+    Ok(host)
+}
+
+fn words(list: &str) -> impl Iterator<Item = &str> {
+    list.split([' ', ',']).filter(|word| !word.is_empty())
+}
+
+fn loss_rule(value: &str, host: &Definition) -> Result<Vec<Vec<Text>>, String> {
+    let all = || host.network_names().map(Text::from);
+    let known = |name: &str| {
+        all().find(|known| known == name).ok_or_else(|| {
+            format!("fence_when_lost={value}, which names the unknown network '{name}',")
+        })
+    };
+    match value.trim() {
+        "" | "all" => Ok(vec![all().collect()]),
+        "any" => Ok(all().map(|name| vec![name]).collect()),
+        sets => words(sets).map(|set| set.split('+').map(known).collect()).collect(),
+    }
+}
+
+fn port(values: &Resolved<'_>, name: &str) -> Result<u16, String> {
+    let Some(value) = values.get(name) else { return Ok(DEFAULT_PORT) };
+    let port = value.trim().parse().ok().filter(|port| *port != 0);
+    port.ok_or_else(|| format!("{name}={value}, which is not a port,"))
+}
+
+fn guest<'c>(
+    primitive: &'c Primitive,
+    context: &RuleContext<'c>,
+) -> Option<Result<Definition, String>> {
+    let meta = resolve(&primitive.meta, None, context);
+    let name = meta.get("remote-node").filter(|name| !name.is_empty())?;
+    Some(port(&meta, "remote-port").map(|port| Definition {
+        address: meta.get("remote-addr").and_then(|it| it.parse().ok()),
+        port,
+        ..Definition::new(name, Kind::Guest(primitive.id.clone()))
+    }))
+}
+
+/// A number among the attributes of a bundle's container element.
+pub fn container_number(bundle: &Bundle, name: &str) -> Option<i64> {
+    let (_, value) = bundle.container.iter().find(|(known, _)| known == name)?;
+    lenient_integer(value)
+}
+
+/// How many instances of a bundle's resource may be promoted, as far as its container element says.
+pub fn promoted_replicas(bundle: &Bundle) -> i64 {
+    let number = |name| container_number(bundle, name);
+    number("promoted-max").or_else(|| number("masters")).unwrap_or(0).max(0)
+}
+
+/// The id of each container resource of a bundle.
+pub fn containers(bundle: &Bundle) -> impl Iterator<Item = Text> {
+    let given = container_number(bundle, "replicas").filter(|count| *count > 0);
+    let count = given.unwrap_or_else(|| promoted_replicas(bundle).max(1)).min(REPLICAS_MAX);
+    (0..count).map(|number| format!("{}-{}-{number}", bundle.id, bundle.engine).into())
+}
+
+/// The id of each address resource of a bundle.
+pub fn addresses(bundle: &Bundle) -> impl Iterator<Item = Text> {
+    let attributes = bundle.network.iter().flat_map(|network| &network.attributes);
+    let first = attributes.filter(|(name, _)| name == "ip-range-start");
+    let first = first.into_iter().find_map(|(_, value)| value.parse::<IpAddr>().ok());
+    (0u32..).zip(containers(bundle)).filter_map(move |(number, _)| {
+        let address: IpAddr = match first? {
+            IpAddr::V4(ip) => IpAddr::V4(u32::from(ip).wrapping_add(number).into()),
+            IpAddr::V6(ip) => IpAddr::V6(u128::from(ip).wrapping_add(number.into()).into()),
+        };
+        Some(format!("{}-ip-{}", bundle.id, address.to_string().replace(':', ".")).into())
+    })
+}
+
+/// The guest node of each replica; none if the bundle has no resource inside.
+pub fn replicas(bundle: &Bundle) -> impl Iterator<Item = Definition> {
+    let containers = containers(bundle).filter(|_| bundle.primitive.is_some());
+    containers.enumerate().map(|(number, container)| {
+        Definition::new(&format!("{}-{number}", bundle.id).into(), Kind::Replica(container))
+    })
+}
+
+/// The ids under which a resource and its parts have operation history.
+pub fn history_ids(top: &Resource) -> Vec<Text> {
+    let mut ids: Vec<Text> = top.ids().into_iter().map(Text::from).collect();
+    if let Resource::Bundle(bundle) = top {
+        ids.extend(containers(bundle).chain(addresses(bundle)));
+        ids.extend(replicas(bundle).map(|replica| replica.name.0));
+    }
+    ids
+}
+
+impl crate::status::NodeState {
+    /// Whether this is a remote or guest node of a Rota cluster, which records its presence as it does
+    /// a member's. Pacemaker infers it from the history of the connection resource.
+    pub fn is_enrolled_remote(&self) -> bool {
+        self.other.iter().any(|(name, value)| name == ENROLLED && value == "true")
+    }
+
+    /// The member that a remote or guest node is connected to.
+    pub fn gateway(&self) -> Option<&Text> {
+        self.other.iter().find(|(name, _)| name == GATEWAY).map(|(_, value)| value)
+    }
+}
+
+/// The attribute behind [`crate::status::NodeState::is_enrolled_remote`].
+pub const ENROLLED: &str = "enrolled";

@@ -1,0 +1,158 @@
+//! Connects the containers of bundles to this member.
+//!
+//! The scheduler describes a container as Pacemaker does, with a shared key and a control port. Here they
+//! are replaced by this host's programs and by a socket that identifies the replica. The recorded
+//! definition does not include those, so an upgrade restarts no container.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
+
+use anyhow::{Context, Result};
+use rota_cib::remote::Kind;
+use rota_cib::resource::Resource;
+use rota_host::replica::{HOST_VARIABLE, NAME_VARIABLE, PROGRAMS, SOCKET, SOCKET_DIR};
+use rota_ids::{NodeId, NodeName};
+use rota_node::state::ClusterState;
+use rota_settings::Settings;
+use rota_transition::ResourceOp;
+use tokio_stream::wrappers::UnixListenerStream;
+
+use super::service::Services;
+
+const PACEMAKER_COMMAND: &str = "/usr/sbin/pacemaker-remoted";
+const PACEMAKER_KEY: &str = " -v /etc/pacemaker/authkey:/etc/pacemaker/authkey";
+
+/// The replicas that have run on this host since its boot.
+pub struct Replicas {
+    me: (NodeId, String),
+    /// Has one directory per replica, so that a container keeps its mount when the socket is replaced.
+    dir: PathBuf,
+    programs: PathBuf,
+    services: Services,
+    listening: Mutex<BTreeSet<NodeName>>,
+}
+
+impl Replicas {
+    /// Listens on no socket yet.
+    pub fn new(settings: &Settings, services: Services) -> Self {
+        let own = std::env::current_exe().unwrap_or_default();
+        Self {
+            me: (settings.node_id, settings.node.clone()),
+            dir: settings.run_dir.join("replicas"),
+            programs: own.parent().map(Path::to_owned).unwrap_or_default(),
+            services,
+            listening: Mutex::default(),
+        }
+    }
+
+    /// Listens for the containers that an earlier daemon started.
+    pub fn resume(&self) {
+        for entry in std::fs::read_dir(&self.dir).into_iter().flatten().flatten() {
+            self.listen(&NodeName::from(&*entry.file_name().to_string_lossy()));
+        }
+    }
+
+    /// Adapts an operation on the container of a replica. Others are returned unchanged.
+    pub fn prepare(&self, mut op: ResourceOp, state: &ClusterState) -> ResourceOp {
+        let guest = state.guest_in(&op.resource).and_then(|id| state.remote(id));
+        let Some(replica) = guest.filter(|it| matches!(it.kind, Kind::Replica(_))) else {
+            return op;
+        };
+        let name = &replica.node.name;
+        if op.operation == "start" {
+            self.listen(name);
+        }
+        for (parameter, value) in &mut op.params {
+            match parameter.as_str() {
+                "run_cmd" if value == PACEMAKER_COMMAND => {
+                    *value = format!("{PROGRAMS}/rota-remoted").into()
+                }
+                "run_opts" => {
+                    *value = (self.options(name, state) + &without_control_port(value)).into()
+                }
+                _ => {}
+            }
+        }
+        op
+    }
+
+    fn options(&self, name: &NodeName, state: &ClusterState) -> String {
+        let (host, socket) = (&self.me.1, self.dir.join(name.as_str()));
+        let own = format!(
+            "-e {NAME_VARIABLE}={name} -e {HOST_VARIABLE}={host} -v {}:{SOCKET_DIR}",
+            socket.display()
+        );
+        let programs =
+            ["rota-remoted", "rota", "rota-keeper"].map(|it| (it, format!("{PROGRAMS}/{it}")));
+        let agent = own_agent(name, state)
+            .map(|it| ("rota-agent", format!("/usr/lib/ocf/resource.d/rota/{it}")));
+        programs.into_iter().chain(agent).fold(own, |options, (program, target)| {
+            format!("{options} -v {}:{target}:ro", self.programs.join(program).display())
+        })
+    }
+
+    fn listen(&self, name: &NodeName) {
+        let mut listening = self.listening.lock().unwrap_or_else(PoisonError::into_inner);
+        if listening.contains(name) {
+            return;
+        }
+        match self.serve(name) {
+            Ok(()) => drop(listening.insert(name.clone())),
+            Err(error) => tracing::error!("could not listen for the replica {name}: {error:#}"),
+        }
+    }
+
+    fn serve(&self, name: &NodeName) -> Result<()> {
+        let dir = self.dir.join(name.as_str());
+        rota_settings::private::state_dir(&dir)?;
+        // A socket's path is limited to 108 bytes.
+        let opened = std::fs::File::open(&dir).context("opening its directory")?;
+        let short = format!("/proc/self/fd/{}/{SOCKET}", std::os::fd::AsRawFd::as_raw_fd(&opened));
+        let connections =
+            UnixListenerStream::new(rota_host::socket::listen(Path::new(&short), None)?);
+        tokio::spawn(
+            self.services.for_replica(name.clone(), self.me.0).serve_with_incoming(connections),
+        );
+        Ok(())
+    }
+}
+
+/// The name of the agent in a replica, if Rota provides it.
+fn own_agent<'s>(replica: &NodeName, state: &'s ClusterState) -> Option<&'s str> {
+    let (bundle, _) = replica.as_str().rsplit_once('-')?;
+    let Resource::Bundle(bundle) = state.cib.config.resource_holding(bundle)? else { return None };
+    let primitive =
+        bundle.primitive.as_ref().filter(|it| it.provider.as_deref() == Some("rota"))?;
+    primitive.agent.as_deref()
+}
+
+fn without_control_port(options: &str) -> String {
+    let port = options
+        .split(' ')
+        .find_map(|word| word.strip_prefix("PCMK_remote_port="))
+        .unwrap_or_default();
+    let mapping = format!("{port}:{port}");
+    let is_control = |word: &&str| *word == mapping || word.ends_with(&format!(":{mapping}"));
+    let options = options.replacen(PACEMAKER_KEY, "", 1);
+    match options.split(" -p ").skip(1).filter_map(|rest| rest.split(' ').next()).find(is_control) {
+        Some(word) => options.replacen(&format!(" -p {word} "), " ", 1),
+        None => options,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_key_and_the_control_port_are_removed() {
+        let given = format!(
+            " -e PCMK_remote_port=3121{PACEMAKER_KEY} -p 10.0.0.1:80:80 -p 10.0.0.1:3121:3121 --user=root "
+        );
+        assert_eq!(
+            without_control_port(&given),
+            " -e PCMK_remote_port=3121 -p 10.0.0.1:80:80 --user=root "
+        );
+    }
+}

@@ -1,0 +1,272 @@
+//! Runs resource agents for an executor, and reports their results.
+
+mod metadata;
+mod output;
+mod tools;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use rota_executor::{AgentOutcome, ExecStatus, RunId};
+use rota_ids::{NodeName, Text};
+use rota_policy::agents::AgentParams;
+use rota_runner::{
+    Agent, Config, InFlight, Keeper, OcfCode, OpId, Outcome, Recovered, Request, Runner, Status,
+};
+use rota_transition::ResourceOp;
+
+use self::output::Expected;
+
+/// The argument that makes a daemon act as the keeper of one agent (see [`rota_runner::keeper`]).
+pub const KEEPER: &str = "keep-agent";
+
+/// How agents are run on this host.
+pub struct Options {
+    /// The node's name.
+    pub name: NodeName,
+    /// Its id in the CIB.
+    pub uuid: Text,
+    /// Holds the journal, the tools and their socket.
+    pub run_dir: PathBuf,
+    /// Replaces `/usr/lib/ocf`.
+    pub ocf_root: Option<PathBuf>,
+    /// Replaces the tools in the run directory.
+    pub tools_dir: Option<PathBuf>,
+    /// Further environment variables.
+    pub agent_env: BTreeMap<String, String>,
+}
+
+type Deliver = Arc<dyn Fn(RunId, AgentOutcome) + Send + Sync>;
+
+/// The agents that run on this node.
+pub struct Agents {
+    runner: Runner,
+    name: NodeName,
+    uuid: Text,
+    deliver: Deliver,
+    recovered: Mutex<Option<Recovered>>,
+}
+
+impl Agents {
+    /// Opens this boot's operation journal. Each result is passed to `deliver`.
+    pub fn open(
+        settings: Options,
+        deliver: impl Fn(RunId, AgentOutcome) + Send + Sync + 'static,
+    ) -> Result<Self> {
+        let defaults = Config::default();
+        let own = std::env::current_exe().context("could not locate this program")?;
+        // `rota-keeper` is cheaper to start. The fallback path stays valid when the binary is
+        // upgraded.
+        let keeper = own.parent().and_then(Keeper::in_directory).unwrap_or_else(|| Keeper {
+            program: "/proc/self/exe".into(),
+            args: vec![KEEPER.to_owned()],
+        });
+        let socket = settings.run_dir.join("rota.sock");
+        let mut agent_env = settings.agent_env.clone();
+        agent_env.insert("ROTA_SOCKET".to_owned(), socket.to_string_lossy().into_owned());
+        let config = Config {
+            ocf_root: settings.ocf_root.clone().unwrap_or(defaults.ocf_root.clone()),
+            tools: configured_tools(&settings).or_else(|| tools::install(&own, &settings.run_dir)),
+            extra_env: agent_env,
+            keeper: Some(keeper),
+            journal: Some(settings.run_dir.join("journal")),
+            ..defaults
+        };
+        let (runner, recovered) = Runner::open(config)?;
+        Ok(Self {
+            runner,
+            name: settings.name,
+            uuid: settings.uuid,
+            deliver: Arc::new(deliver),
+            recovered: Mutex::new(Some(recovered)),
+        })
+    }
+
+    /// The previous daemon's runs that have a result or are still in flight.
+    pub fn known_runs(&self) -> BTreeSet<RunId> {
+        let recovered = self.recovered.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some(recovered) = &*recovered else { return BTreeSet::new() };
+        let finished = recovered.finished.iter().map(|result| RunId(result.op.0));
+        finished.chain(recovered.in_flight.iter().map(|run| RunId(run.op.0))).collect()
+    }
+
+    /// Reports the results that the previous daemon left, and adopts its running agents.
+    pub fn adopt_recovered(&self) {
+        let recovered = self
+            .recovered
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .take()
+            .unwrap_or_default();
+        let (runner, deliver) = (self.runner.clone(), Arc::clone(&self.deliver));
+        tokio::spawn(async move {
+            let results = recovered.finished.into_iter();
+            let lookup =
+                results.map(|result| (metadata::fetch(&runner, result.agent.as_ref()), result));
+            // Metadata is fetched concurrently; results keep their order.
+            for (lookup, result) in lookup.collect::<Vec<_>>() {
+                let params = metadata::params(lookup).await;
+                deliver(RunId(result.op.0), translate(result.outcome, params));
+            }
+        });
+        for in_flight in recovered.in_flight {
+            self.adopt(in_flight);
+        }
+    }
+
+    /// Starts reporting the resources whose systemd units exit.
+    pub fn watch_units(&self, report: impl Fn(Text) + Send + 'static) {
+        let runner = self.runner.clone();
+        tokio::spawn(async move {
+            loop {
+                runner.ended_units().await.into_iter().for_each(&report);
+            }
+        });
+    }
+
+    /// Runs an agent.
+    pub fn run(&self, run: RunId, op: ResourceOp) {
+        let request = match request((&self.name, &self.uuid), run, &op) {
+            Ok(request) => request,
+            Err(why) => {
+                let outcome = Outcome::unstarted(OcfCode::NotInstalled, Status::NotInstalled, why);
+                return (self.deliver)(run, translate(outcome, None));
+            }
+        };
+        let (runner, deliver) = (self.runner.clone(), Arc::clone(&self.deliver));
+        tokio::spawn(async move {
+            let (resource, action) = (request.resource.clone(), request.action);
+            let (outcome, params) = metadata::run_with_params(&runner, request).await;
+            let expected =
+                if op.is_probe { Expected::AnyState } else { Expected::Code(op.expected_rc) };
+            output::log(&resource, action, expected, &outcome);
+            deliver(run, translate(outcome, params));
+        });
+    }
+
+    /// Dequeues a run, or kills it.
+    pub fn cancel(&self, run: RunId) {
+        self.runner.cancel(OpId(run.0));
+    }
+
+    /// Removes a committed result from the journal.
+    pub fn forget(&self, run: RunId) {
+        self.runner.reported(OpId(run.0));
+    }
+
+    fn adopt(&self, in_flight: InFlight) {
+        let (runner, deliver) = (self.runner.clone(), Arc::clone(&self.deliver));
+        tokio::spawn(async move {
+            let run = RunId(in_flight.op.0);
+            let lookup = metadata::fetch(&runner, in_flight.agent());
+            let (resource, action) = (in_flight.resource.clone(), in_flight.action);
+            let outcome = runner.adopt(in_flight).await;
+            output::log(&resource, action, Expected::Code(0), &outcome);
+            deliver(run, translate(outcome, metadata::params(lookup).await));
+        });
+    }
+}
+
+/// `tools_dir`, if it exists. It may point into a deleted build directory.
+fn configured_tools(settings: &Options) -> Option<PathBuf> {
+    let dir = settings.tools_dir.clone()?;
+    if !dir.is_dir() {
+        tracing::warn!(dir = %dir.display(), "tools_dir is not a directory; using the default tools");
+        return None;
+    }
+    Some(dir)
+}
+
+/// Translates an operation for the runner.
+pub fn request(
+    (name, uuid): (&NodeName, &Text),
+    run: RunId,
+    op: &ResourceOp,
+) -> Result<Request, String> {
+    let class = op.class.parse().map_err(|e: rota_runner::AgentError| e.to_string())?;
+    let agent = Agent::new(class, op.provider.as_deref().unwrap_or_default(), &op.agent)
+        .map_err(|error| error.to_string())?;
+    // Outside OCF, `status` is another name for `monitor`.
+    let is_monitor_alias = op.operation == "status" && op.class != "ocf";
+    let verb = if is_monitor_alias { "monitor" } else { op.operation.as_str() };
+    let action = verb.parse().map_err(|verb| format!("agents have no action '{verb}'"))?;
+    let interval = Duration::from_millis(u64::from(op.interval));
+    Ok(Request {
+        op: OpId(run.0),
+        note: String::new(),
+        resource: op.resource.clone(),
+        instance: op.resource.clone(),
+        agent,
+        action,
+        interval: (!interval.is_zero()).then_some(interval),
+        timeout: Duration::from_millis(u64::from(op.timeout_ms)),
+        node_name: name.clone(),
+        node_uuid: uuid.clone(),
+        params: op.params.iter().cloned().collect(),
+        meta: agent_meta(op),
+    })
+}
+
+/// Meta attributes without the `CRM_meta_` prefix, and without those that the runner sets itself.
+fn agent_meta(op: &ResourceOp) -> BTreeMap<Text, Text> {
+    let own = |(name, value): &(Text, Text)| {
+        let name = name.strip_prefix("CRM_meta_").unwrap_or(name);
+        (!matches!(name, "timeout" | "interval" | "name")).then(|| (name.into(), value.clone()))
+    };
+    // Set for both migration actions, but not for the stop that follows.
+    let endpoints =
+        [("migrate_source", &op.migrate_source), ("migrate_target", &op.migrate_target)];
+    let endpoints =
+        endpoints.into_iter().filter_map(|(name, node)| Some((name.into(), node.clone()?.0)));
+    op.meta.iter().filter_map(own).chain(endpoints).collect()
+}
+
+fn translate(outcome: Outcome, params: Option<AgentParams>) -> AgentOutcome {
+    let status = match &outcome.status {
+        Status::Done => ExecStatus::Done,
+        Status::TimedOut => ExecStatus::TimedOut,
+        Status::NotInstalled => ExecStatus::NotInstalled,
+        Status::Error(_) => ExecStatus::Error,
+        Status::NotExecuted(_) => ExecStatus::NotExecuted,
+        Status::Cancelled => ExecStatus::Cancelled,
+        Status::Lost => ExecStatus::Lost,
+    };
+    let millis = |time: Duration| i64::try_from(time.as_millis()).unwrap_or(i64::MAX);
+    AgentOutcome {
+        rc: outcome.code.into(),
+        status,
+        reason: outcome.exit_reason.into(),
+        started: outcome.started,
+        exec_ms: millis(outcome.exec_time),
+        queue_ms: millis(outcome.queue_time),
+        agent: params,
+        listed: None,
+    }
+}
+
+#[cfg(test)]
+mod adoption_tests;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn agents_find_meta_attributes_under_the_names_they_know() {
+        let pair = |name: &str, value: &str| (Text::from(name), Text::from(value));
+        let op = ResourceOp {
+            meta: vec![
+                pair("CRM_meta_timeout", "20000"),
+                pair("CRM_meta_name", "start"),
+                pair("CRM_meta_clone_max", "3"),
+                pair("CRM_meta_notify_start_uname", "n1 n2"),
+            ],
+            ..ResourceOp::default()
+        };
+        let seen: Vec<_> = agent_meta(&op).into_iter().collect();
+        assert_eq!(seen, [pair("clone_max", "3"), pair("notify_start_uname", "n1 n2")]);
+    }
+}

@@ -1,0 +1,343 @@
+//! The streams that remote nodes hold to this member.
+//!
+//! Each stream commits a session before it gets any row. This member has then applied everything
+//! that an earlier gateway can have told the node.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use rota_cib::remote::{Kind, MANAGEMENT};
+use rota_executor::Report;
+use rota_executor::remote::{Directory, Downstream, Hello, SILENCE, Upstream};
+use rota_fencing::lifecycle::NodeState;
+use rota_ids::{Incarnation, Moment, NodeId, Text};
+
+use super::checks::Checks;
+use super::configured::Configured;
+use super::directory::Preferences;
+use super::reports::{self, Vetted};
+use crate::cib;
+use crate::event::{Effect, Now};
+use crate::protocol::entry::Entry;
+use crate::protocol::remote::RemoteEvent;
+use crate::protocol::stream::{StreamEvent, StreamId};
+use crate::state::{ClusterState, Remote};
+use crate::story::Story;
+use crate::table::Key;
+
+/// An executor has one uncommitted report per instance, so more than this is abuse.
+const REPORTS_MAX: usize = 4_096;
+
+/// Sessions per log entry.
+const BATCH_MAX: usize = 256;
+
+/// What the gateway reads, and where its output goes.
+pub struct Context<'a> {
+    pub me: NodeId,
+    pub now: Now,
+    pub state: &'a ClusterState,
+    pub configured: &'a Configured,
+    pub preferences: &'a Preferences,
+    pub checks: &'a Checks,
+    /// Whether fencing is enabled. Evaluated only when needed.
+    pub fences: &'a dyn Fn() -> bool,
+    pub effects: &'a mut Vec<Effect>,
+    pub entries: &'a mut Vec<Entry>,
+}
+
+enum Stage {
+    Greeting,
+    /// Waits for the next batch.
+    Queued(Box<Hello>),
+    /// Its session, with this daemon and epoch, is being committed.
+    Proposed(Incarnation, u64),
+    Attached(Session),
+}
+
+struct Session {
+    daemon: Incarnation,
+    epoch: u64,
+    directory: Directory,
+    uncommitted: usize,
+    is_leaving: bool,
+}
+
+struct Stream {
+    id: StreamId,
+    address: Option<IpAddr>,
+    heard_at: Moment,
+    stage: Stage,
+}
+
+/// At most one stream per node.
+#[derive(Default)]
+pub struct Gateway {
+    streams: BTreeMap<NodeId, Stream>,
+    nodes: BTreeMap<StreamId, NodeId>,
+    has_queued: bool,
+}
+
+impl Gateway {
+    pub fn event(&mut self, id: StreamId, event: StreamEvent, context: &mut Context<'_>) {
+        let node = self.nodes.get(&id).copied();
+        match (event, node) {
+            (StreamEvent::Opened { node, address }, _) => {
+                self.close(node, Downstream::Close, context);
+                let (heard_at, stage) = (context.now.moment, Stage::Greeting);
+                self.streams.insert(node, Stream { id, address, heard_at, stage });
+                self.nodes.insert(id, node);
+            }
+            (StreamEvent::Received(message), Some(node)) => self.received(node, message, context),
+            (StreamEvent::Closed, Some(node)) => drop(self.remove(node)),
+            (_, None) => {}
+        }
+    }
+
+    /// Pings the nodes, and drops the silent ones. Without quorum this member lets all of them go.
+    pub fn round(&mut self, is_quorate: bool, is_reordered: bool, context: &mut Context<'_>) {
+        let now = context.now.moment;
+        let is_gone = |stream: &Stream| !is_quorate || now.since(stream.heard_at) >= SILENCE;
+        let gone = self.streams.iter().filter(|(_, it)| is_gone(it)).map(|(node, _)| *node);
+        for node in gone.collect::<Vec<_>>() {
+            self.close(node, Downstream::Close, context);
+        }
+        for (node, stream) in &mut self.streams {
+            send(stream.id, Downstream::Ping, context);
+            let Stage::Attached(session) = &mut stream.stage else { continue };
+            let Some(remote) = context.state.remote(*node) else { continue };
+            if is_reordered {
+                send_directory((stream.id, session), remote, context);
+            }
+            if session.is_leaving {
+                ask_to_leave(remote, session.daemon, context);
+            }
+        }
+    }
+
+    /// The nodes that the log has connected to this member, and that have no stream.
+    pub fn disconnected(&self, me: NodeId, state: &ClusterState) -> Vec<NodeId> {
+        let own = state.remotes().filter(|it| it.gateway == Some(me)).map(|it| it.node.id);
+        own.filter(|node| !self.streams.contains_key(node) && state.is_online(*node)).collect()
+    }
+
+    /// The sessions to commit next. Call [`Self::settle`] once they are in the log.
+    pub fn take_batch(&mut self, me: NodeId) -> Vec<RemoteEvent> {
+        let mut events = Vec::new();
+        let has_queued = std::mem::take(&mut self.has_queued);
+        for (&node, stream) in self.streams.iter_mut().take_while(|_| has_queued) {
+            let Stage::Queued(hello) = &stream.stage else { continue };
+            if events.len() == BATCH_MAX {
+                self.has_queued = true;
+                break;
+            }
+            let (address, hello) = (stream.address, hello.clone());
+            stream.stage = Stage::Proposed(hello.incarnation, hello.epoch + 1);
+            events.push(RemoteEvent::Connected { node, gateway: me, address, hello });
+        }
+        events
+    }
+
+    /// Answers the nodes of the committed batch.
+    pub fn settle(&mut self, context: &mut Context<'_>) {
+        for (node, stream) in &mut self.streams {
+            let Stage::Proposed(daemon, epoch) = stream.stage else { continue };
+            stream.stage = Stage::Greeting;
+            let Some(remote) = context.state.remote(*node) else { continue };
+            if !holds(remote, (daemon, epoch), context) {
+                send(stream.id, Downstream::Epoch(remote.epoch), context);
+                continue;
+            }
+            let table = context.state.table();
+            let rows = table.into_iter().flat_map(|table| table.rows_on(*node));
+            let rows: Vec<_> = rows.map(|(key, row)| (key.name.clone(), row.clone())).collect();
+            let sequence = |name: &Text| {
+                table.map(|table| table.records(&Key { node: *node, name: name.clone() }).sequence)
+            };
+            let sequence = rows.iter().filter_map(|(name, _)| sequence(name)).max().unwrap_or(0);
+            send(stream.id, Downstream::Accepted { epoch, sequence, rows }, context);
+            let directory = Directory::default();
+            let mut session =
+                Session { daemon, epoch, directory, uncommitted: 0, is_leaving: false };
+            send_directory((stream.id, &mut session), remote, context);
+            stream.stage = Stage::Attached(session);
+        }
+    }
+
+    /// Closes a node's stream if the log has ended its session.
+    pub fn review(&mut self, node: NodeId, context: &mut Context<'_>) {
+        let Some(stream) = self.streams.get(&node) else { return };
+        let last = match (context.state.remote(node), &stream.stage) {
+            (None, _) => Downstream::Refused("the node has been removed from the cluster".into()),
+            (Some(remote), Stage::Attached(Session { daemon, epoch, .. })) => {
+                match context.state.node_state(node) {
+                    _ if holds(remote, (*daemon, *epoch), context) => return,
+                    NodeState::Left(_) => Downstream::Left,
+                    _ if context.state.is_fenced(node, daemon.boot) => Downstream::Fenced,
+                    _ => Downstream::Close,
+                }
+            }
+            (Some(_), _) => return,
+        };
+        self.close(node, last, context);
+    }
+
+    /// Sends the rows that an entry has changed, and acknowledges its report.
+    pub fn follow(&mut self, changed: &[Key], report: Option<&Report>, context: &mut Context<'_>) {
+        let Some(table) = context.state.table().filter(|_| !self.streams.is_empty()) else {
+            return;
+        };
+        let reporter =
+            report.and_then(|it| Some((context.state.remote_named(&it.node)?.node.id, it)));
+        let mut by_node: BTreeMap<NodeId, Vec<&Key>> = BTreeMap::new();
+        changed.iter().for_each(|key| by_node.entry(key.node).or_default().push(key));
+        if let Some((node, _)) = reporter {
+            by_node.entry(node).or_default();
+        }
+        for (node, keys) in by_node {
+            let Some(Stream { id, stage: Stage::Attached(session), .. }) =
+                self.streams.get_mut(&node)
+            else {
+                continue;
+            };
+            let own =
+                reporter.filter(|(from, it)| *from == node && it.incarnation == session.daemon);
+            session.uncommitted = session.uncommitted.saturating_sub(own.iter().len());
+            let committed = own.map(|(_, it)| (it.instance.clone(), it.sequence));
+            let rows = keys.into_iter().map(|key| (key.name.clone(), table.get(key).cloned()));
+            send(*id, Downstream::Rows { rows: rows.collect(), committed }, context);
+        }
+    }
+
+    pub fn close(&mut self, node: NodeId, last: Downstream, context: &mut Context<'_>) {
+        if let Some(stream) = self.remove(node) {
+            send(stream.id, last, context);
+        }
+    }
+
+    /// For when this member has skipped entries by a snapshot.
+    pub fn close_all(&mut self, context: &mut Context<'_>) {
+        while let Some(&node) = self.streams.keys().next() {
+            self.close(node, Downstream::Close, context);
+        }
+    }
+
+    fn remove(&mut self, node: NodeId) -> Option<Stream> {
+        self.streams.remove(&node).inspect(|stream| _ = self.nodes.remove(&stream.id))
+    }
+
+    fn received(&mut self, node: NodeId, message: Upstream, context: &mut Context<'_>) {
+        let Some(remote) = context.state.remote(node) else { return self.review(node, context) };
+        let Some(stream) = self.streams.get_mut(&node) else { return };
+        stream.heard_at = context.now.moment;
+        match (message, &mut stream.stage) {
+            (Upstream::Hello(hello), Stage::Greeting) => match refusal(remote, &hello, context) {
+                Some(last) => self.close(node, last, context),
+                // A higher epoch means that this member is behind. The log decides.
+                None if hello.epoch < remote.epoch => {
+                    send(stream.id, Downstream::Epoch(remote.epoch), context);
+                }
+                None => (stream.stage, self.has_queued) = (Stage::Queued(hello), true),
+            },
+            (Upstream::Report(report), Stage::Attached(session)) => {
+                match reports::vet(report, (remote, session.daemon), context.state) {
+                    Vetted::Valid(report) if session.uncommitted < REPORTS_MAX => {
+                        session.uncommitted += 1;
+                        context.entries.push(Entry::Report(report));
+                    }
+                    Vetted::Valid(_) => self.forbid(remote, "it sent too many reports", context),
+                    Vetted::Obsolete(report) => {
+                        let committed = Some((report.instance, report.sequence));
+                        send(stream.id, Downstream::Rows { rows: Vec::new(), committed }, context);
+                    }
+                    Vetted::Forbidden(why) => self.forbid(remote, why, context),
+                }
+            }
+            (Upstream::Leave, Stage::Attached(session)) if !session.is_leaving => {
+                session.is_leaving = true;
+                ask_to_leave(remote, session.daemon, context);
+            }
+            _ => {}
+        }
+    }
+
+    fn forbid(&mut self, remote: &Remote, why: &'static str, context: &mut Context<'_>) {
+        let story = Story::RemoteRefused { node: remote.node.name.clone(), why: why.into() };
+        context.effects.push(Effect::Tale(story));
+        self.close(remote.node.id, Downstream::Refused(why.into()), context);
+    }
+}
+
+fn send(stream: StreamId, message: Downstream, context: &mut Context<'_>) {
+    context.effects.push(Effect::Remote { stream, message });
+}
+
+fn send_directory(
+    (id, session): (StreamId, &mut Session),
+    remote: &Remote,
+    context: &mut Context<'_>,
+) {
+    // A replica can reach only the member that it runs on.
+    if matches!(remote.kind, Kind::Replica(_)) {
+        return;
+    }
+    let directory = context.preferences.directory(remote, context.configured, context.me);
+    if directory != session.directory && !directory.gateways.is_empty() {
+        session.directory = directory.clone();
+        send(id, Downstream::Directory(directory), context);
+    }
+}
+
+fn holds(remote: &Remote, (daemon, epoch): (Incarnation, u64), context: &Context<'_>) -> bool {
+    (remote.epoch, remote.gateway) == (epoch, Some(context.me))
+        && context.state.incarnation_of(remote.node.id) == Some(daemon)
+}
+
+/// The DC drains the node and shuts it down. It schedules no shutdown for a guest.
+fn ask_to_leave(remote: &Remote, incarnation: Incarnation, context: &mut Context<'_>) {
+    let (node, state) = (remote.node.id, context.state);
+    if remote.kind != Kind::Host && state.services_on(node).is_empty() {
+        context.entries.push(Entry::Remote(vec![RemoteEvent::Left { node, incarnation }]));
+    } else if !cib::is_asked_to_leave(&state.cib, node) {
+        context.entries.push(Entry::Change(cib::wants_to_leave(node, context.now.wall)));
+    }
+}
+
+fn refusal(remote: &Remote, hello: &Hello, context: &Context<'_>) -> Option<Downstream> {
+    let (state, id, daemon) = (context.state, remote.node.id, hello.incarnation);
+    if state.is_fenced(id, daemon.boot) {
+        return Some(Downstream::Fenced);
+    }
+    let (before, definition) = (state.node_state(id), context.configured.of(remote));
+    let is_recovered =
+        matches!(before, NodeState::Fenced(_)) || remote.is_given_up() && !(context.fences)();
+    let is_too_early = remote.loss.zip(definition).is_some_and(|(loss, definition)| {
+        loss.since.0.abs_diff(context.now.wall.0) < definition.reconnect_interval.as_secs()
+    });
+    let is_down = |name: &str| name != MANAGEMENT && remote.networks.get(name) == Some(&false);
+    let is_unanswered = |name: &str| name != MANAGEMENT && context.checks.is_failing(id, name);
+    let why = match definition {
+        _ if !reports::is_well_formed(hello) => "the request contains invalid names",
+        // A node that still runs resources has to connect in order to stop them.
+        None if before.live().is_none() => "the node is no longer configured",
+        Some(it) if it.is_disabled && before.live().is_none() => {
+            "its connection resource is disabled"
+        }
+        _ if is_recovered && is_too_early => "its reconnect_interval has not passed",
+        Some(it)
+            if before.lost().is_some_and(|old| old.boot == daemon.boot)
+                && remote.is_given_up()
+                && it.calls_for_fencing(is_down) =>
+        {
+            "it is being fenced for a lost network"
+        }
+        // It would get resources and be fenced again, after every reboot.
+        Some(it) if is_recovered && it.calls_for_fencing(is_unanswered) => {
+            "it still does not answer on a network that fence_when_lost requires"
+        }
+        _ if remote.kind == Kind::Host && state.is_copy(id, daemon) && (context.fences)() => {
+            "it runs on different hardware than the lost host, which is not fenced yet"
+        }
+        _ => state.why_no_session(remote, daemon)?,
+    };
+    Some(Downstream::Refused(why.into()))
+}

@@ -1,0 +1,121 @@
+//! Remote and guest nodes in the status.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rota_cib::remote::Kind;
+use rota_cib::value::parse_bool;
+use rota_fencing::lifecycle::NodeState;
+use rota_ids::{NodeName, Text};
+use rota_status::{NodeCondition, NodeReport, RemoteKind, RemoteReport};
+
+use crate::protocol::level::REMOTES;
+use crate::protocol::remote::Response;
+use crate::state::{ClusterState, Remote};
+use crate::story::Names;
+
+/// All remote and guest nodes. `failed` are in standby because of a failure.
+pub(super) fn all(
+    state: &ClusterState,
+    fences: bool,
+    failed: &BTreeSet<NodeName>,
+) -> Vec<RemoteReport> {
+    let transient = state.cib.status.nodes.iter().map(|it| (&it.uname, &it.attributes));
+    let permanent = state.cib.config.nodes.iter().map(|it| (&it.uname, &it.attributes));
+    let mut flags: BTreeMap<(&Text, &str), bool> = BTreeMap::new();
+    for (node, sets) in transient.chain(permanent) {
+        for name in ["standby", "maintenance"] {
+            if let Some(value) = sets.iter().find_map(|set| set.get(name)) {
+                flags.entry((node, name)).or_insert(parse_bool(value) == Some(true));
+            }
+        }
+    }
+    let report = |remote: &Remote| {
+        let (id, name) = (remote.node.id, &remote.node.name);
+        let has = |flag| flags.get(&(&name.0, flag)) == Some(&true);
+        let condition = match state.node_state(id) {
+            NodeState::Lost(_) if fences || !remote.is_given_up() => NodeCondition::Unclean,
+            NodeState::Member(_) if has("maintenance") => NodeCondition::Maintenance,
+            NodeState::Member(_) if has("standby") || failed.contains(name) => {
+                NodeCondition::Standby
+            }
+            NodeState::Member(_) => NodeCondition::Online,
+            _ => NodeCondition::Offline,
+        };
+        let gateway = remote.gateway.filter(|_| condition.is_member());
+        RemoteReport {
+            node: NodeReport {
+                id: id.0,
+                name: name.clone(),
+                state: condition,
+                votes: false,
+                life: state.incarnation_of(id).map(|it| it.to_string().into()),
+                witness: false,
+                watchdog_s: None,
+            },
+            kind: match remote.kind {
+                Kind::Host => RemoteKind::Remote,
+                Kind::Guest(_) => RemoteKind::Guest,
+                Kind::Replica(_) => RemoteKind::Replica,
+            },
+            parent: remote.kind.parent().cloned(),
+            gateway: gateway.and_then(|gateway| state.name_of(gateway)).cloned(),
+            joined: remote.key.is_some() || matches!(remote.kind, Kind::Replica(_)),
+            version: remote.version.clone(),
+            networks: remote.networks.clone(),
+            fenced: match state.node_state(id) {
+                NodeState::Fenced(incarnation) => Some(incarnation.to_string().into()),
+                _ => None,
+            },
+            fencing_withheld: withheld(remote, state).map(|response| response.reason().into()),
+        }
+    };
+    state.remotes().map(report).collect()
+}
+
+fn withheld(remote: &Remote, state: &ClusterState) -> Option<Response> {
+    let loss = remote.loss.filter(|_| state.is_lost(remote.node.id));
+    loss.map(|loss| loss.response).filter(|response| *response != Response::Recover)
+}
+
+/// One warning for each kind of problem, however many nodes have it.
+pub(super) fn warnings(state: &ClusterState, reports: &[RemoteReport]) -> Vec<Text> {
+    let mut nodes: BTreeMap<(u8, String), Vec<NodeName>> = BTreeMap::new();
+    for (remote, report) in state.remotes().zip(reports) {
+        let mut add =
+            |rank, text| nodes.entry((rank, text)).or_default().push(remote.node.name.clone());
+        if let Some(response) = withheld(remote, state) {
+            add(
+                0,
+                format!("unreachable, and not fenced: {}. {}", response.reason(), advice(response)),
+            );
+        } else if report.node.state == NodeCondition::Unclean && remote.kind == Kind::Host {
+            add(1, "lost; recovery waits for fencing. If that fails and the host is off, run 'rota stonith confirm NODE'".into());
+        } else if !report.joined {
+            add(3, "has not joined. Run 'rota cluster token --remote NODE', then 'rota-remoted join TOKEN' on the host".into());
+        }
+        let down =
+            remote.networks.iter().filter(|(_, is_up)| !**is_up && report.node.state.is_member());
+        down.for_each(|(network, _)| add(2, format!("no answer on the {network} network")));
+    }
+    let line = |((_, text), nodes): ((u8, String), Vec<NodeName>)| {
+        let noun = if nodes.len() == 1 { "node" } else { "nodes" };
+        format!("remote {noun} {}: {text}", Names(&nodes).first(8)).into()
+    };
+    nodes.into_iter().map(line).collect()
+}
+
+const fn advice(response: Response) -> &'static str {
+    match response {
+        Response::Pause => {
+            "Check the network first. To recover anyway, raise remote-max-lost or run 'rota stonith fence NODE'"
+        }
+        _ => "To recover its resources now, run 'rota stonith fence NODE'",
+    }
+}
+
+/// An imported configuration may define remote nodes before the cluster can run them.
+pub(super) fn not_finalized(state: &ClusterState) -> Option<Text> {
+    (state.reached < REMOTES && rota_cib::remote::is_used(&state.cib.config)).then(|| {
+        "ignored: remote nodes, guests and bundles with a resource inside, until 'rota upgrade finalize'".into()
+    })
+}

@@ -1,0 +1,295 @@
+//! The event loop: feeds the state machine, and performs its actions.
+
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow};
+use nix::sys::resource::{Resource, setrlimit};
+use nix::sys::signal::SigSet;
+use rota_executor::remote::{Action, Directory, Gateway, Notice, RemoteNode};
+use rota_executor::{AgentOutcome, RunId};
+use rota_host::agents::{Agents, Options};
+use rota_host::clock::now;
+use rota_host::{incarnation, replica, runtime, socket, systemd};
+use rota_ids::{Moment, NodeId, NodeName, Text};
+use rota_settings::private;
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::{mpsc, watch};
+
+use crate::identity::Identity;
+use crate::link::Link;
+use crate::session::{self, Session};
+use crate::settings::Settings;
+use crate::{network_check, relay};
+
+/// The exit code after SIGHUP. Resources keep running, and the next daemon adopts them.
+const RESTART: u8 = 75;
+
+/// A node that is shutting down stops its resources itself after this time without a gateway.
+const LEAVE_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// Failures are logged once per session, up to this many different ones.
+const LOGGED_MAX: usize = 64;
+
+enum Input {
+    CallEnded(RunId, AgentOutcome),
+    UnitEnded(Text),
+}
+
+struct Daemon {
+    node: RemoteNode,
+    agents: Agents,
+    link: Link,
+    session: Option<Session>,
+    /// For the relay.
+    gateway: watch::Sender<Option<Gateway>>,
+    run_dir: PathBuf,
+    /// Set once the node is shutting down: when it last had a gateway.
+    leaving: Option<Moment>,
+    logged: BTreeSet<String>,
+}
+
+pub fn run(settings: &Settings, replica: Option<String>) -> Result<ExitCode> {
+    rota_host::logging::init(settings.log);
+    // A core dump would contain the key and resource parameters. The hard limit stays, for services.
+    let hard = nix::sys::resource::getrlimit(Resource::RLIMIT_CORE)?.1;
+    setrlimit(Resource::RLIMIT_CORE, 0, hard)?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let result = runtime.block_on(serve(settings, replica));
+    runtime.shutdown_background();
+    result
+}
+
+async fn serve(settings: &Settings, replica: Option<String>) -> Result<ExitCode> {
+    let (mut terminate, mut interrupt, mut restart) = (
+        signal(SignalKind::terminate())?,
+        signal(SignalKind::interrupt())?,
+        signal(SignalKind::hangup())?,
+    );
+    // The supervisor has blocked them, and agents would inherit that.
+    SigSet::all().thread_unblock()?;
+    private::run_dir(&settings.run_dir)?;
+    private::state_dir(&settings.state_dir)?;
+    let _lock = lock(&settings.run_dir)?;
+    let (sender, mut inputs) = mpsc::unbounded_channel();
+    let mut daemon = Daemon::start(settings, replica, sender)?;
+    let mut watchdog = systemd::Watchdog::begin(now().moment, Duration::ZERO);
+    while daemon.advance() {
+        let moment = now().moment;
+        watchdog.ping(moment);
+        let sleep = daemon.node.next_wake().since(moment).min(Duration::from_secs(1));
+        tokio::select! {
+            // After a stall, the messages that have arrived count before the timeout.
+            biased;
+            _ = restart.recv() => return Ok(ExitCode::from(RESTART)),
+            _ = terminate.recv() => daemon.shut_down(),
+            _ = interrupt.recv() => daemon.shut_down(),
+            event = next(daemon.session.as_mut()) => daemon.on_session(event),
+            Some(input) = inputs.recv() => match input {
+                Input::CallEnded(run, outcome) => daemon.node.call_ended(now(), run, outcome),
+                Input::UnitEnded(resource) => daemon.node.monitor_now(now(), &resource),
+            },
+            () = tokio::time::sleep(sleep) => {}
+        }
+    }
+    tracing::info!("shut down");
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn next(session: Option<&mut Session>) -> session::Event {
+    match session {
+        Some(session) => session.next().await,
+        None => std::future::pending().await,
+    }
+}
+
+fn lock(run_dir: &Path) -> Result<File> {
+    let path = run_dir.join("remoted.lock");
+    let file = File::create(&path).with_context(|| format!("creating {}", path.display()))?;
+    file.try_lock().map_err(|_| anyhow!("another rota-remoted uses {}", run_dir.display()))?;
+    Ok(file)
+}
+
+/// Writes each change of the identity, without blocking the event loop.
+async fn persist(mut identity: watch::Receiver<Identity>, config_dir: PathBuf) {
+    while identity.changed().await.is_ok() {
+        let (own, dir) = (identity.borrow_and_update().clone(), config_dir.clone());
+        // 'rota-remoted join --force' may have replaced the file.
+        let write = move || match Identity::read(&dir) {
+            Ok(stored) if stored.key != own.key => Ok(()),
+            _ => own.write(&dir),
+        };
+        if let Ok(Err(error)) = tokio::task::spawn_blocking(write).await {
+            tracing::error!("could not save the list of members and the certificate: {error:#}");
+        }
+    }
+}
+
+impl Daemon {
+    fn start(
+        settings: &Settings,
+        replica: Option<String>,
+        inputs: mpsc::UnboundedSender<Input>,
+    ) -> Result<Self> {
+        let Settings { config_dir, state_dir, run_dir, .. } = settings;
+        let mut agent_env = settings.agent_env.clone();
+        let (name, link, gateways) = if let Some(name) = replica {
+            let host = std::env::var(replica::HOST_VARIABLE).ok();
+            agent_env
+                .extend(host.map(|host| ("OCF_RESKEY_CRM_meta_physical_host".to_owned(), host)));
+            let link = Link::Socket(Path::new(replica::SOCKET_DIR).join(replica::SOCKET));
+            (name, link, vec![Gateway { node: NodeId(0), addresses: Vec::new() }])
+        } else {
+            let own = Identity::read(config_dir)?;
+            let (name, gateways, identity) =
+                (own.node.clone(), own.gateways.clone(), watch::Sender::new(own));
+            tokio::spawn(persist(identity.subscribe(), config_dir.clone()));
+            tokio::spawn(network_check::serve(identity.subscribe(), settings.bind));
+            (name, Link::Network(identity, settings.bind), gateways)
+        };
+        let name = NodeName::from(name.as_str());
+        let mut start = incarnation::begin(run_dir, state_dir, config_dir)?;
+        start.persist_or_log();
+        tracing::info!(node = %name, incarnation = %start.incarnation, "starting");
+        let options = Options {
+            uuid: name.0.clone(),
+            name: name.clone(),
+            run_dir: run_dir.clone(),
+            ocf_root: settings.ocf_root.clone(),
+            tools_dir: settings.tools_dir.clone(),
+            agent_env,
+        };
+        let results = inputs.clone();
+        let agents = Agents::open(options, move |run, outcome| {
+            drop(results.send(Input::CallEnded(run, outcome)))
+        })?;
+        // State that cannot be read causes probes.
+        let saved =
+            runtime::load_executor(run_dir)?.and_then(|bytes| rmp_serde::from_slice(&bytes).ok());
+        let mut node = RemoteNode::new(
+            (name, start.incarnation),
+            saved,
+            gateways,
+            rota_version::VERSION.into(),
+        );
+        node.resume(now(), &agents.known_runs());
+        agents.adopt_recovered();
+        agents.watch_units(move |resource| drop(inputs.send(Input::UnitEnded(resource))));
+        let gateway = watch::Sender::new(None);
+        tokio::spawn(relay::serve(
+            socket::listen(&run_dir.join("rota.sock"), None)?,
+            link.clone(),
+            gateway.subscribe(),
+        ));
+        Ok(Self {
+            node,
+            agents,
+            link,
+            session: None,
+            gateway,
+            run_dir: run_dir.clone(),
+            leaving: None,
+            logged: BTreeSet::new(),
+        })
+    }
+
+    fn shut_down(&mut self) {
+        tracing::info!("shutting down");
+        systemd::stopping();
+        match self.link {
+            Link::Socket(_) => self.node.stop(now()),
+            Link::Network(..) => {
+                self.leaving.get_or_insert(now().moment);
+                self.node.leave();
+            }
+        }
+    }
+
+    fn on_session(&mut self, event: session::Event) {
+        match event {
+            session::Event::Connected => self.node.connected(now()),
+            session::Event::Received(message) => self.node.received(now(), message),
+            session::Event::Ended(error) => {
+                if let Some((session, error)) = self.session.take().zip(error) {
+                    self.warn_once(format!(
+                        "the connection to member {} failed: {error}",
+                        session.gateway.node
+                    ));
+                }
+                self.node.disconnected(now());
+            }
+        }
+    }
+
+    /// Returns whether the daemon keeps running.
+    fn advance(&mut self) -> bool {
+        let now = now();
+        match &mut self.leaving {
+            Some(attached_at) if self.node.is_attached() => *attached_at = now.moment,
+            Some(attached_at) if now.moment.since(*attached_at) >= LEAVE_TIMEOUT => {
+                self.node.stop(now)
+            }
+            _ => {}
+        }
+        for action in self.node.advance(now) {
+            match action {
+                Action::Save(saved) => runtime::save_executor(
+                    &self.run_dir,
+                    &rmp_serde::to_vec_named(&saved).unwrap_or_default(),
+                ),
+                Action::Call(run, op) => self.agents.run(run, *op),
+                Action::Cancel(run) => self.agents.cancel(run),
+                Action::Forget(run) => self.agents.forget(run),
+                Action::Connect(gateway) => {
+                    self.session = Some(Session::open(self.link.clone(), gateway))
+                }
+                Action::Disconnect => self.session = None,
+                Action::Send(message) => {
+                    self.session.iter().for_each(|session| session.send(&message))
+                }
+                Action::Configure(directory) => self.configure(directory),
+                Action::Log(notice) => self.log(notice),
+                Action::Exit => return false,
+            }
+        }
+        let current = self
+            .session
+            .as_ref()
+            .filter(|_| self.node.is_attached())
+            .map(|session| &session.gateway);
+        if self.gateway.borrow().as_ref() != current {
+            self.gateway.send_replace(current.cloned());
+        }
+        true
+    }
+
+    fn configure(&self, Directory { gateways, check_port, .. }: Directory) {
+        let Link::Network(identity, _) = &self.link else { return };
+        identity.send_if_modified(|own| {
+            let is_new = own.gateways != gateways || own.check_port != Some(check_port);
+            (own.gateways, own.check_port) = (gateways, Some(check_port));
+            is_new
+        });
+    }
+
+    fn log(&mut self, notice: Notice) {
+        match notice {
+            Notice::Attached(gateway) => {
+                self.logged.clear();
+                tracing::info!(%gateway, "connected to the cluster");
+            }
+            Notice::GatewayLost(gateway) => tracing::warn!(%gateway, "lost the connection; resources keep running"),
+            Notice::Refused(why) => self.warn_once(format!("the cluster refuses this node: {why}")),
+            Notice::Fenced => self.warn_once("the cluster considers this node fenced: stopping its resources. Reboot the host to rejoin".to_owned()),
+        }
+    }
+
+    fn warn_once(&mut self, text: String) {
+        if self.logged.len() < LOGGED_MAX && self.logged.insert(text.clone()) {
+            tracing::warn!("{text}");
+        }
+    }
+}

@@ -1,0 +1,107 @@
+//! `rota-remoted join`.
+
+use std::io::Read as _;
+use std::path::Path;
+use std::process::{Command, ExitCode};
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail, ensure};
+use rota_ids::NodeId;
+use rota_settings::{ANY_MEMBER, Directory, JoinLine};
+use rota_wire::remote::{CertifyReply, CertifyRequest};
+use tonic::{Code, Status};
+
+use crate::identity::Identity;
+use crate::link::certify;
+use crate::settings::Settings;
+
+/// Longer than a member waits for its commit.
+const MEMBER_TIMEOUT: Duration = Duration::from_secs(12);
+
+pub struct Options {
+    pub force: bool,
+    pub no_start: bool,
+}
+
+pub fn run(settings: &Settings, token: &str, options: Options) -> Result<ExitCode> {
+    let (dir, mut token) = (&settings.config_dir, token.to_owned());
+    ensure!(
+        !Directory::at(dir).is_provisioned(),
+        "this host is a cluster member, so it cannot be a remote node"
+    );
+    ensure!(
+        options.force || !Identity::path(dir).exists(),
+        "this host has already joined a cluster; add --force to replace that membership"
+    );
+    if token == "-" {
+        token.clear();
+        std::io::stdin().read_to_string(&mut token).context("reading the token")?;
+    }
+    let line: JoinLine = token.parse()?;
+    // The token is used up even if the result cannot be stored.
+    let trial = dir.join("remote-identity-trial");
+    std::fs::create_dir_all(dir).with_context(|| format!("creating {}", dir.display()))?;
+    rota_host::files::replace_durably(&trial, &[0; 8_192])?;
+    std::fs::remove_file(trial)?;
+    let (key, csr) = rota_settings::Identity::request()?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let reply = runtime.block_on(ask_members(&line, csr, settings))?;
+    let identity = Identity {
+        cluster: reply.cluster_name,
+        node: reply.name,
+        node_id: NodeId(reply.node_id),
+        key,
+        certificate: reply.certificate_pem,
+        authorities: reply.authorities_pem,
+        check_port: None,
+        gateways: rmp_serde::from_slice(&reply.gateways)
+            .context("the member's reply is invalid")?,
+    };
+    identity.write(dir)?;
+    println!("This host is the remote node {} of cluster {}.", identity.node, identity.cluster);
+    if options.no_start {
+        return Ok(ExitCode::SUCCESS);
+    }
+    if !settings.is_standard() || !Path::new("/run/systemd/system").exists() {
+        println!("Start its daemon: rota-remoted --config {} supervise", dir.display());
+        return Ok(ExitCode::SUCCESS);
+    }
+    for verb in ["enable", "restart"] {
+        let status = Command::new("systemctl")
+            .args([verb, "rota-remoted.service"])
+            .status()
+            .context("running systemctl")?;
+        ensure!(
+            status.success(),
+            "the host has joined, but 'systemctl {verb} rota-remoted' failed"
+        );
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn ask_members(line: &JoinLine, csr: Vec<u8>, settings: &Settings) -> Result<CertifyReply> {
+    let request = CertifyRequest { secret: line.secret.to_vec(), csr };
+    let mut failures = Vec::new();
+    for address in &line.addresses {
+        let addresses = [*address];
+        let attempt = certify(
+            (&line.ca_certificate, ANY_MEMBER),
+            (&addresses, settings.bind),
+            request.clone(),
+        );
+        match tokio::time::timeout(MEMBER_TIMEOUT, attempt).await {
+            Ok(Ok(reply)) => return Ok(reply),
+            Ok(Err(error)) => match error.downcast_ref::<Status>() {
+                Some(status) if status.code() == Code::PermissionDenied => {
+                    bail!(
+                        "the token was refused: it has expired, was used, or is not for a remote node. Run 'rota cluster token --remote NODE' on a member"
+                    )
+                }
+                Some(status) => failures.push(format!("{address}: {}", status.message())),
+                None => failures.push(format!("{address}: {error:#}")),
+            },
+            Err(_) => failures.push(format!("{address}: no answer")),
+        }
+    }
+    bail!("no member could be reached: {}", failures.join("; "))
+}

@@ -1,0 +1,154 @@
+//! Connections to members.
+
+use std::io::{self, ErrorKind};
+use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Result, anyhow};
+use hyper_util::rt::TokioIo;
+use rota_executor::remote::Gateway;
+use rota_host::tls::{client_config, dial};
+use rota_settings::remote::CertificateRequest;
+use rota_settings::server_name;
+use rota_wire::remote::gateway_client::GatewayClient;
+use rota_wire::remote::{CertifyReply, CertifyRequest};
+use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite, BufReader};
+use tokio::net::{TcpStream, UnixStream};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio_rustls::rustls::pki_types::ServerName;
+use tokio_rustls::{TlsConnector, rustls};
+use tonic::transport::{Channel, Endpoint};
+
+use crate::identity::Identity;
+
+/// Each of a member's addresses is tried this long before the next one is tried too.
+const HEAD_START: Duration = Duration::from_millis(200);
+
+/// The rows of all instances on one node.
+const MESSAGE_MAX: usize = 64 << 20;
+
+pub trait Connection: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Connection for T {}
+
+/// How this node reaches its gateways.
+#[derive(Clone)]
+pub enum Link {
+    /// Mutual TLS, from this address if one is given.
+    Network(watch::Sender<Identity>, Option<IpAddr>),
+    /// The socket of the member that runs this container.
+    Socket(PathBuf),
+}
+
+impl Link {
+    /// An authenticated connection.
+    pub async fn open(&self, gateway: &Gateway) -> io::Result<Box<dyn Connection>> {
+        match self {
+            Self::Socket(path) => Ok(Box::new(UnixStream::connect(path).await?)),
+            Self::Network(identity, from) => {
+                let config = {
+                    let own = identity.borrow();
+                    client_config(&own.authorities, Some((&own.certificate, &own.key)))?
+                };
+                secure(config, &server_name(gateway.node), &gateway.addresses, *from).await
+            }
+        }
+    }
+
+    /// A client for a session. A certificate that the member rejects is renewed first.
+    pub async fn client(&self, gateway: &Gateway) -> Result<GatewayClient<Channel>> {
+        let connection = match (self.open(gateway).await, self) {
+            (Err(error), Self::Network(identity, from)) if is_rejection(&error) => {
+                renew(identity, gateway, *from).await?;
+                self.open(gateway).await?
+            }
+            (opened, _) => opened?,
+        };
+        client(connection).await
+    }
+}
+
+/// Requests a certificate from a member whose own is signed by one of `authorities` and has this name.
+pub async fn certify(
+    (authorities, name): (&str, &str),
+    (addresses, from): (&[SocketAddr], Option<IpAddr>),
+    request: CertifyRequest,
+) -> Result<CertifyReply> {
+    let connection = secure(client_config(authorities, None)?, name, addresses, from).await?;
+    Ok(client(connection).await?.certify(request).await?.into_inner())
+}
+
+/// After a key rotation, the member proves the new CA with a certificate from the old one.
+async fn renew(
+    identity: &watch::Sender<Identity>,
+    gateway: &Gateway,
+    from: Option<IpAddr>,
+) -> Result<()> {
+    let own = identity.borrow().clone();
+    let request =
+        CertifyRequest { secret: Vec::new(), csr: CertificateRequest::for_key(&own.key)? };
+    let reply = certify(
+        (&own.authorities, &server_name(gateway.node)),
+        (&gateway.addresses, from),
+        request,
+    )
+    .await?;
+    identity.send_modify(|own| {
+        (own.certificate, own.authorities) = (reply.certificate_pem, reply.authorities_pem)
+    });
+    tracing::info!("renewed the certificate after a key rotation");
+    Ok(())
+}
+
+fn is_rejection(error: &io::Error) -> bool {
+    matches!(
+        error.get_ref().and_then(|it| it.downcast_ref()),
+        Some(rustls::Error::AlertReceived(_))
+    )
+}
+
+async fn client(connection: Box<dyn Connection>) -> Result<GatewayClient<Channel>> {
+    let mut connection = Some(TokioIo::new(connection));
+    let once = tower::service_fn(move |_| {
+        std::future::ready(connection.take().ok_or_else(|| anyhow!("the connection has ended")))
+    });
+    let channel = Endpoint::from_static("http://gateway").connect_with_connector(once).await?;
+    Ok(GatewayClient::new(channel).max_decoding_message_size(MESSAGE_MAX))
+}
+
+async fn secure(
+    config: Arc<rustls::ClientConfig>,
+    name: &str,
+    addresses: &[SocketAddr],
+    from: Option<IpAddr>,
+) -> io::Result<Box<dyn Connection>> {
+    let name = ServerName::try_from(name.to_owned()).map_err(io::Error::other)?;
+    let stream =
+        TlsConnector::from(config).connect(name, first_to_answer(addresses, from).await?).await?;
+    let mut stream = BufReader::new(stream);
+    // In TLS 1.3 the server checks the client's certificate after the handshake has returned here.
+    if stream.fill_buf().await?.is_empty() {
+        return Err(ErrorKind::UnexpectedEof.into());
+    }
+    Ok(Box::new(stream))
+}
+
+async fn first_to_answer(addresses: &[SocketAddr], from: Option<IpAddr>) -> io::Result<TcpStream> {
+    let mut attempts = JoinSet::new();
+    for (position, &address) in (0..).zip(addresses) {
+        attempts.spawn(async move {
+            tokio::time::sleep(HEAD_START * position).await;
+            dial(address, from).await
+        });
+    }
+    let mut last = Err(ErrorKind::AddrNotAvailable.into());
+    while last.is_err()
+        && let Some(attempt) = attempts.join_next().await
+    {
+        last = attempt?;
+    }
+    last
+}

@@ -1,0 +1,154 @@
+//! HAProxy and Galera in podman containers, with the upstream agents.
+
+use std::time::Duration;
+
+use rota_lab::{Cluster, Host, Lab, wait_until};
+
+use crate::common::skipped;
+
+const PATIENCE: Duration = Duration::from_secs(240);
+
+/// Makes podman work in a lab host, at each boot. The image has only `/etc`; programs are mounted from the host.
+const PODMAN: &str = r#"mkdir -p /etc/containers /var/image && cd /var/image && mkdir -p etc tmp run root var/log var/lib/mysql usr/lib
+cat >/etc/containers/containers.conf <<END
+[containers]
+cgroups = "disabled"
+netns = "host"
+default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
+[engine]
+runtime = "crun"
+cgroup_manager = "cgroupfs"
+events_logger = "none"
+pull_policy = "never"
+END
+printf '[storage]\ndriver = "vfs"\ngraphroot = "/var/lib/containers/storage"\nrunroot = "/run/containers"\n' >/etc/containers/storage.conf
+cgroups='mount -t cgroup2 -o ro none /sys/fs/cgroup'
+sed -i "1a $cgroups" /etc/rota-lab/boot && $cgroups
+for name in bin sbin lib lib64; do ln -s usr/$name $name; done
+ln -s ../run var/run; chmod 1777 tmp
+for name in passwd group shadow nsswitch.conf alternatives pam.d security login.defs; do cp -a /etc/$name etc/; done
+cat >etc/haproxy.cfg <<END
+defaults
+    mode tcp
+    timeout connect 1s
+    timeout client 5s
+    timeout server 5s
+listen names
+    bind :8000
+    server own 127.0.0.1:7777
+END
+cat >etc/my.cnf <<END
+[mysqld]
+wsrep_on = ON
+wsrep_provider = /usr/lib/galera/libgalera_smm.so
+wsrep_provider_options = gcache.size=8M
+wsrep_node_name = $(hostname)
+wsrep_node_address = $(hostname)
+wsrep_cluster_address = gcomm://
+wsrep_sst_method = rsync
+binlog_format = ROW
+innodb_autoinc_lock_mode = 2
+innodb_buffer_pool_size = 16M
+innodb_log_file_size = 8M
+innodb_use_native_aio = 0
+END
+tar -c . | podman import -q - localhost/base
+mkdir -p /var/db /var/db-run && chown mysql: /var/db /var/db-run
+mariadb-install-db --defaults-file=/dev/null --user=mysql --datadir=/var/db --innodb-log-file-size=8M --skip-test-db >/dev/null"#;
+
+const MOUNTED: &str = "bin sbin lib64 share lib/x86_64-linux-gnu lib/ocf lib/galera lib/mysql";
+
+fn sql(host: &Host, statement: &str) -> anyhow::Result<String> {
+    host.sh(&format!(
+        "timeout 10 mariadb --no-defaults -S /var/db-run/mysqld.sock -N -e '{statement}'"
+    ))
+}
+
+#[test]
+fn a_killed_container_and_a_lost_host_are_recovered_without_losing_a_row() {
+    if skipped() {
+        return;
+    }
+    let lab = Lab::up(3).unwrap();
+    let cluster = Cluster::form(&lab).unwrap();
+    cluster.configure().unwrap();
+    lab.hosts().iter().for_each(|host| drop(host.sh(&format!("set -e\n{PODMAN}")).unwrap()));
+    let via = lab.host("node1").unwrap();
+    let run = |line: &str| cluster.run(via, line).unwrap();
+    let mounts: String = MOUNTED
+        .split(' ')
+        .map(|it| format!(" storage-map source-dir=/usr/{it} target-dir=/usr/{it} options=ro"))
+        .collect();
+    let container = "container podman image=localhost/base network=host replicas=3";
+    let proxy = format!("resource bundle create proxy {container}{mounts}");
+    let mut proxy: Vec<String> = proxy.split(' ').map(str::to_owned).collect();
+    proxy.insert(6, "run-command=/usr/sbin/haproxy -db -f /etc/haproxy.cfg".into());
+    cluster.rota(via, &proxy).unwrap();
+    run(&format!(
+        "resource bundle create db {container} promoted-max=3 network control-port=3123{mounts} \
+         storage-map source-dir=/var/db target-dir=/var/lib/mysql storage-map source-dir=/var/db-run target-dir=/run/mysqld \
+         meta container-attribute-target=host --disabled"
+    ));
+    run(
+        "resource create galera ocf:heartbeat:galera wsrep_cluster_address=gcomm://node1,node2,node3 config=/etc/my.cnf \
+         socket=/run/mysqld/mysqld.sock pid=/run/mysqld/mysqld.pid log=/run/mysqld/log enable_creation=false \
+         op monitor interval=3s role=Promoted monitor interval=4s role=Unpromoted bundle db",
+    );
+    run("resource enable db");
+    let is_whole = |what: &str| {
+        let serves = |host: &Host| {
+            sql(host, "select variable_value from information_schema.global_status where variable_name in (\"wsrep_cluster_size\", \"wsrep_ready\")").is_ok_and(|it| it.contains('3') && it.contains("ON"))
+                && host.sh("bash -c 'head -1 </dev/tcp/127.0.0.1/8000'").is_ok_and(|it| it.contains(host.name()))
+        };
+        let whole = wait_until(what, PATIENCE, || {
+            std::thread::sleep(Duration::from_secs(1));
+            Ok(lab.hosts().iter().all(|host| serves(host)))
+        });
+        assert!(
+            whole.is_ok(),
+            "{what}\n{}{}{:?}",
+            run("status"),
+            run("events"),
+            via.sh("tail -30 /var/db-run/log; podman logs -l")
+        );
+        run("wait --timeout 240");
+    };
+    is_whole("the bundles start");
+    sql(via, "create database t; create table t.rows_ (id int primary key)").unwrap();
+
+    let mut acknowledged = Vec::new();
+    let mut next = 0;
+    let mut write_through = |what: &str, victim: &Host, fault: &dyn Fn()| {
+        for step in 0..30 {
+            if step == 10 {
+                fault();
+            }
+            next += 1;
+            let host = if step < 10 { victim } else { via };
+            acknowledged.extend(
+                sql(host, &format!("insert into t.rows_ values ({next})")).is_ok().then_some(next),
+            );
+        }
+        is_whole(what);
+    };
+    let (node2, node3, boots) =
+        (lab.host("node2").unwrap(), lab.host("node3").unwrap(), lab.boots());
+    write_through("containers are killed", node2, &|| drop(node2.sh("podman kill --all").unwrap()));
+    assert_eq!(lab.boots(), boots);
+    let processes = || node3.sh("pgrep 'mariadbd|mysqld|haproxy'").unwrap();
+    let before = processes();
+    cluster.kill_daemon(node3).unwrap();
+    std::thread::sleep(Duration::from_secs(10));
+    assert_eq!(processes(), before, "a restart of rotad restarted a container");
+    write_through("a host loses power", node3, &|| node3.power_off().unwrap());
+    assert!(acknowledged.len() >= 40, "{acknowledged:?}");
+    for host in lab.hosts() {
+        let rows: Vec<u32> = sql(host, "select id from t.rows_")
+            .unwrap()
+            .lines()
+            .map(|it| it.parse().unwrap())
+            .collect();
+        assert!(acknowledged.iter().all(|id| rows.contains(id)), "{}: {rows:?}", host.name());
+    }
+    println!("{} acknowledged rows, none lost", acknowledged.len());
+}
