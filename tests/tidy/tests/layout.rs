@@ -133,3 +133,29 @@ fn tests_skip_only_through_the_skip_module() {
         }
     }
 }
+
+#[test]
+fn the_installer_package_has_every_program() {
+    let dir = top().join("packaging/cargo");
+    let installer: toml::Table = read(&dir.join("Cargo.toml")).parse().unwrap();
+    let programs = |dir: &Path, manifest: &toml::Table| -> BTreeSet<(String, PathBuf)> {
+        let text = |bin: &toml::Value, key: &str| bin[key].as_str().unwrap().to_owned();
+        let main = |bin: &toml::Value| dir.join(text(bin, "path")).canonicalize().unwrap();
+        targets(manifest, "bin").iter().map(|bin| (text(bin, "name"), main(bin))).collect()
+    };
+    let mut expected = BTreeSet::new();
+    for (dir, manifest) in members() {
+        if dir.starts_with(top().join("tests")) || targets(&manifest, "bin").is_empty() {
+            continue;
+        }
+        let name = manifest["package"]["name"].as_str().unwrap();
+        assert!(installer["dependencies"].get(name).is_some(), "packaging/cargo lacks {name}");
+        expected.extend(programs(&dir, &manifest));
+    }
+    assert_eq!(programs(&dir, &installer), expected);
+
+    let workspace: toml::Table = read(&top().join("Cargo.toml")).parse().unwrap();
+    for key in ["version", "edition", "rust-version", "license"] {
+        assert_eq!(installer["package"][key], workspace["workspace"]["package"][key], "{key}");
+    }
+}

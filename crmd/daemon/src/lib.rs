@@ -1,8 +1,8 @@
 //! `rotad`: the daemon that runs on every node of a Rota cluster.
 //!
-//! [`rota_node::Node`] makes all decisions. [`event_loop`] owns it, and passes its [`effects`] to
+//! [`rota_node::Node`] makes all decisions. `event_loop` owns it, and passes its `effects` to
 //! the components that do I/O. Each component owns its state, and reaches the node only through
-//! [`inputs`]. [`lifecycle`] creates and connects them.
+//! `inputs`. `lifecycle` creates and connects them.
 
 mod access;
 mod admin;
@@ -64,7 +64,7 @@ enum Mode {
         /// The store's directory.
         store: PathBuf,
     },
-    /// Replace the running daemon with the program on disk, and wait until that serves. Services keep running.
+    /// Re-execute the running daemon from the installed binary, and wait until it is ready. Services keep running.
     Reload,
     /// Let a watchdog device reset this host. 'rota stonith watchdog test' runs this after its safety checks.
     #[command(hide = true)]
@@ -83,7 +83,8 @@ enum Mode {
     },
 }
 
-fn main() -> ExitCode {
+/// Runs the daemon, or the subcommand that the process's arguments name.
+pub fn main() -> ExitCode {
     let mut args = std::env::args_os();
     if args.nth(1).is_some_and(|arg| arg == KEEPER) {
         return ExitCode::from(rota_runner::keeper::main(args));

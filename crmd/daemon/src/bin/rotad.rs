@@ -1,0 +1,5 @@
+//! The `rotad` program.
+
+fn main() -> std::process::ExitCode {
+    rotad::main()
+}
