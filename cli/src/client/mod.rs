@@ -46,7 +46,7 @@ const SHADOW: &str = "CIB_shadow is set, and this would act on the cluster itsel
 pub fn socket_path() -> PathBuf {
     let of_settings = || {
         crate::host::chosen_directory()?;
-        Some(crate::host::directory(None).settings().ok()?.run_dir.join("rota.sock"))
+        Some(crate::host::directory(None).base_settings().ok()?.run_dir.join("rota.sock"))
     };
     let named = std::env::var_os("ROTA_SOCKET").map(PathBuf::from);
     named.or_else(of_settings).unwrap_or_else(|| "/run/rota/rota.sock".into())
@@ -300,7 +300,7 @@ fn version(reply: ChangeReply) -> Result<Version, Error> {
 }
 
 fn unwritten(error: rmp_serde::encode::Error) -> Error {
-    Error::Refused(format!("the change cannot be written: {error}"))
+    Error::Refused(format!("could not encode the change: {error}"))
 }
 
 fn millis(time: Duration) -> u64 {
@@ -315,7 +315,7 @@ fn no_daemon(socket: &str, error: &(dyn std::error::Error + 'static)) -> Error {
     let denied = std::io::ErrorKind::PermissionDenied;
     if deepest.downcast_ref::<std::io::Error>().is_some_and(|error| error.kind() == denied) {
         return Error::NoDaemon(format!(
-            "{socket} is for root and the group haclient only: use sudo, or become a member of the \
+            "only root and the group haclient may connect to {socket}: use sudo, or become a member of the \
              group"
         ));
     }

@@ -1,4 +1,4 @@
-//! Loads and updates `rotad.toml`.
+//! Loads `rotad.toml` with its drop-ins, and updates `rotad.toml`.
 //!
 //! An invalid file prevents a start, unless resources may be running: the node would then be fenced
 //! for an edit made long before. In that case the daemon uses the last valid settings.
@@ -7,6 +7,7 @@ pub mod timing;
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
+use std::path::PathBuf;
 
 use anyhow::{Result, bail};
 use rota_cib::secret::is_secret;
@@ -16,15 +17,32 @@ use rota_settings::{Directory, Roster, Settings};
 
 /// The settings to start with.
 pub fn at_start(directory: &Directory) -> Result<Settings> {
+    warn_of_ignored_files(directory);
     read(directory).or_else(|error| {
         let Some(last) = fallback(directory) else { return Err(error) };
         tracing::error!(
             "{} is invalid; using the last valid settings because resources may be running. Fix \
              it, verify with 'rotad check', then run 'systemctl reload rotad': {error:#}",
-            directory.settings_path().display()
+            invalid_file(directory, &error).display()
         );
         Ok(last)
     })
+}
+
+/// A drop-in with the wrong suffix would otherwise have no effect without a trace.
+pub fn warn_of_ignored_files(directory: &Directory) {
+    for path in directory.ignored_drop_ins() {
+        tracing::warn!("ignoring {}: its name does not end in .toml", path.display());
+    }
+}
+
+/// The file that an error of [`read`] is about.
+fn invalid_file(directory: &Directory, error: &anyhow::Error) -> PathBuf {
+    use rota_settings::Error::{Damaged, File};
+    match error.downcast_ref() {
+        Some(File { path, .. } | Damaged { path, .. }) => path.clone(),
+        _ => directory.settings_path(),
+    }
 }
 
 /// Reads and validates the settings.
@@ -44,7 +62,7 @@ fn check(directory: &Directory, settings: Settings) -> Result<Settings> {
     let owner = directory.identity().ok().and_then(|identity| identity.node());
     if let Some(owner) = owner.filter(|owner| *owner != settings.node_id) {
         bail!(
-            "the settings say that this is node {}, and the certificate is of node {owner}: set node_id = {owner} in \
+            "node_id is {}, but this host's certificate belongs to node {owner}: set node_id = {owner} in \
              {}",
             settings.node_id,
             directory.settings_path().display()
@@ -72,8 +90,8 @@ pub fn save_fallback(directory: &Directory, settings: &Settings) {
 
 /// Warns if the file is invalid. The error is omitted, because it may quote a password.
 pub fn add_to(report: &mut StatusReport, directory: &Directory) {
-    if read(directory).is_err() {
-        let (via, path) = (&report.via, directory.settings_path());
+    if let Err(error) = read(directory) {
+        let (via, path) = (&report.via, invalid_file(directory, &error));
         let warning = format!(
             "{via}: {} cannot be used; rotad keeps its previous settings. 'rotad check' there \
              shows the error. Fix it, then run 'systemctl reload rotad'",
@@ -86,7 +104,7 @@ pub fn add_to(report: &mut StatusReport, directory: &Directory) {
 /// Writes a cluster-wide change into the file, preserving an operator's edits. A failure is only logged, because the
 /// Raft log holds the change too.
 pub fn update(directory: &Directory, edit: impl FnOnce(&mut Settings)) {
-    let result = directory.settings().and_then(|before| {
+    let result = directory.base_settings().and_then(|before| {
         let mut after = before.clone();
         edit(&mut after);
         if after == before { Ok(()) } else { directory.write_settings(&after) }
@@ -121,4 +139,24 @@ pub fn environment(settings: &Settings) -> BTreeMap<String, String> {
         ("ROTA_SOCKET".to_owned(), socket),
     ]);
     all
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_update_does_not_copy_drop_ins_into_rotad_toml() {
+        let dir = tempfile::tempdir().unwrap();
+        let base =
+            "cluster = 'a'\nnode = 'n'\nnode_id = 1\nlinks = []\nstate_dir = '/s'\nrun_dir = '/r'";
+        std::fs::write(dir.path().join("rotad.toml"), base).unwrap();
+        std::fs::create_dir(dir.path().join("rotad.toml.d")).unwrap();
+        std::fs::write(dir.path().join("rotad.toml.d/log.toml"), "log = 'debug'").unwrap();
+        let directory = Directory::at(dir.path());
+        update(&directory, |settings| settings.cluster = "b".to_owned());
+        let written = directory.base_settings().unwrap();
+        assert_eq!((written.cluster.as_str(), written.log), ("b", None));
+        assert!(directory.settings().unwrap().log.is_some());
+    }
 }

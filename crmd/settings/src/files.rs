@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use sha2::{Digest as _, Sha256};
 
+use crate::drop_in::DropIn;
 use crate::identity::{Authority, Identity, LinkKey};
 use crate::settings::{Roster, Settings};
 
@@ -24,7 +25,7 @@ pub enum Error {
         source: io::Error,
     },
     /// The file is there but says something else than it should.
-    #[error("{} is damaged: {why}", path.display())]
+    #[error("{} is invalid: {why}", path.display())]
     Damaged {
         /// The file.
         path: PathBuf,
@@ -35,7 +36,7 @@ pub enum Error {
     #[error("certificate: {0}")]
     Certificate(String),
     /// The kernel gave no randomness.
-    #[error("no randomness: {source}")]
+    #[error("could not get random numbers: {source}")]
     Random {
         /// What the system said.
         source: getrandom::Error,
@@ -71,6 +72,21 @@ const STORE_KEY: &str = "store.key";
 const ADDED_BY_HAND: [&str; 7] =
     ["bind", "log", "metrics", "ocf_root", "tools_dir", "watchdog", "web"];
 
+/// Checks what the parser cannot. `path` is the file that was read last.
+fn validate(settings: &Settings, path: &Path) -> Result<(), Error> {
+    let invalid = |why: String| Err(Error::Damaged { path: path.to_owned(), why });
+    if !settings.bind.is_empty() && settings.bind.len() != settings.links.len() {
+        return invalid("'bind' needs one address for each of 'links'".to_owned());
+    }
+    // Appended to a file that ends with this table, a setting would become an environment variable.
+    match ADDED_BY_HAND.iter().find(|name| settings.agent_env.contains_key(**name)) {
+        Some(name) => {
+            invalid(format!("'{name}' is inside the table [agent_env]: move it above all tables"))
+        }
+        None => Ok(()),
+    }
+}
+
 impl Directory {
     /// The directory at this path; nothing is read yet.
     pub fn at(path: impl Into<PathBuf>) -> Self {
@@ -92,26 +108,26 @@ impl Directory {
         self.settings_path().exists()
     }
 
-    /// Reads the settings.
+    /// Reads the effective settings: `rotad.toml`, overridden by the files in `rotad.toml.d`.
+    ///
+    /// # Errors
+    /// When a file cannot be read or has a field that is unknown or wrong.
+    pub fn settings(&self) -> Result<Settings, Error> {
+        let mut settings = self.base_settings()?;
+        for path in self.drop_ins()? {
+            DropIn::read(&path)?.apply(&mut settings);
+            validate(&settings, &path)?;
+        }
+        Ok(settings)
+    }
+
+    /// Reads `rotad.toml` alone. Edit these to write them back, so that no drop-in is copied into that file.
     ///
     /// # Errors
     /// When the file cannot be read or has a field that is unknown or wrong.
-    pub fn settings(&self) -> Result<Settings, Error> {
-        let settings: Settings = self.read_toml("rotad.toml")?;
-        if !settings.bind.is_empty() && settings.bind.len() != settings.links.len() {
-            return Err(Error::Damaged {
-                path: self.settings_path(),
-                why: "'bind' needs one address for each of 'links'".to_owned(),
-            });
-        }
-        // Appended to a file that ends with this table, a setting would be one more variable of agents.
-        let strays = ADDED_BY_HAND.iter().find(|name| settings.agent_env.contains_key(**name));
-        if let Some(name) = strays {
-            return Err(Error::Damaged {
-                path: self.settings_path(),
-                why: format!("'{name}' is inside the table [agent_env]: move it above all tables"),
-            });
-        }
+    pub fn base_settings(&self) -> Result<Settings, Error> {
+        let settings = self.read_toml("rotad.toml")?;
+        validate(&settings, &self.settings_path())?;
         Ok(settings)
     }
 

@@ -3,6 +3,7 @@
 //! | file | what | who may read it |
 //! |---|---|---|
 //! | `rotad.toml` | [`Settings`] | everybody, unless agents are given passwords in it |
+//! | `rotad.toml.d/*.toml` | an operator's overrides of those | the same |
 //! | `last-settings.toml` | the settings of the last daemon that came up, should those above be damaged | root |
 //! | `ca.pem`, `ca.key` | the cluster's certificate authority | root |
 //! | `node.pem`, `node.key` | this node's certificate | root |
@@ -11,6 +12,7 @@
 //! | `web.pem`, `web.key` | what browsers are shown; yours, if you put it there | root |
 //! | `roster.toml` | the other nodes as last known, should the store be lost | root |
 
+mod drop_in;
 mod files;
 pub mod formats;
 mod identity;

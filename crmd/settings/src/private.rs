@@ -4,10 +4,11 @@
 use std::fs::{self, DirBuilder, DirEntry, Permissions};
 use std::io;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use rota_cib::secret::is_secret;
 
+use crate::drop_in::DropIn;
 use crate::files::{Directory, Error, LAST_SETTINGS};
 use crate::settings::Settings;
 
@@ -35,15 +36,32 @@ const PASSWORDS: &str = "change the passwords in [agent_env]";
 pub fn secrets(of: &Directory, settings: &Settings) -> Result<Vec<String>, Error> {
     let is_harmless = !settings.agent_env.keys().any(|name| is_secret(name));
     let mut open = Vec::new();
-    for (name, others, advice) in SECRETS {
-        let path = of.path().join(name);
+    let has_secret = |path: &PathBuf| {
+        DropIn::read(path).is_ok_and(|file| file.agent_env.keys().any(|name| is_secret(name)))
+    };
+    let drop_ins = of.drop_ins().into_iter().flatten().filter(has_secret);
+    let mut own =
+        SECRETS.map(|(name, others, advice)| (of.path().join(name), others, advice)).to_vec();
+    // A password in a drop-in is no reason to close rotad.toml.
+    let base = of.base_settings().unwrap_or_else(|_| settings.clone());
+    if !base.agent_env.keys().any(|name| is_secret(name)) {
+        own.retain(|(path, ..)| *path != of.settings_path());
+    }
+    for (path, others, advice) in
+        own.into_iter().chain(drop_ins.map(|path| (path, 0o007, PASSWORDS)))
+    {
         let Ok(found) = path.metadata() else { continue };
         let mode = found.permissions().mode();
         if mode & others == 0 || (is_harmless && advice == PASSWORDS) {
             continue;
         }
-        fs::set_permissions(&path, Permissions::from_mode(mode & 0o777 & !others))
-            .map_err(|source| Error::File { doing: "shutting", path: path.clone(), source })?;
+        fs::set_permissions(&path, Permissions::from_mode(mode & 0o777 & !others)).map_err(
+            |source| Error::File {
+                doing: "restricting the permissions of",
+                path: path.clone(),
+                source,
+            },
+        )?;
         open.push(format!("other users on this host could read {}: {advice}", path.display()));
     }
     Ok(open)
@@ -73,7 +91,11 @@ fn own(dir: &Path, mode: u32) -> Result<(), Error> {
         fs::set_permissions(dir, Permissions::from_mode(mode))?;
         shut_files(dir)
     };
-    attempt().map_err(|source| Error::File { doing: "shutting", path: dir.to_owned(), source })
+    attempt().map_err(|source| Error::File {
+        doing: "restricting the permissions of",
+        path: dir.to_owned(),
+        source,
+    })
 }
 
 /// Takes the rights of others from all files of a directory and of those below it.

@@ -3,4 +3,5 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
+mod drop_ins;
 mod files;

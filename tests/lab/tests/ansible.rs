@@ -67,6 +67,10 @@ fn the_role_builds_a_fenced_virtual_ip_and_a_second_run_changes_nothing() {
     assert!(!play(&lab, &package).contains("changed=0"));
     let recap = play(&lab, &package);
     assert_eq!(recap.matches("changed=0").count(), 3, "{recap}");
+    for host in lab.hosts() {
+        let listening = host.sh("ss -Hltn 'sport = :9611'").unwrap();
+        assert!(listening.contains("127.0.0.1:9611"), "the drop-in has no effect: {listening}");
+    }
 
     let probe = lab.probe(format!("{VIP}:{NAME_PORT}").parse().unwrap()).unwrap();
     let (holder, from) = (probe.steady(Duration::from_secs(20)).unwrap(), Instant::now());

@@ -76,8 +76,24 @@ pub fn write(words: &Words<'_>) -> Result<(), Error> {
     let content = serde_json::to_vec(&backup).map_err(|error| of_file(path, &error))?;
     let sealed = seal::seal(content, &passphrase).map_err(|error| of_file(path, &error))?;
     keep(Path::new(path), &sealed).map_err(|error| of_file(path, &error))?;
-    out!("{path} holds cluster {}. It cannot be read without the passphrase.", backup.cluster);
+    out!(
+        "Wrote a backup of cluster {} to {path}. Keep the passphrase: it is needed to restore the backup.",
+        backup.cluster
+    );
     Ok(())
+}
+
+/// `rotad.toml`, followed by each drop-in under a comment with its path.
+fn settings_text(place: &rota_settings::Directory) -> Result<String, Error> {
+    let read = |path: &std::path::Path| {
+        let file = path.display().to_string();
+        input::text(&file).map_err(|error| of_file(&file, &error))
+    };
+    let mut text = read(&place.settings_path())?;
+    for path in place.drop_ins()? {
+        text += &format!("\n# {}\n{}", path.display(), read(&path)?);
+    }
+    Ok(text)
 }
 
 fn gather(words: &Words<'_>) -> Result<Backup, Error> {
@@ -96,14 +112,13 @@ fn gather(words: &Words<'_>) -> Result<Backup, Error> {
         let why = "only root can read the passwords of fence devices: make the backup as root";
         return Err(Error::Forbidden(why.to_owned()));
     }
-    let file = place.settings_path().display().to_string();
     Ok(Backup {
         roster: place.roster()?,
         witnesses: members::witnesses(&settings.cluster),
         lost_after_ms: client.agreed()?.lost_after_ms,
         link_priorities: client.agreed()?.link_priorities.into_iter().collect(),
         link_mode: client.agreed()?.link_mode,
-        settings: input::text(&file).map_err(|error| of_file(&file, &error))?,
+        settings: settings_text(&place)?,
         cib: String::from_utf8_lossy(&cib).into_owned(),
         cluster: settings.cluster,
         node: settings.node,
@@ -204,7 +219,9 @@ fn restore_the_rest(client: &mut Client, backup: &Backup, roster: &Roster) -> Re
     let lost_after_ms = backup.lost_after_ms;
     if client.agreed()?.lost_after_ms != lost_after_ms {
         client.alter(What::Timing(NewTiming { lost_after_ms })).map_err(|error| {
-            Error::Unsettled(format!("its timing and links were not restored: {error}"))
+            Error::Unsettled(format!(
+                "the backup's timing and link settings were not restored: {error}"
+            ))
         })?;
         crate::commands::cluster::timing::show(client)?;
     }

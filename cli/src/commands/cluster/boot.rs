@@ -59,7 +59,7 @@ pub fn run(words: &Words<'_>, on: bool) -> Result<(), Error> {
 
 /// The same for hosts that are named.
 pub(super) fn switch(place: &Directory, names: &[String], on: bool) -> Result<(), Error> {
-    let own = place.settings()?.node;
+    let own = place.base_settings()?.node;
     let verb = ["cluster", if on { "enable" } else { "disable" }];
     if names.contains(&own) {
         if on { enable(place) } else { systemctl("disable") }?;

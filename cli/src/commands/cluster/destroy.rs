@@ -140,7 +140,7 @@ impl Former {
                  run 'rota cluster destroy --force'"
             )));
         }
-        Ok(Some(Self { kept, settings: place.settings()?, _no_supervisor }))
+        Ok(Some(Self { kept, settings: place.base_settings()?, _no_supervisor }))
     }
 
     /// The addresses that it had.
@@ -164,7 +164,7 @@ impl Former {
 
 /// Whether the daemon of this place runs, and is the one that this shell is set to talk to.
 fn runs(place: &Directory) -> bool {
-    let run = place.settings().map_or_else(|_| run_dir(place), |settings| settings.run_dir);
+    let run = place.base_settings().map_or_else(|_| run_dir(place), |settings| settings.run_dir);
     let socket = run.join("rota.sock");
     socket == socket_path() && daemon::runs_on(&socket)
 }
@@ -187,7 +187,7 @@ struct Kept {
 /// Whether the cluster may be forgotten here; none if there is none.
 fn check(place: &Directory, is_sure: bool) -> Result<Option<Kept>, Error> {
     let is_there = place.is_provisioned();
-    let settings = place.settings().ok();
+    let settings = place.base_settings().ok();
     let (state, run) = settings.map_or_else(
         || (state_dir(place), run_dir(place)),
         |settings| (settings.state_dir, settings.run_dir),
@@ -238,8 +238,8 @@ fn whole(path: &Path) -> Result<(), Error> {
         removed.map_err(|error| refused(&inside.path(), &error))?;
     }
     match std::fs::remove_dir(path) {
-        Ok(()) => out!("{} is gone.", path.display()),
-        Err(_) => out!("{} is empty.", path.display()),
+        Ok(()) => out!("Removed {}.", path.display()),
+        Err(_) => out!("Emptied {}.", path.display()),
     }
     Ok(())
 }
@@ -260,7 +260,7 @@ fn parts(dir: &Path, names: &[&str]) -> Result<(), Error> {
         }
     }
     match std::fs::remove_dir(dir) {
-        Ok(()) => out!("{} is gone.", dir.display()),
+        Ok(()) => out!("Removed {}.", dir.display()),
         Err(_) => out!("{}: removed Rota's files and kept the others.", dir.display()),
     }
     Ok(())

@@ -127,7 +127,7 @@ const fn is_there(state: NodeCondition) -> bool {
 
 /// This host's name in the cluster, and those of all nodes as this host last heard of them.
 pub(super) fn members(place: &Directory) -> Result<(String, Vec<String>), Error> {
-    let own = place.settings()?.node;
+    let own = place.base_settings()?.node;
     let mut known: Vec<String> =
         place.roster()?.members.into_iter().map(|member| member.name).collect();
     if !known.contains(&own) {
@@ -179,7 +179,7 @@ pub fn stop(words: &Words<'_>) -> Result<(), Error> {
         }))?;
     }
     if meant.here {
-        others.iter().for_each(|name| out!("{name} is leaving, too."));
+        others.iter().for_each(|name| out!("{name} is also shutting down."));
         super::stop(patience)?;
         return wait_for_others(&report.nodes, &others, patience);
     }
@@ -347,7 +347,7 @@ fn until_all(
         let Some(waits) = names.iter().find(|name| !is_done(name)) else { return Ok(()) };
         if Instant::now() > deadline {
             return Err(Error::TimedOut(format!(
-                "{waits} is not {word} after {} s; 'rota status' says more, here and on {waits}",
+                "{waits} is not {word} after {} s; check 'rota status' on this node and on {waits}",
                 patience.as_secs()
             )));
         }

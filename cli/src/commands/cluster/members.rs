@@ -28,8 +28,8 @@ pub const COMMANDS: &[Command] = &[Command::new(
 /// When this host belongs to no cluster.
 pub fn show(words: &Words<'_>) -> Result<(), Error> {
     let place = directory(words.value("--config"));
-    let (cluster, roster) = (place.settings()?.cluster, place.roster()?);
-    let agreed = Options::of(&place.settings()?.run_dir);
+    let (cluster, roster) = (place.base_settings()?.cluster, place.roster()?);
+    let agreed = Options::of(&place.base_settings()?.run_dir);
     let witnesses = witnesses(&cluster);
     match words.value("--output-format").unwrap_or("text") {
         "text" => {
@@ -156,7 +156,7 @@ fn json(
 pub fn witnesses(cluster: &str) -> Vec<String> {
     let seen = Client::connect().and_then(|mut client| client.status());
     let Some(seen) = seen.ok().filter(|seen| seen.cluster.as_str() == cluster) else {
-        eprintln!("rotad does not answer, so any witnesses are listed as full nodes");
+        eprintln!("rotad is not responding, so witnesses are listed as full nodes");
         return Vec::new();
     };
     seen.nodes.iter().filter(|node| node.witness).map(|node| node.name.to_string()).collect()

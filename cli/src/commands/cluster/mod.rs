@@ -66,7 +66,7 @@ fn init(options: &Words<'_>) -> Result<(), Error> {
         return keep_membership(
             place,
             options,
-            place.settings()?.cluster == name.unwrap_or("rota"),
+            place.base_settings()?.cluster == name.unwrap_or("rota"),
         );
     }
     // Before the links are checked: the daemon of an existing cluster has their ports.
@@ -99,7 +99,7 @@ fn keep_membership(
     options: &Words<'_>,
     is_same_cluster: bool,
 ) -> Result<(), Error> {
-    let Settings { cluster, node, links: present, .. } = place.settings()?;
+    let Settings { cluster, node, links: present, .. } = place.base_settings()?;
     let given = options.values("--link");
     let has_links = given.is_empty() || links(&given)?.iter().all(|link| present.contains(link));
     let checks = [
@@ -130,7 +130,7 @@ fn found(place: &Directory, name: &str, node: String, links: Vec<SocketAddr>) ->
     };
     let roster = Roster { members: vec![me] };
     place.provision(&settings, &authority, &identity, &LinkKey::random()?, &roster)?;
-    out!("Cluster {name} created; this host is its node {}.", settings.node);
+    out!("Cluster {name} created; this host is node {}.", settings.node);
     Ok(())
 }
 

@@ -23,7 +23,7 @@ pub fn options(local: &rota_settings::Timing) -> Result<Options> {
     if interval > INTERVAL_MAX || !(LOST_AFTER_LOCAL_MIN..=LOST_AFTER_LOCAL_MAX).contains(&silence)
     {
         bail!(
-            "[timing] in rotad.toml: 'heartbeat_ms' must be at most {}, and 'lost_after_ms' \
+            "[timing] in rotad.toml or rotad.toml.d: 'heartbeat_ms' must be at most {}, and 'lost_after_ms' \
              between {} and {}, to stay compatible with the other nodes. Set other values \
              cluster-wide with 'rota cluster timing'",
             INTERVAL_MAX.as_millis(),
@@ -31,7 +31,8 @@ pub fn options(local: &rota_settings::Timing) -> Result<Options> {
             LOST_AFTER_LOCAL_MAX.as_millis()
         );
     }
-    Options::new(Timing { interval, silence, ..defaults }).context("[timing] in rotad.toml")
+    Options::new(Timing { interval, silence, ..defaults })
+        .context("[timing] in rotad.toml or rotad.toml.d")
 }
 
 /// Like [`options`], but a cluster-wide detection time takes precedence.

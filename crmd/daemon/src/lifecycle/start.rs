@@ -95,6 +95,7 @@ pub fn check(config_dir: &Path, level: Option<u32>) -> Result<ExitCode> {
         );
     }
     let directory = Directory::at(config_dir);
+    config::warn_of_ignored_files(&directory);
     let settings = config::read(&directory)?;
     versions::check_formats(&directory, &settings)?;
     directory.roster()?;

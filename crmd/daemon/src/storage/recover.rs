@@ -39,7 +39,7 @@ pub struct Options {
 /// unreadable.
 pub fn run(config: &Path, options: Options) -> Result<ExitCode> {
     let directory = Directory::at(config);
-    let settings = directory.settings()?;
+    let settings = directory.base_settings()?;
     finish_interrupted_recovery(&settings.state_dir)?;
     let opened = store::open(&directory, &settings).map_err(|error| match error.downcast_ref() {
         Some(rota_store::Error::InUse) => {

@@ -144,7 +144,7 @@ pub fn forked(state_dir: &Path) -> Vec<Text> {
 /// When the replica has not diverged, or the daemon is running.
 pub fn resync(config: &Path) -> Result<ExitCode> {
     let directory = Directory::at(config);
-    let settings = directory.settings()?;
+    let settings = directory.base_settings()?;
     let (node, path) = (&settings.node, active(&settings.state_dir));
     ensure!(
         consistency::is_diverged(&settings.state_dir),

@@ -2,6 +2,9 @@
   ansible.builtin.import_tasks: install.yml
   when: rota_package | length > 0
 
+- name: Write the local settings
+  ansible.builtin.import_tasks: settings.yml
+
 - name: Form the cluster
   ansible.builtin.import_tasks: form.yml
 
