@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use ratatui::text::Line;
+use rota_eyes::impact::Impact;
 
 use super::look::Look;
 use super::screen::{Front, List, Screen, Stage, name_of};
@@ -48,28 +49,34 @@ fn head(screen: &Screen, size: Size, age: Duration, look: Look) -> Vec<Line<'sta
     if why.is_some() || (screen.report.is_some() && age > FRESH) {
         let since = match screen.report {
             Some(_) => format!("This status is {} s old", age.as_secs()),
-            None => "Nothing is known".to_owned(),
+            None => "No status is available".to_owned(),
         };
         let text = format!("{since}: {}", why.unwrap_or("the daemon does not answer"));
         lines.extend(folded(&text, size.width, 2).into_iter().map(|line| look.bad(line)));
     }
     let Some(report) = &screen.report else { return lines };
+    let impact = Impact::of(report);
+    lines.extend(impact.iter().flat_map(|impact| lead(impact, size.width, look)));
     lines.extend(
         folded(&status::headline(report), size.width, 2).into_iter().map(|l| look.title(l)),
     );
     lines.extend(folded(&status::counts(report), size.width, 2).into_iter().map(Line::from));
     let troubles = status::troubles(report);
     let mut shown = Vec::new();
-    let room = (size.height / 3).max(2);
+    // During a failure the summary above has taken most of this share.
+    let room = (size.height / if impact.is_some() { 8 } else { 3 }).max(2);
     for (at, trouble) in troubles.iter().enumerate() {
         let what = folded(&format!("! {}", trouble.what), size.width, 2);
         let command =
             trouble.command.iter().flat_map(|c| folded(&format!("    {c}"), size.width, 6));
         let next: Vec<Line<'static>> =
             what.into_iter().map(|l| look.bad(l)).chain(command.map(|l| look.command(l))).collect();
-        if at > 0 && shown.len() + next.len() > room {
+        if (at > 0 || impact.is_some()) && shown.len() + next.len() > room {
             let more = troubles.len() - at;
-            shown.push(look.bad(format!("! and {more} more: rota status")));
+            shown.push(look.bad(match at {
+                0 => "! for details: rota status".to_owned(),
+                _ => format!("! and {more} more: rota status"),
+            }));
             break;
         }
         shown.extend(next);
@@ -78,16 +85,43 @@ fn head(screen: &Screen, size: Size, age: Duration, look: Look) -> Vec<Line<'sta
     lines
 }
 
+/// The affected services, the cause and the next step.
+fn lead(impact: &Impact, width: usize, look: Look) -> Vec<Line<'static>> {
+    // As many names as fit into two lines.
+    let affected = |shown: usize| {
+        let names: Vec<String> = impact.services[..shown].iter().map(ToString::to_string).collect();
+        let text = match impact.services.len() - shown {
+            0 if shown == 0 => "Affected: no service".to_owned(),
+            0 => format!("Affected: {}", names.join(", ")),
+            more => format!("Affected: {} and {more} more", names.join(", ")),
+        };
+        folded(&text, width, 2)
+    };
+    let mut shown = impact.services.len().min(width);
+    while shown > 1 && affected(shown).len() > 2 {
+        shown -= 1;
+    }
+    let mut cause = folded(&format!("Cause: {}", impact.causes.join("; ")), width, 2);
+    cause.truncate(3);
+    let step = folded(&format!("Next step: {}", impact.next_step), width, 2);
+    let command = impact.command.iter().flat_map(|text| folded(&format!("    {text}"), width, 6));
+    let mut lines: Vec<_> = affected(shown).into_iter().map(|line| look.bad(line)).collect();
+    lines.extend(cause.into_iter().map(Line::from));
+    lines.extend(step.into_iter().map(|line| look.title(line)));
+    lines.extend(command.map(|line| look.command(line)));
+    lines
+}
+
 /// Nodes, resources, what is going on and what happened: what happened has the room that is left,
-/// and a quarter at least where there is much.
+/// and a fifth at least where there is much.
 fn lists(screen: &Screen, size: Size, look: Look) -> Vec<Line<'static>> {
     let nodes = nodes(screen, Size { height: (size.height / 4).max(1), ..size }, look);
     let going = screen.report.iter().flat_map(|report| &report.pending);
     let going: Vec<String> = going.map(ToString::to_string).collect();
-    let going = part("Going on", &going, (size.height / 6).max(1), look);
+    let going = part("Pending actions", &going, (size.height / 6).max(1), look);
     let rest = size.height.saturating_sub(nodes.len() + going.len());
     let wanted = screen.resources().len().max(1) + 1;
-    let events_max = rest.saturating_sub(wanted).max(size.height / 4).saturating_sub(1);
+    let events_max = rest.saturating_sub(wanted).max(size.height / 5).saturating_sub(1);
     let events: Vec<String> = screen.events.iter().rev().take(events_max).rev().cloned().collect();
     let events = part("Events", &events, events_max, look);
     let rest = rest.saturating_sub(events.len());
@@ -169,11 +203,11 @@ fn help(look: Look) -> Vec<Line<'static>> {
     let mut lines = vec![look.title("Keys".to_owned())];
     for (keys, does) in [
         ("Tab", "switch between resources and nodes"),
-        ("up down PgUp PgDn", "choose one"),
-        ("/", "show only resources with this in their line: a name, a node, 'stopped'"),
+        ("up down PgUp PgDn", "select a row"),
+        ("/", "filter resources by name, node or state"),
         ("f", "show only resources that need attention"),
         ("Esc", "show all"),
-        ("q", "leave"),
+        ("q", "quit"),
     ] {
         lines.push(Line::from(format!("  {keys:<18} {does}")));
     }
@@ -224,7 +258,7 @@ fn foot(screen: &Screen, look: Look) -> Line<'static> {
         Front::Lists => {
             let keys = verbs::of(screen.list).map(|verb| format!("{} {}", verb.key, verb.name()));
             let keys: Vec<String> = keys.collect();
-            format!("q leave  ? help  / filter  Tab  {}", keys.join("  "))
+            format!("q quit  ? help  / filter  Tab  {}", keys.join("  "))
         }
     })
 }

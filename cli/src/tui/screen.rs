@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use rota_ids::Text;
-use rota_node::report::{NodeReport, ResourceReport, StatusReport};
+use rota_node::report::{NodeCondition, NodeReport, ResourceReport, StatusReport};
 
 use super::verbs::{self, Verb};
 use crate::commands::status;
@@ -146,12 +146,14 @@ impl Screen {
         }
     }
 
-    /// The nodes that are shown.
+    /// The nodes that are shown: unclean ones first, then other non-members.
     pub fn nodes(&self) -> Vec<&NodeReport> {
-        self.report.iter().flat_map(|report| &report.nodes).collect()
+        let mut nodes: Vec<_> = self.report.iter().flat_map(|report| &report.nodes).collect();
+        nodes.sort_by_key(|node| (node.state != NodeCondition::Unclean, node.state.is_member()));
+        nodes
     }
 
-    /// The resources that are shown.
+    /// The resources that are shown: services that need attention first, healthy fence devices last.
     pub fn resources(&self) -> Vec<&ResourceReport> {
         let Some(report) = &self.report else { return Vec::new() };
         let filter = self.filter.to_lowercase();
@@ -160,7 +162,11 @@ impl Screen {
             (!self.is_only_trouble || one.health(&report.nodes).needs_attention())
                 && (filter.is_empty() || line().to_lowercase().contains(&filter))
         };
-        report.resources.iter().filter(fits).collect()
+        let mut resources: Vec<_> = report.resources.iter().filter(fits).collect();
+        resources.sort_by_cached_key(|one| {
+            (!one.health(&report.nodes).needs_attention(), one.agent.starts_with("stonith:"))
+        });
+        resources
     }
 
     /// The place of what is chosen in a list; the first, if that is not there.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use rota_node::report::StatusReport;
+use rota_node::report::{FencingNow, NodeCondition, StatusReport};
 use serde_json::{Value, json};
 
 use super::look::Look;
@@ -70,32 +70,80 @@ fn answered(words_run: &str, text: &str, is_good: bool) -> Event {
     Event::Answered { words: words(words_run), text: text.to_owned(), is_good }
 }
 
+const SMALL: Size = Size { width: 80, height: 24 };
+
 #[test]
-fn what_is_wrong_comes_first_with_the_command_that_mends_it() {
-    let shown = text(&seen(shop(0)), Size { width: 90, height: 18 });
-    assert_eq!(
-        shown,
-        "\
+fn a_failure_leads_with_the_affected_services_and_the_next_step() {
+    let shown = text(&seen(shop(0)), SMALL);
+    let expected = "\
+Affected: db
+Cause: n2 is lost and not fenced
+Next step: verify that n2 is powered off, then confirm its fencing
+    rota stonith confirm n2
 Cluster shop seen from n1: has quorum, DC is n1
 1 of 3 nodes online, 1 in standby, 2 of 3 resources active
 ! n2 is lost: its resources are not recovered until it is fenced
     rota stonith confirm n2   (after verifying that it is off)
 Nodes (3)
-  n1               online
   n2               UNCLEAN
+  n1               online
   n3               standby
 Resources (3)
-> shop/vip  Started n1
+> db        Started n2 (UNCLEAN)
+  shop/vip  Started n1
   shop/web  Started n1
-  db        Started n2 (UNCLEAN)
-Going on
+Pending actions
   fencing n2
+";
+    assert!(shown.starts_with(expected), "{shown}");
+}
 
+#[test]
+fn long_warnings_and_fence_devices_do_not_hide_the_affected_services() {
+    let mut report = shop(300);
+    report.nodes[2].state = NodeCondition::Unclean;
+    report.warnings = vec!["a long warning ".repeat(30).into(); 4];
+    report.resources[0].agent = "stonith:fence_x".into();
+    report.resources[0].nodes = vec!["n2".into()];
+    let shown = text(&seen(report), SMALL);
+    let lines: Vec<&str> = shown.lines().collect();
+    assert!(lines[0].starts_with("Affected: db, r0, r1") && lines[1].ends_with(" more"), "{shown}");
+    assert!(lines[3].starts_with("Next step: "), "{shown}");
+    assert!(shown.matches("(UNCLEAN)").count() >= 6 && !shown.contains("vip"), "{shown}");
+}
 
-
-q leave  ? help  / filter  Tab  w why  m move  d disable  e enable  c cleanup
-"
-    );
+#[test]
+fn the_next_step_depends_on_the_failure() {
+    let lead = |change: &dyn Fn(&mut StatusReport)| {
+        let mut report = shop(0);
+        change(&mut report);
+        text(&seen(report), WIDE).split("Cluster shop").next().unwrap().to_owned()
+    };
+    let fencing = FencingNow { target: "n2".into(), phase: "trying".into(), stuck: false };
+    let waiting = lead(&|report| report.fencing_now = vec![fencing.clone()]);
+    assert!(waiting.contains("Next step: wait") && !waiting.contains("confirm"), "{waiting}");
+    let minority = lead(&|report| report.quorum = false);
+    assert!(minority.contains("cluster recover") && !minority.contains("confirm"), "{minority}");
+    let pair = lead(&|report| {
+        report.nodes.pop();
+        report.quorum = false;
+        report.warnings = vec!["maintenance mode: …".into()];
+        (report.resources[0].agent, report.resources[0].disabled) = ("stonith:x".into(), true);
+    });
+    let pair = pair.split_whitespace().collect::<Vec<_>>().join(" ");
+    for part in ["in maintenance mode", "cannot be used: vip", "rota stonith confirm n2"] {
+        assert!(pair.contains(part), "{pair}");
+    }
+    let failed = lead(&|report| {
+        report.nodes[1].state = NodeCondition::Online;
+        report.resources[1].failed = true;
+        let failure = json!([{"resource": "web", "key": "web_start_0", "node": "n1", "rc": 1,
+                              "reason": "port in use", "at": 0}]);
+        report.failures = serde_json::from_value(failure).unwrap();
+    });
+    assert!(failed.starts_with("Affected: web\nCause: web_start_0 failed on n1: port in use"));
+    assert!(failed.contains("rota resource cleanup web"), "{failed}");
+    assert_eq!(lead(&|report| report.nodes[1].state = NodeCondition::Online), "");
 }
 
 #[test]
@@ -104,7 +152,7 @@ fn what_does_not_run_says_why() {
     let db = report.resources.iter_mut().find(|one| one.id == "db").unwrap();
     (db.role, db.nodes, db.why) = ("Stopped".into(), Vec::new(), Some("it is disabled".into()));
     let shown = text(&seen(report), WIDE);
-    assert!(shown.contains("  db        Stopped: it is disabled\n"), "{shown}");
+    assert!(shown.contains("db        Stopped: it is disabled\n"), "{shown}");
 }
 
 #[test]
@@ -133,20 +181,20 @@ fn nothing_is_wider_than_a_narrow_terminal() {
 #[test]
 fn the_plan_comes_before_the_deed() {
     let mut screen = seen(shop(0));
-    assert_eq!(press(&mut screen, "\ts"), [Effect::Run(words("node standby n1 --dry-run"))]);
+    assert_eq!(press(&mut screen, "\ts"), [Effect::Run(words("node standby n2 --dry-run"))]);
     // Nothing is done before the plan is there.
     assert_eq!(press(&mut screen, "\n"), []);
-    screen.step(answered("node standby n1 --dry-run", "  web moves to n3", true), &mut Vec::new());
+    screen.step(answered("node standby n2 --dry-run", "  web moves to n3", true), &mut Vec::new());
     assert!(text(&screen, WIDE).contains("web moves to n3\n\nEnter confirms, Esc cancels"));
-    assert_eq!(press(&mut screen, "\n"), [Effect::Run(words("node standby n1"))]);
-    screen.step(answered("node standby n1", "", true), &mut Vec::new());
-    assert!(text(&screen, WIDE).contains("rota node standby n1\ndone"));
+    assert_eq!(press(&mut screen, "\n"), [Effect::Run(words("node standby n2"))]);
+    screen.step(answered("node standby n2", "", true), &mut Vec::new());
+    assert!(text(&screen, WIDE).contains("rota node standby n2\ndone"));
 }
 
 #[test]
 fn what_is_refused_cannot_be_done() {
     let mut screen = seen(shop(0));
-    assert_eq!(press(&mut screen, "m"), [Effect::Run(words("resource move shop --dry-run"))]);
+    assert_eq!(press(&mut screen, "jm"), [Effect::Run(words("resource move shop --dry-run"))]);
     screen.step(answered("resource move shop --dry-run", "rota: no", false), &mut Vec::new());
     assert!(text(&screen, WIDE).contains("rota: no"));
     assert_eq!(press(&mut screen, "\n"), []);
@@ -158,7 +206,7 @@ fn a_state_that_grows_old_is_said_to_be_old() {
     assert_eq!(lines[0].to_string(), "This status is 9 s old: the daemon does not answer");
     let mut screen = Screen::new();
     screen.step(Event::Silent("rotad is not there".to_owned()), &mut Vec::new());
-    assert!(text(&screen, WIDE).starts_with("Nothing is known: rotad is not there\n"));
+    assert!(text(&screen, WIDE).starts_with("No status is available: rotad is not there\n"));
 }
 
 #[test]

@@ -7,9 +7,12 @@
 pub mod alert;
 pub mod happening;
 pub mod history;
+pub mod impact;
+mod node_names;
 mod operation;
 mod watcher;
 
 pub use happening::Happening;
+pub use node_names::with_node_names;
 pub use operation::Operation;
 pub use watcher::{AttributeNews, Before, Me, Seen, Step, Watcher};

@@ -18,7 +18,9 @@ use crate::error::Error;
 
 /// All that is wrong, with times of this host's zone.
 pub fn troubles(report: &StatusReport) -> Vec<Trouble> {
-    trouble::of(report, crate::host::clock::zone())
+    let obstacles = rota_eyes::impact::fencing_obstacles(report).into_iter();
+    let obstacles = obstacles.map(|what| Trouble { what: what.into(), command: None });
+    obstacles.chain(trouble::of(report, crate::host::clock::zone())).collect()
 }
 
 /// Runs `rota status [NODE | RESOURCE | failures]`.
@@ -110,7 +112,7 @@ fn links(report: &StatusReport) -> String {
             .map_or(String::from("unknown"), |micros| format!("{:.2} ms", micros as f64 / 1000.0));
         let percent = |permille: u16| f64::from(permille) / 10.0;
         out += &format!(
-            "  {:<16} link {}: {}{used}; round trip {trip}, lost {:.1} % here, {:.1} % there\n",
+            "  {:<16} link {}: {}{used}; round trip {trip}, packet loss {:.1} % inbound, {:.1} % outbound\n",
             link.peer.as_str(),
             link.link,
             link.state,
@@ -120,8 +122,8 @@ fn links(report: &StatusReport) -> String {
     }
     let d = &report.datagrams;
     out += &format!(
-        "  datagrams: {} sent, {} received; dropped: {} by size, {} by version, {} by address, \
-         {} by key, {} seen before, {} unreadable\n",
+        "  datagrams: {} sent, {} received; dropped: {} wrong size, {} wrong version, {} unknown address, {} \
+         wrong key, {} replayed, {} malformed\n",
         d.sent,
         d.received,
         d.rejected_size,
@@ -146,7 +148,7 @@ fn write_text(out: &mut String, whole: &StatusReport, report: &StatusReport) -> 
     }
     write_fencing(out, report)?;
     if !report.pending.is_empty() {
-        writeln!(out, "\nGoing on:")?;
+        writeln!(out, "\nPending actions:")?;
         for going in &report.pending {
             writeln!(out, "  {going}")?;
         }
@@ -176,7 +178,7 @@ fn write_troubles(out: &mut String, report: &StatusReport) -> std::fmt::Result {
 fn write_resources(out: &mut String, report: &StatusReport) -> std::fmt::Result {
     writeln!(out, "\nResources:")?;
     if report.resources.is_empty() {
-        writeln!(out, "  none; 'rota resource create' makes one")?;
+        writeln!(out, "  none; add one with 'rota resource create'")?;
     }
     let mut parents: &[rota_ids::Text] = &[];
     for resource in &report.resources {

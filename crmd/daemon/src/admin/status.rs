@@ -119,6 +119,11 @@ impl Reporter {
         if report.fencing {
             report.warnings.extend(reachability::warnings(sight, self.checker.results(), now));
         }
+        let phases = report.fencing_now.iter_mut().map(|now| &mut now.phase);
+        let outcomes = report.fencing_history.iter_mut().map(|past| &mut past.outcome);
+        for text in phases.chain(outcomes).chain(&mut report.warnings) {
+            *text = rota_eyes::with_node_names(text, &sight.state);
+        }
         report.troubles = trouble::of(&report, &sight.zone);
         report
     }
@@ -206,7 +211,7 @@ mod tests {
         explain(&cache, &mut first, &zone, version, || {
             reasons(&state, Restraint::default(), Some(NodeId(1)), &zone)
         });
-        assert!(first.troubles[0].what.starts_with("vip does not run: "), "{:?}", first.troubles);
+        assert!(first.troubles[0].what.starts_with("vip is not running: "), "{:?}", first.troubles);
         explain(&cache, &mut second, &zone, version, || panic!("it was worked out already"));
         assert_eq!(first.troubles, second.troubles);
     }

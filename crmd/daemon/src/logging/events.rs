@@ -1,5 +1,8 @@
 //! Logs cluster events with their severity, and with node names in place of ids.
 
+use std::collections::BTreeSet;
+
+use rota_eyes::with_node_names;
 use rota_ids::NodeId;
 use rota_membership::{LinkState, LostReason, Report};
 use rota_node::Story;
@@ -48,9 +51,15 @@ pub fn story(story: &Story, cluster: &ClusterState) {
         Story::Proven { target, proof } => {
             tracing::warn!("{target} is off: {}", cluster.proof_in_words(proof));
         }
-        Story::Stuck { .. } | Story::PlanRefused { .. } | Story::QuorumLost => {
-            tracing::error!("{story}");
+        Story::Stuck { target, .. } => {
+            let resources = resources_on(cluster.node_named(target).map(|node| node.id), cluster);
+            tracing::error!(resources, "{}", with_node_names(&story.to_string(), cluster));
         }
+        Story::QuorumLost => {
+            let resources = resources_on(cluster.roster.values().map(|node| node.id), cluster);
+            tracing::error!(resources, "{story}");
+        }
+        Story::PlanRefused { .. } => tracing::error!("{story}"),
         Story::Fencing { .. }
         | Story::NotFollowing { .. }
         | Story::NobodyFollows
@@ -74,6 +83,20 @@ pub fn story(story: &Story, cluster: &ClusterState) {
         | Story::Ended { unexpected: false, .. }
         | Story::StaysFor { .. }
         | Story::QuorumBack => tracing::info!("{story}"),
+    }
+}
+
+/// The first resources that may be active on these nodes; none below feature level 31.
+fn resources_on(nodes: impl IntoIterator<Item = NodeId>, cluster: &ClusterState) -> Option<String> {
+    const SHOWN: usize = 12;
+    let table = cluster.table()?;
+    let instances = nodes.into_iter().flat_map(|node| table.services_on(node));
+    let names: BTreeSet<&str> = instances.map(|(key, _)| key.name.as_str()).collect();
+    let shown = names.iter().take(SHOWN).copied().collect::<Vec<_>>().join(", ");
+    match names.len() {
+        0 => None,
+        1..=SHOWN => Some(shown),
+        count => Some(format!("{shown} and {} more", count - SHOWN)),
     }
 }
 

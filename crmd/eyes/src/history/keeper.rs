@@ -106,7 +106,7 @@ impl Keeper {
         let services = Services::of(&state.cib, is_member);
         let earlier = std::mem::replace(&mut self.services, services);
         let Some(before) = before else { return Vec::new() };
-        let why = Text::from("seen after a pause of this node");
+        let why = Text::from("detected after a gap in this node's history");
         let turns = self.services.turns_since(&earlier, config);
         let turns = turns.into_iter().map(|turn| self.turned(turn, why.clone(), false));
         let changed = configured(before, &state.cib, Author::default(), true);
@@ -328,7 +328,7 @@ fn word_of(step: &Step, state: &ClusterState) -> Option<What> {
                 action: "off".into(),
                 asked_by: who.clone(),
                 why: "fencing was confirmed manually".into(),
-                outcome: format!("proven off: {proof}").into(),
+                outcome: format!("fenced: {proof}").into(),
                 took_ms: 0,
             }
         }
@@ -364,11 +364,15 @@ fn link_wish(wish: &LinkWish) -> String {
 
 fn fencing(note: &HistoryEntry, state: &ClusterState) -> What {
     let outcome = match &note.outcome {
-        Outcome::Proven(proof) => format!("proven off: {}", state.proof_in_words(proof)),
-        Outcome::TurnedOn => "switched on".to_owned(),
-        Outcome::OnFailed { why } => format!("power-on failed: {why}"),
-        Outcome::Exhausted { why } => format!("all fence devices failed: {why}"),
-        Outcome::Withdrawn => "no longer wanted".to_owned(),
+        Outcome::Proven(proof) => format!("fenced: {}", state.proof_in_words(proof)),
+        Outcome::TurnedOn => "powered on".to_owned(),
+        Outcome::OnFailed { why } => {
+            format!("power-on failed: {}", crate::with_node_names(why, state))
+        }
+        Outcome::Exhausted { why } => {
+            format!("all fence devices failed: {}", crate::with_node_names(why, state))
+        }
+        Outcome::Withdrawn => "cancelled".to_owned(),
     };
     let action = match note.wish {
         Wish::Off => "off",

@@ -1,0 +1,158 @@
+//! The summary of a failure that `rota monitor` and the web UI lead with: affected services and the next step.
+
+use std::collections::BTreeMap;
+
+use rota_ids::{Text, leaf};
+use rota_node::report::{NodeCondition, NodeReport, ResourceReport, StatusReport};
+use serde::Serialize;
+
+/// What a failure affects, and what to do about it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Impact {
+    /// Those without a healthy instance come first. Fence devices are not services.
+    pub services: Vec<Affected>,
+    /// What has happened, most important first.
+    pub causes: Vec<String>,
+    /// What the operator should do.
+    pub next_step: String,
+    /// The command for that step, if it has one.
+    pub command: Option<String>,
+}
+
+/// A resource with instances that are unavailable, or whose state is unknown.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Affected {
+    /// Its id, without an instance number.
+    pub id: Text,
+    /// How many instances are affected.
+    pub affected: usize,
+    /// How many others are active.
+    pub active: usize,
+}
+
+impl std::fmt::Display for Affected {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.active {
+            0 => f.write_str(&self.id),
+            active => write!(f, "{} ({} of {})", self.id, self.affected, self.affected + active),
+        }
+    }
+}
+
+impl Impact {
+    /// The impact of the current failures; none if the cluster has quorum, no unclean node and no affected service.
+    pub fn of(report: &StatusReport) -> Option<Self> {
+        let services = affected_services(report);
+        let unclean = unclean_nodes(report);
+        let mut causes = Vec::new();
+        causes.extend(unclean.first().map(|node| match unclean.len() {
+            1 => format!("{} is lost and not fenced", node.name),
+            count => format!("{} and {} more are lost and not fenced", node.name, count - 1),
+        }));
+        causes.extend((!report.quorum).then(|| "this node has no quorum".to_owned()));
+        causes.extend(fencing_obstacles(report));
+        let (next_step, command) = if !unclean.is_empty() {
+            step_for_unclean(report, &unclean)
+        } else if !report.quorum {
+            ("start the cluster on the missing nodes".to_owned(), Some("rota cluster start".into()))
+        } else {
+            let id = &services.first()?.id;
+            let mut instances = report.resources.iter().filter(|one| *id == leaf(&one.id));
+            let (cause, step, command) =
+                step_for_resource(report, instances.find(|one| is_affected(report, one))?);
+            causes.push(cause);
+            (step.to_owned(), Some(command))
+        };
+        Some(Self { services, causes, next_step, command })
+    }
+}
+
+/// Why the configuration may keep an unclean node from being fenced. Empty if no node is unclean.
+pub fn fencing_obstacles(report: &StatusReport) -> Vec<String> {
+    if unclean_nodes(report).is_empty() {
+        return Vec::new();
+    }
+    let mut obstacles = Vec::new();
+    if report.warnings.iter().any(|warning| warning.starts_with("maintenance mode:")) {
+        obstacles.push("no node is fenced while the cluster is in maintenance mode".to_owned());
+    }
+    let disabled = report.resources.iter().filter(|one| is_fence_device(one) && one.disabled);
+    let disabled: Vec<&str> = disabled.map(|device| device.id.as_str()).collect();
+    if !disabled.is_empty() {
+        obstacles.push(format!("disabled fence devices cannot be used: {}", disabled.join(", ")));
+    }
+    obstacles
+}
+
+fn unclean_nodes(report: &StatusReport) -> Vec<&NodeReport> {
+    report.nodes.iter().filter(|node| node.state == NodeCondition::Unclean).collect()
+}
+
+fn is_fence_device(resource: &ResourceReport) -> bool {
+    resource.agent.starts_with("stonith:")
+}
+
+fn is_affected(report: &StatusReport, resource: &ResourceReport) -> bool {
+    // Without quorum the scheduler gives no reasons, so a stopped resource does not count as down.
+    let is_stopped_for_quorum = !report.quorum && resource.nodes.is_empty() && !resource.disabled;
+    is_stopped_for_quorum || resource.health(&report.nodes).needs_attention()
+}
+
+fn affected_services(report: &StatusReport) -> Vec<Affected> {
+    let mut positions = BTreeMap::new();
+    let mut services = Vec::new();
+    for resource in report.resources.iter().filter(|one| !is_fence_device(one)) {
+        let id = leaf(&resource.id);
+        let position = *positions.entry(id).or_insert_with(|| {
+            services.push(Affected { id: id.into(), affected: 0, active: 0 });
+            services.len() - 1
+        });
+        if is_affected(report, resource) {
+            services[position].affected += 1;
+        } else if resource.is_active(&report.nodes) {
+            services[position].active += 1;
+        }
+    }
+    services.retain(|service| service.affected > 0);
+    services.sort_by_key(|service| service.active > 0);
+    services
+}
+
+fn step_for_unclean(report: &StatusReport, unclean: &[&NodeReport]) -> (String, Option<String>) {
+    let is_being_fenced = |node: &NodeReport| {
+        report.fencing_now.iter().any(|now| now.target == node.name && !now.stuck)
+    };
+    let Some(node) = unclean.iter().find(|node| !is_being_fenced(node)) else {
+        return (
+            "wait: fencing is in progress, and recovery follows automatically".to_owned(),
+            None,
+        );
+    };
+    // One of two voters regains quorum by a confirmation; a larger cluster refuses one without quorum.
+    if !report.quorum && report.nodes.iter().filter(|node| node.votes).count() > 2 {
+        let step = "restore the lost nodes or their links. Only if they are permanently lost, run";
+        return (step.to_owned(), Some("rota cluster recover".to_owned()));
+    }
+    let name = &node.name;
+    let step = format!("verify that {name} is powered off, then confirm its fencing");
+    (step, Some(format!("rota stonith confirm {name}")))
+}
+
+/// The cause, the next step and its command.
+fn step_for_resource(
+    report: &StatusReport,
+    resource: &ResourceReport,
+) -> (String, &'static str, String) {
+    let id = leaf(&resource.id);
+    if let Some(failure) = report.failures.iter().find(|failure| leaf(&failure.resource) == id) {
+        let reason = if failure.reason.is_empty() { "no reason given" } else { &failure.reason };
+        return (
+            format!("{} failed on {}: {reason}", failure.key, failure.node),
+            "fix the cause, then clear the failure",
+            format!("rota resource cleanup {id}"),
+        );
+    }
+    let why = resource.why.as_deref().unwrap_or("it has failed");
+    let cause = why.split(" -> ").next().unwrap_or(why).trim_end();
+    (format!("{id}: {cause}"), "find out what blocks it", format!("rota resource why {id}"))
+}
