@@ -4,7 +4,7 @@ use std::cell::OnceCell;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use rota_fencing_devices::{Params, Registry};
+use rota_fencing_devices::{Kind, Params, Registry};
 use rota_runner::metadata::Metadata;
 
 use crate::edit::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
@@ -204,12 +204,12 @@ impl HostAgents {
 
 /// What Pacemaker says of systemd units, which cannot speak for themselves.
 fn unit() -> AgentInfo {
-    with_times("a unit of systemd", "100s", "60s")
+    with_times("A systemd unit", "100s", "60s")
 }
 
 /// The same of init scripts.
 fn script() -> AgentInfo {
-    with_times("an init script", "15s", "15s")
+    with_times("An LSB init script", "15s", "15s")
 }
 
 fn with_times(summary: &str, timeout: &str, interval: &str) -> AgentInfo {
@@ -284,6 +284,8 @@ fn ocf(program: &Path) -> Option<AgentInfo> {
         .map(|p| Parameter {
             name: p.name,
             required: p.required,
+            choices: if p.kind == "boolean" { booleans() } else { p.choices },
+            is_deprecated: p.deprecated.is_some(),
             same_as: p.deprecated.and_then(|newer| newer.into_iter().next()),
             default: p.default,
             meaning: if p.longdesc.is_empty() { p.shortdesc } else { p.longdesc },
@@ -293,6 +295,10 @@ fn ocf(program: &Path) -> Option<AgentInfo> {
     let actions = metadata.actions.into_iter().map(action).collect();
     let (summary, description) = (metadata.shortdesc, metadata.longdesc);
     Some(AgentInfo { summary, description, parameters, actions, ..AgentInfo::default() })
+}
+
+fn booleans() -> Vec<String> {
+    vec!["true".to_owned(), "false".to_owned()]
 }
 
 fn action(spec: rota_runner::metadata::ActionSpec) -> Action {
@@ -325,6 +331,12 @@ fn fence_agent(name: &str) -> Option<AgentInfo> {
             default: p.default.as_ref().map(ToString::to_string),
             meaning: p.short.to_string(),
             kind: Some(p.kind.clone()),
+            choices: match &p.kind {
+                Kind::Boolean => booleans(),
+                Kind::Select(choices) => choices.iter().map(ToString::to_string).collect(),
+                Kind::String | Kind::Integer | Kind::Second => Vec::new(),
+            },
+            is_deprecated: p.deprecated,
         })
         .collect();
     let (summary, description) = (metadata.short.to_string(), metadata.long.to_string());

@@ -57,8 +57,8 @@ def agree(page: Page, command: str, follows: str) -> None:
     dialog = page.get_by_role("dialog")
     expect(dialog.get_by_role("heading")).to_have_text(command)
     expect(dialog).to_contain_text(follows)
-    dialog.get_by_role("button", name="Do it").click()
-    expect(dialog.get_by_role("button", name="Do it")).to_have_count(0)
+    dialog.get_by_role("button", name="Apply").click()
+    expect(dialog.get_by_role("button", name="Apply")).to_have_count(0)
     expect(dialog.locator("pre")).to_be_visible()
     expect(dialog.locator(".bad")).to_have_count(0)
     dialog.get_by_role("button", name="Close").click()
@@ -97,7 +97,7 @@ def a_node_is_emptied_and_used_again(page: Page) -> None:
     card = page.locator("#nodes li", has_text="n3")
     expect(card).to_contain_text("standby")
     page.get_by_role("button", name="n3", exact=True).click()
-    page.get_by_role("dialog").get_by_role("button", name="Use it again").click()
+    page.get_by_role("dialog").get_by_role("button", name="Unstandby").click()
     agree(page, "rota node unstandby n3", "hange")
     expect(card).to_contain_text("online")
 
@@ -109,7 +109,7 @@ def a_change_is_taken_back(page: Page) -> None:
     row = page.locator("#changes tr", has_text="batch-limit=7").first
     expect(row).to_be_visible()
     picture(page, "changes")
-    row.get_by_role("button", name="Take back").click()
+    row.get_by_role("button", name="Undo").click()
     agree(page, re.compile("rota history undo"), "batch-limit")
     shown = sandbox("exec", "n2", "property", "config", "--output-format", "text")
     assert "batch-limit=7" not in shown, shown
@@ -120,6 +120,7 @@ def refusals_say_why(page: Page) -> None:
     page.keyboard.press("1")
     page.get_by_role("button", name="web", exact=True).click()
     dialog = page.get_by_role("dialog")
+    dialog.get_by_text("Why it is placed this way").click()
     expect(dialog.locator("pre")).to_contain_text("web")
     picture(page, "service")
     dialog.get_by_role("button", name="Close").click()
@@ -145,7 +146,7 @@ def a_service_that_came_back_late_did_come_back(page: Page) -> None:
     page.keyboard.press("2")
     with as_if(page, "events.json", lambda _: late):
         told = page.locator("#episodes .bad")
-        expect(told).to_have_text(["db was away for 1 min 0 s; web did not come back"])
+        expect(told).to_have_text(["db was unavailable for 1 min 0 s; web has not recovered"])
 
 
 def a_failure_has_one_time(page: Page) -> None:
@@ -177,11 +178,11 @@ def a_power_cut_is_seen(page: Page, host: str) -> None:
     sandbox("kill", host)
     page.keyboard.press("2")
     expect(page.locator("#episodes")).to_contain_text(f"fencing of {host}")
-    expect(page.locator("#episodes")).to_contain_text("was away for")
+    expect(page.locator("#episodes")).to_contain_text("was unavailable for")
     picture(page, "timeline")
     page.keyboard.press("3")
     expect(page.locator("#fenced")).to_contain_text(host)
-    page.get_by_role("button", name="Try all devices").click()
+    page.get_by_role("button", name="Check all devices").click()
     expect(page.locator("#reach table")).to_be_visible()
     picture(page, "fencing")
     page.keyboard.press("5")
@@ -217,7 +218,7 @@ def main() -> None:
         what_is_old_is_said_to_be_old(page)
         a_power_cut_is_seen(page, "n2")
         page.get_by_role("button", name="Sign out").click()
-        expect(page.locator("#me")).to_contain_text("read only")
+        expect(page.locator("#me")).to_contain_text("Read-only")
         browser.close()
         assert not wrong, wrong
 

@@ -12,9 +12,11 @@ quick             quick          the fast Rust tests
 tests             ci,full        all Rust tests except the long ones below
 sandbox           ci,full        ./sandbox: a power cut moves the service
 browser           ci,full        the web UI in Chromium
+browser-config    ci,full        its forms under ACLs, a power cut with a dead BMC, and 1,000 nodes
 lab               -              only the lab's part of 'tests'
 sim               -              only the simulator's part of 'tests'
 packages          full           the Debian package under lintian, and a failover from it and from the RPM
+cargo-install     full           a failover with the programs from 'cargo install --git'
 upgrade           full           lab: mixed clusters with earlier releases
 recover           full           lab: recovery from one surviving disk
 pairs             full           lab: two nodes, with and without a witness
@@ -158,6 +160,12 @@ suite_sandbox() {
 }
 
 suite_browser() { playwright tests/browser/page.py; }
+
+suite_browser_config() {
+    require_root
+    playwright tests/browser/configuration.py
+}
+
 suite_lab() { nextest -E 'package(rota-lab)'; }
 suite_sim() { nextest -E 'package(rota-sim)'; }
 suite_seeds() { nextest --ignore-default-filter -E 'package(rota-sim) & test(/^seeds::long_/)'; }
@@ -170,6 +178,11 @@ suite_packages() {
     require_packages lintian:lintian rpm:rpmbuild rpm2cpio:rpm2cpio cpio:cpio
     build_release
     tests/packages
+}
+
+suite_cargo_install() {
+    install_packages build-essential:cc git:git
+    tests/cargo-install --debug
 }
 
 suite_upgrade() {

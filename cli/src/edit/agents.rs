@@ -94,6 +94,10 @@ pub struct Parameter {
     pub meaning: String,
     /// What values a fence agent takes; of others nobody looks at them.
     pub kind: Option<Kind>,
+    /// The values to offer in a form; empty for free text.
+    pub choices: Vec<String>,
+    /// Whether the agent advises against it.
+    pub is_deprecated: bool,
 }
 
 /// An operation of an agent.
@@ -115,7 +119,8 @@ pub(super) fn parse(text: &str, agents: &dyn AgentMetadata) -> Result<AgentSpec,
         provider: provider.map(str::to_owned),
         agent: agent.to_owned(),
     };
-    let bad = |advice: &str| UserError::refused(format!("'{text}' names no agent"), advice);
+    let bad =
+        |advice: &str| UserError::refused(format!("'{text}' is not a valid agent name"), advice);
     let (class, rest) = match text.split_once(':') {
         Some((class, rest)) if !rest.is_empty() => (class, rest),
         Some(_) => return Err(bad("write class:provider:agent, such as ocf:heartbeat:IPaddr2")),

@@ -1,8 +1,11 @@
 //! Agents on this host: `rota resource list`, `describe`, and the same of fence agents.
 
-use super::agents::{AgentInfo, AgentSpec, parse};
+use rota_cib::secret::is_secret;
+use serde_json::{Value, json};
+
+use super::agents::{AgentInfo, AgentSpec, Parameter, parse};
 use super::resource::default_operations;
-use super::work::Work;
+use super::work::{Format, Work};
 use crate::error::UserError;
 
 /// Classes of agents for services.
@@ -70,6 +73,10 @@ fn describe(work: &mut Work<'_>, agent: &AgentSpec, heading: &str) -> Result<(),
         let names = names.iter().map(String::as_str);
         return Err(UserError::not_found("agent", &shown(agent), names));
     };
+    if work.format(&[Format::Text, Format::Json])? == Format::Json {
+        work.json(&as_json(agent, &info));
+        return Ok(());
+    }
     work.line(format!("{} - {}", shown(agent), one_line(&info.summary)));
     if !info.description.trim().is_empty() {
         work.line(format!("\n{}", info.description.trim()));
@@ -86,6 +93,26 @@ fn describe(work: &mut Work<'_>, agent: &AgentSpec, heading: &str) -> Result<(),
     Ok(())
 }
 
+fn as_json(agent: &AgentSpec, info: &AgentInfo) -> Value {
+    let parameter = |parameter: &Parameter| {
+        json!({
+            "name": parameter.name,
+            "description": one_line(&parameter.meaning),
+            "required": parameter.required,
+            "deprecated": parameter.is_deprecated,
+            "secret": is_secret(&parameter.name),
+            "default": parameter.default,
+            "choices": parameter.choices,
+        })
+    };
+    json!({
+        "name": shown(agent),
+        "summary": one_line(&info.summary),
+        "description": info.description.trim(),
+        "parameters": Value::from_iter(info.parameters.iter().map(parameter)),
+    })
+}
+
 fn options(work: &mut Work<'_>, info: &AgentInfo, heading: &str) {
     if info.parameters.is_empty() {
         return;
@@ -95,7 +122,7 @@ fn options(work: &mut Work<'_>, info: &AgentInfo, heading: &str) {
         let required = if parameter.required { " (required)" } else { "" };
         let default = parameter.default.as_ref().filter(|default| !default.is_empty());
         let default = default.map(|default| format!(" (default: {default})")).unwrap_or_default();
-        let other = parameter.same_as.as_ref().map(|other| format!(" (the same as '{other}')"));
+        let other = parameter.same_as.as_ref().map(|other| format!(" (alias of '{other}')"));
         let meaning = one_line(&parameter.meaning) + &other.unwrap_or_default();
         work.line(format!("  {}{required}: {meaning}{default}", parameter.name));
     }

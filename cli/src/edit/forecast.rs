@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use rota_cib::change::{Author, apply};
 use rota_cib::constraint::Role;
+use rota_cib::secret::VEIL;
 use rota_cib::status::PENDING;
 use rota_cib::{Cib, Config, Text};
 use rota_ids::{NodeName, WallTime};
@@ -66,7 +67,7 @@ impl Forecast {
         }
         let text = match self.is_brief {
             true => others.iter().map(|id| format!("{id}\n")).collect(),
-            false => shown(&plan),
+            false => shown(&plan, &context.cib.config, &after.config),
         };
         Ok(Outcome { text: outcome.text + &text, messages: outcome.messages, ..Outcome::default() })
     }
@@ -75,7 +76,8 @@ impl Forecast {
 /// What another configuration would lead to, for people.
 pub fn consequences(cib: &Cib, config: &Config, now: WallTime) -> String {
     let options = Restraint::default().into_options(rota_settings::system_zone());
-    shown(&rota_policy::plan(&Cib { config: config.clone(), ..cib.clone() }, now, &options))
+    let plan = rota_policy::plan(&Cib { config: config.clone(), ..cib.clone() }, now, &options);
+    shown(&plan, &cib.config, config)
 }
 
 /// When a Cib is looked at: a stored one as of the time when it was stored.
@@ -131,12 +133,28 @@ fn affected(plan: &Plan, strict: bool) -> BTreeSet<Text> {
 }
 
 /// A plan for people.
-fn shown(plan: &Plan) -> String {
-    if plan.summary.is_empty() {
+fn shown(plan: &Plan, before: &Config, after: &Config) -> String {
+    let lines = plan.summary.iter().filter(|line| !is_due_to_redaction(line, before, after));
+    let lines: String = lines.map(|line| format!("  {line}\n")).collect();
+    if lines.is_empty() {
         return "No resource would start, stop or move.\n".to_owned();
     }
-    let lines = plan.summary.iter().map(|line| format!("  {line}\n"));
-    format!("What would change:\n{}", lines.collect::<String>())
+    format!("What would change:\n{lines}")
+}
+
+/// Users other than root get placeholders for fence device passwords, which the scheduler takes for a changed
+/// definition. The cluster schedules with the real passwords, and restarts nothing.
+fn is_due_to_redaction(line: &str, before: &Config, after: &Config) -> bool {
+    let mut words = line.split_whitespace();
+    let (Some("Restart" | "Reload"), Some(id)) = (words.next(), words.next()) else { return false };
+    if !line.contains("definition change") && !line.contains("parameters changed") {
+        return false;
+    }
+    let [old, new] = [before, after].map(|config| {
+        config.all_primitives().find(|primitive| primitive.id == id).map(|it| &it.parameters)
+    });
+    let mut pairs = old.into_iter().flatten().flat_map(|set| &set.pairs);
+    old == new && pairs.any(|pair| pair.value.as_deref() == Some(VEIL))
 }
 
 /// Where a resource is, in the role that is meant.

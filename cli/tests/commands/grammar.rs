@@ -188,10 +188,11 @@ fn names_stand_for_what_serves_and_configurations_for_what_would_follow() {
 /// The page has `rota` run, and nobody reads there what an option is called by now.
 #[test]
 fn whatever_the_page_asks_for_is_a_command() {
-    for words in rota_lookout::web::commands::all() {
-        let given: Vec<String> = words.iter().map(ToString::to_string).collect();
+    let commands = rota_lookout::web::commands::all();
+    let commands = commands.map(|words| words.iter().map(ToString::to_string).collect());
+    for given in commands.chain(rota_lookout::web::edits::examples()) {
         let read = app::parse(&given);
-        assert!(read.is_ok(), "{}: {:?}", words.join(" "), read.err());
+        assert!(read.is_ok(), "{}: {:?}", given.join(" "), read.err());
     }
 }
 

@@ -32,8 +32,8 @@ pub const QUESTION_PATIENCE: Duration = Duration::from_secs(10);
 /// How long a connection may last, whatever comes over it: who reads slowly gives their place back.
 pub const CONNECTION_LIFE: Duration = Duration::from_secs(600);
 
-/// The longest question: a command with two names.
-pub const QUESTION_BYTES_MAX: usize = 4 << 10;
+/// The longest request: a form with the parameters of an agent.
+pub const QUESTION_BYTES_MAX: usize = 32 << 10;
 
 /// The longest name of a node or a resource that is taken from a browser.
 pub const NAME_BYTES_MAX: usize = 256;
@@ -41,8 +41,8 @@ pub const NAME_BYTES_MAX: usize = 256;
 /// Commands that run for browsers at the same time.
 pub const COMMANDS_MAX: usize = 8;
 
-/// What is kept of what a command says.
-pub const ANSWER_BYTES_MAX: u64 = 4 << 20;
+/// The longest output of a command: the configuration of several thousand resources, as JSON.
+pub const ANSWER_BYTES_MAX: u64 = 16 << 20;
 
 /// How long a command may take: a restart waits for the service.
 pub const COMMAND_PATIENCE: Duration = Duration::from_secs(300);

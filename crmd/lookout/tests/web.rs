@@ -5,6 +5,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use rota_lookout::limits::QUESTION_BYTES_MAX;
 use rota_lookout::web::commands::Runner;
 use rota_lookout::web::{Document, Door, FullNames, Guest, Guests, Refused, Source, serve};
 use tokio::net::TcpListener;
@@ -134,6 +135,7 @@ fn strangers_change_nothing_and_foreign_pages_read_nothing() {
     let ask = |method, path, host| code(&served.ask(method, path, host)).to_owned();
     assert_eq!(ask("POST", "/status.json", "127.0.0.1"), "405");
     assert_eq!(ask("POST", "/command", "127.0.0.1"), "401");
+    assert_eq!(ask("POST", "/edit", "127.0.0.1"), "401");
     assert_eq!(ask("GET", "/etc/passwd", "127.0.0.1"), "404");
     assert_eq!(ask("GET", "/status.json", "evil.example.org:9611"), "421");
     assert_eq!(ask("POST", "/session", "evil.example.org:9611"), "421");
@@ -172,7 +174,7 @@ fn who_has_signed_in_sees_theirs_and_has_rota_run() {
         "{done}"
     );
     assert_eq!(code(&command(r#"{"command":"cluster destroy"}"#)), "400");
-    assert_eq!(code(&command(&" ".repeat(5_000))), "413");
+    assert_eq!(code(&command(&" ".repeat(QUESTION_BYTES_MAX + 1))), "413");
 
     assert_eq!(code(&served.with_key("DELETE", "/session", &key, "")), "204");
     assert_eq!(code(&get("/status.json")), "401");
@@ -205,4 +207,20 @@ fn a_wrong_ticket_opens_nothing() {
     assert_eq!(code(&served.say("POST /session HTTP/1.1\r\nHost: n1", "guessed")), "403");
     // Where everybody reads, an ended key is still said to have ended.
     assert_eq!(code(&served.with_key("GET", "/status.json", "guessed", "")), "401");
+}
+
+#[test]
+fn an_edit_passes_its_password_on_standard_input() {
+    let served = served(false);
+    let key = served.key_for(&["/bin/sh", "-c", "echo \"$*\"; cat >&2", "rota"]);
+    let form = r#"{"edit":"stonith update","names":["f"],"values":[["password","x y"]]}"#;
+    let answer = served.with_key("POST", "/edit", &key, form);
+    assert!(
+        answer.contains(r#""notes":"x y\n","text":"stonith update f password=-\n""#),
+        "{answer}"
+    );
+    assert_eq!(
+        code(&served.with_key("POST", "/edit", &key, r#"{"edit":"stonith update"}"#)),
+        "400"
+    );
 }

@@ -78,8 +78,8 @@ pub(super) const VERBS: &[Verb] = &[
     .needing(Needs::NoCluster),
     Verb::question(
         "resource describe",
-        "[CLASS:[PROVIDER:]]AGENT [--full]",
-        "Describe a resource agent and its parameters",
+        "[CLASS:[PROVIDER:]]AGENT [--full] [--output-format FORMAT]",
+        "Describe a resource agent and its parameters (text or json)",
         catalog::describe_service,
     )
     .needing(Needs::NoCluster),
@@ -224,23 +224,23 @@ pub(super) const VERBS: &[Verb] = &[
     Verb::edit(
         "resource cleanup",
         "[ID] [node=NODE] [operation=ACTION [interval=TIME]] [--strict]",
-        "Clear failures, so that the cluster tries again\n\nA group member stands for its whole \
-         group, except with --strict.",
+        "Clear failures, so that the cluster tries again\n\nFor a group member this applies to the whole group, \
+         except with --strict.",
         |work, words| cleanup(work, words, Depth::Failures),
     )
     .needing(Needs::Histories),
     Verb::edit(
         "resource refresh",
         "[ID] [node=NODE] [--strict]",
-        "Clear the operation history and probe again\n\nA group member stands for its whole \
-         group, except with --strict.",
+        "Clear the operation history and probe again\n\nFor a group member this applies to the whole group, \
+         except with --strict.",
         |work, words| cleanup(work, words, Depth::Everything),
     )
     .needing(Needs::Histories),
     Verb::question(
         "resource failcount",
         FAILCOUNT_FORMS,
-        "Show or reset fail counts\n\nA reset is a cleanup.",
+        "Show or reset fail counts\n\nA reset has the same effect as 'resource cleanup'.",
         failcount,
     )
     .changing_if(is_reset)

@@ -102,10 +102,12 @@ impl WebServer {
             thread::Builder::new().name("page".to_owned()).spawn(move || serve(endpoints))?;
         }
         let program = std::env::current_exe().context("could not locate rotad")?;
-        let rota = Runner {
-            program: vec![program.with_file_name("rota").to_string_lossy().into_owned()],
-            environment: config::environment(settings),
-        };
+        let mut environment = config::environment(settings);
+        // The forms must describe the agents that this daemon runs.
+        let ocf_root = settings.ocf_root.as_ref().map(|root| root.to_string_lossy().into_owned());
+        environment.extend(ocf_root.map(|root| ("OCF_ROOT".to_owned(), root)));
+        let program = vec![program.with_file_name("rota").to_string_lossy().into_owned()];
+        let rota = Runner { program, environment };
         Ok(Arc::new(Self { documents, guests, login, rota }))
     }
 
@@ -118,7 +120,7 @@ impl WebServer {
     pub fn link(&self, user: User) -> Result<WebLinkReply, Status> {
         let Some(Login { address, fingerprint, is_listening }) = &self.login else {
             return Err(Status::failed_precondition(
-                "the web UI is not enabled. Add at the top of this host's rotad.toml: web = \
+                "the web UI is not enabled. Set in /etc/rota/rotad.toml.d/web.toml: web = \
                  \"ADDRESS:9612\" (remote access over TLS) or metrics = \"127.0.0.1:9611\" \
                  (local access, or through ssh -L); then: systemctl reload rotad",
             ));

@@ -8,7 +8,7 @@ use std::process::Stdio;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde::{Deserialize, Serialize};
-use tokio::io::{AsyncRead, AsyncReadExt};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::process::Command;
 
 use crate::limits::{ANSWER_BYTES_MAX, COMMAND_PATIENCE, NAME_BYTES_MAX};
@@ -51,6 +51,22 @@ const VERBS: &[Verb] = &[
     Verb::change("resource cleanup", 1),
     Verb::change("resource manage", 1),
     Verb::change("resource unmanage", 1),
+    Verb::change("resource delete", 1),
+    Verb::change("resource op delete", 1),
+    Verb::change("resource group add", 2),
+    Verb::change("resource group delete", 2),
+    Verb::change("resource clone", 1),
+    Verb::change("resource promotable", 1),
+    Verb::change("resource unclone", 1),
+    Verb::change("constraint delete", 1),
+    Verb::change("stonith enable", 1),
+    Verb::change("stonith disable", 1),
+    Verb::change("stonith delete", 1),
+    Verb::at_once("config", 0, &[JSON]),
+    Verb::at_once("resource list", 0, &["--nodesc"]),
+    Verb::at_once("stonith list", 0, &["--nodesc"]),
+    Verb::at_once("resource describe", 1, &[JSON]),
+    Verb::at_once("stonith describe", 1, &[JSON]),
     Verb { does: &["--yes"], ..Verb::change("history undo", 1) },
     Verb::at_once("stonith fence", 1, &[]),
     Verb::at_once("stonith confirm", 1, &["--i-verified-it-is-off"]),
@@ -99,6 +115,13 @@ pub enum Unknown {
     Plan,
 }
 
+/// Whether `rota` reads the text as a name. A leading dash would make it an option, and `=` a setting.
+pub(super) fn is_name(text: &str) -> bool {
+    (1..=NAME_BYTES_MAX).contains(&text.len())
+        && !text.starts_with('-')
+        && !text.contains(|c: char| c == '=' || c.is_control())
+}
+
 impl Wanted {
     /// The words behind `rota`.
     ///
@@ -106,17 +129,11 @@ impl Wanted {
     /// When the page has no such command.
     pub fn words(&self) -> Result<Vec<&str>, Unknown> {
         let verb = VERBS.iter().find(|verb| verb.words == self.command).ok_or(Unknown::Command)?;
-        // What begins with a dash would be an option, what has a sign of equality a setting.
-        let is_name = |name: &String| {
-            (1..=NAME_BYTES_MAX).contains(&name.len())
-                && !name.starts_with('-')
-                && !name.contains(|c: char| c == '=' || c.is_control())
-        };
         let count = self.names.len();
         if count > verb.names_max || (count == 0) != (verb.names_max == 0) {
             return Err(Unknown::Names);
         }
-        if !self.names.iter().all(is_name) {
+        if !self.names.iter().all(|name| is_name(name)) {
             return Err(Unknown::Names);
         }
         let options = match self.plan {
@@ -157,18 +174,34 @@ impl Answer {
 impl Runner {
     /// Runs `rota WORDS…` to its end, or until nobody would wait any longer.
     pub async fn run(&self, words: &[impl AsRef<OsStr> + Sync]) -> Answer {
+        self.run_with_input(words, "").await
+    }
+
+    /// Like [`Self::run`], with this standard input.
+    pub async fn run_with_input(&self, words: &[impl AsRef<OsStr> + Sync], input: &str) -> Answer {
         let Some((program, first)) = self.program.split_first() else {
             return Answer::failed("the program 'rota' was not found".to_owned());
         };
         let mut command = Command::new(program);
         command.args(first).args(words).env_clear().envs(&self.environment).current_dir("/");
-        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = match command.spawn() {
             Ok(child) => child,
             Err(error) => return Answer::failed(format!("{program} cannot be run: {error}")),
         };
         let (out, notes) = (child.stdout.take(), child.stderr.take());
-        let all = async { tokio::join!(read(out), read(notes), child.wait()) };
+        let stdin = child.stdin.take();
+        let write = async move {
+            // A command that fails early closes the pipe, and reports its own error.
+            if let Some(mut stdin) = stdin {
+                let _ = stdin.write_all(input.as_bytes()).await;
+            }
+        };
+        let all = async {
+            let ((), text, notes, status) =
+                tokio::join!(write, read(out), read(notes), child.wait());
+            (text, notes, status)
+        };
         match tokio::time::timeout(COMMAND_PATIENCE, all).await {
             Ok((text, notes, Ok(status))) => Answer { good: status.success(), text, notes },
             Ok((_, notes, Err(error))) => Answer::failed(format!("{notes}{error}")),

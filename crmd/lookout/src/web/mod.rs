@@ -3,10 +3,12 @@
 //!
 //! The page is the files in `page/`, built into the program. It asks for two documents again and again: the
 //! report that `rota status` shows, too, and the newest records of the history. Who has signed in
-//! ([`Guests`]) also has `rota` run ([`commands`]); nobody else changes anything.
+//! ([`Guests`]) also has `rota` run ([`commands`], [`edits`]); nobody else changes anything.
 
 pub mod commands;
+pub mod edits;
 mod guests;
+mod options;
 mod routes;
 mod serve;
 mod status;

@@ -19,12 +19,13 @@ use serde_json::json;
 use tokio::sync::Semaphore;
 
 use super::commands::Wanted;
+use super::edits::{Edit, Invocation};
 use super::guests::{Guest, Guests};
-use super::{Document, Refused, Source};
+use super::{Document, Refused, Source, options};
 use crate::limits::{COMMANDS_MAX, QUESTION_BYTES_MAX, QUESTION_PATIENCE};
 
 /// The files of the page, built into the program: path, kind, text.
-const FILES: [(&str, &str, &str); 8] = [
+const FILES: &[(&str, &str, &str)] = &[
     ("/", "text/html", include_str!("page/page.html")),
     ("/page.css", "text/css", include_str!("page/page.css")),
     ("/page.js", "text/javascript", include_str!("page/page.js")),
@@ -33,6 +34,17 @@ const FILES: [(&str, &str, &str); 8] = [
     ("/now.js", "text/javascript", include_str!("page/now.js")),
     ("/past.js", "text/javascript", include_str!("page/past.js")),
     ("/acts.js", "text/javascript", include_str!("page/acts.js")),
+    ("/command.js", "text/javascript", include_str!("page/command.js")),
+    ("/config.js", "text/javascript", include_str!("page/config.js")),
+    ("/config-forms.js", "text/javascript", include_str!("page/config-forms.js")),
+    ("/constraints.js", "text/javascript", include_str!("page/constraints.js")),
+    ("/dependencies.js", "text/javascript", include_str!("page/dependencies.js")),
+    ("/forms.js", "text/javascript", include_str!("page/forms.js")),
+    ("/grid.js", "text/javascript", include_str!("page/grid.js")),
+    ("/impact.js", "text/javascript", include_str!("page/impact.js")),
+    ("/nodes.js", "text/javascript", include_str!("page/nodes.js")),
+    ("/pager.js", "text/javascript", include_str!("page/pager.js")),
+    ("/store.js", "text/javascript", include_str!("page/store.js")),
 ];
 
 const JSON: &str = "application/json";
@@ -73,7 +85,7 @@ struct Here {
 pub fn routes(door: Door) -> Router {
     let here = Here { door, places: Arc::new(Semaphore::new(COMMANDS_MAX)) };
     let mut pages = Router::new();
-    for (path, kind, text) in FILES {
+    for &(path, kind, text) in FILES {
         let kind = HeaderValue::from_str(&format!("{kind}; charset=utf-8"));
         let kind = kind.unwrap_or(HeaderValue::from_static("text/plain"));
         pages = pages.route(path, get(async move || ([(CONTENT_TYPE, kind)], text)));
@@ -82,7 +94,9 @@ pub fn routes(door: Door) -> Router {
         .route("/status.json", get(status))
         .route("/events.json", get(events))
         .route("/session", post(sign_in).delete(sign_out))
+        .route("/options.json", get(async || ([(CONTENT_TYPE, JSON)], options::json())))
         .route("/command", post(command))
+        .route("/edit", post(edit))
         .route(METRICS, get(metrics))
         .layer(middleware::from_fn_with_state(here.clone(), only_as_people_say))
         .fallback(async || {
@@ -127,7 +141,7 @@ async fn sign_in(State(here): State<Here>, ticket: String) -> Response {
     };
     match guests.sign_in(ticket.trim(), Instant::now()) {
         Some((key, guest)) => {
-            tracing::info!(user = guest.name, "signed in at the page");
+            tracing::info!(user = guest.name, "signed in to the web UI");
             let kind = [(CONTENT_TYPE, HeaderValue::from_static(JSON))];
             (kind, json!({ "key": key, "name": guest.name }).to_string()).into_response()
         }
@@ -147,34 +161,53 @@ async fn sign_out(State(here): State<Here>, headers: HeaderMap) -> StatusCode {
 
 async fn command(State(here): State<Here>, headers: HeaderMap, question: String) -> Response {
     let Some(guest) = here.guest(&headers) else { return sign_in_first() };
-    let refused = |why: String| (StatusCode::BAD_REQUEST, why).into_response();
     let wanted: Wanted = match serde_json::from_str(&question) {
         Ok(wanted) => wanted,
-        Err(error) => return refused(error.to_string()),
+        Err(error) => return bad_request(&error),
     };
-    let words: Vec<String> = match wanted.words() {
+    let arguments = match wanted.words() {
         Ok(words) => words.into_iter().map(str::to_owned).collect(),
-        Err(why) => return refused(why.to_string()),
+        Err(why) => return bad_request(&why),
     };
-    let Ok(place) = Arc::clone(&here.places).try_acquire_owned() else {
-        let why = "too many commands from the web UI are running; try again\n";
-        return (StatusCode::SERVICE_UNAVAILABLE, why).into_response();
-    };
-    // Whoever closes the page in the middle of a restart must not end it there: the service would stay off.
-    let run = tokio::spawn(async move {
-        let _place = place;
-        guest.rota.run(&words).await
-    });
-    match run.await {
-        Ok(answer) => {
-            let kind = [(CONTENT_TYPE, HeaderValue::from_static(JSON))];
-            (kind, json!(answer).to_string()).into_response()
-        }
-        Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
+    here.run(guest, Invocation { arguments, input: String::new() }, false).await
+}
+
+async fn edit(State(here): State<Here>, headers: HeaderMap, form: String) -> Response {
+    let Some(guest) = here.guest(&headers) else { return sign_in_first() };
+    match serde_json::from_str::<Edit>(&form).map(|edit| edit.invocation()) {
+        Ok(Ok(invocation)) => here.run(guest, invocation, true).await,
+        Ok(Err(why)) => bad_request(&why),
+        Err(error) => bad_request(&error),
     }
 }
 
+fn bad_request(why: &impl ToString) -> Response {
+    (StatusCode::BAD_REQUEST, why.to_string()).into_response()
+}
+
 impl Here {
+    /// Runs `rota` as the guest. With `echo`, the reply includes the arguments.
+    async fn run(&self, guest: Arc<Guest>, invocation: Invocation, echo: bool) -> Response {
+        let Ok(place) = Arc::clone(&self.places).try_acquire_owned() else {
+            let why = "too many commands from the web UI are running; try again\n";
+            return (StatusCode::SERVICE_UNAVAILABLE, why).into_response();
+        };
+        // Closing the browser in the middle of a restart must not end it there: the service would stay off.
+        let run = tokio::spawn(async move {
+            let _place = place;
+            let Invocation { arguments, input } = invocation;
+            let mut answer = json!(guest.rota.run_with_input(&arguments, &input).await);
+            if echo {
+                answer["arguments"] = json!(arguments);
+            }
+            answer.to_string()
+        });
+        match run.await {
+            Ok(answer) => ([(CONTENT_TYPE, JSON)], answer).into_response(),
+            Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
+        }
+    }
+
     fn guest(&self, headers: &HeaderMap) -> Option<Arc<Guest>> {
         self.door.guests.as_ref()?.find(key(headers)?, Instant::now())
     }

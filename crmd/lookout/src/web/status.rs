@@ -1,5 +1,6 @@
 //! The status document of the web UI.
 
+use rota_eyes::impact::Impact;
 use rota_ids::NodeName;
 use rota_node::report::{Health, Severity, StatusReport};
 use serde::Serialize;
@@ -10,6 +11,8 @@ struct Document<'a> {
     report: &'a StatusReport,
     /// One element for each of the report's resources, in the same order.
     resource_health: Vec<ResourceHealth<'a>>,
+    /// Present during a failure.
+    impact: Option<Impact>,
 }
 
 #[derive(Serialize)]
@@ -29,5 +32,9 @@ pub fn status_json(report: &StatusReport) -> serde_json::Result<String> {
         let active_nodes = resource.active_nodes(&report.nodes).collect();
         ResourceHealth { health, severity: health.severity(), active_nodes }
     });
-    serde_json::to_string(&Document { report, resource_health: resources.collect() })
+    serde_json::to_string(&Document {
+        report,
+        resource_health: resources.collect(),
+        impact: Impact::of(report),
+    })
 }

@@ -1,11 +1,14 @@
 // The cluster as it is: what is wrong, nodes, services.
 
 import { byId, button, count, fill, make, moment } from "./parts.js";
-import { showNode, showService } from "./acts.js";
+import { showService } from "./acts.js";
+import { showNodes } from "./nodes.js";
+import { abridge, paginate } from "./pager.js";
+import { problemsFirst } from "./store.js";
 
-const ROWS_MAX = 2_000;
+const ROWS_MAX = 100;
 
-const TROUBLES_MAX = 20;
+const TROUBLES_MAX = 5;
 
 /** The words of a failure hold the time of its host; here all times are those of the browser. */
 function inOurTime(what, failures) {
@@ -22,29 +25,15 @@ export function showVerdict(report, silence) {
   const busy = report.pending.length > 0 || report.fencing_now.length > 0;
   const idle = report.resources.filter((one) => one.why || !one.managed).length;
   const away = report.nodes.filter((node) => node.state === "offline").map((node) => node.name);
-  const calm = away.length ? `Not in the cluster: ${away.join(", ")}. Nothing else is wrong.`
-    : busy ? "Nothing is wrong; something is going on."
-    : idle ? `Nothing is wrong; ${count(idle, "service")} off or left alone, see below.` : "All is well.";
+  const calm = away.length ? `Offline: ${abridge(away)}. There are no other problems.`
+    : busy ? "No problems. Actions are pending."
+    : idle ? `No problems. Disabled or unmanaged: ${count(idle, "resource")}.` : "All is well.";
   const lines = troubles.slice(0, TROUBLES_MAX).map(({ what, command }) =>
     make("p", "", ...inOurTime(what, report.failures), command ? make("code", "", command) : null));
-  if (troubles.length > lines.length) lines.push(make("p", "", `and ${troubles.length - lines.length} more`));
+  if (troubles.length > lines.length) lines.push(make("p", "", `and ${troubles.length - lines.length} more; see 'rota status'`));
   const verdict = byId("verdict");
   verdict.className = troubles.length ? "bad" : busy || away.length ? "busy" : "good";
   verdict.replaceChildren(...(lines.length ? lines : [make("p", "", calm)]));
-}
-
-const NODE_KINDS = { online: "good", standby: "busy", maintenance: "busy", pending: "busy" };
-
-function nodeCard(report, node) {
-  const running = report.resources.filter((one) => one.active_nodes.includes(node.name)).length;
-  const fencing = report.fencing_now.find((job) => job.target === node.name);
-  const notes = [node.name === report.dc ? "decides (DC)" : "", node.votes ? "" : "has no vote"];
-  const name = button(node.name, () => showNode(report, node), "link", `node ${node.name}`);
-  return make("li", "",
-    make("strong", "", name),
-    make("span", NODE_KINDS[node.state] ?? "bad", node.state), ` · ${count(running, "service")}`,
-    make("small", "", notes.filter(Boolean).join(", ")),
-    fencing ? make("p", "bad", `being fenced: ${fencing.phase}`) : null);
 }
 
 function showDoing(report) {
@@ -74,7 +63,7 @@ function groupRow(report, id, depth) {
   const members = report.resources.filter((one) => one.parents.includes(id));
   const active = members.filter((one) => one.active_nodes.length > 0).length;
   const name = button(id, () => showService(report, id), "link", `service ${id}`);
-  const row = make("tr", "whole", make("td", "", name), make("td", "faint", `${active} of ${members.length} active`),
+  const row = make("tr", "whole", make("td", "", name), make("td", members.some(needsAttention) ? "bad" : "faint", `${active} of ${members.length} active`),
     make("td"), make("td", "wide"));
   row.firstChild.style.paddingLeft = `${depth}rem`;
   return row;
@@ -95,14 +84,16 @@ function serviceRow(report, one) {
 function showServices(report) {
   const wanted = byId("filter").value.toLowerCase().split(/\s+/).filter(Boolean);
   const onlyTrouble = byId("trouble").checked;
-  const found = report.resources.filter((one) => {
+  const found = problemsFirst(report.resources).filter((one) => {
     const text = [one.id, one.agent, state(one)[0], ...one.nodes, ...one.parents].join(" ").toLowerCase();
     return (!onlyTrouble || needsAttention(one)) && wanted.every((word) => text.includes(word));
   });
   byId("count").textContent = `${found.length} of ${report.resources.length}`;
   const rows = [];
   let above = [];
-  for (const one of found.slice(0, ROWS_MAX)) {
+  const { shown, controls } = paginate("resources", found, ROWS_MAX, () => showServices(report));
+  fill(byId("service-pages"), controls);
+  for (const one of shown) {
     rows.push(...openings(one, above).map(([id, depth]) => groupRow(report, id, depth)), serviceRow(report, one));
     above = one.parents;
   }
@@ -117,9 +108,8 @@ function showFailures(report) {
   }));
 }
 
-export function showNow(status) {
-  const report = { ...status, resources: status.resources.map((one, at) => ({ ...one, ...status.resource_health[at] })) };
-  fill(byId("nodes"), report.nodes.map((node) => nodeCard(report, node)));
+export function showNow(report) {
+  showNodes(report);
   showDoing(report);
   showServices(report);
   showFailures(report);

@@ -1,18 +1,23 @@
 // Asks this node again and again, and shows what has changed.
 
 import { byId, button, clock, fill } from "./parts.js";
+import { showService } from "./acts.js";
+import { drawConfig, showConfig } from "./config.js";
+import { showGrid } from "./grid.js";
+import { showImpact } from "./impact.js";
+import { currentReport, storeStatus } from "./store.js";
 import { showNow, showVerdict } from "./now.js";
 import { showAvailability, showChanges, showFenced, showTimeline, tryDevices } from "./past.js";
 import { get, me, signIn, signOut } from "./server.js";
 
 const EVERY_MS = 1_000;
-const VIEWS = ["now", "timeline", "fencing", "changes", "availability"];
+const VIEWS = ["now", "timeline", "fencing", "changes", "availability", "grid", "configuration"];
 /** What a link of `rota web` ends in is longer than any name of a view. */
 const TICKET_LENGTH = 43;
 
 let report = null;
 let answered = Date.now();
-/** Why there was no answer since; null while there are some. */
+/** Why there was no response since; null while there are some. */
 let silence = null;
 
 const judge = () => report && showVerdict(report, silence && { ms: Date.now() - answered, why: silence });
@@ -22,13 +27,15 @@ function show() {
   document.title = `${report.cluster} · Rota`;
   byId("cluster").textContent = report.cluster;
   judge();
+  showImpact(report.impact);
   showNow(report);
+  if (!byId("view-grid").hidden) showGrid(report);
   showFenced(report);
 }
 
 function showMe() {
   const leave = button("Sign out", async () => { await signOut(); showMe(); open(); }, "link", "sign out");
-  const hint = report ? "to be read only; 'rota web' signs you in" : "";
+  const hint = report ? "Read-only. Run 'rota web' to sign in." : "";
   fill(byId("me"), me() ? [`${me()} · `, leave] : [hint]);
 }
 
@@ -55,7 +62,7 @@ function noteAnswer(error) {
   silence = error && (error.status ? error.message : "the daemon does not answer");
   if (!error) answered = Date.now();
   if (error || wasSilent) judge();
-  const from = report ? `as ${report.via} sees it, ${clock(answered)}` : "";
+  const from = report ? `Reported by ${report.via} at ${clock(answered)}` : "";
   const since = report ? `${from} – no answer since (${error?.message})` : error?.message;
   byId("seen").textContent = error ? since : from;
   byId("seen").className = error ? "bad" : "";
@@ -71,8 +78,24 @@ function open() {
     else tab.removeAttribute("aria-current");
   }
   byId("try").hidden = !me();
-  if (name === "changes") showChanges();
   if (name === "availability") showAvailability();
+  show();
+  reload();
+}
+
+/** Reads again what a change of the configuration outdates. */
+function reload() {
+  if (!byId("view-changes").hidden) showChanges();
+  if (!byId("view-configuration").hidden) showConfig((id) => showService(currentReport(), id));
+}
+
+let lastChange;
+
+function noteEvents(events) {
+  showTimeline(events);
+  const change = events.findLast(({ kind }) => kind.is === "change")?.number ?? lastChange;
+  if (change !== lastChange) reload();
+  lastChange = change;
 }
 
 /** Somebody who comes by a link of `rota web` signs in by it; it does not stay in the address. */
@@ -103,12 +126,14 @@ showMe();
 open();
 follow("status.json", (next) => {
   const isFirst = !report;
-  report = next;
+  report = storeStatus(next);
   if (isFirst) showMe();
   show();
 }, noteAnswer);
-follow("events.json", showTimeline, () => {});
-byId("filter").addEventListener("input", show);
+follow("events.json", noteEvents, () => {});
+for (const id of ["filter", "node-filter", "all-nodes", "grid-resources", "grid-nodes"]) byId(id).addEventListener("input", show);
+byId("config-filter").addEventListener("input", drawConfig);
+document.addEventListener("configuration-changed", reload);
 byId("trouble").addEventListener("change", show);
 byId("try").addEventListener("click", tryDevices);
 window.addEventListener("hashchange", async () => { await enter(); showMe(); open(); });

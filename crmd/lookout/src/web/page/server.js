@@ -36,6 +36,11 @@ export async function run(command, names = [], plan = false) {
   return JSON.parse(await read(await fetch("command", { method: "POST", headers: headers(), body })));
 }
 
+/** Submits a form: its answer is that of `run`, with the command's `arguments`. */
+export async function edit(form) {
+  return JSON.parse(await read(await fetch("edit", { method: "POST", headers: headers(), body: JSON.stringify(form) })));
+}
+
 /** Signs in with what a link of `rota web` ends in. */
 export async function signIn(ticket) {
   const { key, name } = JSON.parse(await read(await fetch("session", { method: "POST", body: ticket })));
