@@ -40,10 +40,10 @@ fn a_board_is_for_one_host() {
         assert!(said(&format!("{command} --force")).is_ok(), "{command}");
     }
     let one = said(&format!("{create} pcmk_host_list=n2"));
-    assert_eq!(one.as_deref(), Ok("'f2' is for n2\nno fence device is configured for n3 yet"));
+    assert_eq!(one.as_deref(), Ok("'f2' can fence n2\nno fence device is configured for n3 yet"));
     // One outlet or two: both are the node's own.
     let strip = "stonith create pdu fence_apc ip=10.0.0.9 pcmk_host_map=n1:1;n2:2,4;n3:3";
-    assert_eq!(said(strip).as_deref(), Ok("'pdu' is for n1, n2, n3"));
+    assert_eq!(said(strip).as_deref(), Ok("'pdu' can fence n1, n2, n3"));
 }
 
 #[test]
@@ -71,4 +71,27 @@ fn what_the_fencer_would_not_understand_is_refused() {
         assert!(refused.contains(problem), "{parameter}: {refused}");
     }
     assert!(said(&format!("{create} pcmk_reboot_timeout=90 pcmk_monitor_retries=3")).is_ok());
+}
+
+#[test]
+fn the_nodes_in_a_delay_map_are_checked() {
+    let delay = |map: &str| said(&format!("stonith update f1 pcmk_delay_base={map}"));
+    assert_eq!(delay("n1:5s;n2:0s").as_deref(), Ok(""));
+    assert_eq!(delay("5s").as_deref(), Ok(""));
+    assert!(delay("n1:5s;n22:1s").unwrap_err().contains("did you mean 'n2'"));
+    assert!(delay("elsewhere:5s").unwrap().contains("'elsewhere' is not a node"));
+    assert!(delay("n1:5s;N1:1s").unwrap_err().contains("'n1' has more than one delay"));
+}
+
+#[test]
+fn disabling_a_fence_device_of_two_nodes_warns_that_the_survivor_stops() {
+    assert_eq!(said("stonith disable f1").as_deref(), Ok(""));
+    let mut pair = cib();
+    pair.config.nodes.pop();
+    for command in ["disable", "delete"] {
+        let words = ["stonith", command, "f1"].map(str::to_owned);
+        let messages = run(&words, &super::on_file(&pair)).unwrap().messages.join("\n");
+        let warning = "n1 has no enabled fence device. If it fails, n2 loses quorum and stops";
+        assert!(messages.contains(warning), "{messages}");
+    }
 }

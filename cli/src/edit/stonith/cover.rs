@@ -1,6 +1,8 @@
 //! For whom a device is, said when it is made: nobody looks before a node is lost.
 
+use rota_cib::node::NodeKind;
 use rota_fencing::{Device, Targets};
+use rota_ids::NodeName;
 
 use super::super::node::node_names;
 use super::super::work::Work;
@@ -20,14 +22,14 @@ pub(in super::super) fn remark_cover(work: &mut Work<'_>, id: &str) {
     match (&device.targets, covered.as_slice()) {
         (Targets::Listed(None), _) => {
             work.remark(format!(
-                "'{id}' is queried for its hosts when it starts: rota stonith check {id}"
+                "'{id}' reports its target nodes when it starts; verify them with: rota stonith check {id}"
             ));
         }
         // They have not joined yet, which has been said.
         (Targets::Static(hosts), []) if !hosts.is_empty() => {}
         (_, []) => work
             .remark(format!("warning: '{id}' fences no node: name its targets in pcmk_host_list")),
-        (_, covered) => work.remark(format!("'{id}' is for {}", covered.join(", "))),
+        (_, covered) => work.remark(format!("'{id}' can fence {}", covered.join(", "))),
     }
     let knows_all = !devices.iter().any(|device| matches!(device.targets, Targets::Listed(None)));
     let is_witness =
@@ -37,5 +39,26 @@ pub(in super::super) fn remark_cover(work: &mut Work<'_>, id: &str) {
     let bare: Vec<&str> = nodes.iter().filter(is_bare).map(String::as_str).collect();
     if knows_all && !bare.is_empty() {
         work.remark(format!("no fence device is configured for {} yet", bare.join(", ")));
+    }
+}
+
+/// Warns if one of two nodes has no enabled fence device: its peer could not keep quorum without it.
+pub(super) fn warn_of_unfenced_peer(work: &mut Work<'_>) {
+    let members = work.config.nodes.iter().filter(|node| node.kind != Some(NodeKind::Remote));
+    let members: Vec<NodeName> = members.map(|node| node.uname.as_str().into()).collect();
+    let [first, second] = members.as_slice() else { return };
+    let zone = rota_settings::system_zone();
+    let devices = rota_node::fences::of(&work.config, work.context.now, &zone);
+    // The targets of such a device are known only when it runs.
+    if devices.iter().any(|device| matches!(device.targets, Targets::Listed(None))) {
+        return;
+    }
+    for (target, peer) in [(first, second), (second, first)] {
+        if !devices.iter().any(|device| device.fences(target)) {
+            work.remark(format!(
+                "warning: {target} has no enabled fence device. If it fails, {peer} loses quorum and stops its own \
+                 resources until {target} returns or you run 'rota stonith confirm {target}'"
+            ));
+        }
     }
 }

@@ -37,8 +37,8 @@ pub(super) const VERBS: &[Verb] = &[
     .needing(Needs::NoCluster),
     Verb::question(
         "stonith describe",
-        "AGENT [--full]",
-        "Describe a fence agent and its parameters",
+        "AGENT [--full] [--output-format FORMAT]",
+        "Describe a fence agent and its parameters (text or json)",
         catalog::describe_device,
     )
     .needing(Needs::NoCluster),
@@ -66,7 +66,9 @@ pub(super) const VERBS: &[Verb] = &[
         "Delete fence devices and all references to them",
         |work, ids| {
             check_devices(work, ids)?;
-            resource::delete(work, ids)
+            resource::delete(work, ids)?;
+            cover::warn_of_unfenced_peer(work);
+            Ok(())
         },
     ),
     Verb::edit("stonith enable", "ID…", "Allow the cluster to use fence devices", |work, ids| {
@@ -79,7 +81,9 @@ pub(super) const VERBS: &[Verb] = &[
         "Keep the cluster from using fence devices",
         |work, ids| {
             check_devices(work, ids)?;
-            resource::disable(work, ids)
+            resource::disable(work, ids)?;
+            cover::warn_of_unfenced_peer(work);
+            Ok(())
         },
     ),
     Verb::edit(

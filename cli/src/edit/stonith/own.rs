@@ -1,5 +1,7 @@
 //! Parameters of a device that the fencer reads: for which hosts it is, and how patient to be.
 
+use std::collections::BTreeSet;
+
 use rota_cib::near::nearest;
 use rota_fencing::{Device, TIMEOUT, Targets};
 use rota_ids::NodeName;
@@ -22,6 +24,24 @@ pub(in super::super) fn check_own(
         }
         if let Targets::Static(hosts) = device.targets {
             check_hosts(work, name, hosts.keys())?;
+        }
+        if *name == "pcmk_delay_base" {
+            check_hosts(work, name, device.delay.base_by_node.keys())?;
+            check_one_delay_each(work, value)?;
+        }
+    }
+    Ok(())
+}
+
+/// The fencer would use only one of two delays for the same node.
+fn check_one_delay_each(work: &mut Work<'_>, value: &str) -> Result<(), UserError> {
+    let nodes = node_names(work);
+    let mut seen = BTreeSet::new();
+    let entries = value.split(|c: char| c == ';' || c.is_whitespace());
+    for (host, _) in entries.filter_map(|entry| entry.split_once([':', '='])) {
+        let node = NodeName::canonical(host, nodes.iter().map(String::as_str));
+        if !seen.insert(node.clone()) {
+            work.unless_forced(format!("pcmk_delay_base: '{node}' has more than one delay"))?;
         }
     }
     Ok(())
