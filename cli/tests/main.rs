@@ -14,6 +14,7 @@ mod live;
 mod pcs;
 mod random;
 mod recipes;
+mod reference;
 mod sandbox;
 mod starts;
 mod topologies;

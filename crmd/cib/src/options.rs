@@ -78,7 +78,7 @@ impl Kind {
             Self::Duration => "a duration such as 30s, 5min or PT1H".to_owned(),
             Self::Percentage => "a percentage such as 80%".to_owned(),
             Self::Choice(words) => format!("one of {}", words.join(", ")),
-            Self::Text => "a text".to_owned(),
+            Self::Text => "any text".to_owned(),
         }
     }
 }

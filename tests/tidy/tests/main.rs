@@ -5,5 +5,7 @@
 
 mod layers;
 mod layout;
+mod links;
+mod manual;
 mod source;
 mod tree;

@@ -9,27 +9,38 @@ pub const CLUSTER: &[Known] = &[
         "no-quorum-policy",
         Choice(&["stop", "freeze", "ignore", "demote", "fence", "suicide"]),
         "stop",
-        "What a partition does with its resources when it has no quorum",
+        "What a node without quorum does with its resources: stop them, freeze them as they are, or demote \
+         promoted ones and stop the rest. It never starts any",
     ),
     Known::new(
         "symmetric-cluster",
         Truth,
         "true",
-        "Whether resources may run anywhere unless told otherwise",
+        "If false, a resource runs only where a location constraint allows it",
     ),
-    Known::new("maintenance-mode", Truth, "false", "Suspend all starts, stops and monitors"),
+    Known::new(
+        "maintenance-mode",
+        Truth,
+        "false",
+        "Suspend monitoring and recovery of all resources",
+    ),
     Known::new(
         "start-failure-is-fatal",
         Truth,
         "true",
-        "Whether one failed start bans a resource from the node",
+        "Exclude a node after one failed start, regardless of migration-threshold",
     ),
-    Known::new("enable-startup-probes", Truth, "true", "Probe resources on a node that joins"),
+    Known::new(
+        "enable-startup-probes",
+        Truth,
+        "true",
+        "Accepted for compatibility; a joining node is always probed",
+    ),
     Known::new(
         "shutdown-lock",
         Truth,
         "false",
-        "Keep resources locked to a node that was shut down gracefully",
+        "After a graceful shutdown, keep the node's resources stopped until it returns",
     ),
     Known::new(
         "shutdown-lock-limit",
@@ -41,14 +52,14 @@ pub const CLUSTER: &[Known] = &[
         "stonith-enabled",
         Truth,
         "true",
-        "Whether nodes are fenced; without it split brain is possible",
+        "Fence lost nodes before recovery; without this, split brain is possible",
     )
     .also(&["fencing-enabled", "stonith_enabled"]),
     Known::new(
         "stonith-action",
         Choice(&["reboot", "off", "poweroff"]),
         "reboot",
-        "What fencing does to a node",
+        "Whether fencing reboots a node or leaves it powered off",
     )
     .also(&["fencing-action", "stonith_action"]),
     Known::new(
@@ -90,14 +101,20 @@ pub const CLUSTER: &[Known] = &[
         "fencing-arp-check",
         Truth,
         "false",
-        "Whether one of two nodes fences at once if its peer does not answer ARP",
+        "In a two-node fence race, fence at once if the peer does not answer ARP",
     ),
-    Known::new("startup-fencing", Truth, "true", "Whether nodes never seen are fenced"),
+    Known::new(
+        "startup-fencing",
+        Truth,
+        "true",
+        "Fence nodes that have never been seen. A former member that is missing after a power failure is \
+         fenced in any case",
+    ),
     Known::new(
         "priority-fencing-delay",
         Duration,
         "0",
-        "Delay in favour of the node with the more important resources",
+        "In a fence race, delay the fencing of the node with the higher-priority resources",
     ),
     Known::new(
         "node-pending-timeout",
@@ -110,7 +127,7 @@ pub const CLUSTER: &[Known] = &[
         "batch-limit",
         Integer,
         "0",
-        "Concurrent actions in the whole cluster; 0 adapts to the load",
+        "Concurrent actions in the whole cluster; 0 is unlimited",
     ),
     Known::new(
         "migration-limit",
@@ -120,7 +137,7 @@ pub const CLUSTER: &[Known] = &[
     ),
     Known::new("node-action-limit", Integer, "0", "Concurrent actions per node; 0 means 8"),
     Known::new("load-threshold", Percentage, "80%", "Accepted for compatibility; has no effect"),
-    Known::new("stop-all-resources", Truth, "false", "Stop everything"),
+    Known::new("stop-all-resources", Truth, "false", "Keep all resources stopped"),
     Known::new(
         "stop-orphan-resources",
         Truth,
@@ -148,7 +165,7 @@ pub const CLUSTER: &[Known] = &[
         "node-health-strategy",
         Choice(&["none", "migrate-on-red", "only-green", "progressive", "custom"]),
         "none",
-        "How node health attributes affect placement",
+        "How node attributes whose names begin with #health affect placement",
     ),
     Known::new(
         "node-health-base",
@@ -163,7 +180,8 @@ pub const CLUSTER: &[Known] = &[
         "placement-strategy",
         Choice(&["default", "utilization", "minimal", "balanced"]),
         "default",
-        "How utilization and capacity affect placement",
+        "The default ignores utilization. The others respect node capacity: balanced also spreads the load, \
+         and minimal packs it",
     ),
     Known::new("enable-acl", Truth, "false", "Whether ACLs are enforced"),
     Known::new("cluster-name", Text, "", "The cluster's name, for display and for rules"),
@@ -171,7 +189,7 @@ pub const CLUSTER: &[Known] = &[
         "cluster-recheck-interval",
         Duration,
         "15min",
-        "Longest time between two evaluations of date-based rules",
+        "Maximum time between scheduler runs",
     ),
     Known::new(
         "cluster-infrastructure",

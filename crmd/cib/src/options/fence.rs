@@ -5,7 +5,7 @@ use super::Known;
 
 /// Parameters of fence devices that the fencer itself reads.
 pub const FENCE_DEVICE: &[Known] = &[
-    Known::new("pcmk_host_map", Text, "", "node:plug pairs, separated by ';' or blanks"),
+    Known::new("pcmk_host_map", Text, "", "Node-to-plug mapping, such as node1:1;node2:2,3"),
     Known::new("pcmk_host_list", Text, "", "Nodes that the device can fence"),
     Known::new(
         "pcmk_host_check",
@@ -20,7 +20,7 @@ pub const FENCE_DEVICE: &[Known] = &[
         "The agent's parameter for the target; by default port or plug",
     ),
     Known::new("pcmk_delay_max", Duration, "0", "Maximum random delay before fencing"),
-    Known::new("pcmk_delay_base", Text, "0", "Minimum delay before fencing, or node:delay pairs"),
+    Known::new("pcmk_delay_base", Text, "0", "Fixed delay before fencing, or NODE:DELAY pairs"),
     Known::new(
         "pcmk_action_limit",
         Integer,
@@ -37,13 +37,13 @@ pub const FENCE_DEVICE: &[Known] = &[
     Known::new("pcmk_on_timeout", Duration, "", "How long a power-on may take"),
     Known::new("pcmk_on_retries", Integer, "2", "Power-on attempts within that time"),
     Known::new("pcmk_list_action", Text, "list", "The agent action to use for list"),
-    Known::new("pcmk_list_timeout", Duration, "", "How long a list may take"),
+    Known::new("pcmk_list_timeout", Duration, "", "How long listing the targets may take"),
     Known::new("pcmk_list_retries", Integer, "2", "Attempts to list within that time"),
     Known::new("pcmk_monitor_action", Text, "monitor", "The agent action to use for monitor"),
     Known::new("pcmk_monitor_timeout", Duration, "", "How long a monitor may take"),
     Known::new("pcmk_monitor_retries", Integer, "2", "Attempts to monitor within that time"),
     Known::new("pcmk_status_action", Text, "status", "The agent action to use for status"),
-    Known::new("pcmk_status_timeout", Duration, "", "How long a status may take"),
+    Known::new("pcmk_status_timeout", Duration, "", "How long a status query may take"),
     Known::new("pcmk_status_retries", Integer, "2", "Attempts to get a status within that time"),
     Known::new(
         "provides",

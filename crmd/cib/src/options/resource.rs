@@ -5,60 +5,61 @@ use super::Known;
 
 /// Meta attributes of resources of all kinds.
 pub const META: &[Known] = &[
-    Known::new("priority", Score, "0", "Which resources stay active when not all can run"),
+    Known::new("priority", Score, "0", "Higher values are placed first when not all resources can run"),
     Known::new(
         "target-role",
         Choice(&["Stopped", "Started", "Unpromoted", "Promoted", "Slave", "Master"]),
         "Started",
-        "The role that the cluster should keep it in",
+        "The desired state of the resource",
     )
     .also(&["target_role"]),
-    Known::new("is-managed", Truth, "true", "Whether the cluster starts and stops it")
+    Known::new("is-managed", Truth, "true", "Allow the cluster to start and stop the resource")
         .also(&["is_managed"]),
-    Known::new("maintenance", Truth, "false", "Suspend its starts, stops and monitors"),
+    Known::new("maintenance", Truth, "false", "Suspend both management and monitoring of the resource"),
     Known::new(
         "resource-stickiness",
         Score,
         "0",
-        "Its preference for its current node (1 for clones)",
+        "Score for staying on the current node. Clones default to 1, and a new cluster sets 1 in its \
+         resource defaults",
     )
     .also(&["resource_stickiness"]),
     Known::new(
         "requires",
         Choice(&["nothing", "quorum", "fencing", "unfencing"]),
         "",
-        "What it needs before it starts; fencing, or quorum if fencing is disabled",
+        "Precondition for a start. The default is the strictest that the cluster's fencing setup provides",
     ),
     Known::new(
         "migration-threshold",
         Score,
         "INFINITY",
-        "Failures before it moves off a node; 0 is unlimited",
+        "Failures on a node before the resource moves away; 0 disables the limit",
     )
     .also(&["migration_threshold"]),
-    Known::new("failure-timeout", Duration, "0", "When failures expire; 0 for never")
+    Known::new("failure-timeout", Duration, "0", "Time after which failures expire; 0 means never")
         .also(&["failure_timeout"]),
     Known::new(
         "multiple-active",
         Choice(&["block", "stop_only", "stop_start", "stop_unexpected"]),
         "stop_start",
-        "What to do when it is active on several nodes",
+        "Recovery if the resource is active on several nodes",
     )
     .also(&["multiple_active"]),
     Known::new(
         "critical",
         Truth,
         "true",
-        "Whether its failures may move resources colocated with it",
+        "Allow this resource's failures to move the resources that it is colocated with",
     ),
     Known::new(
         "allow-migrate",
         Truth,
         "",
-        "Whether it can be live-migrated (remote connections: true)",
+        "Move the resource by live migration instead of stop and start",
     )
     .also(&["allow_migrate"]),
-    Known::new("allow-unhealthy-nodes", Truth, "false", "Whether it may run on unhealthy nodes"),
+    Known::new("allow-unhealthy-nodes", Truth, "false", "Ignore node health scores"),
     Known::new(
         "container-attribute-target",
         Text,
@@ -82,36 +83,41 @@ pub const META: &[Known] = &[
         "true",
         "Whether the guest node can be live-migrated",
     ),
-    Known::new("clone-max", Integer, "", "Number of instances; by default the number of nodes")
+    Known::new("clone-max", Integer, "", "Number of clone instances; by default the number of nodes")
         .also(&["clone_max"]),
-    Known::new("clone-node-max", Integer, "1", "Maximum instances per node")
+    Known::new("clone-node-max", Integer, "1", "Maximum clone instances per node")
         .also(&["clone_node_max"]),
     Known::new(
         "clone-min",
         Integer,
         "0",
-        "Instances that must be active before dependent resources start",
+        "Clone instances that must be active before dependent resources start",
     ),
-    Known::new("promoted-max", Integer, "1", "Promoted instances")
+    Known::new("promoted-max", Integer, "1", "Maximum promoted instances of a clone")
         .also(&["master-max", "master_max"]),
     Known::new("promoted-node-max", Integer, "1", "Maximum promoted instances per node")
         .also(&["master-node-max", "master_node_max"]),
-    Known::new("promotable", Truth, "false", "Whether instances can be promoted"),
-    Known::new("globally-unique", Truth, "", "Whether instances differ from each other")
+    Known::new("promotable", Truth, "false", "Allow the instances of a clone to be promoted"),
+    Known::new("globally-unique", Truth, "", "Give the instances of a clone distinct identities")
         .also(&["globally_unique"]),
-    Known::new("notify", Truth, "false", "Whether instances are notified of each other's actions"),
-    Known::new("ordered", Truth, "false", "Whether instances start one after the other"),
+    Known::new("notify", Truth, "false", "Notify all clone instances before and after each start, stop, promotion and demotion"),
+    Known::new("ordered", Truth, "false", "Start the instances of a clone one at a time"),
     Known::new(
         "interleave",
         Truth,
         "false",
-        "Whether dependents wait for the instance on their node only",
+        "When ordered after another clone, wait only for its instance on the same node",
     ),
 ];
 
 /// Attributes of operations, as attributes of `op` or in its meta attributes and `op_defaults`.
 pub const OPERATION: &[Known] = &[
-    Known::new("timeout", Duration, "20s", "The operation's timeout"),
+    Known::new(
+        "timeout",
+        Duration,
+        "20s",
+        "Time after which the operation is killed and counts as failed",
+    ),
     Known::new(
         "on-fail",
         Choice(&[
@@ -128,7 +134,7 @@ pub const OPERATION: &[Known] = &[
         "The response to a failure; by default restart, and for a stop fence (block if fencing is disabled)",
     ),
     Known::new("enabled", Truth, "true", "Whether the operation is enabled"),
-    Known::new("record-pending", Truth, "true", "Whether the status shows it while it is pending"),
+    Known::new("record-pending", Truth, "true", "Show the operation in the CIB while it runs"),
     Known::new(
         "role",
         Choice(&["Stopped", "Started", "Unpromoted", "Promoted", "Slave", "Master"]),
@@ -136,14 +142,14 @@ pub const OPERATION: &[Known] = &[
         "Run the recurring operation only in this role",
     ),
     Known::new("interval", Duration, "0", "The interval of a recurring operation; 0 for once"),
-    Known::new("start-delay", Duration, "0", "Delay before the first run"),
-    Known::new("interval-origin", Text, "", "A date to which repetitions are aligned"),
+    Known::new("start-delay", Duration, "0", "Delay before the first run of a recurring operation"),
+    Known::new("interval-origin", Text, "", "A time to which the interval is aligned"),
     Known::new(
         "requires",
         Choice(&["nothing", "quorum", "fencing", "unfencing"]),
         "",
         "Deprecated; use the resource's option of this name",
     ),
-    Known::new("description", Text, "", "A sentence for people"),
+    Known::new("description", Text, "", "A comment"),
     Known::new("OCF_CHECK_LEVEL", Integer, "0", "The depth of the agent's monitor check"),
 ];
