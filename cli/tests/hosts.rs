@@ -185,7 +185,7 @@ fn slow_hosts_are_founded_stopped_and_started_from_one_of_them() {
         assert!(said.contains(&format!("{other} has left and its daemon has ended")), "{said}");
     }
     for again in ["cluster stop", "cluster stop --all"] {
-        assert!(hosts.good("n2", again).contains("has left already"), "{again}");
+        assert!(hosts.good("n2", again).contains("has already left"), "{again}");
     }
     hosts.good("n3", "cluster start --all --wait=60");
 
@@ -240,7 +240,7 @@ fn slow_a_node_and_the_cluster_get_other_names_and_lose_nothing() {
         ("cluster node rename n3 m3", "peer"),
         ("cluster node rename n3 n4 --force", "another host"),
         ("cluster node rename-cib n3 m3 --force", "could no longer be fenced"),
-        ("cluster node rename-cib nn3 m3", "nothing refers to nn3"),
+        ("cluster node rename-cib nn3 m3", "does not refer to nn3"),
         ("cluster rename a/b", "not a valid"),
     ] {
         let (code, said) = hosts.run("n1", line);

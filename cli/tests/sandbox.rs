@@ -175,7 +175,7 @@ fn slow_a_host_without_power_is_fenced_and_its_service_moves() {
     // Who asks for it is told the proof, though the host is on again by then.
     let asking = after.split_whitespace().next().unwrap();
     let told = sandbox.say(&["exec", asking, "stonith", "fence", &host]);
-    assert!(told.contains(&format!("{host}: proven off: ")), "{told}");
+    assert!(told.contains(&format!("{host}: fenced: ")), "{told}");
     sandbox.until_all_are_back();
     sandbox.say(&["exec", asking, "stonith", "fence", &host, "--off"]);
     let told = sandbox.say(&["exec", asking, "compat", "stonith_admin", "-H", &host]);
@@ -198,11 +198,11 @@ fn slow_a_host_without_power_is_fenced_and_its_service_moves() {
     for other in others.clone() {
         sandbox.say(&["power", other, "off"]);
     }
-    sandbox.until("a minority stops", |answer| answer == "nobody answers");
+    sandbox.until("a minority stops", |answer| answer == "no response");
     for other in others {
         sandbox.say(&["power", other, "on"]);
     }
-    sandbox.until("with quorum it runs again", |answer| answer != "nobody answers");
+    sandbox.until("with quorum it runs again", |answer| answer != "no response");
 
     sandbox.say(&["down"]);
     assert_eq!(sandbox.processes(), Vec::<String>::new());
@@ -466,7 +466,7 @@ fn slow_every_node_shows_what_is_under_way_and_whoever_waits_is_told_the_truth()
     let runs = said(&on("n2", &["resource", "enable", "g", "--wait"]));
     assert!(runs.contains("g runs on n"), "{runs}");
     for node in ["n1", "n2", "n3"] {
-        assert!(!said(&on(node, &["status"])).contains("Going on"), "{node}");
+        assert!(!said(&on(node, &["status"])).contains("Pending actions"), "{node}");
     }
 }
 

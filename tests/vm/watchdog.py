@@ -63,7 +63,7 @@ class Watchdog:
         self.peer.run("rota property set stonith-watchdog-timeout=30s no-quorum-policy=freeze")
         for node in self.cluster.nodes:
             self.wait_until_armed(node)
-        self.require_refusal("rotad holds the watchdog")
+        self.require_refusal("is using the watchdog")
         self.peer.run(RESOURCES)
         wait_until_idle(self.peer)
 

@@ -108,8 +108,8 @@ impl<'a> Words<'a> {
         match self.arguments.options.iter().find(|(name, _)| !is_read(name)) {
             None => Ok(()),
             Some((name, _)) => Err(UserError::refused(
-                format!("'{name}' has no meaning for this command"),
-                "leave it out",
+                format!("'{name}' does not apply to this command"),
+                "omit it",
             )),
         }
     }

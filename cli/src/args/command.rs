@@ -117,7 +117,7 @@ impl Command {
             }
             (Target::Local, Some(file)) => {
                 return Err(Error::Usage(format!(
-                    "-f has no meaning for 'rota {}'; the compatibility tools take CIB_file={file}",
+                    "-f does not apply to 'rota {}'; the compatibility tools take CIB_file={file}",
                     name()
                 )));
             }

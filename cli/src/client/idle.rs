@@ -41,10 +41,10 @@ impl Client {
             return Ok(());
         }
         let pending = if reply.pending.is_empty() {
-            "this node has no details; run 'rota status' on the DC".to_owned()
+            "this node does not know the pending actions; run 'rota status' on the DC".to_owned()
         } else {
             reply.pending
         };
-        Err(Error::TimedOut(format!("still going on: {pending}")))
+        Err(Error::TimedOut(format!("timed out while actions are still pending: {pending}")))
     }
 }

@@ -90,7 +90,7 @@ fn plan_id(text: &str) -> Result<PlanId, Error> {
     let numbers = text.split_once('/').map(|(term, number)| (term.parse(), number.parse()));
     let Some((Ok(term), Ok(number))) = numbers else {
         return Err(Error::Usage(format!(
-            "'{text}' is not a valid transition; write --plan 3/17, as listed by 'rota history plan'"
+            "'{text}' is not a valid transition; write --plan 3/17, as listed by 'rota history transition'"
         )));
     };
     Ok(PlanId { term, number })
@@ -181,7 +181,7 @@ fn write_text(out: &mut String, plan: &Plan) -> std::fmt::Result {
         writeln!(out, "  {tasks}\n      {cause}")?;
     }
     if !plan.stuck.is_empty() {
-        writeln!(out, "\nWhat stands still:")?;
+        writeln!(out, "\nStopped, blocked or unmanaged resources:")?;
     }
     for stuck in &plan.stuck {
         writeln!(out, "  {}: {}", stuck.resource, stuck.line())?;

@@ -106,7 +106,7 @@ pub fn but_agents_go_on(tool: &str, done: Outcome) -> Outcome {
         Err(failure)
             if failure.code == QUORUM && std::env::var_os("OCF_RESOURCE_INSTANCE").is_some() =>
         {
-            eprintln!("{tool}: {}; going on without", failure.words);
+            eprintln!("{tool}: {}; continuing without the update", failure.words);
             Ok(())
         }
         done => done,

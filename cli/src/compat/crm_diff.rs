@@ -42,8 +42,10 @@ pub fn run(words: &[String]) -> Outcome {
         return Ok(());
     }
     if original.name != other.name {
-        let words =
-            format!("crm_diff: <{}> and <{}> are different things", original.name, other.name);
+        let words = format!(
+            "crm_diff: <{}> and <{}> are different elements and cannot be compared",
+            original.name, other.name
+        );
         return Err(Failure::new(DATA, words));
     }
     let versions = if args.has("no-version") { Versions::LeftOut } else { Versions::Told };

@@ -107,7 +107,7 @@ impl Tool {
             out!("Pacemaker {VERSION}");
             // The agents' shell library takes the second word of every line with "Pacemaker ", so
             // that there must be only one.
-            out!("(this is Rota, which answers in its place)");
+            out!("(provided by Rota for compatibility)");
             return ExitCode::SUCCESS;
         }
         if asks("help", &["--help", "--help-all", "-?"]) {

@@ -25,7 +25,7 @@ pub fn of_edits(edits: &[Edit], back: &[Edit]) -> String {
                 let changed = changed(&old.map_or_else(Vec::new, lines), &lines(item));
                 if changed.is_empty() {
                     let is_same = old.is_some_and(|old| *old == **item);
-                    let what = if is_same { "moved" } else { "has another password" };
+                    let what = if is_same { "moved" } else { "has a changed password" };
                     let _ = writeln!(text, "  {} {what}", item.key().1);
                 }
                 text += &changed;

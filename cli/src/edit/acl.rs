@@ -123,7 +123,7 @@ fn permit(work: &mut Work<'_>, id: &str, words: &[&str]) -> Result<(), UserError
             "id" => {
                 if !work.ids().has(what) {
                     return Err(UserError::refused(
-                        format!("nothing has the id '{what}'"),
+                        format!("no configuration element has the id '{what}'"),
                         "'rota cib query' shows the existing ids",
                     ));
                 }
@@ -259,7 +259,7 @@ fn unassign(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
     subject.roles.retain(|role| role != id);
     if subject.roles.len() == before {
         let known = subject.roles.iter().map(Text::as_str);
-        return Err(UserError::not_found("role of theirs", id, known));
+        return Err(UserError::not_found("assigned role", id, known));
     }
     Ok(())
 }

@@ -199,7 +199,7 @@ fn add_recipient(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
         return Err(UserError::Form);
     };
     if work.config.alerts[at].recipients.iter().any(|known| known.value == value) {
-        work.unless_forced(format!("'{alert}' tells '{value}' already"))?;
+        work.unless_forced(format!("alert '{alert}' already has the recipient '{value}'"))?;
     }
     let mut ids = work.ids();
     let id = match given.take("id") {

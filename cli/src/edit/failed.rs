@@ -38,7 +38,7 @@ impl<'a> Meant<'a> {
         let name = words::take(&mut options, "operation");
         let interval = words::take(&mut options, "interval");
         if interval.is_some() && name.is_none() {
-            return Err(UserError::refused("'interval' needs 'operation'", "say which operation"));
+            return Err(UserError::refused("'interval' needs 'operation'", "add operation=ACTION"));
         }
         let interval_ms = interval.map(milliseconds).transpose()?;
         words::nothing_left(&options, &["node", "operation", "interval"])?;

@@ -74,13 +74,13 @@ pub(super) fn exists(config: &Config, id: &str) -> bool {
 pub(super) fn no_resource(config: &Config, id: &str) -> UserError {
     if config.templates.iter().any(|template| template.id == id) {
         return UserError::refused(
-            format!("'{id}' is a template, and this takes a resource"),
+            format!("'{id}' is a template, but this command needs a resource"),
             "name a resource that uses it; to change the template, edit the CIB: rota cluster cib FILE",
         );
     }
     if let Some(tag) = config.tags.iter().find(|tag| tag.id == id) {
         return UserError::refused(
-            format!("'{id}' is a tag, and this takes a resource"),
+            format!("'{id}' is a tag, but this command needs a resource"),
             format!("name its members: {}", tag.references.join(", ")),
         );
     }

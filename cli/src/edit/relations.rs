@@ -71,7 +71,7 @@ fn relations(config: &Config, id: &str) -> Vec<Relation> {
     };
     let inside: Vec<Text> = inside.into_iter().filter(|other| other != id).collect();
     if !inside.is_empty() {
-        found.push(Relation { what: "has inside".to_owned(), with: inside });
+        found.push(Relation { what: "contains".to_owned(), with: inside });
     }
     // The innermost first: a cloned group is in its clone by way of the group.
     if let Some(parent) = find::parents(config, id).into_iter().next() {

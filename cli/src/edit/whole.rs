@@ -151,7 +151,7 @@ fn quorum(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
     if voters == 2 {
         work.line("One node continues alone after the other has left or is fenced");
     }
-    work.line(format!("Without them: no-quorum-policy={policy}"));
+    work.line(format!("Without quorum: no-quorum-policy={policy}"));
     Ok(())
 }
 

@@ -73,7 +73,7 @@ pub(super) fn nothing_left(pairs: &[(&str, &str)], known: &[&str]) -> Result<(),
             format!("unknown option '{name}'"),
             match nearest(name, known.iter().copied()) {
                 Some(near) => format!("did you mean '{near}'?"),
-                None => format!("known ones are {}", known.join(", ")),
+                None => format!("valid options are {}", known.join(", ")),
             },
         )),
     }

@@ -58,7 +58,7 @@ pub enum UserError {
     #[error("'{0}' is in use already; choose another id, or delete it first")]
     Taken(String),
     /// A command that people know from elsewhere.
-    #[error("there is no 'rota {name}' here; {advice}")]
+    #[error("'rota {name}' is not supported; {advice}")]
     NotHere {
         /// Its words.
         name: String,

@@ -100,7 +100,7 @@ pub fn new_passphrase(file: Option<&str>) -> Result<String, Error> {
     }
     if file.is_none()
         && std::io::stdin().is_terminal()
-        && typed("once more").ok().as_ref() != Some(&text)
+        && typed("repeat the passphrase").ok().as_ref() != Some(&text)
     {
         return Err(Error::Refused("the two passphrases differ; nothing was written".to_owned()));
     }
@@ -124,7 +124,7 @@ fn replace(
             None => continue,
         };
         if found.is_empty() {
-            return Err(Error::Refused(format!("{name}: nothing was given; nothing was changed")));
+            return Err(Error::Refused(format!("{name}: the value is empty; nothing was changed")));
         }
         *arg = format!("{name}={found}");
     }
@@ -141,7 +141,7 @@ fn typed(name: &str) -> std::io::Result<String> {
             eprintln!();
         }
     }
-    eprint!("{name} (it is not shown): ");
+    eprint!("{name} (input is hidden): ");
     enable_raw_mode()?;
     let _unseen = Unseen;
     let mut text = String::new();

@@ -29,6 +29,6 @@ pub fn down() -> Result<(), Error> {
         )));
     }
     fs::remove_dir_all(&dir).map_err(|error| file("deleting", &dir, &error))?;
-    out!("The sandbox in {} is gone.", dir.display());
+    out!("Removed the sandbox in {}.", dir.display());
     Ok(())
 }

@@ -119,7 +119,7 @@ pub fn cut(place: &Place, what: &str, rest: &[&str]) -> Result<(), Error> {
         host.name()
     );
     follow.until(&ends)?;
-    out!("'{} mend {}' plugs them in again, so that it can come back.", called(), host.name());
+    out!("'{} mend {}' reconnects them, so that the node can rejoin.", called(), host.name());
     Ok(())
 }
 
@@ -136,7 +136,14 @@ pub fn mend(place: &Place, words: &[&str]) -> Result<(), Error> {
     };
     let cuts: Vec<Cut> = hosts.into_iter().flat_map(|host| wires::all_of(host, &all)).collect();
     let left = wires::set(place, false, &cuts)?;
-    out!("{}", if left.is_empty() { "All cables are connected." } else { "Others are still cut." });
+    out!(
+        "{}",
+        if left.is_empty() {
+            "All cables are connected."
+        } else {
+            "Other cables are still disconnected."
+        }
+    );
     Ok(())
 }
 

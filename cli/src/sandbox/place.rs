@@ -282,7 +282,7 @@ pub fn check_ours(dir: &Path) -> Result<bool, Error> {
             dir.display()
         ))),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(false),
-        Err(error) => Err(file("looking at", dir, &error)),
+        Err(error) => Err(file("checking", dir, &error)),
     }
 }
 

@@ -77,7 +77,7 @@ pub fn text(place: &Place) -> Result<String, Error> {
         out.push('\n');
     }
     let said = service::ask(place.service(), PATIENCE);
-    let said = said.unwrap_or_else(|| "nobody answers".to_owned());
+    let said = said.unwrap_or_else(|| "no response".to_owned());
     out.push_str(&format!("  http://{}: {said}\n\n", place.service()));
     match best_report(place) {
         Some(report) => out.push_str(&crate::commands::status::text(&report)),

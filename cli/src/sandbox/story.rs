@@ -160,7 +160,7 @@ impl Follow {
             return format!("http://{address} stayed available, and is now served by {now}.");
         }
         format!(
-            "http://{address} was away for {:.2} s; now {now} answers.",
+            "http://{address} was unavailable for {:.2} s; now {now} answers.",
             seen.outage.as_secs_f64()
         )
     }

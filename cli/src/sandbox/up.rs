@@ -85,7 +85,7 @@ fn build(place: &Place, crew: Crew) -> Result<(), Error> {
     }
     for host in Host::ALL {
         step(&if host == Host(1) {
-            "n1 founds the cluster".to_owned()
+            "n1 creates the cluster".to_owned()
         } else {
             let witness = if crew.is_witness(host) { " as a witness" } else { "" };
             format!("{} joins{witness}", host.name())
@@ -255,7 +255,7 @@ fn what_next(place: &Place, crew: Crew) -> String {
         (format!("{me} fail web"), "kill the service itself".into()),
         (format!("{me} exec n1 status"), "any 'rota' command, on n1".into()),
         (format!("{me} watch"), "in another terminal".into()),
-        (format!("{me} down"), "end everything, leave nothing".into()),
+        (format!("{me} down"), "stop and remove the sandbox".into()),
     ];
     if crew == Crew::TwoAndWitness {
         let lost = "cut the witness's power: nothing stops, and services still move";

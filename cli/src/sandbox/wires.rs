@@ -76,7 +76,9 @@ fn ask(place: &Place, line: &str) -> Result<Cuts, Error> {
         Ok(answer)
     };
     let answer = talk().map_err(|error| {
-        Error::NoDaemon(format!("the sandbox's cables do not answer ({error}): is it up?"))
+        Error::NoDaemon(format!(
+            "the sandbox's network relay is not responding ({error}): is the sandbox running?"
+        ))
     })?;
     Ok(answer.split_whitespace().filter_map(read_cut).collect())
 }

@@ -124,7 +124,8 @@ fn told(cib: &Cib, change: &Change) -> Option<String> {
     let NewValue::Set(value) = &score.value else { return None };
     let node = &cib.status.nodes.iter().find(|state| state.id == score.node)?.uname;
     Some(format!(
-        "So that the role stays, {} on {node} is now {value}. If the agent changes its promotion scores, the role follows them; 'move-with-constraint' holds it.",
+        "Set {} on {node} to {value} to keep the promoted role there. If the agent changes its promotion \
+         scores, the role can move again; 'move-with-constraint' prevents that.",
         score.name
     ))
 }

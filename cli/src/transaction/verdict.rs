@@ -110,8 +110,8 @@ fn lost(before: &View, now: &View) -> Vec<String> {
     let stopped = gone(Instance::is_active);
     let demoted = &gone(|one| one.is_active() && one.role == Role::Promoted) - &stopped;
     let said = |id, what| format!("{id} {what} now   -> rota resource why {id}");
-    let stopped = stopped.into_iter().map(|id| said(id, "runs nowhere"));
-    stopped.chain(demoted.into_iter().map(|id| said(id, "is promoted nowhere"))).collect()
+    let stopped = stopped.into_iter().map(|id| said(id, "is not running anywhere"));
+    stopped.chain(demoted.into_iter().map(|id| said(id, "is not promoted anywhere"))).collect()
 }
 
 /// A line for each member of a group that runs nowhere while others do: it is disabled, or nobody manages it.
@@ -408,7 +408,10 @@ mod tests {
         let (runs, mut stopped) = (view("Started", 0), view("Started", 0));
         let web = Instance { id: "web".into(), ..Instance::default() };
         stopped.picture.resources = vec![Shown::Primitive(web)];
-        assert_eq!(lost(&runs, &stopped), ["web runs nowhere now   -> rota resource why web"]);
+        assert_eq!(
+            lost(&runs, &stopped),
+            ["web is not running anywhere now   -> rota resource why web"]
+        );
         assert!(lost(&runs, &runs).is_empty() && lost(&stopped, &stopped).is_empty());
     }
 

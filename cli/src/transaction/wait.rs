@@ -141,8 +141,8 @@ pub fn stop_first(
     if let Some(one) = going.find(|one| !one.nodes.is_empty() && (one.blocked || !one.managed)) {
         let (id, is) = (leaf(&one.id), if one.blocked { "blocked" } else { "not managed" });
         return Err(Error::Refused(format!(
-            "{id} is {is}, and would not be stopped; nothing has changed. 'rota status {id}' says more. --force \
-             deletes it with its options: outside maintenance mode the cluster then stops it, and fences its \
+            "{id} is {is}, and would not be stopped; nothing has changed. See 'rota status {id}'. --force \
+             deletes it anyway: outside maintenance mode the cluster then stops it, and fences its \
              node if the stop fails"
         )));
     }
@@ -238,7 +238,7 @@ fn ended(ends: &Receiver<Ended>, pause: Duration) -> Option<Ended> {
     match ends.recv_timeout(pause) {
         Ok(ended) => Some(ended),
         Err(RecvTimeoutError::Disconnected) => {
-            Some(Err(Error::TimedOut("nobody waited".to_owned())))
+            Some(Err(Error::TimedOut("the wait for the cluster ended without a result".to_owned())))
         }
         Err(RecvTimeoutError::Timeout) => None,
     }

@@ -229,7 +229,7 @@ fn tried(line: &str) -> Result<bool, String> {
     let (local_node, now) = (Some("n1"), WallTime(0));
     match run(&words, &Context { cib: &cib, agents: &ByHeart, local_node, now, restraint: None }) {
         // Nothing runs in the shop: what is to be restarted or moved is missed.
-        Err(UserError::Refused { what, .. }) if what.contains("runs nowhere") => Ok(true),
+        Err(UserError::Refused { what, .. }) if what.contains("is not running") => Ok(true),
         // Nor is anything promotable in it; pcs refuses that, too.
         Err(UserError::Refused { what, .. }) if what.contains("not promotable") => Ok(true),
         done => done.map(|_| true).map_err(|error| error.to_string()),

@@ -92,7 +92,7 @@ fn what_does_nothing_where_it_stands_is_said_when_it_comes_in() {
         ("resource meta c clone-max=2", "rota resource meta c-clone clone-max=2"),
         ("constraint location web rule date-spec hours=25-30", "hours run from 0 to 23"),
         ("constraint location web rule date-spec hours=22-6", "begin with the lower value"),
-        ("constraint location web rule date in_range 2031-01-01 to 2030-01-01", "never holds"),
+        ("constraint location web rule date in_range 2031-01-01 to 2030-01-01", "is never true"),
     ] {
         assert!(remarks(line).contains(said), "{line}: {}", remarks(line));
     }

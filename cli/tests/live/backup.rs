@@ -17,7 +17,7 @@ fn the_detection_time_is_the_clusters_in_our_words_and_those_of_pcs() {
     assert!(cluster.good("cluster config --config etc").contains("token: 5000"));
     assert!(cluster.good("cluster config update totem token=1500").contains("1.5s"));
     assert!(cluster.good("cluster timing default").contains("400ms"));
-    let level = format!("works at level {}.", rota_node::level::LEVEL);
+    let level = format!("is at feature level {}.", rota_node::level::LEVEL);
     assert!(cluster.good("upgrade status").contains(&level));
 }
 

@@ -10,7 +10,7 @@ fn a_plan_of_the_past_is_made_again() {
     let deadline = Instant::now() + Duration::from_secs(30);
     // Nobody waits for the history, nor for what is kept beside it.
     let (plan, again) = loop {
-        let told = cluster.good("history plan gone_monitor_0");
+        let told = cluster.good("history transition gone_monitor_0");
         let plan = told.split([' ', ',']).find(|word| word.contains('/')).unwrap_or_default();
         if let (0, again) = cluster.run(&format!("simulate --plan {plan} -I then.xml")) {
             break (plan.to_owned(), again);

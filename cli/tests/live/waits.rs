@@ -103,7 +103,7 @@ fn a_restart_waits_for_its_own_service_alone() {
     cluster.good(&make("d", "--wait=60"));
     cluster.good(&make("slow", "op_sleep=15 op start timeout=120 op monitor timeout=60"));
     assert!(cluster.good("resource restart d").contains("d runs on n1."));
-    cluster.bad("wait --timeout=1", "still going on");
+    cluster.bad("wait --timeout=1", "actions are still pending");
     // But `--wait` is for the whole cluster, as everywhere.
-    cluster.bad("resource restart d --wait=3", "still going on");
+    cluster.bad("resource restart d --wait=3", "actions are still pending");
 }

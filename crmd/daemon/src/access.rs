@@ -65,8 +65,8 @@ impl Access {
     pub async fn require(&self, inputs: &Inputs, need: Need) -> Result<(), Status> {
         let (is_allowed, what): (fn(&Rights, &Element) -> bool, _) = match need {
             Need::Part => return Ok(()),
-            Need::SeeAll => (Rights::see_all, "see everything"),
-            Need::Administer => (Rights::change_all, "change everything"),
+            Need::SeeAll => (Rights::see_all, "read the whole CIB"),
+            Need::Administer => (Rights::change_all, "write the whole CIB"),
         };
         let Some(rights) = self.rights.clone() else { return Ok(()) };
         let cib = inputs.query(|node| Arc::clone(&node.state().cib)).await;
@@ -136,7 +136,9 @@ impl Access {
 
 fn visible_part(rights: &Rights, document: &Element) -> Result<Cib, Status> {
     let visible_part = rights.visible(document).ok_or_else(|| {
-        Status::permission_denied("your roles do not let you see anything of the cluster")
+        Status::permission_denied(
+            "your ACL roles do not grant read access to the cluster configuration",
+        )
     })?;
     xml::read_known(visible_part.text().as_bytes()).map_err(|error| {
         Status::permission_denied(format!(

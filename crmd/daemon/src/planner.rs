@@ -40,11 +40,11 @@ impl Planner {
     /// When there can be no further thread.
     pub fn start(inputs: Inputs, kept: PlanInputs) -> Result<Self> {
         let (jobs, asked) = channel();
-        let kept = kept.writer().context("starting the keeper of plans")?;
+        let kept = kept.writer().context("starting the writer of scheduler inputs")?;
         thread::Builder::new()
             .name("planner".into())
             .spawn(move || work(&asked, &inputs, &kept))
-            .context("starting the planner")?;
+            .context("starting the scheduler")?;
         Ok(Self { jobs, latest: Cell::default() })
     }
 

@@ -167,7 +167,7 @@ fn services_come_and_go_with_their_causes() {
     past.keep(step);
     let step = past.small.ended(2, ("web", "start", 0), 0, 0);
     let started = "start of web on n2 done";
-    assert_eq!(past.text(step), [started.to_owned(), format!("web serves ({started})")]);
+    assert_eq!(past.text(step), [started.to_owned(), format!("web is available ({started})")]);
     // Fence devices serve nobody.
     let step = past.small.ended(2, ("f", "start", 0), 0, 0);
     assert_eq!(past.text(step), ["start of f on n2 done"]);
@@ -191,7 +191,7 @@ fn what_people_asked_for_is_told_from_what_failed() {
     past.keep(step);
     assert_eq!(
         past.planned(1, true)[0].what.to_string(),
-        "plan 1/1, because the configuration changed: web_stop_0 on n2"
+        "transition 1/1, because the configuration changed: web_stop_0 on n2"
     );
     let step = past.small.ordered(2, ("web", "stop", 0), 1, 1);
     let records = past.keep(step);
@@ -284,7 +284,7 @@ fn what_was_stopped_on_request_and_does_not_start_again_is_missed_from_then_on()
     let step = past.small.ended(3, ("web", "start", 0), 1, 0);
     assert_eq!(past.keep(step).len(), 1);
     let step = past.small.ended(1, ("web", "start", 0), 0, 0);
-    assert!(past.text(step).contains(&"web serves (start of web on n1 done)".to_owned()));
+    assert!(past.text(step).contains(&"web is available (start of web on n1 done)".to_owned()));
 }
 
 /// A cut of some seconds, and all nodes counted what ran on for down until it was started anew.
@@ -298,7 +298,7 @@ fn what_ran_on_behind_a_cut_serves_again_when_its_node_is_back() {
     let step = past.small.members(&[1, 3]);
     assert_eq!(past.text(step), ["n2 was lost", "web became unavailable (n2 was lost)"]);
     let step = past.small.members(&[1, 2, 3]);
-    assert_eq!(past.text(step), ["n2 became a member", "web serves (n2 is back)"]);
+    assert_eq!(past.text(step), ["n2 became a member", "web is available (n2 is back)"]);
     let step = past.small.ended(2, ("web", "monitor", 10_000), 7, 0);
     assert_eq!(past.keep(step).len(), 2, "it is known to have served");
 }

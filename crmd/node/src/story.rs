@@ -225,7 +225,9 @@ impl fmt::Display for Story {
                 "delaying shutdown for up to a minute: {target} may still need to be powered on after fencing"
             ),
             Self::PlanIsSlow { since } => plan_is_slow(f, since.as_secs()),
-            Self::QuorumLost => f.write_str("quorum lost"),
+            Self::QuorumLost => f.write_str(
+                "quorum lost: this node is not part of a majority, and starts no resources",
+            ),
             Self::QuorumBack => f.write_str("quorum regained"),
             Self::NotAdmitted { key, node, why } => write!(f, "{key} on {node} refused: {why}"),
         }

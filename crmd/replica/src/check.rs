@@ -18,7 +18,7 @@ pub(crate) fn decode(
     if bytes.len() > limits::MESSAGE_BYTES_MAX {
         return Err("message too large");
     }
-    let mut envelope = Envelope::decode(bytes).map_err(|_| "not an envelope")?;
+    let mut envelope = Envelope::decode(bytes).map_err(|_| "malformed message envelope")?;
     let message = envelope.message.take().ok_or("no message")?;
     if message.from != from || message.to != me || from == me {
         return Err("wrong sender or receiver");
@@ -58,7 +58,7 @@ fn check_entries(message: &Message) -> Result<(), &'static str> {
     let (mut index, mut term) = (message.index, message.log_term);
     // raft finds term 0 wherever its log holds nothing, and would take these for a match.
     if (index == 0) != (term == 0) {
-        return Err("entries after nothing");
+        return Err("entries without a preceding index");
     }
     for entry in &message.entries {
         if Some(entry.index) != index.checked_add(1) || entry.term < term {
@@ -97,11 +97,11 @@ pub(crate) fn conf_change(data: &[u8]) -> Result<(ConfChange, ChangeContext), &'
 }
 
 fn check_snapshot(message: &Message) -> Result<(), &'static str> {
-    let snapshot = message.snapshot.as_ref().ok_or("no snapshot in it")?;
-    let meta = snapshot.metadata.as_ref().ok_or("no metadata in it")?;
-    let conf = meta.conf_state.as_ref().ok_or("no membership in it")?;
+    let snapshot = message.snapshot.as_ref().ok_or("the snapshot is missing")?;
+    let meta = snapshot.metadata.as_ref().ok_or("the snapshot has no metadata")?;
+    let conf = meta.conf_state.as_ref().ok_or("the snapshot has no membership")?;
     if meta.index == 0 || meta.term == 0 || meta.term > message.term {
-        return Err("snapshot of nothing");
+        return Err("empty snapshot");
     }
     check_conf(conf)?;
     body(&snapshot.data).map(|_| ())
@@ -109,10 +109,10 @@ fn check_snapshot(message: &Message) -> Result<(), &'static str> {
 
 /// Decodes and checks the data of a snapshot.
 pub(crate) fn body(data: &[u8]) -> Result<SnapshotBody, &'static str> {
-    let body = SnapshotBody::decode(data).map_err(|_| "not the body of a snapshot")?;
+    let body = SnapshotBody::decode(data).map_err(|_| "malformed snapshot body")?;
     match crc32fast::hash(&body.payload) == body.crc {
         true => Ok(body),
-        false => Err("checksum of the snapshot"),
+        false => Err("wrong snapshot checksum"),
     }
 }
 

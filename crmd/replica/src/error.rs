@@ -8,7 +8,7 @@ use crate::StoreError;
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The disk failed. What was being written may or may not be there.
-    #[error("store failed")]
+    #[error("the Raft log store failed")]
     Store(#[from] StoreError),
     /// The store contradicts itself. Nothing was changed; it must be set aside.
     #[error("store is inconsistent: {0}")]
@@ -39,7 +39,7 @@ pub enum ProposeError {
     #[error(transparent)]
     NotLeader(#[from] NotLeader),
     /// Too much is waiting for commitment, or leadership is being handed over. Try again.
-    #[error("leader is busy")]
+    #[error("the Raft leader is busy")]
     Busy,
     /// Larger than [`crate::limits::PROPOSAL_BYTES_MAX`], or empty.
     #[error("proposal is empty or too large")]
@@ -54,7 +54,7 @@ pub enum Refused {
     NotLeader(#[from] NotLeader),
     /// A store with this number or a newer one was seen under that node id: a node that was removed
     /// or lost its disk comes back with an empty, newer store.
-    #[error("a newer store of this node is known; restart with an empty one")]
+    #[error("the cluster has seen a newer Raft log of this node; restart with an empty store")]
     StaleStore,
     /// The leader does not remove itself: transfer leadership first.
     #[error("leader cannot remove itself; transfer leadership first")]

@@ -33,7 +33,8 @@ impl<K: Kv> KvLog<K> {
     /// Opens and verifies: every record, the chain of the entries, and that nothing else is there.
     pub(crate) fn open(dir: &Path, key: Option<&Key>) -> Result<Self, Error> {
         let kv = Sealed::as_found(K::open(dir)?, key)?;
-        let meta = kv.get(value::META)?.ok_or_else(|| Error::damaged("its head is missing"))?;
+        let meta =
+            kv.get(value::META)?.ok_or_else(|| Error::damaged("the log header is missing"))?;
         let meta = value::open_meta(&meta)?;
         let mut log = KvLog { kv, meta, held: VecDeque::new() };
         log.verify_entries()?;
@@ -58,7 +59,10 @@ impl<K: Kv> KvLog<K> {
                     ControlFlow::Continue(())
                 }
                 Ok((entry, _)) => {
-                    wrong = Some(Error::damaged(format!("term falls at entry {}", entry.index)));
+                    wrong = Some(Error::damaged(format!(
+                        "the term decreases at entry {}",
+                        entry.index
+                    )));
                     ControlFlow::Break(())
                 }
                 Err(error) => {
@@ -85,7 +89,7 @@ impl<K: Kv> KvLog<K> {
             let here = if key == value::piece_key(generation, piece) {
                 value::open_piece(generation, piece, bytes)
             } else {
-                Err(Error::damaged("a stray piece of a snapshot"))
+                Err(Error::damaged("a snapshot chunk belongs to no snapshot"))
             };
             match here {
                 Ok(bytes) => {
@@ -101,7 +105,7 @@ impl<K: Kv> KvLog<K> {
         })?;
         match wrong {
             Some(error) => Err(error),
-            None if piece != pieces => Err(Error::damaged("a piece of the snapshot is missing")),
+            None if piece != pieces => Err(Error::damaged("a snapshot chunk is missing")),
             None => Ok(data),
         }
     }

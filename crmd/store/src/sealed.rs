@@ -46,14 +46,15 @@ impl Key {
     /// When it is damaged, or of another key or place.
     pub fn open(&self, place: &[u8], value: &[u8]) -> Result<Vec<u8>, Error> {
         let (payload, _) = value::behind_head(SEALED, 0, value)?;
-        let (nonce, sealed) =
-            payload.split_at_checked(NONCE_BYTES).ok_or_else(|| Error::damaged("short value"))?;
+        let (nonce, sealed) = payload
+            .split_at_checked(NONCE_BYTES)
+            .ok_or_else(|| Error::damaged("truncated record"))?;
         let plain = self.0.decrypt(XNonce::from_slice(nonce), Payload { msg: sealed, aad: place });
         plain.map_err(|_| {
             if place == META {
                 Error::OtherKey
             } else {
-                Error::damaged("a record of another store")
+                Error::damaged("a record belongs to another store")
             }
         })
     }

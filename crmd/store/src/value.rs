@@ -87,17 +87,23 @@ pub(crate) fn open_entry(link: u32, index: u64, value: &[u8]) -> Result<(Entry, 
     let entry = Entry::decode(payload).map_err(Error::damaged)?;
     match entry.index == index {
         true => Ok((entry, own)),
-        false => Err(Error::damaged(format!("entry {} in the place of {index}", entry.index))),
+        false => Err(Error::damaged(format!(
+            "found entry {} where entry {index} was expected",
+            entry.index
+        ))),
     }
 }
 
 /// The entry, when its forerunner is not at hand: its bytes were checked when the store was opened.
 pub(crate) fn read_entry(index: u64, value: &[u8]) -> Result<Entry, Error> {
-    let payload = value.get(HEAD..).ok_or_else(|| Error::damaged("short value"))?;
+    let payload = value.get(HEAD..).ok_or_else(|| Error::damaged("truncated record"))?;
     let entry = Entry::decode(payload).map_err(Error::damaged)?;
     match entry.index == index {
         true => Ok(entry),
-        false => Err(Error::damaged(format!("entry {} in the place of {index}", entry.index))),
+        false => Err(Error::damaged(format!(
+            "found entry {} where entry {index} was expected",
+            entry.index
+        ))),
     }
 }
 
@@ -128,7 +134,7 @@ fn unseal(link: u32, value: &[u8]) -> Result<(&[u8], u32), Error> {
 
 pub(crate) fn behind_head(known: u8, link: u32, value: &[u8]) -> Result<(&[u8], u32), Error> {
     let [version, a, b, c, d, payload @ ..] = value else {
-        return Err(Error::damaged("short value"));
+        return Err(Error::damaged("truncated record"));
     };
     let own = u32::from_be_bytes([*a, *b, *c, *d]);
     match own == checksum(*version, link, payload) {

@@ -43,7 +43,9 @@ impl Element {
                 Event::Empty(start) => Some(Self::started(&start)?),
                 Event::End(_) => open.pop(),
                 Event::Eof => break,
-                Event::DocType(_) => return Err("document types are not taken".to_owned()),
+                Event::DocType(_) => {
+                    return Err("DOCTYPE declarations are not supported".to_owned());
+                }
                 Event::Text(_)
                 | Event::CData(_)
                 | Event::Comment(_)
@@ -55,7 +57,7 @@ impl Element {
             match open.last_mut() {
                 Some(parent) => parent.children.push(done),
                 None if root.is_none() => root = Some(done),
-                None => return Err("there is more than one element at the top".to_owned()),
+                None => return Err("the document has more than one root element".to_owned()),
             }
         }
         if !open.is_empty() {

@@ -215,7 +215,9 @@ impl FencingJob {
 
     fn enter_exhausted(&mut self, now: Moment, around: &Surroundings<'_>, todo: &mut Vec<Effect>) {
         if self.levels.is_empty() && self.ledger.reasons.is_empty() {
-            self.ledger.note("no fence device is configured for this node".into());
+            self.ledger.note(
+                "no fence device is configured for this node, or its device is disabled".into(),
+            );
         }
         let doublings = self.ledger.failures.min(16);
         self.ledger.failures = self.ledger.failures.saturating_add(1);

@@ -40,7 +40,7 @@ pub enum Reply {
 impl std::fmt::Display for Reply {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Self::ProvenOff { how } => write!(f, "proven off: {how}"),
+            Self::ProvenOff { how } => write!(f, "power-off verified: {how}"),
             Self::Off => f.write_str("off"),
             Self::On => f.write_str("on"),
             Self::Works => f.write_str("works"),

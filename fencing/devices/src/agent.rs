@@ -176,11 +176,13 @@ impl Agent<'_> {
         }
         match self.status().await {
             Reply::Off => {
-                let how = format!("{agent}: off succeeded, and status confirmed it");
+                let how =
+                    format!("{agent}: the power-off succeeded, and a status query confirmed it");
                 Reply::ProvenOff { how: how.into() }
             }
             Reply::On => Reply::Refused {
-                why: "off succeeded, but status reports that the power is on".into(),
+                why: "the power-off succeeded, but a status query reports that the power is on"
+                    .into(),
             },
             other => other,
         }
@@ -317,7 +319,7 @@ impl Agent<'_> {
             _ => "a signal".into(),
         };
         let words = last_words(ended, &self.call.params);
-        Reply::Unreachable { why: format!("{action} ended with {code}: {words}").into() }
+        Reply::Unreachable { why: format!("{action} failed with {code}: {words}").into() }
     }
 }
 
@@ -332,7 +334,7 @@ fn last_words(ended: &Ended, params: &Params) -> String {
     let text = if ended.stderr.is_empty() { &ended.stdout } else { &ended.stderr };
     // Upstream agents end with a pointer to their help, whatever has gone wrong.
     let says_something = |line: &&str| !line.is_empty() && !line.ends_with("'-h' for usage");
-    let last = text.lines().map(str::trim).rfind(says_something).unwrap_or("no words");
+    let last = text.lines().map(str::trim).rfind(says_something).unwrap_or("no output");
     // Upstream agents write the time before it, which makes equal reasons different.
     let mut words = last.split_once(" ERROR: ").map_or(last, |(_, why)| why).to_owned();
     for (name, value) in params.iter() {

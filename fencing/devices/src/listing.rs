@@ -66,8 +66,8 @@ impl Listing {
         let map: Vec<String> = self.doubtful.iter().map(map).collect();
         (!map.is_empty()).then(|| {
             format!(
-                "it lists some hosts more than once, and does not fence those: if all these outlets are theirs, set \
-                 pcmk_host_map={}",
+                "the device lists some hosts on several outlets, and does not fence them: if these outlets are \
+                 correct, set pcmk_host_map={}",
                 map.join(";")
             )
         })

@@ -45,7 +45,10 @@ async fn off(registry: &Registry) -> Reply {
 async fn off_is_proven_by_a_status_afterwards() {
     let directory = tempfile::tempdir().unwrap();
     let registry = agent(directory.path(), HONEST);
-    assert_eq!(proven(&off(&registry).await), "fence_test: off succeeded, and status confirmed it");
+    assert_eq!(
+        proven(&off(&registry).await),
+        "fence_test: the power-off succeeded, and a status query confirmed it"
+    );
     let all = std::fs::read_to_string(directory.path().join("all")).unwrap();
     let actions: Vec<&str> = all.lines().filter(|l| l.starts_with("action=")).collect();
     assert_eq!(actions, ["action=off", "action=status"]);
@@ -78,7 +81,7 @@ async fn a_virtual_machine_that_may_only_sleep_is_woken_and_switched_off() {
 async fn off_with_success_on_a_host_that_is_on_is_not_believed() {
     let directory = tempfile::tempdir().unwrap();
     let registry = agent(directory.path(), "exit 0");
-    assert!(refused(&off(&registry).await).contains("status reports that the power is on"));
+    assert!(refused(&off(&registry).await).contains("a status query reports that the power is on"));
 }
 
 /// An agent of this name that can switch and cannot say whether a host is on; all it does ends well.
@@ -144,7 +147,7 @@ async fn failures_carry_the_agents_last_words_without_the_password() {
     );
     assert_eq!(
         off(&registry).await.to_string(),
-        "unreachable: off ended with code 1: login with *** failed"
+        "unreachable: off failed with code 1: login with *** failed"
     );
 }
 
@@ -518,11 +521,11 @@ async fn fence_rota_redfish_does_every_action_for_other_managers() {
         |action| program(env!("CARGO_BIN_EXE_fence_rota_redfish"), idrac.params.clone(), action);
     for (action, code, words) in [
         ("status", 0, "Success: on"),
-        ("off", 0, "Success: proven off: "),
+        ("off", 0, "Success: power-off verified: "),
         ("status", 2, "Status: OFF"),
         ("monitor", 0, "Success: works"),
         ("on", 0, "Success: on"),
-        ("reboot", 0, "Success: proven off: "),
+        ("reboot", 0, "Success: power-off verified: "),
         ("list", 0, "N/A"),
         ("validate-all", 0, ""),
         ("metadata", 0, "<?xml"),

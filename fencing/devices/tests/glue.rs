@@ -41,5 +41,5 @@ async fn lan_goes_to_fence_ipmilan_and_is_confirmed_by_its_status() {
     let body = format!("if [ \"$1\" = -o ]; then echo '{metadata}'; else grep -qx password=p; fi");
     script(&dir.path().join("fence_ipmilan"), &body);
     let reply = agents_in(dir.path()).run(&device(&[("passwd", "p")]), Action::Off, LONG).await;
-    assert!(refused(&reply).contains("status reports that the power is on"), "{reply}");
+    assert!(refused(&reply).contains("a status query reports that the power is on"), "{reply}");
 }

@@ -204,7 +204,7 @@ async fn rule_6_never_talked_down() {
     for chosen in [[0, 0, 0], [1, 0, 0], [1, 1, 0]] {
         let (bmc, address) = bmc(Behaviour { chosen: Some(chosen), ..Behaviour::default() }).await;
         let reply = run(&login(address), Action::Off).await;
-        assert!(refused(&reply).contains("did not propose"), "{chosen:?}: {reply}");
+        assert!(refused(&reply).contains("was not proposed"), "{chosen:?}: {reply}");
         assert_eq!(bmc.log().rakp3, 0);
     }
 }

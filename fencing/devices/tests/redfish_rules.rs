@@ -141,7 +141,7 @@ async fn a_bmc_that_brings_nothing_about_is_asked_until_the_deadline_and_named_a
     let slow = Behaviour { looks_on_the_way: 1000, ..Behaviour::default() };
     tokio::join!(
         off_ends_in_time(stuck, "accepted ForceOff, the power is on"),
-        off_ends_in_time(slow, "accepted ForceOff, the power is going off (PoweringOff)"),
+        off_ends_in_time(slow, "accepted ForceOff, the power is turning off (PoweringOff)"),
         off_ends_in_time(always("GET", BUSY), "503 (Base.1.12.ServiceTemporarilyUnavailable"),
         off_ends_in_time(always("GET", NOT_READY), "400 (IDRAC.2.8.SWC0700"),
         off_ends_in_time(always("POST", BUSY), "to ForceOff, the power is on"),

@@ -72,7 +72,9 @@ async fn a_redirect_is_followed_within_the_bmc_and_nowhere_else() {
     let inside = serve(fated("GET", [Fate::SentTo("/redfish/v1/".into())])).await;
     assert_eq!(run(&inside.params, Action::Status).await, Reply::On);
     let circle = serve(always("GET", Fate::SentTo("/redfish/v1/".into()))).await;
-    assert!(refused(&run(&circle.params, Action::Status).await).ends_with("redirects without end"));
+    assert!(
+        refused(&run(&circle.params, Action::Status).await).ends_with("sent too many redirects")
+    );
     let thief = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let place = format!("https://{}/redfish/v1/", thief.local_addr().unwrap());
     let outside = serve(always("GET", Fate::SentTo(place.clone()))).await;
@@ -98,7 +100,7 @@ async fn bad_answer(fate: Fate, why: &str) {
 async fn one_bad_answer_is_asked_for_again_and_many_have_a_cause() {
     tokio::join!(
         bad_answer(Fate::BrokenOff, "closed the connection during its response"),
-        bad_answer(Fate::Endless, "answers without end"),
+        bad_answer(Fate::Endless, "sent a response that exceeds the size limit"),
         bad_answer(Fate::Says("{\"Power"), "sent a response that is not JSON"),
     );
 }

@@ -47,7 +47,7 @@ pub struct Config {
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// No link, or more than eight.
-    #[error("{0} links are configured, not 1 to 8")]
+    #[error("{0} links are configured, but 1 to 8 are required")]
     Links(usize),
     /// More peers than a cluster may have.
     #[error("{0} peers are configured, at most 63 are possible")]

@@ -56,7 +56,7 @@ pub(crate) async fn begin(
         if !is_passing(&error) || Instant::now() + SPAWN_AGAIN >= deadline {
             return Err(End::Failed(error.to_string()));
         }
-        tracing::warn!(%error, program = %invocation.program.display(), "not started yet");
+        tracing::warn!(%error, program = %invocation.program.display(), "could not start the agent; retrying");
         tokio::select! {
             () = sleep_until(Instant::now() + SPAWN_AGAIN) => {}
             () = stop.notified() => return Err(End::Failed(error.to_string())),

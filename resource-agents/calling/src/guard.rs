@@ -52,7 +52,7 @@ impl Drop for Guard {
     /// Before its input ends: what an agent that has ended by itself leaves running is meant to.
     fn drop(&mut self) {
         if let Err(error) = self.0.start_kill() {
-            tracing::debug!(%error, "the guard is gone already");
+            tracing::debug!(%error, "the guard process has already exited");
         }
     }
 }

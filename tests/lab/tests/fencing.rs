@@ -121,7 +121,7 @@ fn a_dead_bmc_leads_to_the_second_level() {
     lab.heal().unwrap();
     fenced_once(&lab, &cluster, lost, &boots);
     let history = rota(&cluster, &format!("stonith history {holder}"));
-    assert!(history.contains("proven off: strip (fence_lab)"), "{history}");
+    assert!(history.contains("fenced: strip (fence_lab)"), "{history}");
 }
 
 #[test]
@@ -143,7 +143,7 @@ fn a_device_that_hangs_costs_its_time_and_no_more() {
     lab.heal().unwrap();
     fenced_once(&lab, &cluster, lost, &boots);
     let history = rota(&cluster, &format!("stonith history {holder}"));
-    assert!(history.contains(&format!("proven off: fence-{holder}")), "{history}");
+    assert!(history.contains(&format!("fenced: fence-{holder}")), "{history}");
 }
 
 #[test]
@@ -175,7 +175,7 @@ fn two_supplies_are_off_together_and_both_on_again() {
     fenced_once(&lab, &cluster, lost, &boots);
     assert!(of_holder.iter().all(|supply| supply.exists()), "a supply is off");
     let history = rota(&cluster, &format!("stonith history {holder}"));
-    let proof = ["proven off: a (fence_supply)", "; b (fence_supply)"];
+    let proof = ["fenced: a (fence_supply)", "; b (fence_supply)"];
     assert!(proof.iter().all(|part| history.contains(part)), "{history}");
 }
 

@@ -147,7 +147,7 @@ fn hosts_are_rebooted_upgraded_stopped_and_lose_their_power() {
         host.sh("systemctl start rotad").expect("systemctl");
     });
     let fenced = lab.hosts()[0].sh("rota stonith history").expect("history");
-    assert!(!fenced.contains("proven off"), "{fenced}");
+    assert!(!fenced.contains("fenced: "), "{fenced}");
     costs("a power-cut", RECOVERS_WITHIN, &|host| host.power_off().expect("it is off"));
 }
 

@@ -123,7 +123,7 @@ fn as_another_user(life: &Life<'_>, host: &Host) {
         ["status", "cluster cib", "cluster token", "stonith fence node2", "cluster keys rotate"]
     {
         let said = host.sh(&format!("{nobody} {rota} {line}")).expect_err(line).to_string();
-        assert!(said.contains("group haclient only"), "{said}");
+        assert!(said.contains("only root and the group haclient"), "{said}");
     }
     assert!(life.run(host, "cluster cib").contains(SECRET));
     let places = "/etc/rota /var/lib/rota /run/rota /var/log/rota /proc/[0-9]*/environ";

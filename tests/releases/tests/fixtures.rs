@@ -44,7 +44,7 @@ fn starts_and_finalizes(name: &str, level: u32) {
     cluster.start(&NODES);
     let is_at = |cluster: &Cluster, level| {
         for node in NODES {
-            let words = format!("works at level {level}.");
+            let words = format!("is at feature level {level}.");
             until(&words, || cluster.rota(node, "upgrade status").contains(&words));
             assert_eq!(cluster.cib(node).config, expected.config, "{node}");
             assert!(!cluster.log(node).contains("diverged"), "{node}");

@@ -19,10 +19,10 @@ const ROUNDS: NonZeroU32 = NonZeroU32::new(600_000).expect("not zero");
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     /// It does not begin as one.
-    #[error("it is not a Rota backup; restore a CIB with 'rota cluster cib-push'")]
+    #[error("the file is not a Rota backup; restore a CIB with 'rota cluster cib-push'")]
     OtherKind,
     /// It is one of another format.
-    #[error("it was written by a newer release: install that release")]
+    #[error("the backup was written by a newer release: install that release")]
     Newer,
     /// The seal does not hold.
     #[error("the passphrase is wrong, or the file is damaged")]

@@ -68,7 +68,9 @@ pub fn query(words: &Words<'_>) -> Result<(), Error> {
         Some(scope) => scope.write(&client.cib()?)?.into_bytes(),
     };
     if holds_veils(&text) {
-        eprintln!("the passwords of fence devices are redacted in it: make backups as root");
+        eprintln!(
+            "fence device passwords are redacted in this export; run as root to include them"
+        );
     }
     match path {
         Some(path) => write_private(path, &text).map_err(|e| Error::File(format!("{path}: {e}"))),
@@ -198,7 +200,7 @@ pub fn push(
             }
         }
     }
-    Err(Error::Refused("the configuration keeps changing; try again".to_owned()))
+    Err(Error::Refused("other clients keep changing the configuration; try again".to_owned()))
 }
 
 /// Nodes of which a document says something, and that are none here.
@@ -299,9 +301,10 @@ fn is_of_founding(pair: &NvPair) -> bool {
 }
 
 fn stale(path: &str, held: Option<&str>, now: &Cib, advice: &str) -> Error {
-    let held = held.map_or_else(|| "of no known version".to_owned(), |held| format!("of {held}"));
+    let held =
+        held.map_or_else(|| "an unknown version".to_owned(), |held| format!("version {held}"));
     Error::Stale(format!(
-        "{path} is {held}, the cluster's configuration of {}: what others changed since would be \
+        "{path} is based on {held} of the configuration, but the cluster has version {}: newer changes would be \
          lost. Nothing was changed; {advice}. To replace everything anyway, use --force",
         as_of(now)
     ))

@@ -81,7 +81,10 @@ impl Scope {
         let wrapped = match self.0 {
             _ if is_whole => root,
             name if name != root.name => {
-                return Err(refused(format!("it holds '{}', not '{name}'", root.name)));
+                return Err(refused(format!(
+                    "the file contains the section '{}', not '{name}'",
+                    root.name
+                )));
             }
             "configuration" => around("cib", root),
             _ => around("cib", around("configuration", root)),

@@ -322,8 +322,8 @@ pub(super) fn can_be_asked(report: &StatusReport, named: &[&str]) -> Result<(), 
     // It would leave with that running, and could not be taken out.
     if let Some((one, node)) = super::unmanaged::on(report, |node| named.contains(&node)).first() {
         return Err(Error::Refused(format!(
-            "{} runs on {node}, and would not be stopped: it is unmanaged or blocked. Nothing was \
-             done; 'rota resource why {}' says more",
+            "{} runs on {node} and cannot be stopped, because it is unmanaged or blocked. Nothing was done; see \
+             'rota resource why {}'",
             one.id,
             rota_ids::leaf(&one.id)
         )));

@@ -33,7 +33,7 @@ pub const COMMANDS: &[Command] = &[Command::new(
 pub fn run(words: &Words<'_>) -> Result<(), Error> {
     let Some(path) = words.value("--cib") else {
         return Err(Error::Usage(
-            "name the configuration: rota cluster import --cib FILE; 'pcs cluster cib FILE' writes it".into(),
+            "--cib FILE is required; export that file with 'pcs cluster cib FILE'".into(),
         ));
     };
     let theirs = cib::parse(path, &cib::read(path)?)?;

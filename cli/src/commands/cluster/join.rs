@@ -26,7 +26,7 @@ pub const COMMANDS: &[args::Command] = &[args::Command::new(
     "cluster join",
     "LINE [--node NAME] [--link ADDRESS]… [--witness] [--anew] [--if-needed] [--no-start] \
          [--config DIR]",
-    "Join the cluster that issued the token LINE",
+    "Join a cluster; LINE is a join token from 'rota cluster token'",
     join,
 )];
 
@@ -95,7 +95,8 @@ pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
     out!("This host is node {} of cluster {}.", settings.node, settings.cluster);
     if request.witness && !reply.witness {
         return Err(Error::Refused(format!(
-            "the node joined through an older Rota without witness support, and was not started. Put it in standby first ('rota node standby {}' on a member), or take it out, upgrade, and join again",
+            "the node joined through an older Rota without witness support, and was not started. Put it in \
+             standby first ('rota node standby {}' on a member), or remove it, upgrade, and join again",
             settings.node
         )));
     }

@@ -67,7 +67,9 @@ fn say_who_is_away(keys: &KeysReport) {
     }
     let names: Vec<&str> = keys.waits_for.iter().map(|name| name.as_str()).collect();
     out!(
-        "The new keys wait for {}: until then the old keys stay valid. The rotation resumes when the node rejoins ('rota status' shows it); if it is gone for good, 'rota cluster node remove' it.",
+        "The key rotation is waiting for {}: until then the old keys stay valid. The rotation resumes when the \
+         node rejoins ('rota status' shows it); if it is permanently lost, remove it with 'rota cluster node \
+         remove'.",
         names.join(", ")
     );
 }

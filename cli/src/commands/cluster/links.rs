@@ -77,7 +77,7 @@ pub fn remove(words: &Words<'_>) -> Result<(), Error> {
 fn can_go_together(links: &BTreeSet<u32>, in_use: &BTreeSet<u32>) -> Result<(), Error> {
     let why = match links.difference(in_use).next() {
         Some(link) => format!("there is no link {link}"),
-        None if links == in_use => "no link would be left".to_owned(),
+        None if links == in_use => "the last link cannot be removed".to_owned(),
         None => return Ok(()),
     };
     Err(Error::Refused(format!("{why}. Nothing was changed")))
@@ -144,9 +144,9 @@ pub fn use_mode(client: &mut Client, mode: LinkMode) -> Result<(), Error> {
 
 fn said(mode: LinkMode) -> String {
     let how = match mode {
-        LinkMode::Passive => "over the best one",
+        LinkMode::Passive => "over the working link with the highest priority",
         LinkMode::Active => "does, too",
-        LinkMode::RoundRobin => "over the links in turn",
+        LinkMode::RoundRobin => "over all links in round-robin order",
     };
     format!(
         "link_mode is {}: heartbeats use every link, and other traffic goes {how}.",

@@ -53,7 +53,7 @@ pub fn cluster(words: &Words<'_>) -> Result<(), Error> {
     let asking = ["#cluster-name", "#site-name"].map(|word| mentions::holders(&cib.config, word));
     doubt(words, "these rules may depend on the cluster's name", &asking.concat())?;
     client.alter(What::Name((*name).to_owned()))?;
-    out!("The cluster is called {name}.");
+    out!("The cluster is now named {name}.");
     Ok(())
 }
 
@@ -77,7 +77,9 @@ pub fn in_configuration(words: &Words<'_>) -> Result<(), Error> {
     }
     // A slip of the pen would give the node another machine's plug.
     if !mentions::names(&cib.config, old, new) {
-        let what = format!("nothing refers to {old}, and {new} would be fenced by the plug");
+        let what = format!(
+            "the configuration does not refer to {old}, and {new} would be fenced through this plug"
+        );
         doubt(words, &what, &[old.to_owned()])?;
     }
     cib::push(&mut client, words, |now| Ok((renamed(words, &now.config)?, now)))?;
@@ -138,7 +140,7 @@ pub fn node(words: &Words<'_>) -> Result<(), Error> {
             "{old} was removed, but has not rejoined as {new}: {error}\nContinue manually with the commands above"
         ))
     })?;
-    out!("{old} is called {new}.");
+    out!("Renamed {old} to {new}.");
     Ok(())
 }
 
@@ -180,7 +182,8 @@ fn by_hand(old: &str, join: &[String], entry: &Node) -> String {
     let said: String = said.map(|line| format!("{line}\n")).collect();
     format!(
         "If this is interrupted, run the remaining steps by hand:\n  rota cluster node remove {old}\n  rota \
-         cluster node rename-cib {old} {new}\n  rota cluster token\n  rota {join}  # there, with that line for '-'\n\
+         cluster node rename-cib {old} {new}\n  rota cluster token\n  rota {join}  # on that host; replace '-' \
+         with the token\n\
          {said}  rota cluster start  # there"
     )
 }

@@ -37,7 +37,7 @@ pub(super) fn say(words: &Words<'_>) -> Result<(), Error> {
             up.name
         )));
     }
-    out!("The daemon has left already.");
+    out!("This node has already left the cluster.");
     let asks = ["cluster", "stop"];
     remote::report(&remote::everywhere(&others, &asks), &asks)
 }

@@ -104,7 +104,9 @@ fn wanted(words: &[&str]) -> Result<Wanted, Error> {
                 wanted.token = Some(value.parse().ok());
                 continue;
             }
-            ("totem", Some(("token", _))) => "give MILLISECONDS, without a unit",
+            ("totem", Some(("token", _))) => {
+                "give the token timeout in milliseconds, without a unit"
+            }
             ("transport", Some(("link_mode", name))) if LinkMode::named(name).is_some() => {
                 wanted.mode = LinkMode::named(name);
                 continue;
@@ -151,7 +153,7 @@ fn advise(client: &mut Client) -> Result<(), Error> {
 fn hint(longest: Duration, time: Duration) -> String {
     let wanted = (longest * 2).min(LOST_AFTER_MAX);
     if wanted <= time {
-        return "That leaves room.".to_owned();
+        return "The failure detection time has a safe margin.".to_owned();
     }
     format!(
         "Unless that was deliberate, a similar gap could get a healthy node fenced; for a safe margin: rota cluster \
@@ -202,7 +204,7 @@ mod tests {
         }
         for (line, way) in [
             ("totem token=5000 consensus=6000", "totem token="),
-            ("totem token=5s", "MILLISECONDS"),
+            ("totem token=5s", "in milliseconds"),
             ("token=5000", "totem token="),
             ("totem", "totem token="),
             ("totem token=5000 transport ip_version=ipv4", "link remove"),
@@ -218,7 +220,10 @@ mod tests {
     fn more_is_advised_when_a_silence_took_over_half_of_the_time() {
         let hint =
             |longest, time| hint(Duration::from_millis(longest), Duration::from_millis(time));
-        assert_eq!([hint(200, 400), hint(25_000, 30_000)], ["That leaves room."; 2]);
+        assert_eq!(
+            [hint(200, 400), hint(25_000, 30_000)],
+            ["The failure detection time has a safe margin."; 2]
+        );
         assert!(hint(310, 400).ends_with("timing 700ms"));
         assert!(hint(25_000, 400).ends_with("timing 30000ms"));
     }

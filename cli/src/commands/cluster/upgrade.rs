@@ -51,8 +51,8 @@ pub fn finalize() -> Result<(), Error> {
     }
     client.alter(What::Finalize(FinalizeUpgrade {}))?;
     match client.agreed()?.level {
-        level if level == before.level => out!("The cluster already works at level {level}."),
-        level => out!("Upgrade finalized: the cluster works at level {level}."),
+        level if level == before.level => out!("The cluster is already at feature level {level}."),
+        level => out!("Upgrade finalized: the cluster is at feature level {level}."),
     }
     Ok(())
 }
@@ -71,7 +71,7 @@ fn holding_back(agreed: &AgreedReply) -> Vec<&str> {
 
 fn text(agreed: &AgreedReply) -> String {
     let (level, newest) = (agreed.level, newest(agreed));
-    let mut lines = vec![format!("The cluster works at level {level}.")];
+    let mut lines = vec![format!("The cluster is at feature level {level}.")];
     let width = agreed.nodes.iter().map(|node| node.name.len()).max().unwrap_or_default();
     lines.extend(agreed.nodes.iter().map(|node| {
         let supports = match (node.level, agreed.versions.get(&node.name)) {
@@ -87,7 +87,7 @@ fn text(agreed: &AgreedReply) -> String {
         (false, _) => "No upgrade is pending.".to_owned(),
         (true, true) => format!("All nodes support level {newest}: run 'rota upgrade finalize'."),
         (true, false) => {
-            format!("Level {newest} waits for {behind}: offline, or on an older release.")
+            format!("Feature level {newest} is waiting for nodes that are offline or run an older release: {behind}.")
         }
     });
     lines.push(format!("Only releases that support level {level} can run in this cluster."));

@@ -65,7 +65,7 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
             false => show(name, &account, target),
         }
     }
-    if missed { Err(Error::Missed("the target is missed".to_owned())) } else { Ok(()) }
+    if missed { Err(Error::Missed("availability is below the target".to_owned())) } else { Ok(()) }
 }
 
 fn is_device(resource: &rota_cib::resource::Resource) -> bool {
@@ -123,14 +123,16 @@ fn show(name: &str, account: &Account, target: Option<f64>) {
         let percent = target * 100.0;
         match left < 0 {
             true => out!("  the target of {percent} % is missed by {}", length(-left)),
-            false => out!("  within the target of {percent} %: {} are left", length(left)),
+            false => {
+                out!("  within the target of {percent} %: {} of downtime budget left", length(left))
+            }
         }
     }
     let unwanted: Vec<&Outage> = account.outages.iter().filter(|one| !one.wanted).collect();
     for outage in unwanted.iter().rev().take(SHOWN) {
         let lasted = match outage.to_ms {
             Some(to) => length(to - outage.from_ms),
-            None => format!("{} and still", length(account.until_ms - outage.from_ms)),
+            None => format!("{}, ongoing", length(account.until_ms - outage.from_ms)),
         };
         out!("  {}  {lasted}: {}", exact(outage.from_ms), outage.why);
     }

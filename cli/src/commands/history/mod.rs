@@ -134,10 +134,10 @@ pub fn list(words: &Words<'_>) -> Result<(), Error> {
     found.retain(|(_, record)| filter.takes(record));
     let left_out = found.len().saturating_sub(limit);
     if left_out > 0 && !as_json {
-        out!("({left_out} earlier ones; --limit shows more)");
+        out!("({left_out} earlier entries omitted; --limit shows more)");
     }
     if found.is_empty() && !filter.words.is_empty() && !as_json {
-        eprintln!("nothing in the history names '{}'", filter.words.join(" "));
+        eprintln!("no history entry contains '{}'", filter.words.join(" "));
     }
     found[left_out..].iter().for_each(|(place, record)| print(*place, record, as_json));
     Ok(())
@@ -190,7 +190,7 @@ pub fn show(words: &Words<'_>) -> Result<(), Error> {
     let Some((place, record)) =
         steps::fold(records).into_iter().find(|(place, _)| *place == wanted).or(step)
     else {
-        return Err(Error::Refused(format!("this node's history has no {number}")));
+        return Err(Error::Refused(format!("this node's history has no entry {number}")));
     };
     print(place, &record, false);
     match &record.what {
@@ -241,7 +241,7 @@ pub fn diff(words: &Words<'_>) -> Result<(), Error> {
     };
     let text = difference::of_configs(&from, &to);
     if text.is_empty() {
-        out!("They are the same.")
+        out!("The two configurations are identical.")
     } else {
         out_part!("{text}")
     }

@@ -50,7 +50,7 @@ fn changes(
 ) -> Result<Vec<(Place, Configured)>, Error> {
     let records = read(client, from)?;
     if records.last().is_none_or(|(last, _)| *last < wanted) {
-        return Err(Error::Refused(format!("this node's history has no {wanted} yet")));
+        return Err(Error::Refused(format!("this node's history has no entry {wanted} yet")));
     }
     let changes = records.into_iter().filter_map(|(place, record)| match record.what {
         What::Configured(change) => Some((place, *change)),
@@ -144,7 +144,7 @@ pub fn undo(words: &Words<'_>) -> Result<(), Error> {
     client.set_write_timeout(words.wait()?);
     let config = reverted(&mut client, wanted, &now)?;
     if config == now.config {
-        out!("Nothing of {number} is left to undo.");
+        out!("Change {number} has already been reverted.");
         return Ok(());
     }
     keeps_members(&now.config, &config)?;
@@ -168,7 +168,7 @@ pub fn undo(words: &Words<'_>) -> Result<(), Error> {
         },
     };
     client.change(&Change::Configure(asked))?;
-    out!("{number} was undone.");
+    out!("Change {number} was undone.");
 
     crate::transaction::wait_if_asked(&mut client, words)
 }
@@ -197,7 +197,7 @@ fn keeps_members(now: &Config, after: &Config) -> Result<(), Error> {
         return Ok(());
     }
     Err(Error::Refused(
-        "it concerns the cluster's membership, which the configuration does not control: use 'rota cluster join' or \
+        "this change added or removed a node, and cannot be undone: use 'rota cluster join' or \
          'rota cluster node remove'"
             .to_owned(),
     ))
@@ -208,7 +208,7 @@ fn is_wanted() -> Result<bool, Error> {
     if !std::io::stdin().is_terminal() {
         return Err(Error::Refused("nothing was changed; confirm with --yes".to_owned()));
     }
-    out_part!("Do it? [y/N] ");
+    out_part!("Apply this change? [y/N] ");
     let _ = std::io::stdout().flush();
     let mut answer = String::new();
     std::io::stdin().read_line(&mut answer).map_err(|error| Error::File(error.to_string()))?;

@@ -66,7 +66,7 @@ fn web() -> Result<(), Error> {
     let (link, fingerprint) = Client::connect()?.web_link()?;
     out!("{link}");
     eprintln!(
-        "It opens once, within five minutes. Keep it private: it gives the browser all of your permissions."
+        "The link works once, within five minutes. Keep it private: it gives the browser all of your permissions."
     );
     if !fingerprint.is_empty() {
         eprintln!(

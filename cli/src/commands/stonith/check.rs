@@ -111,7 +111,7 @@ fn ask_all(
             Pending | Unclean | Offline => continue,
         }
         if shows {
-            eprint!("\r\u{1b}[Ktrying from {} …", node.name);
+            eprint!("\r\u{1b}[Kchecking from {} …", node.name);
         }
         if let Err(error) = client.try_devices(node.name.as_str(), devices) {
             unasked.push(Unasked { node: node.name.to_string(), why: error.to_string() });
@@ -139,7 +139,7 @@ fn text(found: &Found) -> String {
         let sessions: BTreeSet<&str> =
             of_device().filter_map(|look| look.session.as_deref()).collect();
         let trips = of_device().filter_map(|look| look.round_trip_us);
-        let slowest = trips.max().map(|us| format!(", a question takes {}", time(us)));
+        let slowest = trips.max().map(|us| format!(", response time {}", time(us)));
         for session in sessions {
             out += &format!("{device}: {session}{}\n", slowest.as_deref().unwrap_or_default());
         }
@@ -164,7 +164,7 @@ fn text(found: &Found) -> String {
 /// A line for each device and node that it is for, a column for each node that tried.
 fn table(looks: &[Look]) -> String {
     let target =
-        |look: &Look| look.target.as_ref().map_or("nobody", |name| name.as_str()).to_owned();
+        |look: &Look| look.target.as_ref().map_or("no node", |name| name.as_str()).to_owned();
     let nodes = ordered(looks.iter().map(|look| look.node.as_str()));
     let rows = ordered(looks.iter().map(|look| (look.device.0.to_string(), target(look))));
     let mut lines = vec![["device", "for"].map(str::to_owned).to_vec()];
@@ -192,7 +192,7 @@ fn cell(look: &Look) -> String {
     match (look.is_good(), look.target.as_ref() == Some(&look.node)) {
         (true, _) => format!("{}, {}", look.reply, time(look.took_ms * 1000)),
         // Nobody has to fence itself.
-        (false, true) => "not by itself".to_owned(),
+        (false, true) => "n/a (self)".to_owned(),
         (false, false) => "NO".to_owned(),
     }
 }
@@ -238,11 +238,11 @@ mod tests {
         let no = || Reply::Unreachable { why: "no answer".into() };
         let looks = vec![look("n1", Reply::On), look("n2", no()), look("n10", no())];
         let wanted = "device    for  from n1    from n10  from n2\n\
-                      fence-n2  n2   on, 12 ms  NO        not by itself\n";
+                      fence-n2  n2   on, 12 ms  NO        n/a (self)\n";
         assert_eq!(table(&looks), wanted);
         let reach = Reach { looks, verdict: "n2 can be fenced".into(), ..Reach::default() };
         let said = text(&Found { reach, unasked: Vec::new() });
-        let below = "fence-n2: cipher suite 17, operator, a question takes 400 µs\n  \
+        let below = "fence-n2: cipher suite 17, operator, response time 400 µs\n  \
                      ! fence-n2: it has a hole\n\nn2 can be fenced.\n";
         assert_eq!(said, wanted.to_owned() + below);
     }

@@ -71,7 +71,9 @@ pub fn fence(words: &Words<'_>) -> Result<(), Error> {
     let action = match (words.has("--off"), words.has("--on"), words.has("--cancel")) {
         (true, true, _) => return Err(Error::Usage("give --off or --on, not both".to_owned())),
         (false, false, true) => "cancel",
-        (_, _, true) => return Err(Error::Usage("give --cancel alone".to_owned())),
+        (_, _, true) => {
+            return Err(Error::Usage("--cancel cannot be combined with other options".to_owned()));
+        }
         (true, false, false) => "off",
         (false, true, false) => "on",
         (false, false, false) => "reboot",

@@ -85,7 +85,7 @@ fn objection(report: &StatusReport) -> Option<String> {
     let why = if !running.is_empty() {
         format!("{node} runs {}", running.join(", "))
     } else if is_armed {
-        format!("rotad holds the watchdog of {node}")
+        format!("rotad on {node} is using the watchdog")
     } else {
         return None;
     };

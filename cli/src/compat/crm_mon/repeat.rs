@@ -41,13 +41,15 @@ pub fn begin_daemon(args: &Args, words: &[String]) -> Outcome {
     let failed = |what: &str, error: std::io::Error| {
         Failure::new(ERROR, format!("crm_mon: {what}: {error}"))
     };
-    let program = std::env::current_exe().map_err(|error| failed("where it is", error))?;
+    let program =
+        std::env::current_exe().map_err(|error| failed("could not locate this program", error))?;
     let mut command = Command::new(program);
     command.args(["compat", "crm_mon"]).args(without_daemonize(words)).env(DAEMON, "1");
     // A group of its own: what ends the caller's does not end it.
     command.process_group(0);
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-    let mut child = command.spawn().map_err(|error| failed("cannot go on", error))?;
+    let mut child =
+        command.spawn().map_err(|error| failed("could not start the background process", error))?;
     if let Some(path) = args.value("pid-file") {
         std::fs::write(path, format!("{}\n", child.id())).map_err(|error| {
             // Whoever cannot find it again could not end it.

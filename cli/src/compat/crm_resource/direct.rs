@@ -43,7 +43,7 @@ pub fn is_it(command: &str) -> bool {
 /// Runs the agent of a resource, or with `--class`, `--provider` and `--agent` any.
 pub fn run(command: &str, args: &Args, words: &[String]) -> Outcome {
     let Some((_, action)) = ACTIONS.iter().find(|(known, _)| *known == command) else {
-        return Err(Failure::new(USAGE, format!("{TOOL}: --{command} runs no agent")));
+        return Err(Failure::new(USAGE, format!("{TOOL}: --{command} is not an agent action")));
     };
     let mut subject = match (args.value("resource"), args.value("agent")) {
         (Some(id), _) => {

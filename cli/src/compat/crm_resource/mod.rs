@@ -236,7 +236,7 @@ fn of_resource(
             }
             constraint::place(source, &view, id, args, command == "ban")
         }
-        _ => Err(Failure::new(3, format!("{TOOL}: --{command} is not taken"))),
+        _ => Err(Failure::new(3, format!("{TOOL}: --{command} is not supported"))),
     }
 }
 

@@ -22,7 +22,7 @@ pub fn run(args: &[String]) -> Outcome {
     let request = Request::parse(args)?;
     if let Some(directory) = request.args.value("profile") {
         let repeat = request.args.value("repeat").unwrap_or("1").parse();
-        let repeat = repeat.map_err(|_| wrong(USAGE, "--repeat wants a number"))?;
+        let repeat = repeat.map_err(|_| wrong(USAGE, "--repeat needs a number"))?;
         profile(directory, u32::max(repeat, 1));
         return Ok(());
     }
@@ -170,7 +170,9 @@ pub fn prepared(
     let words = |failure: Failure| failure.words;
     let request = Request::parse(args).map_err(words)?;
     if ["output", "graph", "dot"].iter().any(|option| request.args.has(option)) {
-        return Err("-O, -G and -D do not go with --explain, --plan or --output-format".to_owned());
+        return Err(
+            "-O, -G and -D cannot be combined with --explain, --plan or --output-format".to_owned()
+        );
     }
     let mut cib = match input(&request.args).map_err(words)? {
         Some(text) => read(&text).map_err(words)?,

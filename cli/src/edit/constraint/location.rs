@@ -72,7 +72,7 @@ fn prefers(
         let base = format!("location-{name}-{node}-{score}");
         let discovery = forget(work, &location, node);
         if let Some(kept) = &discovery {
-            work.remark(format!("resource-discovery={kept} stays as it was for {node}"));
+            work.remark(format!("keeping resource-discovery={kept} for {node}"));
         }
         let id = work.ids().fresh(&base);
         let (node, score) = (Some(node.into()), Some(score));

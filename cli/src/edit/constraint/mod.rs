@@ -89,7 +89,7 @@ pub(super) const VERBS: &[Verb] = &[
         "constraint colocation add",
         "[ROLE] RESOURCE with [ROLE] RESOURCE [SCORE] [score=SCORE] [influence=BOOL] \
          [node-attribute=NAME] [id=ID] [rsc-role=ROLE] [with-rsc-role=ROLE]",
-        "Keep two resources together, or with a negative score apart",
+        "Keep two resources on the same node, or on different nodes with a negative score",
         colocation::pair,
     ),
     Verb::edit(
@@ -188,7 +188,8 @@ fn check_resource(work: &mut Work<'_>, id: &str) -> Result<(), UserError> {
     find::check(&work.config, id)?;
     match work.config.resource_holding(id) {
         Some(top @ (Resource::Clone(_) | Resource::Bundle(_))) if top.id() != id => {
-            let what = format!("'{id}' is inside '{0}', name '{0}' instead", top.id());
+            let what =
+                format!("'{id}' is part of '{0}'; use '{0}' in the constraint instead", top.id());
             work.unless_forced(what)
         }
         _ => Ok(()),

@@ -107,7 +107,7 @@ pub(super) fn remove(work: &mut Work<'_>, resources: &[&str]) -> Result<(), User
         all.retain_mut(goes_on);
         if all == before {
             return Err(UserError::refused(
-                format!("no order names '{resource}'"),
+                format!("no order constraint refers to '{resource}'"),
                 "to list them: rota constraint order config --full",
             ));
         }

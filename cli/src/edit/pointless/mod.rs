@@ -151,7 +151,7 @@ fn dates(rule: &Rule, found: &mut Vec<String>) {
         match condition {
             Condition::Rule(inner) => dates(inner, found),
             Condition::Date(test) => {
-                found.extend(never(test).map(|why| format!("'{}' never holds: {why}", test.id)));
+                found.extend(never(test).map(|why| format!("'{}' is never true: {why}", test.id)));
             }
             Condition::Attribute(_) | Condition::Resource { .. } | Condition::Operation { .. } => {}
         }

@@ -231,7 +231,9 @@ pub(super) fn validate(
 ) -> Result<(), UserError> {
     match work.context.agents.objection(agent, parameters) {
         None => Ok(()),
-        Some(objection) => work.unless_forced(format!("agent '{agent}' says: {objection}")),
+        Some(objection) => {
+            work.unless_forced(format!("agent '{agent}' rejects the parameters: {objection}"))
+        }
     }
 }
 

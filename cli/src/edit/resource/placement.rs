@@ -63,7 +63,7 @@ pub(super) fn asked<'a>(work: &Work<'_>, given: &[&'a str]) -> Result<Asked<'a>,
     if role == Role::Promoted && work.config.resource_holding(resource).is_some_and(is_plain) {
         return Err(UserError::refused(
             format!("'{resource}' is not promotable"),
-            "leave --promoted out",
+            "omit --promoted",
         ));
     }
     Ok(Asked { resource, node, until, role })
@@ -137,7 +137,7 @@ fn check_move(work: &Work<'_>, asked: &Asked<'_>, id: &Text) -> Result<(), UserE
         Move::ComesBack if asked.role == Role::Promoted => {
             let from = places.join(" ");
             Err(UserError::refused(
-                format!("'{resource}' would go back to {from} at once"),
+                format!("'{resource}' would move back to {from} immediately"),
                 format!(
                     "for maintenance of that host: rota node standby {from}; for a limited time: rota resource \
                      move-with-constraint {resource} NODE lifetime=1h --promoted"
@@ -145,7 +145,7 @@ fn check_move(work: &Work<'_>, asked: &Asked<'_>, id: &Text) -> Result<(), UserE
             ))
         }
         Move::ComesBack => Err(UserError::refused(
-            format!("'{resource}' would not stay there, but move away again at once"),
+            format!("'{resource}' would move away from the target node again immediately"),
             format!(
                 "use 'rota resource move-with-constraint {resource}', or give it a higher resource-stickiness; 'rota \
                  resource why {resource}' shows its scores"
@@ -212,7 +212,7 @@ fn ban_here(work: &mut Work<'_>, asked: &Asked<'_>) -> Result<Text, UserError> {
             }
             [] => {
                 return Err(UserError::refused(
-                    format!("'{}' runs nowhere", asked.resource),
+                    format!("'{}' is not running", asked.resource),
                     "name the node that it should leave",
                 ));
             }
@@ -324,7 +324,10 @@ pub(super) fn clear(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError
     });
     if work.config.constraints.len() == before {
         let around = clear_instead(&original, asked.resource).unwrap_or_default();
-        work.remark(format!("there was nothing to clear for '{}'{around}", asked.resource));
+        work.remark(format!(
+            "there are no move or ban constraints for '{}'{around}",
+            asked.resource
+        ));
     }
     Ok(())
 }

@@ -100,12 +100,15 @@ fn check_place(work: &Work<'_>, asked: &Asked<'_>, running: &[Running]) -> Resul
         running.iter().flat_map(|one| &one.nodes).map(NodeName::as_str).collect();
     match asked.node {
         _ if places.is_empty() => Err(UserError::refused(
-            format!("'{resource}' runs nowhere"),
+            format!("'{resource}' is not running"),
             format!("see: rota resource why {resource}"),
         )),
         Some(node) if !places.contains(node) => {
             let places = Vec::from_iter(places).join(", ");
-            Err(UserError::refused(format!("'{resource}' runs on {places}"), "name one"))
+            Err(UserError::refused(
+                format!("'{resource}' runs on {places}"),
+                "name one of these nodes",
+            ))
         }
         Some(_) => check_instances(work, resource),
         None => Ok(()),
@@ -131,7 +134,7 @@ fn check_managed(running: &[Running], node: Option<&str>) -> Result<(), UserErro
     match running.iter().find(|one| !one.managed && is_there(one)) {
         None => Ok(()),
         Some(one) if one.blocked && one.failed => Err(UserError::refused(
-            format!("'{}' has failed and is blocked, so nothing would stop it", one.id),
+            format!("'{}' has failed and is blocked, so it cannot be restarted", one.id),
             format!("fix the cause, then run: rota resource cleanup {}", rota_ids::leaf(&one.id)),
         )),
         Some(one) => Err(UserError::refused(

@@ -39,7 +39,7 @@ pub(in super::super) fn update(work: &mut Work<'_>, words: &[&str]) -> Result<()
         sections.clone.is_some() || sections.group.is_some() || sections.bundle.is_some();
     if has_place {
         return Err(UserError::refused(
-            "an update changes parameters, operations and meta options only",
+            "an update changes only parameters, operations and meta attributes",
             "see: rota resource clone, rota resource group add; options of a clone: rota resource meta CLONE-ID",
         ));
     }
@@ -163,9 +163,9 @@ pub(super) fn check_meta(work: &mut Work<'_>, given: &[(&str, &str)]) -> Result<
             // Agents and people keep options of their own there; only slips are refused.
             None => match suggest(META, name) {
                 Some(near) => work.unless_forced(format!(
-                    "unknown meta option '{name}' (did you mean '{near}'?)"
+                    "unknown meta attribute '{name}' (did you mean '{near}'?)"
                 ))?,
-                None => work.remark(format!("warning: unknown meta option '{name}'")),
+                None => work.remark(format!("warning: unknown meta attribute '{name}'")),
             },
         }
     }

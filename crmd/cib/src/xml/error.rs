@@ -47,7 +47,9 @@ pub enum Problem {
     #[error("byte {0} is not UTF-8; save the document in UTF-8")]
     NotUtf8(usize),
     /// An encoding other than UTF-8 is declared.
-    #[error("the document declares the encoding '{0}'; save it in UTF-8 and say so")]
+    #[error(
+        "the document declares the encoding '{0}'; convert it to UTF-8 and correct the declaration"
+    )]
     Encoding(Text),
     /// A character that XML forbids.
     #[error("the character U+{0:04X} is forbidden in XML; remove it")]
@@ -56,7 +58,7 @@ pub enum Problem {
     #[error("not well-formed XML: {0}")]
     Malformed(Text),
     /// The document ends too early.
-    #[error("the document ends inside an element; it seems to be cut off")]
+    #[error("the document ends inside an element; it may be truncated")]
     Truncated,
     /// A document type definition.
     #[error("document types are refused, since they can define entities; remove <!DOCTYPE …>")]
@@ -65,7 +67,7 @@ pub enum Problem {
     #[error("unknown entity '&{0};'; write the character itself")]
     Entity(Text),
     /// Text between elements.
-    #[error("text where only elements belong: '{0}'; put it into a comment")]
+    #[error("unexpected text '{0}' between elements; remove it or make it a comment")]
     StrayText(Text),
     /// The root is something else.
     #[error("the root element is '{0}' and not 'cib'; give a whole CIB document")]
@@ -74,7 +76,7 @@ pub enum Problem {
     #[error("the document has no element; give a CIB document")]
     Empty,
     /// Something stands after the root's end.
-    #[error("something follows the end of the root element; remove it")]
+    #[error("there is content after the end of the root element; remove it")]
     AfterTheEnd,
     /// An element that does not belong there.
     #[error("element '{name}' does not belong in '{parent}'; {expected}")]
@@ -87,7 +89,7 @@ pub enum Problem {
         expected: &'static str,
     },
     /// An element that may be there only once.
-    #[error("a second '{0}' where only one may be; merge them")]
+    #[error("the element '{0}' may occur only once here; merge them")]
     Twice(Text),
     /// An attribute that the element does not have.
     #[error("element '{element}' has no attribute '{name}'; remove it or correct its name")]

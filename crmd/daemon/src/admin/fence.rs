@@ -117,7 +117,7 @@ impl Waiter {
         let unclean =
             nodes.any(|node| node.name == self.target && node.state == NodeCondition::Unclean);
         let phase = stuck.map_or_else(|| "no result yet".to_owned(), |job| job.phase.to_string());
-        let progress = has_failed.map_or(phase, |why| format!("no device could do it: {why}"));
+        let progress = has_failed.map_or(phase, |why| format!("all fence devices failed: {why}"));
         match unclean {
             true => format!("{progress}; the node stays unclean, and fencing will be retried"),
             false => format!(

@@ -34,8 +34,9 @@ pub async fn read(
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     let history = history.get().cloned();
-    let history =
-        history.ok_or_else(|| Status::unavailable("the history is still being opened"))?;
+    let history = history.ok_or_else(|| {
+        Status::unavailable("the history database is still being opened; try again")
+    })?;
     let wanted = Wanted {
         from: Place { entry: request.from_entry, part: request.from_part },
         newest: request.newest.and_then(|newest| usize::try_from(newest).ok()),

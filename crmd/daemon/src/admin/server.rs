@@ -77,7 +77,7 @@ pub fn serve(settings: &Settings, handlers: Handlers) -> Result<()> {
     tokio::spawn(async move {
         let server = Server::builder().add_service(service);
         if let Err(error) = server.serve_with_incoming(UnixListenerStream::new(listener)).await {
-            tracing::error!(?error, "the socket for the command line failed");
+            tracing::error!(?error, "the admin socket failed");
         }
     });
     Ok(())

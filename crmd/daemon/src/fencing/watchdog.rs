@@ -81,7 +81,8 @@ impl Watchdog {
 
     fn arm(&mut self, wanted: u32) -> Result<u32, String> {
         let path = self.path.as_deref().ok_or(
-            "this daemon shares its host with others, and names no device in rotad.toml (watchdog = \"…\")",
+            "rotad runs with a non-default run_dir, so the watchdog device must be set in rotad.toml (watchdog \
+             = \"…\")",
         )?;
         let explain = |why: String| format!("{}: {why}", path.display());
         let open = match &mut self.open {
@@ -102,7 +103,7 @@ impl Watchdog {
 fn open(path: &Path) -> Result<Open, String> {
     if cannot_be_stopped(path) {
         return Err(
-            "it cannot be stopped again (nowayout), and 'rota cluster stop' would reset the host"
+            "the watchdog cannot be disarmed (nowayout), and 'rota cluster stop' would reset the host"
                 .into(),
         );
     }
@@ -112,7 +113,7 @@ fn open(path: &Path) -> Result<Open, String> {
                 "no such device; load its driver (ipmi_watchdog, iTCO_wdt, softdog …)".into()
             }
             io::ErrorKind::ResourceBusy => {
-                "another program has it (sbd? RuntimeWatchdogSec of systemd?)".into()
+                "the device is in use by another program, such as sbd or systemd (RuntimeWatchdogSec)".into()
             }
             _ => error.to_string(),
         })?;
@@ -147,7 +148,9 @@ fn check_driver(info: &Info, ipmi_parameters: &Path) -> Result<(), String> {
         };
     }
     if info.options & HAS_MAGIC_CLOSE == 0 {
-        return Err("it stops when the daemon dies (no magic close)".into());
+        return Err(
+            "the driver disarms the watchdog when rotad crashes (no magic close support)".into()
+        );
     }
     Ok(())
 }

@@ -171,7 +171,7 @@ async fn re_execute(daemon: &Daemon, is_stopping: &AtomicBool, reload: &Reload) 
     let Some((level, has_quorum, false)) = state.await else { return LEAVING.to_owned() };
     // A successor that cannot start, or cannot read the Raft log, would get this node fenced.
     if let Err(why) = check_successor(level).await {
-        return format!("the program on disk cannot take over: {why}");
+        return format!("the installed rotad binary cannot take over: {why}");
     }
     let _paused = match reload.pause(has_quorum).await {
         Ok(paused) => paused,
@@ -189,9 +189,12 @@ async fn re_execute(daemon: &Daemon, is_stopping: &AtomicBool, reload: &Reload) 
     } else if level_now > level
         && let Err(why) = check_successor(level_now).await
     {
-        format!("the program on disk cannot take over: {why}")
+        format!("the installed rotad binary cannot take over: {why}")
     } else {
-        format!("could not execute the program on disk: {}", exec_successor(has_quorum, slack))
+        format!(
+            "could not execute the installed rotad binary: {}",
+            exec_successor(has_quorum, slack)
+        )
     };
     daemon.announce_reload(false);
     why

@@ -212,7 +212,10 @@ impl Exclusion {
         if self.update(|observed| observed.is_persisted)
             && matches!(tokio::fs::try_exists(&self.0.marker).await, Ok(false))
         {
-            tracing::info!("{} was removed: this host may lead again", self.0.marker.display());
+            tracing::info!(
+                "{} was removed: this host may become the Raft leader again",
+                self.0.marker.display()
+            );
             self.update(|observed| (observed.rejected_by, observed.is_persisted) = (None, false));
         }
         self.update(|observed| observed.rejected_by.is_some())

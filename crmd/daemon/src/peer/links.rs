@@ -40,7 +40,7 @@ impl Links {
         if let Some((address, error)) = new.and_then(|new| Some((new, try_address(*new).err()?))) {
             return Some(Text::from(match error.kind() {
                 ErrorKind::AddrNotAvailable => format!(
-                    "{node} has no address {}; 'ip address' there shows those that it has",
+                    "{node} has no address {}; run 'ip address' there to list its addresses",
                     address.ip()
                 ),
                 _ => format!("{node} cannot listen on {address}: {error}"),

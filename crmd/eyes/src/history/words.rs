@@ -18,18 +18,18 @@ impl fmt::Display for What {
             Self::Configured(change) => write!(f, "{change}"),
             Self::Operation { operation, .. } => f.write_str(&operation.sentence()),
             Self::Planned { plan, why, actions, .. } => {
-                write!(f, "plan {plan}, because {why}: ")?;
+                write!(f, "transition {plan}, because {why}: ")?;
                 let keys: Vec<&str> = actions.iter().map(|(key, _)| key.as_str()).collect();
                 list(f, &keys)
             }
             Self::Node { node, how } => {
                 let how = match how {
                     Passage::Came => "became a member",
-                    Passage::Restarted => "has a new daemon",
+                    Passage::Restarted => "restarted rotad",
                     Passage::Left => "left",
                     Passage::Lost => "was lost",
                     Passage::Unheard => "is unreachable, and there is no quorum",
-                    Passage::Heard => "is heard again",
+                    Passage::Heard => "is reachable again",
                 };
                 write!(f, "{node} {how}")
             }
@@ -56,14 +56,16 @@ impl fmt::Display for What {
                 write!(f, "link_mode is {}", mode.name())
             }
             Self::Altered { words } => f.write_str(words),
-            Self::FenceAsked { target, by } => write!(f, "{by} wants {target} fenced"),
+            Self::FenceAsked { target, by } => write!(f, "{by} requested fencing of {target}"),
             Self::Attribute { node, name, value: Some(value) } => {
                 write!(f, "attribute {name} of {node} is {value}")
             }
             Self::Attribute { node, name, value: None } => {
                 write!(f, "attribute {name} of {node} deleted")
             }
-            Self::Service { resource, up: true, why, .. } => write!(f, "{resource} serves ({why})"),
+            Self::Service { resource, up: true, why, .. } => {
+                write!(f, "{resource} is available ({why})")
+            }
             Self::Service { resource, still: true, why, .. } => {
                 write!(f, "{resource} is unavailable ({why})")
             }
@@ -211,8 +213,8 @@ fn pairs(old: &NvSet, new: &NvSet) -> String {
 fn name(list: List) -> &'static str {
     match list {
         List::Properties => "properties",
-        List::ResourceDefaults => "defaults of resources",
-        List::OperationDefaults => "defaults of operations",
+        List::ResourceDefaults => "resource defaults",
+        List::OperationDefaults => "operation defaults",
         List::Nodes => "node",
         List::Resources => "resource",
         List::Templates => "template",

@@ -26,8 +26,8 @@ pub fn action_key(action: &Action) -> Option<Text> {
         }
         Task::Fence { target, action, .. } => format!("fence {target} ({})", action.as_str()),
         Task::ClearFailures { resource, .. } => format!("clear failures of {resource}{node}"),
-        Task::Shutdown => format!("let{} leave", node.trim_start_matches(" on")),
-        Task::DeleteHistory { resource, .. } => format!("forget {resource}{node}"),
+        Task::Shutdown => format!("shut down{}", node.trim_start_matches(" on")),
+        Task::DeleteHistory { resource, .. } => format!("delete the history of {resource}{node}"),
         Task::Maintenance { on } => format!("maintenance {on}{node}"),
         Task::LiftShutdownLock { resource } => format!("unlock {resource}{node}"),
     };

@@ -9,14 +9,14 @@ pub fn progress(target: NodeName, phase: &Phase) -> FencingNow {
     let (words, stuck): (Text, bool) = match phase {
         Phase::Delaying { .. } => ("waiting for the fencing delay".into(), false),
         Phase::Trying { level, failures } if failures.is_empty() => {
-            (format!("tries level {level}").into(), false)
+            (format!("trying level {level}").into(), false)
         }
         Phase::Trying { level, failures } => {
             (format!("trying level {level}; failures so far: {failures}").into(), true)
         }
         Phase::Exhausted { why, .. } => (why.clone(), true),
         Phase::TurningOn => ("powered off; power-on in progress".into(), false),
-        Phase::Ended => ("is over".into(), false),
+        Phase::Ended => ("finished".into(), false),
     };
     FencingNow { target, phase: words, stuck }
 }

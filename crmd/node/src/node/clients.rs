@@ -133,8 +133,8 @@ impl<S: LogStore> Node<S> {
         let is_fenced = crate::cib::plans_fence(&self.state.cib, now.wall, &self.zone);
         (time < self.state.lost_after && !is_fenced).then(|| {
             format!(
-                "{name} is unreachable and fencing is disabled: with a shorter time its resources could run twice. \
-                 Wait until it is back, or counts as lost"
+                "{name} is unreachable and fencing is disabled: with a shorter failure detection time its \
+                 resources could run twice. Wait until it is back, or counts as lost"
             )
             .into()
         })

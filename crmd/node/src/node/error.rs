@@ -15,7 +15,7 @@ pub enum Error {
     Entry(#[from] crate::protocol::entry::CodecError),
     /// The cluster does what this version does not know: its state would be another one.
     #[error(
-        "the cluster works at feature level {reached}, but this release supports only level {own}"
+        "the cluster is at feature level {reached}, but this release supports only level {own}"
     )]
     Level {
         /// What all nodes have understood together.

@@ -247,10 +247,10 @@ pub type Roster = BTreeMap<NodeId, Member>;
 #[derive(Debug, thiserror::Error)]
 pub enum CodecError {
     /// A newer version wrote something that this one cannot read, or the bytes are damaged.
-    #[error("log entry cannot be read")]
+    #[error("could not decode a Raft log entry")]
     Decode(#[from] rmp_serde::decode::Error),
     /// Something cannot be written as bytes.
-    #[error("log entry cannot be written")]
+    #[error("could not encode a Raft log entry")]
     Encode(#[from] rmp_serde::encode::Error),
 }
 

@@ -31,8 +31,9 @@ pub(super) fn unprotected(sight: &Sight, fencing: bool, now: WallTime) -> Option
     let bare: Vec<&str> = names.filter(|name| !is_reached(name)).map(|n| n.0.as_str()).collect();
     (fencing && (has_watchdogs || has_devices) && !bare.is_empty()).then(|| {
         format!(
-            "no fence device is configured for {}, so resources could not be recovered from there. Add the node to \
-             the pcmk_host_list of an enabled device, or create one ('rota stonith create')",
+            "no fence device is configured for {}, or its device is disabled, so resources could not be \
+             recovered from there. Run 'rota stonith enable', add the node to a device's pcmk_host_list, or run \
+             'rota stonith create'",
             bare.join(", ")
         )
         .into()

@@ -258,13 +258,11 @@ fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
         .iter()
         .map(|recorded| {
             let outcome: Text = match &recorded.entry.outcome {
-                Outcome::Proven(proof) => {
-                    format!("proven off: {}", state.proof_in_words(proof)).into()
-                }
-                Outcome::TurnedOn => "switched on again".into(),
+                Outcome::Proven(proof) => format!("fenced: {}", state.proof_in_words(proof)).into(),
+                Outcome::TurnedOn => "powered on again".into(),
                 Outcome::OnFailed { why } => format!("power-on failed: {why}").into(),
                 Outcome::Exhausted { why } => format!("all fence devices failed: {why}").into(),
-                Outcome::Withdrawn => "no longer wanted".into(),
+                Outcome::Withdrawn => "cancelled".into(),
             };
             FencingReport {
                 target: recorded.entry.target.clone(),

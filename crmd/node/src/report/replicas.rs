@@ -36,7 +36,7 @@ fn upgrade(sight: &Sight) -> Option<String> {
     let behind: Vec<&str> = behind.map(|node| node.name.as_str()).collect();
     (level < newest).then(|| match behind.is_empty() {
         true => format!(
-            "the upgrade is not finalized: the cluster works at feature level {level}, without the \
+            "the upgrade is not finalized: the cluster is at feature level {level}, without the \
              fixes of level {newest}. Run 'rota upgrade finalize' once you no longer need a rollback"
         ),
         false => format!(

@@ -83,7 +83,7 @@ fn about(resource: &ResourceReport) -> Trouble {
     let state = match (resource.blocked, resource.failed) {
         (true, _) => "is blocked",
         (false, true) => "has failed",
-        (false, false) => "does not run",
+        (false, false) => "is not running",
     };
     let nodes: Vec<&str> = resource.nodes.iter().map(|node| node.as_str()).collect();
     let on = if nodes.is_empty() { String::new() } else { format!(" on {}", nodes.join(", ")) };
@@ -146,7 +146,7 @@ mod tests {
         assert_eq!(about(&stuck), Trouble::new("web is blocked on n1"));
         let waits = web(&[], "it has failed on n1   -> rota resource cleanup web");
         assert!(is_in_trouble(&waits));
-        let told = Trouble::new("web does not run: it has failed on n1");
+        let told = Trouble::new("web is not running: it has failed on n1");
         assert_eq!(about(&waits), told.mended_by("rota resource cleanup web"));
     }
 }

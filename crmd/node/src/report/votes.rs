@@ -38,7 +38,8 @@ pub const fn majority(nodes: usize) -> usize {
 pub fn even(votes: usize) -> Option<Text> {
     match votes {
         2 => Some(
-            "only two nodes vote: failover needs power fencing, and after both lose power each waits for the other. \
+            "only two nodes vote: failover needs power fencing, and after a full outage both nodes must boot \
+             before resources start. \
              A third vote removes both limits; a small machine that runs no resources is enough ('rota cluster join \
              … --witness')"
                 .into(),

@@ -62,7 +62,7 @@ impl Causes<'_, '_> {
         if steps.is_empty() {
             return last;
         }
-        format_smolstr!("{}: {last}", steps.join(", and for that "))
+        format_smolstr!("{}: {last}", steps.join(", and in turn "))
     }
 
     fn forbidder(&self, aid: Aid) -> Option<Aid> {
@@ -95,7 +95,7 @@ impl Causes<'_, '_> {
                 let words = words::words(&no_node(self.world, leaf), None, about);
                 format_smolstr!("{id}: {words}")
             }
-            None => "that cannot happen".into(),
+            None => "a required action cannot run".into(),
         }
     }
 }

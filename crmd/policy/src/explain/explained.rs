@@ -136,7 +136,7 @@ impl Causes<'_, '_> {
             _ => String::new(),
         };
         if needless {
-            text.push_str("; it is healthy and does so only");
+            text.push_str("; it is healthy, and is affected only");
         }
         for step in &origin.path {
             text.push_str(if text.is_empty() { "because " } else { " because " });

@@ -31,18 +31,18 @@ pub struct Failure {
 }
 
 impl Failure {
-    /// In words: `start on n1 ended with 1 (error) at … : port in use`.
+    /// In words: `start on n1 returned 1 (error) at … : port in use`.
     pub fn words(&self) -> String {
         let every = match self.interval_ms {
             0 => String::new(),
             ms => format!(" (every {})", crate::date::span(i64::from(ms) / 1000)),
         };
         let end = if self.pending {
-            "has not ended".to_owned()
+            "is still pending".to_owned()
         } else if self.timed_out {
-            "took too long".to_owned()
+            "timed out".to_owned()
         } else {
-            format!("ended with {} ({})", self.rc, exit_word(self.rc))
+            format!("returned {} ({})", self.rc, exit_word(self.rc))
         };
         let at =
             self.at.map_or_else(String::new, |at| format!(" at {}", crate::date::date_text(at)));

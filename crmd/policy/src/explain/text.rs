@@ -68,28 +68,28 @@ fn headline(subject: &Subject) -> String {
         let steps = subject.under_way.iter().map(|(node, step)| format!("{step} on {node}"));
         let steps = steps.collect::<Vec<_>>().join(", ");
         return match next.is_empty() {
-            true => format!("is {steps}, and is not to run"),
-            false => format!("is {steps}, and is to run on {}", places(&next)),
+            true => format!("is {steps}, and will be stopped"),
+            false => format!("is {steps}, and will run on {}", places(&next)),
         };
     }
     let stops = subject.actions.iter().filter(|action| action.task == "stop");
     let stops: Vec<&str> = stops.filter_map(|action| action.node.as_deref()).collect();
     match (active.is_empty(), next.is_empty()) {
-        (true, true) => "does not run, and will not".into(),
+        (true, true) => "is stopped, and will stay stopped".into(),
         (true, false) if subject.blocked => {
-            format!("does not run; it is meant for {}, and cannot start there", places(&next))
+            format!("is stopped; it is assigned to {}, but cannot start there", places(&next))
         }
-        (true, false) => format!("does not run, and is to run on {}", places(&next)),
+        (true, false) => format!("is stopped, and will start on {}", places(&next)),
         (false, true) if subject.blocked => {
-            format!("runs on {}; it is to be stopped, and cannot be", places(&active))
+            format!("runs on {}; it should stop, but is blocked", places(&active))
         }
-        (false, true) => format!("runs on {}, and is to be stopped", places(&active)),
+        (false, true) => format!("runs on {}, and will be stopped", places(&active)),
         (false, false) if active == next && !stops.is_empty() && !subject.blocked => {
-            format!("runs on {}, and is to be restarted on {}", places(&active), stops.join(", "))
+            format!("runs on {}, and will be restarted on {}", places(&active), stops.join(", "))
         }
         (false, false) if active == next => format!("runs on {} and stays", places(&active)),
         (false, false) => {
-            format!("runs on {}, and is to run on {}", places(&active), places(&next))
+            format!("runs on {}, and will run on {}", places(&active), places(&next))
         }
     }
 }
@@ -98,17 +98,17 @@ fn on_node(f: &mut fmt::Formatter<'_>, node: &OnNode, is_promoted: bool) -> fmt:
     let promoted = node.next_role == "promoted";
     let verdict = match node.verdict {
         Verdict::Stays if promoted && is_promoted => "runs here promoted",
-        Verdict::Stays if promoted => "runs here and is to be promoted",
+        Verdict::Stays if promoted => "runs here and will be promoted",
         Verdict::Stays => "runs here and stays",
         Verdict::Chosen if promoted => "will run here promoted",
         Verdict::Chosen => "will run here",
-        Verdict::Leaves => "runs here and leaves",
+        Verdict::Leaves => "runs here and will stop here",
         Verdict::Possible => "could run here",
         Verdict::Barred => "cannot run here",
     };
     let score = node
         .score
-        .map_or_else(|| "no candidate".to_owned(), |s| format!("score {}", score::text(s)));
+        .map_or_else(|| "not a candidate".to_owned(), |s| format!("score {}", score::text(s)));
     writeln!(f, "  {}: {verdict} ({score})", node.node)?;
     for fact in &node.facts {
         line(f, 4, fact)?;

@@ -31,8 +31,8 @@ impl Fact {
 /// What a state of a node means.
 pub(super) fn node_words(node: &str, state: NodeState, why: Option<&str>) -> String {
     match (state, why) {
-        (NodeState::Unclean, Some(why)) => format!("{node} is to be fenced: {why}"),
-        (NodeState::Unclean, None) => format!("{node} is unclean and to be fenced"),
+        (NodeState::Unclean, Some(why)) => format!("{node} must be fenced: {why}"),
+        (NodeState::Unclean, None) => format!("{node} is unclean and must be fenced"),
         (NodeState::Standby, _) => format!("{node} is in standby"),
         (NodeState::StandbyByFailure, _) => {
             format!("{node} is in standby because of a failure there (on-fail=standby)")
@@ -51,7 +51,7 @@ fn whereabouts(node: Option<&Text>, about: About<'_>) -> String {
     match node {
         Some(node) if node == about.node => "is here".to_owned(),
         Some(node) => format!("is on {node}"),
-        None => "has no node".to_owned(),
+        None => "is not assigned to a node".to_owned(),
     }
 }
 
@@ -93,19 +93,19 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
         Reason::Utilization { needs, has } => capacity(needs, has),
         Reason::Disabled { by } => format!("it is disabled (target-role=Stopped of {by})"),
         Reason::NotToPromote { by } => {
-            format!("it is not to be promoted (target-role=Unpromoted of {by})")
+            format!("it may not be promoted (target-role=Unpromoted of {by})")
         }
         Reason::StopAll => "everything is stopped (stop-all-resources)".into(),
         Reason::Removed => "it is not configured any more".into(),
-        Reason::Unmanaged { by } => format!("it is not managed ({by})"),
+        Reason::Unmanaged { by } => unmanaged(by),
         Reason::Blocked { failure, why } => blocked(failure.as_ref(), why),
         Reason::MultiplyActive { nodes } => format!("it is active on {} at once", list(nodes)),
         Reason::NoQuorum { policy } => format!("there is no quorum (no-quorum-policy={policy})"),
         Reason::CloneNode { clone, limit } => {
-            format!("{clone} already has {limit} here (clone-node-max)")
+            format!("{clone} already has {limit} instance(s) on this node (clone-node-max)")
         }
         Reason::CloneEnough { clone, limit } => {
-            format!("{clone} already has all its {limit} elsewhere (clone-max)")
+            format!("{clone} already runs its {limit} instance(s) on other nodes (clone-max)")
         }
         Reason::Promotion { attribute } => format!("promotion score ({attribute})"),
         Reason::NoPromotionScore { clone } => {
@@ -123,7 +123,7 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
         Reason::NoNode { nodes } if nodes.is_empty() => "no node is available for it".into(),
         Reason::NoNode { nodes } => format!("no node can run it: {}", nodes.join("; ")),
         Reason::NotRunning => "it is enabled but not running".into(),
-        Reason::NotPromoted => "it is to be promoted and is not".into(),
+        Reason::NotPromoted => "it is due to be promoted".into(),
         Reason::Unknown => "it has not been probed there yet".into(),
         Reason::Definition { resource, changes } if changes.is_empty() => {
             format!("definition change of {resource}")
@@ -133,7 +133,7 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
         }
         Reason::Dangling => "a live migration was interrupted".into(),
         Reason::Recurring { why } => why.to_string(),
-        Reason::Fence { node, why } => format!("{node} is to be fenced: {why}"),
+        Reason::Fence { node, why } => format!("{node} must be fenced: {why}"),
         Reason::Container { container } => format!("its container {container} is restarted"),
         Reason::Other { words } => words.to_string(),
     }
@@ -142,9 +142,19 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
 /// How a resource stands to another one, up to that one's name.
 fn company(score: i32, role: Option<&Text>) -> String {
     let how = if score < 0 { "apart from" } else { "with" };
-    let must = if score.abs() >= score::INF { "must be" } else { "would be" };
+    let must = if score.abs() >= score::INF { "must be" } else { "prefers to be" };
     let role = role.map(|role| format!(" the {role}")).unwrap_or_default();
     format!("{must} {how}{role}")
+}
+
+fn unmanaged(by: &str) -> String {
+    match by.strip_prefix("node ") {
+        Some(node) => format!("it is not managed, because {node} is in maintenance"),
+        None if by == "maintenance-mode" => {
+            "it is not managed, because the cluster is in maintenance mode".into()
+        }
+        None => format!("it is not managed (is-managed or maintenance of {by})"),
+    }
 }
 
 fn list(parts: &[Text]) -> String {
@@ -255,7 +265,7 @@ fn location(
     against: bool,
     about: About<'_>,
 ) -> String {
-    let verb = if against { "keeps" } else { "wants" };
+    let verb = if against { "keeps" } else { "prefers" };
     let there = match against {
         true if about.node.is_empty() => "away",
         true => "off this node",
@@ -292,7 +302,7 @@ fn threshold(
     };
     let failure = failure.map_or_else(String::new, |f| format!("; {}", f.words()));
     let expires = expires
-        .map_or_else(String::new, |at| format!("; forgotten at {}", crate::date::date_text(at)));
+        .map_or_else(String::new, |at| format!("; expires at {}", crate::date::date_text(at)));
     format!("{count}{here}{limit}{failure}{expires}")
 }
 
@@ -308,7 +318,7 @@ fn better((from, score_from): (&str, i32), (to, score_to): (&str, i32), by: &[Te
 fn blocked(failure: Option<&Failure>, why: &str) -> String {
     match failure {
         Some(failure) if why.is_empty() => format!("blocked: {}", failure.words()),
-        Some(failure) => format!("blocked, for {why}: {}", failure.words()),
+        Some(failure) => format!("blocked because {why}: {}", failure.words()),
         None => "blocked by a failure".into(),
     }
 }
@@ -325,7 +335,7 @@ fn capacity(needs: &[Text], has: &[Text]) -> String {
 }
 
 fn wanted_by(constraint: &str, by: &str, against: bool) -> String {
-    let wish = if against { "would not come here" } else { "would come here" };
+    let wish = if against { "prefers other nodes" } else { "prefers this node" };
     let kind = if constraint.starts_with("group ") { "" } else { "colocation " };
     format!("{kind}{constraint}: {by}, which is colocated with it, {wish}")
 }

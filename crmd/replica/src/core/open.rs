@@ -145,10 +145,10 @@ fn verify<S: LogStore>(store: &S, hard: HardState) -> Result<(), Error> {
         return wrong("commit index outside of the log");
     }
     if meta.index + 1 < bounds.first || meta.index > bounds.last {
-        return wrong("snapshot does not meet the log");
+        return wrong("gap between the snapshot and the log");
     }
     if meta.index == 0 && bounds.last > 0 {
-        return wrong("log without a beginning");
+        return wrong("the start of the log is missing");
     }
     if store.term(bounds.last)? > hard.term {
         return wrong("entry from a future term");

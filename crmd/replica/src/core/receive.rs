@@ -14,7 +14,7 @@ impl<S: LogStore> Replica<S> {
         let (envelope, message) = match check::decode(from, self.me, bytes) {
             Ok(parts) => parts,
             Err(why) => {
-                tracing::warn!(from, why, "message refused");
+                tracing::warn!(from, why, "rejected a Raft message");
                 self.refused += 1;
                 return Ok(());
             }
@@ -22,7 +22,7 @@ impl<S: LogStore> Replica<S> {
         if envelope.to_store > self.store_id.0 && !self.rolls.is_empty() {
             // A disk of an earlier time was put back: nobody will talk to it any more.
             return Err(Error::Inconsistent(format!(
-                "node {from} knows a newer store of this node than this one"
+                "node {from} has seen a newer Raft log of this node; an old disk may have been restored"
             )));
         }
         if !self.is_for_us(from, &envelope, &message) {
@@ -104,7 +104,7 @@ impl<S: LogStore> Replica<S> {
             return match message.commit <= log.last_index() {
                 true => Ok(()),
                 false => Err(Error::Inconsistent(format!(
-                    "leader counts on entry {}, the log ends at {}",
+                    "the leader expects entry {}, but this node's Raft log ends at {}",
                     message.commit,
                     log.last_index()
                 ))),

@@ -125,7 +125,7 @@ impl Hand<'_> {
                 other => other,
             })?;
             return rakp::open_session_answer(&answer.rest, suite).map_err(|_| {
-                Setback::SuiteRefused("the BMC chose a cipher suite we did not propose")
+                Setback::SuiteRefused("the BMC chose a cipher suite that was not proposed")
             });
         }
         Err(Setback::Silent)

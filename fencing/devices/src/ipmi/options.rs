@@ -243,13 +243,13 @@ pub fn metadata() -> Metadata {
                 "Keep a session open on two cluster nodes, so that fencing needs no login",
             )
             .default("0"),
-            Parameter::second("delay", "Wait before off").default("0"),
+            Parameter::second("delay", "Delay before the power-off").default("0"),
             Parameter::second(
                 "power_timeout",
                 "Time for the power to change, when run standalone",
             )
             .default("20"),
-            Parameter::second("power_wait", "Wait between off and on, when run standalone")
+            Parameter::second("power_wait", "Delay between power-off and power-on, when run standalone")
                 .default("0"),
             Parameter::boolean("inet4_only", "Use only the name's IPv4 addresses").default("0"),
             Parameter::boolean("inet6_only", "Use only the name's IPv6 addresses").default("0"),

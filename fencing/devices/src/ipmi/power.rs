@@ -98,7 +98,7 @@ impl<'a> Bmc<'a> {
                 return Ok(Reply::On);
             }
             looks += 1;
-            self.pause(looks, "on was accepted, but the power stays off").await?;
+            self.pause(looks, "the BMC accepted the power-on, but the power stays off").await?;
         }
     }
 
@@ -121,7 +121,7 @@ impl<'a> Bmc<'a> {
             if seen == 0 && Instant::now() >= again {
                 return Ok(None);
             }
-            self.pause(looks, "off was accepted, but the power stays on").await?;
+            self.pause(looks, "the BMC accepted the power-off, but the power stays on").await?;
         }
     }
 
@@ -133,7 +133,8 @@ impl<'a> Bmc<'a> {
             sleep(LOOK_FAST).await;
         }
         let how = format!(
-            "the BMC at {} answered off with code {code:#04x}, power seen off {OFF_SEEN} times",
+            "the BMC at {} answered the power-off with code {code:#04x}, then reported the power off in \
+             {OFF_SEEN} status queries",
             self.login.address
         );
         Ok(Reply::ProvenOff { how: how.into() })

@@ -49,8 +49,8 @@ pub fn metadata() -> Metadata {
         short: "Fence agent for Redfish BMCs (iDRAC, iLO, OpenBMC and others), built into Rota"
             .into(),
         long: "Powers a system off with ComputerSystem.Reset. \"off\" succeeds once PowerState \
-               was seen off twice, and \"reboot\" is off, seen off, then on. The BMC's \
-               certificate is checked; for a self-signed one give tls_fingerprint."
+               has been reported as Off twice, and \"reboot\" is a verified power-off followed by a power-on. \
+               The BMC's certificate is checked; for a self-signed one give tls_fingerprint."
             .into(),
         parameters,
         actions: ["on", "off", "reboot", "status", "monitor", "metadata", "validate-all"]
@@ -67,26 +67,35 @@ fn parameters() -> Vec<Parameter> {
         Parameter::integer("ipport", "TCP port of the BMC; 80 with plain_http").default("443"),
         text("username", "User on the BMC").required().obsoletes("login"),
         text("password", "Password").obsoletes("passwd"),
-        text("password_script", "Not run: give the password").obsoletes("passwd_script"),
+        text("password_script", "Not supported; set password instead").obsoletes("passwd_script"),
         Parameter::select(
             "auth",
-            "Name and password with each request, or a session that is deleted afterwards",
+            "Authentication method: HTTP basic authentication, or a Redfish session",
             &["basic", "session"],
         )
         .default("basic"),
         text("systems_uri", "The system, such as /redfish/v1/Systems/System.Embedded.1")
             .obsoletes("systems-uri"),
-        text("redfish_uri", "The service root").default("/redfish/v1").obsoletes("redfish-uri"),
-        text("plug", "The system, by the end of its path; it must exist").obsoletes("port"),
-        text("nodename", "Set by the cluster. A plug that equals it accepts the BMC's only system"),
+        text("redfish_uri", "Path of the Redfish service root")
+            .default("/redfish/v1")
+            .obsoletes("redfish-uri"),
+        text("plug", "The system's ID, which is the last part of its Redfish path")
+            .obsoletes("port"),
+        text(
+            "nodename",
+            "Set by the cluster. If plug equals this name, the BMC's only system is used",
+        ),
         Parameter::boolean("port_as_ip", "plug is the BMC's address").default("0"),
         Parameter::boolean("plain_http", "HTTP without TLS: the network can read the password")
             .default("0"),
         text("tls_fingerprint", "Accept only the certificate with this SHA-256 fingerprint"),
         text("tls_ca_file", "Accept certificates signed by those of this PEM file"),
-        Parameter::boolean("tls_insecure", "Accept any certificate: anybody can read the password")
-            .default("0")
-            .obsoletes("ssl_insecure"),
+        Parameter::boolean(
+            "tls_insecure",
+            "Accept any certificate; this exposes the password to interception",
+        )
+        .default("0")
+        .obsoletes("ssl_insecure"),
         Parameter::second(
             "login_timeout",
             "Time without a response after which the BMC counts as unreachable",
@@ -94,8 +103,11 @@ fn parameters() -> Vec<Parameter> {
         .default("15"),
         Parameter::second("power_timeout", "Time for the power to change, when run standalone")
             .default("20"),
-        Parameter::second("power_wait", "Wait between off and on, when run standalone")
-            .default("0"),
-        Parameter::second("delay", "Wait before off").default("0"),
+        Parameter::second(
+            "power_wait",
+            "Delay between power-off and power-on, when run standalone",
+        )
+        .default("0"),
+        Parameter::second("delay", "Delay before the power-off").default("0"),
     ]
 }

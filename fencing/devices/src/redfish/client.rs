@@ -128,7 +128,7 @@ impl Client {
                 }
                 Sense::Stranger => return Err(self.unknown_user(&answer)),
                 Sense::Elsewhere => {
-                    let why = format!("{} redirects without end", self.address());
+                    let why = format!("{} sent too many redirects", self.address());
                     return Err(Failure::Refused(why));
                 }
                 Sense::Good => {

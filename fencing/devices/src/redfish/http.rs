@@ -220,7 +220,7 @@ async fn read(response: Response<Incoming>) -> Result<Answer, Setback> {
     // is complete, however the connection ended.
     if let Some(error) = error.filter(|_| head.status.is_success() && !body.is_object()) {
         let why = match error.is::<LengthLimitError>() {
-            true => "answers without end",
+            true => "sent a response that exceeds the size limit",
             false => "closed the connection during its response",
         };
         return Err(Setback::Passing(why.into()));

@@ -61,7 +61,7 @@ impl Options {
         let given = Given { params, known: metadata() };
         given.only_known_names()?;
         if given.get("password_script").is_some() {
-            return Err(bad("password_script", "is not run; give the password"));
+            return Err(bad("password_script", "is not supported; set password instead"));
         }
         let user = given.get("username").unwrap_or_default();
         if user.is_empty() || user.contains(':') {

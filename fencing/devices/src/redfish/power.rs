@@ -106,7 +106,10 @@ impl Client {
         loop {
             let (taken, said) = match reset {
                 Some(reset) => self.order(system, reset).await?,
-                None => (Taken::Refused, format!("{} offers nothing else", self.address())),
+                None => (
+                    Taken::Refused,
+                    format!("{} currently offers no suitable reset type", self.address()),
+                ),
             };
             let again = match taken {
                 Taken::Perhaps => {

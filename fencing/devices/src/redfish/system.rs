@@ -42,8 +42,8 @@ impl std::fmt::Display for PowerState {
         f.write_str(match self {
             Self::On => "on",
             Self::Off => "off",
-            Self::PoweringOn => "going on (PoweringOn)",
-            Self::PoweringOff => "going off (PoweringOff)",
+            Self::PoweringOn => "turning on (PoweringOn)",
+            Self::PoweringOff => "turning off (PoweringOff)",
             Self::Paused => "paused",
             Self::Unsaid => "unknown to the BMC",
         })

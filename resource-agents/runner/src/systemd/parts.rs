@@ -92,6 +92,6 @@ pub(super) async fn fault(call: &Call<'_>, properties: &str) -> Option<String> {
     let (failed, _) = states().find(|(_, state)| *state == Some("failed"))?;
     Some(format!(
         "{} has failed, and the unit is only a wrapper for it",
-        failed.unwrap_or("a part of it")
+        failed.unwrap_or("a unit that is part of it")
     ))
 }

@@ -10,7 +10,8 @@ use crate::error::Error;
 use crate::host::input;
 use crate::output::quote;
 
-const TIMING: &str = "a host is lost after 0.4 s; 'rota cluster timing TIME' changes that";
+const TIMING: &str =
+    "Rota detects a lost node after 0.4 s; change that with 'rota cluster timing TIME'";
 const MAJORITY: &str = "quorum is always a majority of all nodes";
 const ONE_VOTE: &str = "each node has one vote";
 
@@ -69,7 +70,7 @@ impl Conf {
             Vec::from_iter(cib.nodes.iter().filter(|node| node.kind != Some(NodeKind::Remote)));
         if self.nodes.is_empty() {
             self.remarks.push(
-                "corosync.conf has no node list: the names are the CIB's; fill in the addresses"
+                "corosync.conf has no node list, so the node names are taken from the CIB; fill in the addresses"
                     .to_owned(),
             );
             let rings = self
@@ -137,12 +138,12 @@ impl Conf {
                 }
             } else if line != "}" || open.pop().is_none() {
                 return Err(format!(
-                    "line {number} is neither 'name: value' nor the begin or end of a section"
+                    "line {number} is neither 'name: value' nor the start or end of a section"
                 ));
             }
         }
         match open.pop() {
-            Some(section) => Err(format!("the section '{section}' has no end")),
+            Some(section) => Err(format!("the section '{section}' is not closed")),
             None if conf.values.is_empty() => Err("it is empty".to_owned()),
             None => Ok(conf),
         }
@@ -226,7 +227,7 @@ mod tests {
     #[test]
     fn another_kind_of_file_is_refused() {
         for (text, why) in
-            [("<cib/>", "line 1"), ("a: b\n}", "line 2"), ("totem {", "no end"), ("", "empty")]
+            [("<cib/>", "line 1"), ("a: b\n}", "line 2"), ("totem {", "not closed"), ("", "empty")]
         {
             assert!(Conf::parse(text).unwrap_err().contains(why), "{text}");
         }

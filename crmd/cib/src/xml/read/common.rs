@@ -20,7 +20,11 @@ pub(super) fn nv_sets<'a>(
             sets.push(nv_set(doc, &element)?);
             return Ok(());
         }
-        doc.unknown(&element, section.name(), "it holds sets of name-value pairs only")
+        doc.unknown(
+            &element,
+            section.name(),
+            "that element may contain sets of name-value pairs only",
+        )
     })?;
     Ok(sets)
 }
@@ -54,14 +58,16 @@ pub(super) fn nv_set<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<NvSet
             set.pairs.push(nv_pair(doc, &inner)?);
             Ok(())
         }),
-        _ => doc.unknown(&child, element.name(), "it holds 'nvpair' and one 'rule'"),
+        _ => {
+            doc.unknown(&child, element.name(), "that element may contain 'nvpair' and one 'rule'")
+        }
     })?;
     Ok(set)
 }
 
 fn nv_pair<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<NvPair> {
     if element.name() != "nvpair" {
-        doc.unknown(element, "attributes", "it holds 'nvpair' only")?;
+        doc.unknown(element, "attributes", "that element may contain 'nvpair' only")?;
         return Ok(NvPair::default());
     }
     let mut a = doc.attributes(element)?;
@@ -113,7 +119,13 @@ pub(super) fn location_rule<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Rea
             "date_expression" => Condition::Date(date_test(doc, &child)?),
             "rsc_expression" => resource_test(doc, &child)?,
             "op_expression" => operation_test(doc, &child)?,
-            _ => return doc.unknown(&child, "rule", "it holds expressions and rules"),
+            _ => {
+                return doc.unknown(
+                    &child,
+                    "rule",
+                    "that element may contain expressions and rules",
+                );
+            }
         };
         rule.conditions.push(condition);
         Ok(())
@@ -153,7 +165,11 @@ fn date_test<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<DateTest> {
         match child.name() {
             "duration" => test.duration = Some(plain_attributes(doc, &child)?),
             "date_spec" => test.spec = Some(plain_attributes(doc, &child)?),
-            _ => doc.unknown(&child, "date_expression", "it holds 'duration' or 'date_spec'")?,
+            _ => doc.unknown(
+                &child,
+                "date_expression",
+                "that element may contain 'duration' or 'date_spec'",
+            )?,
         }
         Ok(())
     })?;

@@ -22,7 +22,7 @@ pub(super) fn constraints<'a>(doc: &mut Doc<'a>, section: &Element<'a>) -> Read<
                 return doc.unknown(
                     &element,
                     "constraints",
-                    "it holds rsc_location, rsc_colocation, rsc_order and rsc_ticket",
+                    "that element may contain rsc_location, rsc_colocation, rsc_order and rsc_ticket",
                 );
             }
         });
@@ -49,7 +49,11 @@ fn location<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Location> {
             "resource_set" => location.sets.push(resource_set(doc, &child)?),
             "rule" => location.rules.push(location_rule(doc, &child)?),
             "lifetime" => lifetime(doc, &child, &mut location.lifetime)?,
-            _ => doc.unknown(&child, "rsc_location", "it holds rules and resource sets")?,
+            _ => doc.unknown(
+                &child,
+                "rsc_location",
+                "that element may contain rules and resource sets",
+            )?,
         }
         Ok(())
     })?;
@@ -76,7 +80,11 @@ fn colocation<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Colocation> 
         match child.name() {
             "resource_set" => colocation.sets.push(resource_set(doc, &child)?),
             "lifetime" => lifetime(doc, &child, &mut colocation.lifetime)?,
-            _ => doc.unknown(&child, "rsc_colocation", "it holds resource sets only")?,
+            _ => doc.unknown(
+                &child,
+                "rsc_colocation",
+                "that element may contain resource sets only",
+            )?,
         }
         Ok(())
     })?;
@@ -107,7 +115,7 @@ fn order<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Order> {
         match child.name() {
             "resource_set" => order.sets.push(resource_set(doc, &child)?),
             "lifetime" => lifetime(doc, &child, &mut order.lifetime)?,
-            _ => doc.unknown(&child, "rsc_order", "it holds resource sets only")?,
+            _ => doc.unknown(&child, "rsc_order", "that element may contain resource sets only")?,
         }
         Ok(())
     })?;
@@ -127,7 +135,11 @@ fn ticket<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Ticket> {
     ticket.other = a.rest();
     doc.children(element, |doc, child| {
         if child.name() != "resource_set" {
-            return doc.unknown(&child, "rsc_ticket", "it holds resource sets only");
+            return doc.unknown(
+                &child,
+                "rsc_ticket",
+                "that element may contain resource sets only",
+            );
         }
         ticket.sets.push(resource_set(doc, &child)?);
         Ok(())
@@ -152,7 +164,11 @@ fn resource_set<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<ResourceSe
     set.other = a.rest();
     doc.children(element, |doc, child| {
         if child.name() != "resource_ref" {
-            return doc.unknown(&child, "resource_set", "it holds 'resource_ref' only");
+            return doc.unknown(
+                &child,
+                "resource_set",
+                "that element may contain 'resource_ref' only",
+            );
         }
         let mut a = doc.attributes(&child)?;
         set.resources.push(a.required("id")?);
@@ -166,7 +182,7 @@ fn lifetime<'a>(doc: &mut Doc<'a>, element: &Element<'a>, rules: &mut Vec<Rule>)
     doc.attributes(element)?.finish()?;
     doc.children(element, |doc, child| {
         if child.name() != "rule" {
-            return doc.unknown(&child, "lifetime", "it holds rules only");
+            return doc.unknown(&child, "lifetime", "that element may contain rules only");
         }
         rules.push(rule(doc, &child)?);
         Ok(())

@@ -115,7 +115,7 @@ impl<'a> Doc<'a> {
     /// Checks that an element has no elements inside.
     pub(super) fn no_children(&mut self, parent: &Element<'_>) -> Read<()> {
         let name = parent.name();
-        self.children(parent, |doc, child| doc.unknown(&child, name, "it has no elements inside"))
+        self.children(parent, |doc, child| doc.unknown(&child, name, "that element must be empty"))
     }
 
     /// An element that the schema does not know there: an error, or passed over if not strict.

@@ -31,7 +31,7 @@ pub(super) fn resources<'a>(
                 return doc.unknown(
                     &element,
                     "resources",
-                    "it holds primitive, group, clone, bundle and template",
+                    "that element may contain primitive, group, clone, bundle and template",
                 );
             }
         };
@@ -75,7 +75,7 @@ fn primitive<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Primitive> {
             _ => doc.unknown(
                 &child,
                 element.name(),
-                "it holds instance_attributes, meta_attributes, utilization and operations",
+                "that element may contain instance_attributes, meta_attributes, utilization and operations",
             )?,
         }
         Ok(())
@@ -91,7 +91,7 @@ fn operations<'a>(doc: &mut Doc<'a>, element: &Element<'a>, into: &mut Operation
     a.list.clear();
     doc.children(element, |doc, child| {
         if child.name() != "op" {
-            return doc.unknown(&child, "operations", "it holds 'op' only");
+            return doc.unknown(&child, "operations", "that element may contain 'op' only");
         }
         into.ops.push(operation(doc, &child)?);
         Ok(())
@@ -118,7 +118,11 @@ fn operation<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Operation> {
         match child.name() {
             "instance_attributes" => operation.parameters.push(nv_set(doc, &child)?),
             "meta_attributes" => operation.meta.push(nv_set(doc, &child)?),
-            _ => doc.unknown(&child, "op", "it holds instance_attributes and meta_attributes")?,
+            _ => doc.unknown(
+                &child,
+                "op",
+                "that element may contain instance_attributes and meta_attributes",
+            )?,
         }
         Ok(())
     })?;
@@ -135,7 +139,11 @@ fn group<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Group> {
             "instance_attributes" => group.parameters.push(nv_set(doc, &child)?),
             "meta_attributes" => group.meta.push(nv_set(doc, &child)?),
             "primitive" => group.members.push(primitive(doc, &child)?),
-            _ => doc.unknown(&child, "group", "it holds attribute sets and 'primitive'")?,
+            _ => doc.unknown(
+                &child,
+                "group",
+                "that element may contain attribute sets and 'primitive'",
+            )?,
         }
         Ok(())
     })?;
@@ -160,7 +168,7 @@ fn clone<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Clone_> {
             _ => doc.unknown(
                 &child,
                 element.name(),
-                "it holds attribute sets and one 'primitive' or 'group'",
+                "that element may contain attribute sets and one 'primitive' or 'group'",
             )?,
         }
         Ok(())
@@ -198,7 +206,7 @@ fn bundle<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Bundle> {
             _ => doc.unknown(
                 &child,
                 "bundle",
-                "it holds docker, podman or rkt, network, storage, attribute sets, a primitive",
+                "that element may contain docker, podman or rkt, network, storage, attribute sets, a primitive",
             )?,
         }
         Ok(())
@@ -215,7 +223,7 @@ fn network<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<BundleNetwork> 
         BundleNetwork { attributes: doc.attributes(element)?.rest(), ports: Vec::new() };
     doc.children(element, |doc, child| {
         if child.name() != "port-mapping" {
-            return doc.unknown(&child, "network", "it holds 'port-mapping' only");
+            return doc.unknown(&child, "network", "that element may contain 'port-mapping' only");
         }
         network.ports.push(plain_attributes(doc, &child)?);
         Ok(())
@@ -231,7 +239,11 @@ fn storage<'a>(
     doc.attributes(element)?.finish()?;
     doc.children(element, |doc, child| {
         if child.name() != "storage-mapping" {
-            return doc.unknown(&child, "storage", "it holds 'storage-mapping' only");
+            return doc.unknown(
+                &child,
+                "storage",
+                "that element may contain 'storage-mapping' only",
+            );
         }
         mappings.push(plain_attributes(doc, &child)?);
         Ok(())

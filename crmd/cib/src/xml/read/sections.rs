@@ -15,7 +15,7 @@ pub(super) fn nodes<'a>(doc: &mut Doc<'a>, section: &Element<'a>) -> Read<Vec<No
     let mut nodes = Vec::new();
     doc.children(section, |doc, element| {
         if element.name() != "node" {
-            return doc.unknown(&element, "nodes", "it holds 'node' only");
+            return doc.unknown(&element, "nodes", "that element may contain 'node' only");
         }
         nodes.push(node(doc, &element)?);
         Ok(())
@@ -38,7 +38,11 @@ fn node<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Node> {
         match child.name() {
             "instance_attributes" => node.attributes.push(nv_set(doc, &child)?),
             "utilization" => node.utilization.push(nv_set(doc, &child)?),
-            _ => doc.unknown(&child, "node", "it holds instance_attributes and utilization")?,
+            _ => doc.unknown(
+                &child,
+                "node",
+                "that element may contain instance_attributes and utilization",
+            )?,
         }
         Ok(())
     })?;
@@ -51,7 +55,11 @@ pub(super) fn topology<'a>(doc: &mut Doc<'a>, section: &Element<'a>) -> Read<Vec
     let mut levels = Vec::new();
     doc.children(section, |doc, element| {
         if element.name() != "fencing-level" {
-            return doc.unknown(&element, "fencing-topology", "it holds 'fencing-level' only");
+            return doc.unknown(
+                &element,
+                "fencing-topology",
+                "that element may contain 'fencing-level' only",
+            );
         }
         levels.push(level(doc, &element)?);
         Ok(())
@@ -83,7 +91,7 @@ pub(super) fn tags<'a>(doc: &mut Doc<'a>, section: &Element<'a>) -> Read<Vec<Tag
     let mut tags = Vec::new();
     doc.children(section, |doc, element| {
         if element.name() != "tag" {
-            return doc.unknown(&element, "tags", "it holds 'tag' only");
+            return doc.unknown(&element, "tags", "that element may contain 'tag' only");
         }
         let mut a = doc.attributes(&element)?;
         let mut tag = Tag { id: a.id(doc)?, references: Vec::new() };
@@ -104,7 +112,7 @@ fn references<'a>(
 ) -> Read<()> {
     doc.children(parent, |doc, child| {
         if !names.contains(&child.name()) {
-            return doc.unknown(&child, parent.name(), "it holds references only");
+            return doc.unknown(&child, parent.name(), "that element may contain references only");
         }
         let mut a = doc.attributes(&child)?;
         into.push(a.required("id")?);
@@ -122,7 +130,11 @@ pub(super) fn acls<'a>(doc: &mut Doc<'a>, section: &Element<'a>) -> Read<Acls> {
             "acl_role" => acls.roles.push(acl_role(doc, &element)?),
             "acl_target" | "acl_group" => acls.subjects.push(acl_subject(doc, &element)?),
             "acl_user" => old_acl_user(doc, &element, &mut acls)?,
-            _ => doc.unknown(&element, "acls", "it holds acl_role, acl_target and acl_group")?,
+            _ => doc.unknown(
+                &element,
+                "acls",
+                "that element may contain acl_role, acl_target and acl_group",
+            )?,
         }
         Ok(())
     })?;
@@ -138,7 +150,9 @@ fn acl_role<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<AclRole> {
         match child.name() {
             "acl_permission" => role.permissions.push(plain_attributes(doc, &child)?),
             "read" | "write" | "deny" => role.permissions.push(old_permission(doc, &child)?),
-            _ => doc.unknown(&child, "acl_role", "it holds 'acl_permission' only")?,
+            _ => {
+                doc.unknown(&child, "acl_role", "that element may contain 'acl_permission' only")?
+            }
         }
         Ok(())
     })?;
@@ -186,7 +200,11 @@ fn old_acl_user<'a>(doc: &mut Doc<'a>, element: &Element<'a>, acls: &mut Acls) -
             return doc.no_children(&child);
         }
         if !matches!(child.name(), "read" | "write" | "deny") {
-            return doc.unknown(&child, "acl_user", "it holds permissions and 'role_ref'");
+            return doc.unknown(
+                &child,
+                "acl_user",
+                "that element may contain permissions and 'role_ref'",
+            );
         }
         own.permissions.push(old_permission(doc, &child)?);
         Ok(())
@@ -206,7 +224,7 @@ pub(super) fn alerts<'a>(doc: &mut Doc<'a>, section: &Element<'a>) -> Read<Vec<A
     let mut alerts = Vec::new();
     doc.children(section, |doc, element| {
         if element.name() != "alert" {
-            return doc.unknown(&element, "alerts", "it holds 'alert' only");
+            return doc.unknown(&element, "alerts", "that element may contain 'alert' only");
         }
         alerts.push(alert(doc, &element)?);
         Ok(())
@@ -229,7 +247,11 @@ fn alert<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Alert> {
             "instance_attributes" => alert.parameters.push(nv_set(doc, &child)?),
             "select" => alert.select = Some(select(doc, &child)?),
             "recipient" => alert.recipients.push(recipient(doc, &child)?),
-            _ => doc.unknown(&child, "alert", "it holds attribute sets, select and recipient")?,
+            _ => doc.unknown(
+                &child,
+                "alert",
+                "that element may contain attribute sets, select and recipient",
+            )?,
         }
         Ok(())
     })?;
@@ -249,7 +271,9 @@ fn recipient<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Recipient> {
         match child.name() {
             "meta_attributes" => recipient.meta.push(nv_set(doc, &child)?),
             "instance_attributes" => recipient.parameters.push(nv_set(doc, &child)?),
-            _ => doc.unknown(&child, "recipient", "it holds attribute sets only")?,
+            _ => {
+                doc.unknown(&child, "recipient", "that element may contain attribute sets only")?
+            }
         }
         Ok(())
     })?;
@@ -265,7 +289,13 @@ fn select<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Select> {
             "select_fencing" => select.fencing = true,
             "select_nodes" => select.nodes = true,
             "select_resources" => select.resources = true,
-            _ => return doc.unknown(&child, "select", "it holds select_… elements only"),
+            _ => {
+                return doc.unknown(
+                    &child,
+                    "select",
+                    "that element may contain select_… elements only",
+                );
+            }
         }
         if child.name() == "select_attributes" { Ok(()) } else { doc.no_children(&child) }
     })?;
@@ -279,7 +309,11 @@ fn selected_attributes<'a>(
     let mut selected = Vec::new();
     doc.children(element, |doc, child| {
         if child.name() != "attribute" {
-            return doc.unknown(&child, "select_attributes", "it holds 'attribute' only");
+            return doc.unknown(
+                &child,
+                "select_attributes",
+                "that element may contain 'attribute' only",
+            );
         }
         let mut a = doc.attributes(&child)?;
         selected.push(SelectedAttribute { id: a.id(doc)?, name: a.required("name")? });

@@ -66,7 +66,9 @@ impl Join for JoinService {
             .iter()
             .map(|link| link.parse::<SocketAddr>())
             .collect::<Result<Vec<_>, _>>()
-            .map_err(|_| Status::invalid_argument("a link is not an address with a port"))?;
+            .map_err(|_| {
+                Status::invalid_argument("a link address in the join request is not ADDRESS:PORT")
+            })?;
         // Validate the certificate request before the token is consumed.
         let trial = self.keys.for_joining_node(None).2.sign(&request.csr, rota_ids::NodeId(0));
         trial.map_err(|_| Status::invalid_argument("malformed certificate request"))?;

@@ -105,7 +105,7 @@ impl Peer for PeerService {
                             Event::Peer { from, message }
                         }
                         Err(error) => {
-                            tracing::warn!(%from, %error, "message not understood");
+                            tracing::warn!(%from, %error, "peer message not understood");
                             continue;
                         }
                     }

@@ -156,7 +156,7 @@ impl<S: LogStore> Node<S> {
         if self.log_state().supersedes(theirs, self.config.me < peer) {
             self.fencing.restart.iter_mut().for_each(|check| check.cleared.extend([peer]));
         } else {
-            self.wait_for(peer, "it has a newer Raft log, or is already in charge".into());
+            self.wait_for(peer, "it has a newer Raft log, or is already the DC".into());
         }
     }
 
