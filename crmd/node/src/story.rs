@@ -246,7 +246,9 @@ impl fmt::Display for Story {
             Self::RemoteRefused { node, why } => {
                 write!(f, "disconnected remote node {node}: {why}")
             }
-            Self::QuorumLost => f.write_str("quorum lost"),
+            Self::QuorumLost => f.write_str(
+                "quorum lost: this node is not part of a majority, and starts no resources",
+            ),
             Self::QuorumBack => f.write_str("quorum regained"),
             Self::NotAdmitted { key, node, why } => write!(f, "{key} on {node} refused: {why}"),
         }
