@@ -56,10 +56,10 @@ impl Impact {
         } else if !report.quorum {
             ("start the cluster on the missing nodes".to_owned(), Some("rota cluster start".into()))
         } else {
-            let id = &services.first()?.id;
+            let (id, absent) = (&services.first()?.id, report.absent_nodes());
             let mut instances = report.resources.iter().filter(|one| *id == leaf(&one.id));
             let (cause, step, command) =
-                step_for_resource(report, instances.find(|one| is_affected(report, one))?);
+                step_for_resource(report, instances.find(|one| is_affected(report, &absent, one))?);
             causes.push(cause);
             (step.to_owned(), Some(command))
         };
@@ -76,6 +76,9 @@ pub fn fencing_obstacles(report: &StatusReport) -> Vec<String> {
     if report.warnings.iter().any(|warning| warning.starts_with("maintenance mode:")) {
         obstacles.push("no node is fenced while the cluster is in maintenance mode".to_owned());
     }
+    let withheld =
+        report.remotes.iter().find_map(|it| Some((&it.node.name, it.fencing_withheld.as_ref()?)));
+    obstacles.extend(withheld.map(|(name, why)| format!("{name} is not being fenced: {why}")));
     let disabled = report.resources.iter().filter(|one| is_fence_device(one) && one.disabled);
     let disabled: Vec<&str> = disabled.map(|device| device.id.as_str()).collect();
     if !disabled.is_empty() {
@@ -85,20 +88,21 @@ pub fn fencing_obstacles(report: &StatusReport) -> Vec<String> {
 }
 
 fn unclean_nodes(report: &StatusReport) -> Vec<&NodeReport> {
-    report.nodes.iter().filter(|node| node.state == NodeCondition::Unclean).collect()
+    report.each_node().filter(|node| node.state == NodeCondition::Unclean).collect()
 }
 
 fn is_fence_device(resource: &ResourceReport) -> bool {
     resource.agent.starts_with("stonith:")
 }
 
-fn is_affected(report: &StatusReport, resource: &ResourceReport) -> bool {
+fn is_affected(report: &StatusReport, absent: &[NodeReport], resource: &ResourceReport) -> bool {
     // Without quorum the scheduler gives no reasons, so a stopped resource does not count as down.
     let is_stopped_for_quorum = !report.quorum && resource.nodes.is_empty() && !resource.disabled;
-    is_stopped_for_quorum || resource.health(&report.nodes).needs_attention()
+    is_stopped_for_quorum || resource.health(absent).needs_attention()
 }
 
 fn affected_services(report: &StatusReport) -> Vec<Affected> {
+    let absent = report.absent_nodes();
     let mut positions = BTreeMap::new();
     let mut services = Vec::new();
     for resource in report.resources.iter().filter(|one| !is_fence_device(one)) {
@@ -107,9 +111,9 @@ fn affected_services(report: &StatusReport) -> Vec<Affected> {
             services.push(Affected { id: id.into(), affected: 0, active: 0 });
             services.len() - 1
         });
-        if is_affected(report, resource) {
+        if is_affected(report, &absent, resource) {
             services[position].affected += 1;
-        } else if resource.is_active(&report.nodes) {
+        } else if resource.is_active(&absent) {
             services[position].active += 1;
         }
     }

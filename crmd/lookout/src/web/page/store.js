@@ -18,8 +18,6 @@ import { get, run } from "./server.js";
  * @typedef {Object & {byId: Map<string, Resource>}} Config The output of `rota config`, with an index.
  */
 
-const REMOTE_AGENT = "ocf:pacemaker:remote";
-
 /** @type {?Report} */
 let latest = null;
 
@@ -44,8 +42,8 @@ export const currentReport = () => latest;
  */
 export function storeStatus(status) {
   const resources = status.resources.map((one, at) => ({ ...one, ...status.resource_health[at] }));
-  const connections = new Set(resources.filter((one) => one.agent === REMOTE_AGENT).map((one) => one.id));
-  const nodes = status.nodes.map((node) => ({ remote: connections.has(node.name), ...node }));
+  const marked = (list, remote) => list.map((node) => ({ remote, ...node }));
+  const nodes = [...marked(status.nodes, false), ...marked(status.remotes ?? [], true)];
   latest = { ...status, nodes, resources };
   watcher(latest);
   return latest;
