@@ -271,7 +271,7 @@ def a_thousand_nodes(page):
         status = route.fetch().json()
         for number in range(1_000):
             name, state = f"compute{number}", {700: "unclean", 900: "offline"}.get(number, "online")
-            status["nodes"].append({"name": name, "state": state, "votes": False})
+            status.setdefault("remotes", []).append({"name": name, "state": state, "votes": False})
             connection = {"id": name, "agent": "ocf:pacemaker:remote", "parents": [], "role": "Started"}
             status["resources"].append(connection | {"nodes": ["n1"], "managed": True})
             status["resource_health"].append({"health": "active", "severity": "ok", "active_nodes": ["n1"]})
