@@ -40,8 +40,6 @@ pub struct Plan {
     pub files: Vec<File>,
     /// What OpenStack's own configuration is to name, and which hosts are no members; sentences.
     pub notes: Vec<String>,
-    /// Where the spec falls short of high availability, with the remedy.
-    pub warnings: Vec<String>,
 }
 
 /// One cluster.
@@ -67,10 +65,14 @@ pub fn generate(topology: Topology, spec: &str) -> Result<Plan, Mistake> {
         members: part.members.iter().map(|host| host.name.clone()).collect(),
         commands: services::commands(&places, part),
     });
-    Ok(Plan {
-        clusters: clusters.collect(),
-        files: files::all(&places)?,
-        notes: places.notes(),
-        warnings: notices::warnings(&places),
-    })
+    Ok(Plan { clusters: clusters.collect(), files: files::all(&places)?, notes: places.notes() })
+}
+
+/// Where a spec falls short of high availability, with the remedies.
+///
+/// # Errors
+/// With the first mistake in the spec.
+pub fn warnings(topology: Topology, spec: &str) -> Result<Vec<String>, Mistake> {
+    let site = Site::read(spec)?;
+    Ok(notices::warnings(&Places::new(topology, &site)?))
 }

@@ -1,5 +1,6 @@
 //! Who does what, in which cluster: all that the three topologies differ in.
 
+use crate::catalog::{ENTRIES, Entry};
 use crate::mistake::{Found, Mistake};
 use crate::site::{Host, Site, Unit};
 use crate::spec::{Kind, Role};
@@ -136,8 +137,14 @@ impl<'a> Places<'a> {
         part.members.iter().any(|host| host.role != role).then_some(role)
     }
 
+    /// The built-in services of the selected parts of OpenStack, by their unit names in Debian.
+    /// [`Self::services`] also reflects `[units]` and `[services]`.
+    pub fn units(&self) -> impl Iterator<Item = &'static Entry> {
+        ENTRIES.iter().filter(|entry| self.site.openstack.contains(&entry.service))
+    }
+
     /// The services of OpenStack, and the additional ones.
-    pub fn units(&self) -> impl Iterator<Item = &'a Unit> + use<'a> {
+    pub fn services(&self) -> impl Iterator<Item = &'a Unit> + use<'a> {
         self.site.units.iter()
     }
 

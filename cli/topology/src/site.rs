@@ -10,7 +10,7 @@ use toml::Spanned;
 
 use crate::mistake::{Found, Mistake};
 use crate::range::expand;
-use crate::spec::{Agents, Bmc, Database, Hosts, Kind, Pdu, Placed, Role, Service, Spec};
+use crate::spec::{Agents, Bmc, Database, Document, Hosts, Kind, Pdu, Placed, Role, Service};
 pub(crate) use settings::Settings;
 pub use units::{Port, Unit};
 
@@ -86,7 +86,7 @@ impl Site {
     /// # Errors
     /// With the first mistake.
     pub fn read(text: &str) -> Result<Self, Mistake> {
-        let spec: Spec = toml::from_str(text).map_err(|error| {
+        let spec: Document = toml::from_str(text).map_err(|error| {
             let wrong = error.message().replace('\n', " ");
             let instead = "see 'rota topology example mixed' and docs/topologies/spec.md";
             Found::at(error.span().unwrap_or(0..0), wrong, instead).in_text(text)
@@ -94,7 +94,7 @@ impl Site {
         Self::new(spec, text).map_err(|found| found.in_text(text))
     }
 
-    fn new(spec: Spec, text: &str) -> Result<Self, Found> {
+    fn new(spec: Document, text: &str) -> Result<Self, Found> {
         let pdu = spec.pdu.as_ref().map(|pdu| &pdu.agent);
         for name in [&spec.name, &spec.bmc.agent].into_iter().chain(pdu) {
             check_name(name, name.get_ref())?;
@@ -124,7 +124,7 @@ impl Site {
             vips: vips(&spec.vips, &networks)?,
             bmc: spec.bmc,
             pdu: spec.pdu,
-            database: spec.database,
+            database: spec.database.into(),
             lines,
             units,
             cache,

@@ -1,5 +1,6 @@
 //! The spec as it is written: TOML, every table and key here and no other.
 
+mod basic;
 mod values;
 
 use std::collections::BTreeMap;
@@ -7,6 +8,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use toml::Spanned;
 
+pub use basic::{Database, Spec};
 pub use values::Seconds;
 
 /// A text with its place, so that a mistake can name its line.
@@ -15,7 +17,8 @@ pub type Placed = Spanned<String>;
 /// The whole file.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Spec {
+#[non_exhaustive]
+pub struct Document {
     /// What the cluster is called.
     pub name: Placed,
     /// Whose agents run the services.
@@ -38,7 +41,7 @@ pub struct Spec {
     pub pdu: Option<Pdu>,
     /// The database.
     #[serde(default)]
-    pub database: Database,
+    pub database: DatabaseTable,
     /// The systemd unit of a service, by the service's name in Debian. Empty if it is omitted.
     #[serde(default, deserialize_with = "values::unit_names")]
     pub units: BTreeMap<String, Placed>,
@@ -65,7 +68,7 @@ pub struct Spec {
     pub append: BTreeMap<Placed, String>,
 }
 
-impl Spec {
+impl Document {
     /// The values of `[timeouts]`.
     pub(crate) fn common_timeouts(&self) -> Timeouts {
         self.timeouts.as_ref().map(|timeouts| *timeouts.get_ref()).unwrap_or_default()
@@ -281,10 +284,11 @@ pub struct Pdu {
     pub password: String,
 }
 
-/// The database.
+/// The table `[database]`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub struct Database {
+#[non_exhaustive]
+pub struct DatabaseTable {
     /// How it survives a host.
     #[serde(default)]
     pub kind: Kind,

@@ -4,5 +4,6 @@
 #![cfg(test)]
 
 mod check;
+mod compatibility;
 mod settings;
 mod spec;

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use rota_oslo_config::Config;
 use rota_test_programs::skip;
-use rota_topology::{File, Migration, Plan, Topology, example, generate, migrations};
+use rota_topology::{File, Migration, Plan, Topology, example, generate, migrations, warnings};
 
 use crate::spec::objection;
 
@@ -65,11 +65,13 @@ fn drbd_node_ids_follow_the_order_of_the_spec() {
 #[test]
 fn a_spec_of_an_earlier_release_needs_no_queue_migration_and_gets_warnings() {
     let old = example(Topology::Collapsed).split("sst =").next().unwrap();
-    let plan = generate(Topology::Collapsed, &old.replace("distribution =", "#")).unwrap();
-    assert_eq!(plan.warnings.len(), 3, "{:?}", plan.warnings);
-    for File { path, text, private_to, .. } in &plan.files {
+    let old = old.replace("distribution =", "#");
+    let warnings = warnings(Topology::Collapsed, &old).unwrap();
+    assert_eq!(warnings.len(), 3, "{warnings:?}");
+    let plan = generate(Topology::Collapsed, &old).unwrap();
+    for file @ File { path, text, .. } in &plan.files {
         assert!(!text.contains("quorum") && !text.contains("mariabackup"), "{path}");
-        assert!(private_to.is_none() && !path.contains("apache"), "{path}");
+        assert!(file.private_to().is_none() && !path.contains("apache"), "{path}");
     }
     let earlier = "# Made by 'rota topology generate'.\n[DEFAULT]\nhost = cloud\n";
     let needed = migrations(earlier, file(&plan, CINDER));
@@ -84,7 +86,7 @@ fn changes_of_queue_type_and_volume_host_are_announced() {
     assert_eq!(needed(CINDER), [Migration::QueueType]);
     assert_eq!(needed(VOLUME), [Migration::VolumeHost]);
     assert_eq!(needed(HAPROXY), []);
-    assert_eq!(after.warnings, [""; 0]);
+    assert_eq!(warnings(Topology::Collapsed, example(Topology::Collapsed)).unwrap(), [""; 0]);
 }
 
 #[test]
@@ -108,8 +110,8 @@ fn passwords_are_encoded_and_only_in_private_files() {
     assert_eq!(config.get("database", "connection"), Some(url));
     let broker = "rabbit://openstack:CHANGE-ME%40%24%20%23%2C%0A%C3%BC@10.3.1.11:5672,";
     assert!(config.get("DEFAULT", "transport_url").unwrap().starts_with(broker));
-    for File { path, text, private_to, .. } in &plan.files {
-        assert_eq!(text.contains("CHANGE-ME"), private_to.is_some(), "{path}");
+    for file @ File { path, text, .. } in &plan.files {
+        assert_eq!(text.contains("CHANGE-ME"), file.private_to().is_some(), "{path}");
     }
     assert!(!commands(&plan).contains("CHANGE-ME"));
 }

@@ -139,7 +139,7 @@ fn a_cluster_of_an_even_number_gets_a_warning() {
         .replace("10.3.1.[21-22]", "10.3.1.21")
         .replace("10.0.1.[21-22]", "10.0.1.21")
         .replace("[4-5]", "4");
-    let warnings = generate(Topology::Mixed, &spec).unwrap().warnings;
+    let warnings = rota_topology::warnings(Topology::Mixed, &spec).unwrap();
     assert!(
         matches!(&warnings[..], [one] if one.starts_with("'cloud' has 8 members")),
         "{warnings:?}"

@@ -60,8 +60,8 @@ pub fn write_tree(directory: &Path, plan: &Plan, is_dry: bool) -> Result<(), Err
     let scripts =
         scripts.filter(|(path, text, _)| !fs::read(path).is_ok_and(|old| old == text.as_bytes()));
     let files = updates(&plan.files, |file| directory.join(&file.host))?.into_iter();
-    let files =
-        files.map(|Update { file, path, .. }| (path, file.text.clone(), file.private_to.is_some()));
+    let files = files
+        .map(|Update { file, path, .. }| (path, file.text.clone(), file.private_to().is_some()));
     let changed: Vec<(PathBuf, String, bool)> = scripts.chain(files).collect();
     for (path, text, is_private) in &changed {
         if is_dry {
@@ -77,7 +77,7 @@ pub fn write_tree(directory: &Path, plan: &Plan, is_dry: bool) -> Result<(), Err
     match changed.len() {
         0 => out!("{directory} is as it should be"),
         _ if is_dry => {}
-        count if plan.files.iter().any(|file| file.private_to.is_some()) => out!(
+        count if plan.files.iter().any(|file| file.private_to().is_some()) => out!(
             "{count} files written. Those with passwords have mode 0600, and their service's group \
              must be able to read them: 'rota topology install' on each host sees to that"
         ),
@@ -127,7 +127,7 @@ pub fn install(spec: &Spec<'_>, host: &str, options: &Words<'_>) -> Result<(), E
 
 /// The ID of the group that may read a private file.
 fn group(file: &File) -> Result<Option<u32>, Error> {
-    let Some(name) = file.private_to else { return Ok(None) };
+    let Some(name) = file.private_to() else { return Ok(None) };
     let group = Group::from_name(name).ok().flatten().ok_or_else(|| {
         Error::Refused(format!("{} needs the group '{name}'; install its package first", file.path))
     })?;
@@ -196,7 +196,7 @@ mod tests {
             let own = plan.files.iter().filter(|file| file.host == "ctl1");
             let updates = updates(own, |_| root.path().to_owned()).unwrap();
             for update in &updates {
-                let group = update.file.private_to.map(|_| nix::unistd::getgid().as_raw());
+                let group = update.file.private_to().map(|_| nix::unistd::getgid().as_raw());
                 replace(update, group).unwrap();
             }
             updates.len()

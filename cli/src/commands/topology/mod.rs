@@ -126,7 +126,10 @@ fn example_password() -> Error {
 fn generate(spec: &Spec<'_>, options: &Words<'_>) -> Result<(), Error> {
     refuse(options, if options.has("--apply") { &["--node"] } else { &["--node", "--disabled"] })?;
     let plan = spec.plan()?;
-    plan.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+    let warnings = rota_topology::warnings(spec.topology, &spec.text);
+    for warning in warnings.map_err(|mistake| spec.error(&mistake))? {
+        eprintln!("warning: {warning}");
+    }
     if let Some(directory) = options.value("--output") {
         files::write_tree(Path::new(directory), &plan, options.has("--dry-run"))?;
     }

@@ -88,7 +88,7 @@ fn check_ports(check: &mut Check<'_>) {
 
 /// Packages have `Listen` lines of their own, which no other file can override.
 fn check_apache(check: &mut Check<'_>) {
-    let units = check.places.units().filter(|unit| unit.is_in_apache() && check.does(unit.job));
+    let units = check.places.services().filter(|unit| unit.is_in_apache() && check.does(unit.job));
     let ports: Vec<String> =
         units.filter_map(|unit| Some(unit.port.as_ref()?.number.to_string())).collect();
     if ports.is_empty() {

@@ -17,7 +17,7 @@ const SHARED_FILE_SYSTEMS: [&str; 10] =
 pub(super) fn check(check: &mut Check<'_>) {
     check_conflicts(check);
     check_queues(check);
-    let runs = |name| check.does(Job::Api) && check.places.units().any(|unit| unit.name == name);
+    let runs = |name| check.does(Job::Api) && check.places.services().any(|unit| unit.name == name);
     let (has_glance, has_console) = (runs("glance-api"), runs("nova-novncproxy"));
     if has_glance {
         check_image_store(check);

@@ -94,7 +94,7 @@ pub(super) fn haproxy(places: &Places<'_>) -> String {
     if places.site.database.kind == Kind::Galera {
         text += &galera(places);
     }
-    for unit in places.units() {
+    for unit in places.services() {
         let Some(port) = &unit.port else { continue };
         let request_timeout = unit.timeouts.request;
         let api = Api { name: &unit.name, service: unit.service, request_timeout };
@@ -123,8 +123,8 @@ pub(crate) fn revision(places: &Places<'_>) -> String {
 pub(crate) fn frontend_ports(places: &Places<'_>) -> Vec<u16> {
     let site = places.site;
     let mut ports: Vec<u16> =
-        places.units().filter_map(|unit| Some(unit.port.as_ref()?.number)).collect();
-    let has_dashboard = places.units().any(|unit| unit.service == Some(Service::Horizon));
+        places.services().filter_map(|unit| Some(unit.port.as_ref()?.number)).collect();
+    let has_dashboard = places.services().any(|unit| unit.service == Some(Service::Horizon));
     ports.extend((has_dashboard && !site.settings.certificates.is_empty()).then_some(HTTPS_PORT));
     ports.extend(site.hosts_for(Role::ObjectProxy).next().map(|_| SWIFT_PORT));
     ports.sort_unstable();

@@ -24,7 +24,7 @@ pub(super) fn galera(places: &Places<'_>, host: &Host) -> String {
         ("gmcast.listen_addr".to_owned(), format!("tcp://{address}:4567")),
         ("ist.recv_bind".to_owned(), address.to_string()),
     ]);
-    options.extend(site.database.provider_options.iter().flat_map(|more| more.get_ref().clone()));
+    options.extend(site.settings.provider_options.clone());
     let options: Vec<String> =
         options.iter().map(|(name, value)| format!("{name}={value}")).collect();
     let (sst_section, sst) = match site.settings.sst {

@@ -14,7 +14,8 @@ const STOP_TIMEOUT: u32 = 15;
 pub(super) fn add(files: &mut Files<'_>) {
     let mut units: BTreeMap<&str, (Vec<u16>, Seconds)> = BTreeMap::new();
     // Apache's own stop is graceful.
-    for unit in files.places.units().filter(|unit| files.does(unit.job) && !unit.is_in_apache()) {
+    for unit in files.places.services().filter(|unit| files.does(unit.job) && !unit.is_in_apache())
+    {
         let Some(port) = unit.port.as_ref().filter(|_| unit.drain().0 > 0) else { continue };
         let (ports, limit) = units.entry(unit.systemd_stem()).or_insert((Vec::new(), Seconds(0)));
         ports.push(port.number);

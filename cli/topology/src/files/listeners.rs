@@ -6,7 +6,7 @@ use crate::site::Unit;
 use crate::spec::Distribution;
 
 pub(super) fn add(files: &mut Files<'_>) {
-    let apis = files.places.units().filter(|unit| unit.port.is_some() && files.does(unit.job));
+    let apis = files.places.services().filter(|unit| unit.port.is_some() && files.does(unit.job));
     let (in_apache, others): (Vec<&Unit>, Vec<&Unit>) = apis.partition(|unit| unit.is_in_apache());
     let (settings, address) = (&files.places.site.settings, files.host.address);
     if settings.layout() == Distribution::Debian {

@@ -2,19 +2,30 @@
 
 use std::collections::BTreeSet;
 
-use super::{Files, computed};
-use crate::catalog::project;
+use super::{File, Files, computed};
+use crate::catalog::{ENTRIES, project};
 use crate::places::Job;
 use crate::spec::{Distribution, QueueType, Role, Service};
 
 /// The RabbitMQ user of all services.
 const RABBITMQ_USER: &str = "openstack";
 
+/// The options whose URLs contain a password.
+const SECRET_OPTIONS: [&str; 2] = ["connection", "transport_url"];
+
+/// The project that a file belongs to, if the file sets an option with a password.
+pub(super) fn private_to(file: &File) -> Option<&'static str> {
+    let (directory, _) = file.path.strip_prefix("/etc/")?.split_once('/')?;
+    let is_project = ENTRIES.iter().any(|entry| project(entry.service) == Some(directory));
+    let mut options = file.text.lines().filter_map(|line| line.split_once('='));
+    let has_password = options.any(|(name, _)| SECRET_OPTIONS.contains(&name.trim()));
+    (is_project && has_password).then_some(directory)
+}
+
 /// Options by section, in the order in which they were set.
 #[derive(Default)]
 struct Snippet {
     sections: Vec<(&'static str, String)>,
-    has_password: bool,
 }
 
 impl Snippet {
@@ -26,11 +37,11 @@ impl Snippet {
         }
     }
 
-    fn add_to(&self, files: &mut Files<'_>, project: &'static str, directory: &str) {
+    fn add_to(&self, files: &mut Files<'_>, project: &str, directory: &str) {
         let sections = self.sections.iter().map(|(name, lines)| format!("[{name}]\n{lines}"));
         let text = sections.collect::<Vec<_>>().join("\n");
         let path = computed(format!("/etc/{project}/{directory}/60-rota.conf"));
-        files.add_private(path, &text, self.has_password.then_some(project));
+        files.add(path, &text);
     }
 }
 
@@ -126,7 +137,6 @@ fn set_messaging(snippet: &mut Snippet, files: &Files<'_>, project: &str) {
         let brokers: Vec<String> =
             hosts.iter().map(|host| format!("{account}@{}:5672", host.address)).collect();
         snippet.set("DEFAULT", "transport_url", format!("rabbit://{}/", brokers.join(",")));
-        snippet.has_password = true;
     }
     if settings.queue_type == QueueType::Quorum {
         snippet.set("oslo_messaging_rabbit", "rabbit_quorum_queue", true);
@@ -148,7 +158,6 @@ fn set_database(snippet: &mut Snippet, files: &Files<'_>, project: &str) {
             let (password, address) = (password.replace('$', "$$"), vip.address);
             let url = format!("mysql+pymysql://{project}:{password}@{address}/{name}");
             snippet.set(section, "connection", url);
-            snippet.has_password = true;
         }
         // A service that starts before the database waits for it.
         snippet.set(section, "max_retries", -1);

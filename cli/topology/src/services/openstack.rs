@@ -34,7 +34,7 @@ pub(super) fn add_cache(orders: &mut Orders<'_>) {
 /// The OpenStack services that this cluster runs.
 pub(super) fn add(orders: &mut Orders<'_>) {
     let units: Vec<&Unit> =
-        orders.places.units().filter(|unit| orders.part.jobs.contains(&unit.job)).collect();
+        orders.places.services().filter(|unit| orders.part.jobs.contains(&unit.job)).collect();
     for unit in &units {
         let is_keystone = unit.service == Some(Service::Keystone);
         let stage = if is_keystone { Stage::Identity } else { Stage::Rest };

@@ -7,7 +7,9 @@ use toml::Spanned;
 use super::{DATABASE, all, check_name, check_path};
 use crate::catalog::project;
 use crate::mistake::Found;
-use crate::spec::{Database, Distribution, Kind, Placed, QueueType, Seconds, Service, Spec, Sst};
+use crate::spec::{
+    DatabaseTable, Distribution, Document, Kind, Placed, QueueType, Seconds, Service, Sst,
+};
 
 /// Delays new connections by three seconds at most: clients retransmit after one and after three.
 const VIP_DRAIN: Seconds = Seconds(2);
@@ -23,6 +25,8 @@ pub struct Settings {
     pub distribution: Option<Distribution>,
     pub queue_type: QueueType,
     pub sst: Sst,
+    /// Additional `wsrep_provider_options`.
+    pub provider_options: BTreeMap<String, String>,
     /// Certificate files by the name of the VIP.
     pub certificates: BTreeMap<String, String>,
     /// The host name that owns Cinder's volumes.
@@ -36,13 +40,15 @@ pub struct Settings {
 }
 
 impl Settings {
-    pub(super) fn new(spec: &Spec) -> Result<Self, Found> {
+    pub(super) fn new(spec: &Document) -> Result<Self, Found> {
         check_galera(spec)?;
         let (volume_host, volume_backends) = volumes(spec)?;
+        let provider_options = spec.database.provider_options.clone().map(Spanned::into_inner);
         Ok(Self {
             distribution: spec.distribution,
             queue_type: spec.queue.kind,
             sst: spec.database.sst.as_ref().map(|sst| *sst.get_ref()).unwrap_or_default(),
+            provider_options: provider_options.unwrap_or_default(),
             certificates: certificates(spec)?,
             volume_host,
             volume_backends,
@@ -69,8 +75,8 @@ impl Settings {
     }
 }
 
-fn check_galera(spec: &Spec) -> Result<(), Found> {
-    let Database { kind, sst, provider_options, .. } = &spec.database;
+fn check_galera(spec: &Document) -> Result<(), Found> {
+    let DatabaseTable { kind, sst, provider_options, .. } = &spec.database;
     let at = sst.as_ref().map(Spanned::span).or(provider_options.as_ref().map(Spanned::span));
     if let Some(at) = at.filter(|_| *kind != Kind::Galera) {
         let wrong = "'sst' and 'provider-options' apply only to Galera";
@@ -88,7 +94,7 @@ fn check_galera(spec: &Spec) -> Result<(), Found> {
     }
 }
 
-fn certificates(spec: &Spec) -> Result<BTreeMap<String, String>, Found> {
+fn certificates(spec: &Document) -> Result<BTreeMap<String, String>, Found> {
     let certificate = |(vip, path): (&String, &Placed)| {
         if !spec.vips.contains_key(vip) || vip == DATABASE {
             let wrong = format!("'{vip}' in [tls] is not a VIP of the APIs");
@@ -99,7 +105,7 @@ fn certificates(spec: &Spec) -> Result<BTreeMap<String, String>, Found> {
     spec.tls.iter().map(certificate).collect()
 }
 
-fn passwords(spec: &Spec) -> Result<BTreeMap<String, String>, Found> {
+fn passwords(spec: &Document) -> Result<BTreeMap<String, String>, Found> {
     let mut known = vec![DATABASE, RABBITMQ];
     known.extend(spec.openstack.iter().filter_map(|service| project(*service)));
     let password = |(account, password): (&String, &Placed)| {
@@ -129,7 +135,7 @@ fn passwords(spec: &Spec) -> Result<BTreeMap<String, String>, Found> {
     spec.passwords.iter().map(password).collect()
 }
 
-fn volumes(spec: &Spec) -> Result<(String, Vec<String>), Found> {
+fn volumes(spec: &Document) -> Result<(String, Vec<String>), Found> {
     let Some(cinder) = &spec.cinder else { return Ok((spec.name.get_ref().clone(), Vec::new())) };
     let host = cinder.host.as_ref().unwrap_or(&spec.name);
     if !spec.openstack.contains(&Service::Cinder) {

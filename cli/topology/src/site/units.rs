@@ -8,7 +8,7 @@ use crate::catalog::{self, ENTRIES, Entry, INFRASTRUCTURE, METADATA};
 use crate::mistake::Found;
 use crate::places::Job;
 use crate::spec::{
-    NeutronBackend, Placed, Role, Seconds, Service, ServiceSettings, Spec, Timeouts,
+    Document, NeutronBackend, Placed, Role, Seconds, Service, ServiceSettings, Timeouts,
 };
 
 /// The ports of the infrastructure, which HAProxy or a service on the same hosts uses.
@@ -71,7 +71,7 @@ impl Unit {
 }
 
 /// The selected services, and memcached.
-pub(super) fn resolve(spec: &Spec) -> Result<(Vec<Unit>, Unit), Found> {
+pub(super) fn resolve(spec: &Document) -> Result<(Vec<Unit>, Unit), Found> {
     check_unit_names(spec)?;
     let mut units: Vec<Unit> = ENTRIES.iter().filter_map(|entry| built_in(spec, entry)).collect();
     let mut cache = plain(spec, "memcached", Job::Api);
@@ -98,7 +98,7 @@ pub(super) fn resolve(spec: &Spec) -> Result<(Vec<Unit>, Unit), Found> {
     Ok((units, cache))
 }
 
-fn check_unit_names(spec: &Spec) -> Result<(), Found> {
+fn check_unit_names(spec: &Document) -> Result<(), Found> {
     if let Some(neutron) = &spec.neutron
         && !spec.openstack.contains(&Service::Neutron)
     {
@@ -127,7 +127,7 @@ fn check_unit_names(spec: &Spec) -> Result<(), Found> {
     Ok(())
 }
 
-fn plain(spec: &Spec, name: &str, job: Job) -> Unit {
+fn plain(spec: &Document, name: &str, job: Job) -> Unit {
     let systemd = spec.units.get(name).map_or(name, |unit| unit.get_ref()).to_owned();
     Unit {
         name: name.to_owned(),
@@ -139,7 +139,7 @@ fn plain(spec: &Spec, name: &str, job: Job) -> Unit {
     }
 }
 
-fn built_in(spec: &Spec, entry: &Entry) -> Option<Unit> {
+fn built_in(spec: &Document, entry: &Entry) -> Option<Unit> {
     if !spec.openstack.contains(&entry.service) {
         return None;
     }
@@ -158,7 +158,7 @@ fn built_in(spec: &Spec, entry: &Entry) -> Option<Unit> {
     Some(Unit { systemd, service: Some(entry.service), port, ..plain(spec, entry.name, entry.job) })
 }
 
-fn additional(spec: &Spec, name: &Placed, settings: &ServiceSettings) -> Result<Unit, Found> {
+fn additional(spec: &Document, name: &Placed, settings: &ServiceSettings) -> Result<Unit, Found> {
     let text = name.get_ref().as_str();
     check_name(name, text)?;
     let is_generated = ["vip-", "bmc-", "database-"].iter().any(|start| text.starts_with(start));
@@ -245,7 +245,7 @@ fn check_timeouts(unit: &Unit, at: Range<usize>) -> Result<(), Found> {
 }
 
 fn check_ports(
-    spec: &Spec,
+    spec: &Document,
     units: &[Unit],
     at: impl Fn(&Unit) -> Range<usize>,
 ) -> Result<(), Found> {
