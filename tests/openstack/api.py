@@ -18,6 +18,8 @@ class Api:
     def __init__(self, certificate: Path) -> None:
         https = urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=certificate))
         self._opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), https)
+        #: The IDs of all volumes that this client has created.
+        self.acknowledged: set[str] = set()
         self._token = ""
         self._token, self._project = self._authenticate()
 
@@ -43,12 +45,16 @@ class Api:
     def issue_token(self) -> str:
         return self._authenticate()[0]
 
-    def create_volume(self) -> str:
-        return str(self._json(8776, f"/v3/{self._project}/volumes", {"volume": {"size": 1}})["volume"]["id"])
+    def create_volume(self, name: str) -> str:
+        request = {"volume": {"size": 1, "name": name}}
+        volume = str(self._json(8776, f"/v3/{self._project}/volumes", request)["volume"]["id"])
+        self.acknowledged.add(volume)
+        return volume
 
-    def volumes(self) -> dict[str, str]:
-        """The status of each volume, by its ID."""
-        volumes = self._json(8776, f"/v3/{self._project}/volumes/detail")["volumes"]
+    def volumes(self, name: str | None = None) -> dict[str, str]:
+        """The status of each volume, by its ID. Listing those of one name is much cheaper than listing all."""
+        query = f"?name={name}" if name else ""
+        volumes = self._json(8776, f"/v3/{self._project}/volumes/detail{query}")["volumes"]
         return {volume["id"]: volume["status"] for volume in volumes}
 
     def download_image(self) -> bytes:

@@ -1,10 +1,12 @@
 """A control plane that is installed with the commands of docs/topologies/install.md."""
 
 import csv
+import json
 import os
 import re
 import shlex
 import subprocess
+from typing import Any
 from xml.etree import ElementTree
 
 import site_files
@@ -161,6 +163,11 @@ class Cloud:
         password = shlex.quote(PASSWORDS["DB_PASSWORD"])
         query = f"MYSQL_PWD={password} mariadb -h{INTERNAL} -ukeystone -Ne 'SELECT @@wsrep_node_name'"
         return self.hosts.run(self.tier("control")[0], query).strip()
+
+    def quorum_queues(self) -> list[dict[str, Any]]:
+        command = "rabbitmqctl -q list_queues --formatter json name type messages leader members"
+        queues = json.loads(self.hosts.run(self.tier("queue")[0], command))
+        return [queue for queue in queues if queue["type"] == "quorum"]
 
     def has_infrastructure(self) -> bool:
         for host in self.tier("queue"):

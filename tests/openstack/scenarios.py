@@ -4,43 +4,49 @@ import time
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
+from itertools import count
 from pathlib import Path
 
 from api import Api, Load
 from cloud import STEPS, Cloud
 from hosts import in_parallel, log, wait_until
 
-SERVER_PROCESSES = "pidof mariadbd; pgrep -f -- '-s [r]abbit boot'"
+IMAGE = Path("/etc/os-release")
+BROKER = "pgrep -f -- '-s [r]abbit boot'"
+SERVER_PROCESSES = f"pidof mariadbd; {BROKER}"
 
 
 class Scenarios:
     def __init__(self, cloud: Cloud) -> None:
         self.cloud, self.hosts, self.api = cloud, cloud.hosts, Api(cloud.certificate)
         self.failures: list[str] = []
+        self.spares = [host for host in self.hosts.names if host not in cloud.members]
+        self.batches = (f"batch{number}" for number in count())
 
     def expect(self, holds: object, what: str) -> None:
         if not holds:
             log(f"FAILED: {what}")
             self.failures.append(what)
 
-    def unusable(self, volumes: list[str], patience: float = 60) -> Counter[str]:
-        """The states of the volumes that do not become available."""
+    def unusable(self, name: str, volumes: list[str], patience: float = 60) -> Counter[str]:
+        """The states of the volumes that do not become available. All have this name."""
 
-        def count() -> Counter[str]:
-            states = self.api.volumes()
-            return Counter(states.get(one, "missing") for one in volumes if states.get(one) != "available")
+        def states() -> Counter[str]:
+            listed = self.api.volumes(name)
+            return Counter(listed.get(one, "missing") for one in volumes if listed.get(one) != "available")
 
         with suppress(TimeoutError):
-            wait_until("no volume is being created", lambda: not count()["creating"], patience, 5)
-        return count()
+            wait_until("the volumes are available", lambda: not states(), patience, 5)
+            return Counter()
+        return states()
 
     @contextmanager
     def under_load(self, name: str, planned: bool = False, volumes: bool = True) -> Iterator[None]:
         """Runs the clients until the cloud has recovered. A planned change may fail no token and spoil no volume."""
         log(name)
-        loads = {"token": Load(self.api.issue_token, 1)}
+        loads, batch = {"token": Load(self.api.issue_token, 1)}, next(self.batches)
         if volumes and "cinder" in self.cloud.projects:
-            loads["volume"] = Load(self.api.create_volume, 4)
+            loads["volume"] = Load(lambda: self.api.create_volume(batch), 4)
         try:
             time.sleep(3)
             yield
@@ -55,7 +61,7 @@ class Scenarios:
             log(f"  {kind}: longest gap {load.longest_gap():.1f} s, {counts} {dict(Counter(load.errors())) or ''}")
         self.expect(not planned or not loads["token"].errors(), f"{name}: no token request fails")
         if "volume" in loads:
-            unusable = self.unusable(loads["volume"].values(), 30)
+            unusable = self.unusable(batch, loads["volume"].values(), 60 if planned else 20)
             log(f"  unusable volumes: {dict(unusable) or 0}")
             # Cinder does not resume the requests that a failed process had taken from the queue.
             self.expect(not (unusable if planned else unusable["missing"]), f"{name}: no volume is lost")
@@ -64,14 +70,15 @@ class Scenarios:
     def queued_requests(self, name: str) -> Iterator[None]:
         """Keeps three requests in RabbitMQ, which must be carried out afterwards."""
         self.cloud.rota("resource disable cinder-volume --wait=300")
-        volumes = [self.api.create_volume() for _ in range(3)]
+        batch = next(self.batches)
+        volumes = [self.api.create_volume(batch) for _ in range(3)]
         queued = "SELECT COUNT(*) FROM cinder.volumes WHERE status = 'creating' AND host IS NOT NULL AND id IN "
         ids = ", ".join(f"'{one}'" for one in volumes)
         wait_until("they are scheduled", lambda: self.cloud.sql(self.cloud.writer(), f"{queued}({ids})") == "3", 120)
         yield
         wait_until("the cluster accepts commands", lambda: self.cloud.rota("resource enable cinder-volume") or True)
         self.cloud.settle()
-        lost = self.unusable(volumes, 120)
+        lost = self.unusable(batch, volumes, 120)
         log(f"{name}: {3 - lost.total()} of 3 queued requests were carried out")
         self.expect(not lost, f"{name}: no queued request is lost")
 
@@ -81,13 +88,20 @@ class Scenarios:
             self.expect(self.cloud.steps_run == set(STEPS), "every step of the walk-through has run")
             # Six downloads reach every server.
             images = {self.api.download_image() for _ in range(6)}
-            self.expect(images == {Path("/etc/os-release").read_bytes()}, "every host serves the image")
+            self.expect(images == {IMAGE.read_bytes()}, "every host serves the image")
             volumes = list(self.api.volumes())
-            self.expect(volumes and not self.unusable(volumes), "the volume is available")
+            self.expect(volumes and not self.unusable("first", volumes), "the volume is available")
             schedulers = "SELECT COUNT(*) FROM cinder.services WHERE `binary` = 'cinder-scheduler'"
             self.expect(self.cloud.sql(self.cloud.writer(), schedulers) == "3", "each scheduler has its own name")
         self.cloud.check_hosts(self.cloud.members)
         self.expect("nothing to change" in self.cloud.topology_command("generate", "--apply"), "apply is idempotent")
+
+    def nothing_lost(self) -> None:
+        if "cinder" in self.cloud.projects:
+            lost = self.api.acknowledged - set(self.api.volumes())
+            log(f"{len(lost)} of {len(self.api.acknowledged)} acknowledged volumes are missing")
+            self.expect(not lost, "every acknowledged volume exists")
+            self.expect(self.api.download_image() == IMAGE.read_bytes(), "the image is intact")
 
     def standby(self) -> None:
         for host in self.cloud.members:
@@ -121,15 +135,24 @@ class Scenarios:
         with self.under_load(f"mariadbd killed on {host}, the writer"):
             self.hosts.run(host, "kill -9 $(pidof mariadbd); sleep 2")
 
+    def waiting_queue_leader(self) -> str:
+        """The host that leads the queue with the three requests. RabbitMQ updates its counts every few seconds."""
+        leaders = []
+
+        def is_counted() -> bool:
+            leaders[:] = [queue["leader"] for queue in self.cloud.quorum_queues() if queue["messages"] == 3]
+            return len(leaders) == 1
+
+        wait_until("one queue holds the three requests", is_counted, 60, 5)
+        return str(leaders[0]).removeprefix("rabbit@")
+
     def kill_broker(self) -> None:
         with self.queued_requests("broker killed"):
-            queues = self.hosts.run(self.cloud.members[0], "rabbitmqctl -s list_queues name messages leader")
-            rows = [row.split("\t") for row in queues.splitlines() if row.startswith("cinder-volume")]
-            host = max(rows, key=lambda row: int(row[1]))[2].removeprefix("rabbit@")
-            self.hosts.run(host, "kill -9 $(pgrep -f -- '-s [r]abbit boot'); sleep 2")
+            host = self.waiting_queue_leader()
+            self.hosts.run(host, f"kill -9 $({BROKER}); sleep 2")
             wait_until("the broker is back", self.cloud.has_infrastructure)
         with self.under_load(f"broker killed on {host}"):
-            self.hosts.run(host, "kill -9 $(pgrep -f -- '-s [r]abbit boot'); sleep 2")
+            self.hosts.run(host, f"kill -9 $({BROKER}); sleep 2")
 
     def cut_link(self) -> None:
         host = self.cloud.location("vip-public")
@@ -139,11 +162,9 @@ class Scenarios:
     def cut_all(self) -> None:
         with self.queued_requests("power cut of all hosts"):
             with self.under_load("power cut of all hosts", volumes=False):
-                before = set(self.api.volumes())
                 in_parallel(self.hosts.power_off, self.cloud.members)
                 in_parallel(self.hosts.power_on, self.cloud.members)
-                wait_until("Cinder's API answers", self.api.volumes, 900)
-                self.expect(before <= set(self.api.volumes()), "all volumes survive the outage")
+                wait_until("Cinder's API answers", lambda: self.api.volumes("first"), 900)
                 self.cloud.rota("resource enable cinder-volume")
 
     @contextmanager
@@ -158,6 +179,13 @@ class Scenarios:
         self.expect(size == str(count), f"{name}: Galera has {count} members")
         brokers = "rabbitmqctl -q eval 'length(rabbit_nodes:all()).'"
         wait_until(f"RabbitMQ has {count} members", lambda: int(self.hosts.run(host, brokers)) == count, 120, 10)
+        members = {f"rabbit@{host}" for host in self.cloud.members}
+
+        def are_replicated() -> bool:
+            queues = self.cloud.quorum_queues()
+            return bool(queues) and all(set(queue["members"]) == members for queue in queues)
+
+        wait_until("every quorum queue has a replica on each host", are_replicated, 120, 10)
 
     def apply_spec(self) -> None:
         self.cloud.write_spec()
@@ -166,8 +194,9 @@ class Scenarios:
         self.expect("Restart" not in forecast, f"the dry run shows no restart: {forecast}")
         self.cloud.topology_command("generate", "--apply")
 
-    def add_hosts(self, new: list[str]) -> None:
+    def add_hosts(self, number: int) -> None:
         """The procedure of docs/topologies/changes.md."""
+        new = [self.spares.pop(0) for _ in range(number)]
         in_parallel(self.hosts.power_on, new)
         self.cloud.roles["control"] += new
         self.cloud.write_spec()
@@ -190,13 +219,13 @@ class Scenarios:
         log("spec reordered")
 
     def grow(self) -> None:
-        with self.without_restarts("node4 and node5 added", self.cloud.members):
-            self.add_hosts(["node4", "node5"])
+        with self.without_restarts("two hosts added", self.cloud.members):
+            self.add_hosts(2)
 
     def replace(self) -> None:
         old, *others = self.cloud.members
-        with self.without_restarts(f"{old} replaced by node6", others):
-            self.add_hosts(["node6"])
+        with self.without_restarts(f"{self.described(old)} replaced", others):
+            self.add_hosts(1)
             self.cloud.settle()
             self.cloud.rota(f"node standby {old} --wait=600", others[0])
             self.cloud.rota(f"cluster node remove {old}", others[0])
@@ -214,7 +243,7 @@ COLLAPSED: dict[str, Callable[[Scenarios], None]] = {
     "cut-link": Scenarios.cut_link,
     "cut-all": Scenarios.cut_all,
     "reorder": Scenarios.reorder,
-    "grow": Scenarios.grow,
     "replace": Scenarios.replace,
+    "grow": Scenarios.grow,
 }
 TIERED: dict[str, Callable[[Scenarios], None]] = {"tiers": Scenarios.tiers}
