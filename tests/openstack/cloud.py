@@ -93,6 +93,7 @@ class Cloud:
 
         in_parallel(prepare_host, hosts)
         self.step("stop", hosts)
+        self.step("threads", hosts)
 
     def check_hosts(self, hosts: list[str]) -> None:
         """The shared image directory is on a local file system, which the check must report, and nothing else."""

@@ -108,6 +108,6 @@ CTL_ERL_ARGS="+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none"
 
 # The lab's hosts have no AppArmor.
 UWSGI = (
-    "sed -i 's/^processes.*/processes = 1/; s/^threads = .*/threads = 8/; s/,apparmor//; /^apparmor/d' "
+    "sed -i 's/^processes.*/processes = 1/; s/,apparmor//; /^apparmor/d' "
     "/etc/keystone/*-uwsgi.ini /etc/cinder/*-uwsgi.ini"
 )
