@@ -214,3 +214,16 @@ fn no_service_starts_after_rabbitmq() {
     let start_order = commands.lines().find(|line| line.contains("id=start-order")).unwrap();
     assert!(start_order.contains("keystone-clone") && !start_order.contains("rabbitmq"));
 }
+
+#[test]
+fn schedulers_start_after_the_volume_service_of_their_own_cluster() {
+    let has_order = |topology| {
+        let spec = example(topology).replace("agents = \"upstream\"", "agents = \"rota\"");
+        let clusters = generate(topology, &spec).unwrap().clusters;
+        let order = "start cinder-volume then start cinder-scheduler-clone kind=Optional";
+        let mut commands = clusters.iter().flat_map(|cluster| &cluster.commands);
+        commands.any(|command| command.to_string().contains(order))
+    };
+    assert!(has_order(Topology::Collapsed) && has_order(Topology::Mixed));
+    assert!(!has_order(Topology::Segregated));
+}

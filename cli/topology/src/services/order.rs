@@ -19,8 +19,23 @@ pub(super) enum Stage {
 /// service, because clients reconnect.
 pub(super) fn add(orders: &mut Orders<'_>) {
     add_start_order(orders);
+    add_scheduler_order(orders);
     add_stop_order(orders, "rabbitmq-clone", "stop", "stop-before-queue");
     add_stop_order(orders, "galera-clone", "demote", "stop-before-database");
+}
+
+/// A starting scheduler asks cinder-volume for its capabilities once. If that is not listening yet,
+/// the scheduler fails all requests until the next periodic report, a minute later. Only Rota's
+/// agent waits until cinder-volume listens.
+fn add_scheduler_order(orders: &mut Orders<'_>) {
+    let scheduler = format!("{}-clone", orders.places.site.unit("cinder-scheduler"));
+    let has = |id: &str| orders.all.iter().any(|known| known == id);
+    if orders.is_own() && has("cinder-volume") && has(&scheduler) {
+        orders.give(&format!(
+            "constraint order start cinder-volume then start {scheduler} kind=Optional \
+             symmetrical=false"
+        ));
+    }
 }
 
 /// Lets OpenStack's services finish their requests before a broker or database server goes away.
