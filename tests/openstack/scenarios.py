@@ -125,6 +125,22 @@ class Scenarios:
         for host in self.cloud.members:
             self.cut_power(host)
 
+    def stay_off(self) -> None:
+        """A host that boots again resets its peers' stale connections. This one gives no such help."""
+        host, batch = self.cloud.location("cinder-volume"), next(self.batches)
+        self.cloud.rota("property set stonith-action=off")
+        with self.under_load(f"power cut of {self.described(host)}, which stays off"):
+            self.hosts.power_off(host)
+            begun = time.monotonic()
+
+            def serves() -> bool:
+                return not self.unusable(batch, [self.api.create_volume(batch)], 30)
+
+            wait_until("a new volume becomes available", serves, 300)
+            log(f"  a new volume is available after {time.monotonic() - begun:.0f} s")
+            self.hosts.power_on(host)
+        self.cloud.rota("property set stonith-action=reboot")
+
     def tiers(self) -> None:
         self.cut_power(self.cloud.location("vip-public"))
         self.cut_power(self.cloud.writer())
@@ -238,6 +254,7 @@ class Scenarios:
 COLLAPSED: dict[str, Callable[[Scenarios], None]] = {
     "standby": Scenarios.standby,
     "power-cuts": Scenarios.power_cuts,
+    "stay-off": Scenarios.stay_off,
     "kill-database": Scenarios.kill_database,
     "kill-broker": Scenarios.kill_broker,
     "cut-link": Scenarios.cut_link,
