@@ -119,6 +119,12 @@ impl<'a> Places<'a> {
         &self.clusters
     }
 
+    /// The remote nodes of a cluster. They belong to the one that runs the APIs.
+    pub(crate) fn remotes(&self, part: &Part<'_>) -> Vec<&'a Host> {
+        let has_some = self.site.settings.has_remotes && part.jobs.contains(&Job::Api);
+        self.site.hosts_for(Role::Compute).filter(|_| has_some).collect()
+    }
+
     /// The role whose hosts do a job.
     pub fn role(&self, job: Job) -> Role {
         let own = job.role();
@@ -173,12 +179,13 @@ impl<'a> Places<'a> {
                 return Err(self.refused(role, wrong, instead));
             }
         }
-        part.members.iter().try_for_each(|host| self.check_fencing(host))
+        part.members.iter().chain(&self.remotes(part)).try_for_each(|host| self.check_fencing(host))
     }
 
     fn check_fencing(&self, host: &Host) -> Result<(), Mistake> {
         if host.bmc.is_none() {
-            let wrong = format!("{} is to be a member and has no BMC", host.name);
+            let kind = if host.role == Role::Compute { "remote node" } else { "member" };
+            let wrong = format!("{} is to be a {kind} and has no BMC", host.name);
             let instead = "add 'bmcs = …' to its line: what ran on a lost host starts elsewhere once \
                            that host is proven off";
             return Err(self.refused(host.role, wrong, instead));
@@ -206,7 +213,11 @@ impl<'a> Places<'a> {
         let names = |hosts: Vec<&Host>| {
             hosts.iter().map(|host| host.name.as_str()).collect::<Vec<_>>().join(", ")
         };
-        let is_member = |host: &&Host| self.clusters.iter().any(|part| part.members.contains(host));
+        let remotes: Vec<&Host> =
+            self.clusters.iter().flat_map(|part| self.remotes(part)).collect();
+        let is_member = |host: &&Host| {
+            remotes.contains(host) || self.clusters.iter().any(|part| part.members.contains(host))
+        };
         let outside: Vec<&Host> = self.site.hosts.iter().filter(|host| !is_member(host)).collect();
         let database = self.site.database_vips();
         let database: Vec<String> = database.iter().map(|vip| vip.address.to_string()).collect();
@@ -215,6 +226,12 @@ impl<'a> Places<'a> {
             format!("transport_url: {}, port 5672", names(self.hosts(Job::Queue))),
             format!("memcached_servers: {}, port 11211", names(self.hosts(Job::Api))),
         ];
+        if !remotes.is_empty() {
+            notes.push(format!(
+                "remote nodes, which join with 'rota cluster token --remote NODE': {}",
+                names(remotes)
+            ));
+        }
         if !outside.is_empty() {
             notes.push(format!(
                 "no members, as the cluster has nothing to do there: {}",

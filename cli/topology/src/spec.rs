@@ -58,6 +58,9 @@ pub struct Document {
     pub neutron: Option<Neutron>,
     /// Cinder's settings.
     pub cinder: Option<Cinder>,
+    /// The compute hosts' settings.
+    #[serde(default)]
+    pub compute: Compute,
     /// Timeouts of all OpenStack services.
     pub timeouts: Option<Spanned<Timeouts>>,
     /// Additional services, and settings of single services.
@@ -106,6 +109,16 @@ pub enum QueueType {
     Classic,
     /// Replicated and durable.
     Quorum,
+}
+
+/// The compute hosts' settings.
+#[derive(Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Compute {
+    /// Whether they are remote nodes, which the cluster monitors and fences.
+    #[serde(default)]
+    pub remote: bool,
 }
 
 /// Neutron's settings.

@@ -227,3 +227,23 @@ fn schedulers_start_after_the_volume_service_of_their_own_cluster() {
     assert!(has_order(Topology::Collapsed) && has_order(Topology::Mixed));
     assert!(!has_order(Topology::Segregated));
 }
+
+#[test]
+fn compute_hosts_become_fenced_remote_nodes_that_run_no_service() {
+    let hosts = "[hosts]\ncompute = { names = 'cmp[1-2]', addresses = '10.3.1.[71-72]', bmcs = '10.3.9.[71-72]' }\n";
+    assert!(!commands(&plan(&[("[hosts]\n", hosts)], "")).contains("cmp1"));
+    let text = commands(&plan(&[("[hosts]\n", hosts)], "[compute]\nremote = true\n"));
+    assert!(
+        text.contains("resource create cmp2 ocf:pacemaker:remote server=10.3.1.72\n"),
+        "{text}"
+    );
+    assert!(text.contains("stonith create bmc-cmp2 "), "{text}");
+    let services =
+        text.lines().find_map(|line| line.strip_prefix("rota tag create topology ")).unwrap();
+    for id in services.split(' ') {
+        assert!(
+            text.contains(&format!("location {id} rule resource-discovery=never score=-INFINITY")),
+            "{id}"
+        );
+    }
+}

@@ -4,7 +4,7 @@
 use rota_cib::change::{
     Author, Change, Configure, Edit, Item, List, Place, apply as apply_change, diff,
 };
-use rota_cib::node::Node;
+use rota_cib::node::{Node, NodeKind};
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::{AgentClass, Group, Primitive, Resource};
 use rota_cib::{Cib, Config, Text};
@@ -134,13 +134,16 @@ fn report_hosts(cluster: &Cluster, config: &Config) {
             pending.join(" ")
         );
     }
+    let is_in_spec = |host: &str| {
+        let creates = |words: Vec<String>| {
+            words.starts_with(&["stonith", "create", &format!("bmc-{host}")].map(str::to_owned))
+        };
+        cluster.commands.iter().map(rota_topology::Command::words).any(creates)
+    };
     let devices = config.resources.iter().flat_map(Resource::primitives);
     for device in devices.filter(|one| one.class == Some(AgentClass::Stonith)) {
         let id = &device.id;
-        if id
-            .strip_prefix("bmc-")
-            .is_some_and(|host| !cluster.members.iter().any(|one| one == host))
-        {
+        if id.strip_prefix("bmc-").is_some_and(|host| !is_in_spec(host)) {
             out!("no longer in the spec: {id}. It stays; to remove it: rota stonith delete {id}");
         }
     }
@@ -149,8 +152,13 @@ fn report_hosts(cluster: &Cluster, config: &Config) {
 /// The plan's cluster that this one is, by its members. Once a spec has been applied, it may list hosts
 /// that have not joined, so that they have a fence device when they do.
 fn own<'p>(plan: &'p Plan, cib: &Cib) -> Result<&'p Cluster, Error> {
-    let mut here: Vec<String> =
-        cib.config.nodes.iter().map(|node| node.uname.to_string()).collect();
+    let mut here: Vec<String> = cib
+        .config
+        .nodes
+        .iter()
+        .filter(|node| node.kind != Some(NodeKind::Remote))
+        .map(|node| node.uname.to_string())
+        .collect();
     here.sort();
     let may_grow = tag(&cib.config, TAG).is_some() && !here.is_empty();
     let found = plan.clusters.iter().find(|one| {

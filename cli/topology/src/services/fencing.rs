@@ -3,9 +3,10 @@
 use super::Orders;
 use crate::command::Command;
 
-/// Devices for all members, and their levels where there are two kinds.
+/// Devices for all members and remote nodes, and their levels where there are two kinds.
 pub(super) fn add(orders: &mut Orders<'_>) {
-    let (site, members) = (orders.places.site, &orders.part.members);
+    let (site, remotes) = (orders.places.site, orders.places.remotes(orders.part));
+    let members = &[orders.part.members.as_slice(), &remotes].concat();
     for host in members {
         let Some(bmc) = &host.bmc else { continue };
         let agent = site.bmc.agent.get_ref();
@@ -19,7 +20,9 @@ pub(super) fn add(orders: &mut Orders<'_>) {
         let rest = format!("pcmk_host_list={} op monitor interval=60s", host.name);
         orders.commands.push(device.then(&rest));
         // Many a host cannot reach its own BMC, and whoever is to use it is another one anyway.
-        orders.give(&format!("constraint location bmc-{0} avoids {0}", host.name));
+        if !remotes.contains(host) {
+            orders.give(&format!("constraint location bmc-{0} avoids {0}", host.name));
+        }
     }
     let Some(pdu) = &site.pdu else { return };
     let outlet =

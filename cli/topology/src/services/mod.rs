@@ -33,6 +33,12 @@ pub fn commands(places: &Places<'_>, part: &Part<'_>) -> Vec<Command> {
         openstack: Vec::new(),
     };
     orders.roles();
+    for host in places.remotes(part) {
+        orders.give(&format!(
+            "resource create {} ocf:pacemaker:remote server={}",
+            host.name, host.address
+        ));
+    }
     fencing::add(&mut orders);
     for job in &part.jobs {
         match job {
@@ -80,6 +86,8 @@ impl Orders<'_> {
                 "constraint location {id} rule resource-discovery=exclusive score=0 {ROLE} eq {}",
                 role_name(role)
             ));
+        } else if !self.places.remotes(self.part).is_empty() {
+            self.give(&format!("constraint location {id} rule resource-discovery=never score=-INFINITY #kind ne cluster"));
         }
     }
 

@@ -33,6 +33,8 @@ pub struct Settings {
     pub volume_host: String,
     pub volume_backends: Vec<String>,
     pub vip_drain: Seconds,
+    /// Whether the compute hosts are remote nodes.
+    pub has_remotes: bool,
     pub request_timeout: Option<Seconds>,
     /// Text to append, by the path of a generated file.
     pub append: BTreeMap<Placed, String>,
@@ -53,6 +55,7 @@ impl Settings {
             volume_host,
             volume_backends,
             vip_drain: spec.common_timeouts().vip_drain.unwrap_or(VIP_DRAIN),
+            has_remotes: spec.compute.remote,
             request_timeout: spec.common_timeouts().request,
             append: spec.append.clone(),
             passwords: passwords(spec)?,
