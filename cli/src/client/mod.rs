@@ -108,7 +108,13 @@ impl Client {
             .block_on(async {
                 // The name is not looked up: the connector knows its socket.
                 let daemon = Endpoint::from_static("http://rotad").max_frame_size(FRAME_BYTES);
-                daemon.connect_with_connector(connector).await
+                match daemon.connect_with_connector(connector.clone()).await {
+                    // A reload closed the connection before the handshake. No request was sent yet.
+                    Err(error) if is_closed(&error) => {
+                        daemon.connect_with_connector(connector).await
+                    }
+                    connected => connected,
+                }
             })
             .map_err(|error| no_daemon(&shown, &error))?;
         let admin =
@@ -322,6 +328,14 @@ fn no_daemon(socket: &str, error: &(dyn std::error::Error + 'static)) -> Error {
     Error::NoDaemon(format!(
         "rotad does not answer at {socket} ({deepest}). Start it with 'rota cluster start', or check its log"
     ))
+}
+
+/// Whether the daemon closed a connection that it had accepted.
+fn is_closed(error: &(dyn std::error::Error + 'static)) -> bool {
+    use std::io::ErrorKind::{BrokenPipe, ConnectionReset};
+    let causes = std::iter::successors(Some(error), |error| error.source());
+    let mut causes = causes.filter_map(|cause| cause.downcast_ref::<std::io::Error>());
+    causes.any(|cause| matches!(cause.kind(), BrokenPipe | ConnectionReset))
 }
 
 /// Whether the connection broke under a call. What the daemon itself says has no source.
