@@ -60,7 +60,8 @@ def start_cluster():
     address = re.search(r"curl http://([\d.]+)", sandbox("up")).group(1)
     for directory in ["sandbox", "sandbox/n1"]:
         (work / directory).chmod(0o755)
-    writable = [word for path in ["//resources", "//constraints", "//nodes"] for word in ["write", "xpath", path]]
+    sections = ["//resources", "//constraints", "//nodes", "//fencing-topology"]
+    writable = [word for path in sections for word in ["write", "xpath", path]]
     rota("acl", "role", "create", "reader", "read", "xpath", "/cib")
     rota("acl", "role", "create", "editor", *writable)
     rota("acl", "user", "create", "operator1", "reader", "editor")

@@ -58,7 +58,10 @@ fn what_only_permits_is_no_level_by_itself() {
     }
     let mut w = guarded(&[&["ping"]]);
     let said = w.ask(request("n3", Wish::Off, 7));
-    assert_eq!(said[0], "exhausted n3 until 2000: no fence device is configured for this node");
+    assert_eq!(
+        said[0],
+        "exhausted n3 until 2000: no fence device is configured for this node, or its device is disabled"
+    );
 }
 
 /// A proof of one supply of two must not complete a level in which nobody proves anything any more.

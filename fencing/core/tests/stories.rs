@@ -243,7 +243,7 @@ fn a_target_that_no_device_knows_is_exhausted_at_once() {
     );
     assert_eq!(
         w.ask(request("n3", Wish::Off, 7))[0],
-        "exhausted n3 until 2000: no fence device is configured for this node"
+        "exhausted n3 until 2000: no fence device is configured for this node, or its device is disabled"
     );
 }
 
