@@ -20,7 +20,7 @@ pub const IDLE: [(&str, &str); 14] = [
     ("pe-warn-series-max", "saved transitions are not limited by kind"),
     ("shutdown-escalation", "a shutdown waits for at most 20 minutes"),
     ("stonith_enabled", "write stonith-enabled"),
-    ("transition-delay", "new events update the running transition"),
+    ("transition-delay", "Rota schedules again as soon as an event arrives"),
 ];
 
 /// Says which of the given options have no effect.

@@ -121,7 +121,7 @@ fn slow_a_role_is_moved_with_a_word_on_its_score_and_not_to_where_promotions_fai
     assert!(created.contains("is promoted on n1"), "{created}");
 
     let moved = said("resource move db-clone n2 --promoted");
-    assert!(moved.contains("master-db on n2 is now 100"), "{moved}");
+    assert!(moved.contains("master-db on n2 to 100"), "{moved}");
 
     let failed = said("resource move db-clone n3 --promoted --wait=60");
     assert!(failed.contains("promoting db failed on n3"), "{failed}");

@@ -137,7 +137,10 @@ impl Watch {
                 }
             };
             if number != next {
-                tracing::warn!(missed = number - next, "the history skipped some Raft log entries");
+                tracing::warn!(
+                    missed = number - next,
+                    "the event history fell behind, and is missing some events"
+                );
                 let Some(state) = (self.state)() else { return };
                 self.take(state);
             }

@@ -60,7 +60,7 @@ impl<K: Kv> KvLog<K> {
                 }
                 Ok((entry, _)) => {
                     wrong = Some(Error::damaged(format!(
-                        "the term decreases at entry {}",
+                        "the Raft term decreases at log entry {}",
                         entry.index
                     )));
                     ControlFlow::Break(())

@@ -95,8 +95,7 @@ pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
     out!("This host is node {} of cluster {}.", settings.node, settings.cluster);
     if request.witness && !reply.witness {
         return Err(Error::Refused(format!(
-            "the node joined through an older Rota without witness support, and was not started. Put it in \
-             standby first ('rota node standby {}' on a member), or remove it, upgrade, and join again",
+            "the node joined through an older Rota without witness support, and was not started. Put it in standby first ('rota node standby {}' on a member), or remove it, upgrade, and join again",
             settings.node
         )));
     }

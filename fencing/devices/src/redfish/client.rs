@@ -188,7 +188,7 @@ impl Client {
                 // A try that was cut short tells less than the one before it.
                 (Err(_), Some(last)) => last,
                 (Err(_), None) => {
-                    format!("{} asked for a retry after {}", self.address(), self.door.waits_for)
+                    format!("{} timed out, waiting for {}", self.address(), self.door.waits_for)
                 }
             };
             if Instant::now() >= patience {
