@@ -52,13 +52,10 @@ fn the_option_tables_are_current() {
     let (ignored, effective): (Vec<&Known>, Vec<&Known>) =
         CLUSTER.iter().partition(|known| known.meaning.starts_with("Accepted for compatibility"));
     let ignored: Vec<String> = ignored.iter().map(|known| code(known.name)).collect();
-    // These belong to guest nodes and bundles.
-    let is_supported =
-        |known: &&Known| !known.name.starts_with("remote-") && !known.name.starts_with("container");
     let blocks = [
         ("cluster properties", option_table(effective)),
         ("ignored properties", ignored.join(", ") + "\n"),
-        ("meta attributes", option_table(META.iter().filter(is_supported))),
+        ("meta attributes", option_table(META)),
         ("operation options", option_table(OPERATION)),
         ("fence device parameters", option_table(FENCE_DEVICE)),
     ];

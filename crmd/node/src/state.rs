@@ -301,17 +301,24 @@ impl ClusterState {
         at: WallTime,
         news: &mut Vec<News>,
     ) -> Result<Option<Member>, Text> {
-        if let Some((node, asked)) = self.as_private(entry) {
-            self.write_private(node, &asked, at)?;
-            return Ok(None);
+        match self.as_private(entry) {
+            Some((node, asked)) => self.write_private(node, &asked, at).map(|_| None),
+            None => self.apply_public(entry, at, news),
         }
+    }
+
+    fn apply_public(
+        &mut self,
+        entry: &Entry,
+        at: WallTime,
+        news: &mut Vec<News>,
+    ) -> Result<Option<Member>, Text> {
         match entry {
             Entry::Found { cluster, member, life } => self.found(cluster, member, *life, at, news),
             Entry::Change(change) if self.hold(change, at)? => Ok(None),
             Entry::Change(change) => self.asked(change, at, news),
             Entry::Private { node, name, value } => {
-                let change = self.as_public(node, name, value)?;
-                self.asked(&change, at, news)
+                self.asked(&self.as_public(node, name, value)?, at, news)
             }
             Entry::Dampened(asked) => self.dampen(asked, at, news).map(|()| None),
             Entry::Released { name } => self.release(name, at, news).map(|()| None),

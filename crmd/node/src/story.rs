@@ -243,9 +243,7 @@ impl fmt::Display for Story {
             ),
             Self::PlanIsSlow { since } => plan_is_slow(f, since.as_secs()),
             Self::Remotes { nodes, change } => remotes(f, nodes, *change),
-            Self::RemoteRefused { node, why } => {
-                write!(f, "disconnected remote node {node}: {why}")
-            }
+            Self::RemoteRefused { node, why } => write!(f, "disconnected {node}: {why}"),
             Self::QuorumLost => f.write_str(
                 "quorum lost: this node is not part of a majority, and starts no resources",
             ),

@@ -8,7 +8,7 @@ use crate::common::skipped;
 
 const PATIENCE: Duration = Duration::from_secs(240);
 
-/// Makes podman work in a lab host, at each boot. The image has only `/etc`; programs are mounted from the host.
+/// Makes podman work in a lab host, at each boot. The image has little more than `/etc`; programs are mounted from the host.
 const PODMAN: &str = r#"mkdir -p /etc/containers /var/image && cd /var/image && mkdir -p etc tmp run root var/log var/lib/mysql usr/lib
 cat >/etc/containers/containers.conf <<END
 [containers]
@@ -25,7 +25,7 @@ printf '[storage]\ndriver = "vfs"\ngraphroot = "/var/lib/containers/storage"\nru
 cgroups='mount -t cgroup2 -o ro none /sys/fs/cgroup'
 sed -i "1a $cgroups" /etc/rota-lab/boot && $cgroups
 for name in bin sbin lib lib64; do ln -s usr/$name $name; done
-ln -s ../run var/run; chmod 1777 tmp
+cp /usr/lib/galera/libgalera_smm.so usr/lib/; ln -s ../run var/run; chmod 1777 tmp
 for name in passwd group shadow nsswitch.conf alternatives pam.d security login.defs; do cp -a /etc/$name etc/; done
 cat >etc/haproxy.cfg <<END
 defaults
@@ -40,7 +40,7 @@ END
 cat >etc/my.cnf <<END
 [mysqld]
 wsrep_on = ON
-wsrep_provider = /usr/lib/galera/libgalera_smm.so
+wsrep_provider = /usr/lib/libgalera_smm.so
 wsrep_provider_options = gcache.size=8M
 wsrep_node_name = $(hostname)
 wsrep_node_address = $(hostname)
@@ -56,7 +56,7 @@ tar -c . | podman import -q - localhost/base
 mkdir -p /var/db /var/db-run && chown mysql: /var/db /var/db-run
 mariadb-install-db --defaults-file=/dev/null --user=mysql --datadir=/var/db --innodb-log-file-size=8M --skip-test-db >/dev/null"#;
 
-const MOUNTED: &str = "bin sbin lib64 share lib/x86_64-linux-gnu lib/ocf lib/galera lib/mysql";
+const MOUNTED: &str = "bin sbin lib64 share lib/x86_64-linux-gnu lib/ocf lib/mysql";
 
 fn sql(host: &Host, statement: &str) -> anyhow::Result<String> {
     host.sh(&format!(

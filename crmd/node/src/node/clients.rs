@@ -49,21 +49,10 @@ impl<S: LogStore> Node<S> {
             }
             Ask::Private { node, name, value } => Entry::Private { node, name, value },
             Ask::Dampened(asked) => Entry::Dampened(asked),
-            Ask::Fence { target, .. } if self.parent_of(&target).is_some() => {
-                let parent = self.parent_of(&target).cloned().unwrap_or_default();
-                let why = format!(
-                    "{target} is a guest node: restart the resource {parent} that it runs in"
-                );
-                return self.refuse(request, why.into());
-            }
-            // The wish would outlive whoever has it, and be carried out when somebody makes a device.
-            Ask::Fence { target, wish, .. } if !self.can_fence(now, &target, wish) => {
-                return self.refuse(request, unreached(&target));
-            }
-            Ask::Fence { target, wish, by } => {
-                let life = self.life_to_end(&target);
-                Entry::FenceAsked { target, wish, by, life }
-            }
+            Ask::Fence { target, wish, by } => match self.why_not_fence(now, &target, wish) {
+                Some(why) => return self.refuse(request, why),
+                None => Entry::FenceAsked { life: self.life_to_end(&target), target, wish, by },
+            },
             Ask::TakeBack { target, by } => Entry::FenceTakenBack { target, by },
             Ask::Confirm { target, by } => return self.confirm_fencing(now, request, &target, by),
             Ask::Token { digest, expires } => Entry::TokenMade { digest, expires },
@@ -111,8 +100,15 @@ impl<S: LogStore> Node<S> {
         self.submit_of_client(now, request, entry);
     }
 
-    fn parent_of(&self, guest: &NodeName) -> Option<&Text> {
-        self.state.remote_named(guest)?.kind.parent()
+    fn why_not_fence(&self, now: Now, target: &NodeName, wish: rota_fencing::Wish) -> Option<Text> {
+        match self.state.remote_named(target).and_then(|remote| remote.kind.parent()) {
+            Some(parent) => Some(
+                format!("{target} is a guest node: restart the resource {parent} that it runs in")
+                    .into(),
+            ),
+            // The request would stay, and be carried out when a device is created later.
+            None => (!self.can_fence(now, target, wish)).then(|| unreached(target)),
+        }
     }
 
     fn confirm_fencing(&mut self, now: Now, request: RequestId, target: &NodeName, by: Text) {

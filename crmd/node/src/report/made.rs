@@ -80,7 +80,12 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     report.warnings.extend(ailing::degraded(cib, &report.resources));
     report.warnings.extend(ailing::unwatched(cib, &report.resources));
     report.warnings.extend(ailing::alerts(state));
-    report.warnings.extend(state.left_running().iter().map(|(node, left)| {
+    report.warnings.extend(left_running(state));
+    report
+}
+
+fn left_running(state: &ClusterState) -> impl Iterator<Item = Text> {
+    state.left_running().into_iter().map(|(node, left)| {
         let ids: Vec<&str> = left.iter().map(|one| one.id.as_str()).collect();
         Text::from(format!(
             "{node} left the cluster with unmanaged resources running: {}. They start elsewhere only after {node} \
@@ -88,8 +93,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
              that fences {node}",
             ids.join(", ")
         ))
-    }));
-    report
+    })
 }
 
 fn resource(sight: &Sight, restraint: &Restraint, found: rota_policy::Running) -> ResourceReport {

@@ -103,13 +103,12 @@ impl ClusterState {
         change::is_noop(&only(asked, value), &Change::SetAttribute(asked.clone()))
     }
 
-    /// What lasts until a node ends goes.
+    /// Drops a node's private attributes when its transient attributes are cleared.
     pub(super) fn forget_private(&mut self, change: &Change) {
-        if let Change::ClearTransient { node, attributes: true, .. } = change {
-            if let Some(ended) = self.node_with_uuid(node).and_then(|id| self.name_of(id)).cloned()
-            {
-                self.private.remove(&ended);
-            }
+        if let Change::ClearTransient { node, attributes: true, .. } = change
+            && let Some(ended) = self.node_with_uuid(node).and_then(|id| self.name_of(id)).cloned()
+        {
+            self.private.remove(&ended);
         }
     }
 

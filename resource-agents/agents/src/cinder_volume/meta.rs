@@ -5,7 +5,7 @@ use crate::ocf::{Action, Meta, Parameter};
 /// The agent's description.
 pub static META: Meta = Meta {
     name: "cinder-volume",
-    short: "OpenStack's cinder-volume, one for all hosts",
+    short: "OpenStack's cinder-volume, active on one node at a time",
     long: "Runs one cinder-volume for the whole cluster. Its 'host' or 'backend_host' must be the \
            same on every node. A start completes when every backend has sent a heartbeat to the \
            database, and a stop when no process is left. Each monitor checks the processes; the \
@@ -24,30 +24,30 @@ const PARAMETERS: &[Parameter] = &[
     Parameter {
         name: "binary",
         default: Some("/usr/bin/cinder-volume"),
-        short: "The service's program",
+        short: "Path of the cinder-volume program",
         ..Parameter::TEXT
     },
     Parameter {
         name: "config",
         default: Some("/etc/cinder/cinder.conf"),
-        short: "Its configuration",
+        short: "Configuration file",
         ..Parameter::TEXT
     },
     Parameter {
         name: "user",
         default: Some("cinder"),
-        short: "The user that it runs as",
+        short: "User that runs the service",
         ..Parameter::TEXT
     },
     Parameter {
         name: "log",
         default: Some("/var/log/cinder/cinder-volume.log"),
-        short: "Its log",
+        short: "Log file",
         ..Parameter::TEXT
     },
     Parameter {
         name: "additional_parameters",
-        short: "More options for the service",
+        short: "Additional command line options",
         ..Parameter::TEXT
     },
 ];

@@ -13,15 +13,15 @@ const PROMOTE: u32 = 86_400;
 pub static META: Meta = Meta {
     name: "galera",
     short: "A node of a MariaDB Galera cluster",
-    long: "A promotable clone with promoted-max= the number of nodes: promoted is a node whose server \
-           is a member of the cluster, unpromoted is one that waits, its server stopped. When no \
-           server runs, the node with the newest data founds the cluster anew, as soon as every node \
-           of wsrep_cluster_address has said how new its data is. When one of them will not return, \
-           an administrator says on which node to found it without that one: \
-           rota compat attrd_updater -n RESOURCE-found -U yes -N NODE. All others copy its data \
-           then. Set notify=true, so that nobody waits for a monitor, nor for a node that is \
-           known to be off. What the server needs (wsrep_on, \
-           wsrep_provider and so on) stands in its own configuration.",
+    long: "Configure it as a promotable clone, with promoted-max set to the number of nodes. A \
+           promoted instance is a member of the Galera cluster; an unpromoted one waits with its \
+           server stopped. If no server runs, the node with the newest data bootstraps the \
+           cluster, once every node in wsrep_cluster_address has reported its position. If a \
+           node is permanently lost, choose the bootstrap node yourself: rota compat \
+           attrd_updater -n RESOURCE-found -U yes -N NODE. The other nodes then copy its data. \
+           Set notify=true, so that a bootstrap waits neither for a monitor nor for a node that \
+           is known to be off. Set wsrep_on, wsrep_provider and similar options in the server's \
+           own configuration.",
     parameters: PARAMETERS,
     actions: &[
         Action::once("start", START),
@@ -43,79 +43,78 @@ const PARAMETERS: &[Parameter] = &[
         required: true,
         reloadable: true,
         short: "All nodes, as gcomm://node1,node2,node3",
-        long: "All nodes, as gcomm://node1,node2,node3. The names are those of the cluster's nodes, \
-               or cluster_host_map says whose they are.",
+        long: "All nodes, as gcomm://node1,node2,node3. Use the cluster's node names, or map the \
+               addresses with cluster_host_map.",
         ..Parameter::TEXT
     },
     Parameter {
         name: "cluster_host_map",
         reloadable: true,
-        short: "Whose addresses these are, as node1:10.0.0.1;node2:10.0.0.2",
+        short: "The Galera address of each node, as node1:10.0.0.1;node2:10.0.0.2",
         ..Parameter::TEXT
     },
     Parameter {
         name: "binary",
         default: Some("mariadbd"),
-        short: "The server's program, not mysqld_safe",
+        short: "Server program; not mysqld_safe",
         ..Parameter::TEXT
     },
     Parameter {
         name: "client_binary",
         default: Some("mariadb"),
-        short: "The client's program",
+        short: "Client program",
         ..Parameter::TEXT
     },
     Parameter {
         name: "config",
-        short: "The server's configuration, when it is not where the server looks for it",
+        short: "Server configuration file, if it is not the default one",
         ..Parameter::TEXT
     },
     Parameter {
         name: "datadir",
         default: Some("/var/lib/mysql"),
-        short: "The directory with the databases",
-        long: "The directory with the databases. Set it where the server's own configuration names \
-               another one.",
+        short: "Data directory",
+        long: "Data directory. Set it if the server's configuration names another one.",
         ..Parameter::TEXT
     },
     Parameter {
         name: "user",
         default: Some("mysql"),
-        short: "The user that the server runs as",
+        short: "User that runs the server",
         ..Parameter::TEXT
     },
     Parameter {
         name: "log",
         default: Some("/var/log/mysql/error.log"),
-        short: "The server's log",
+        short: "Server log file",
         ..Parameter::TEXT
     },
     Parameter {
         name: "pid",
-        short: "The server's pid file, when it is not as configured there",
+        short: "PID file, if it differs from the server's configuration",
         ..Parameter::TEXT
     },
     Parameter {
         name: "socket",
-        short: "The server's socket, when it is not as configured there",
+        short: "Socket, if it differs from the server's configuration",
         ..Parameter::TEXT
     },
     Parameter {
         name: "enable_creation",
         kind: Kind::Boolean,
         default: Some("false"),
-        short: "Make an empty database where there is none",
+        short: "Initialize the data directory if it is empty",
         ..Parameter::TEXT
     },
     Parameter {
         name: "additional_parameters",
-        short: "More options for the server",
+        short: "Additional command line options",
         ..Parameter::TEXT
     },
     Parameter {
         name: "check_user",
         default: Some("root"),
-        short: "Who asks the server how it is; root needs no password on its socket",
+        short: "Database user for health checks; root needs no password on the local socket",
         ..Parameter::TEXT
     },
     Parameter { name: "check_passwd", short: "The password of check_user", ..Parameter::TEXT },

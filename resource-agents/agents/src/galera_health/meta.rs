@@ -3,26 +3,25 @@
 use crate::ocf::{Action, Kind, Meta, Parameter};
 
 const LONG: &str = "\
-Answers HTTP with 200 when the Galera node on the same host takes queries, and with 503 and the \
-reason when it does not: it is down, not synchronised, without the majority, or read-only. Make it a \
-clone that runs on the hosts of the database.
+Answers with status 200 if the Galera node on this host can serve queries. Otherwise it answers \
+with 503 and the reason: the node is down, not synchronised, outside the primary component, or \
+read-only. Configure it as a clone on the database hosts.
 
-In HAProxy: 'option httpchk' in the backend, and 'check port 9200' with each server.
+In HAProxy, add 'option httpchk' to the backend and 'check port 9200' to each server.
 
-The database is asked by its client program, as root by its local socket if 'options' says nothing \
-else.";
+It queries the database with the client program, by default as root on the local socket.";
 
 /// All of it.
 pub const META: Meta = Meta {
     name: "galera-health",
-    short: "Tells load balancers whether a Galera node takes queries",
+    short: "HTTP health check of a Galera node, for load balancers",
     long: LONG,
     parameters: &[
         Parameter {
             name: "listen",
             default: Some("0.0.0.0:9200"),
-            short: "Address and port",
-            long: "The address and port where it answers; for IPv6 as in [::]:9200.",
+            short: "Address and port to listen on",
+            long: "Address and port to listen on; for IPv6, write [::]:9200.",
             ..Parameter::TEXT
         },
         Parameter {
@@ -37,9 +36,9 @@ pub const META: Meta = Meta {
             name: "available_when_donor",
             kind: Kind::Boolean,
             default: Some("false"),
-            short: "Whether a donor takes queries",
-            long: "Whether a node takes queries while it sends all its data to another one. It can \
-                   with the methods mariabackup and xtrabackup-v2.",
+            short: "Report a node as available while it is a state transfer donor",
+            long: "Report a node as available while it is a state transfer donor. A donor can serve \
+               queries with the methods mariabackup and xtrabackup-v2.",
             ..Parameter::TEXT
         },
         Parameter {
@@ -52,9 +51,9 @@ pub const META: Meta = Meta {
         Parameter {
             name: "datadir",
             default: Some("/var/lib/mysql"),
-            short: "The directory with the databases",
-            long: "The directory with the databases. ocf:rota:galera has Galera write its state down \
-                   there, which counts when the client is refused.",
+            short: "Data directory",
+            long: "Data directory. If the server refuses the client, the check uses the state that \
+               ocf:rota:galera has Galera record there.",
             ..Parameter::TEXT
         },
         Parameter {

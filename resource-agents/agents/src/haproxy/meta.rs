@@ -3,30 +3,30 @@
 use crate::ocf::{Action, Kind, Meta, Parameter};
 
 const LONG: &str = "\
-HAProxy, 1.9 or newer, with a master process: it is asked by its socket whether it serves, and needs \
-nothing in the configuration for that. The service must not be started by the host as well.
+Runs HAProxy 1.9 or newer in master-worker mode, and monitors it through the master socket, \
+which needs no setting in its configuration. Disable the host's own HAProxy service.
 
-The configuration is checked before each start and each reload. To have all nodes read it again, \
-without a lost connection, change the parameter 'revision'. A configuration with an error is then \
-refused, which the log of the node tells, and the old one stays in force.";
+The configuration is validated before each start and reload. To reload it on all nodes without \
+dropping connections, change the parameter 'revision'. If the new configuration is invalid, the \
+node logs the error and keeps the old one.";
 
 /// All of it.
 pub const META: Meta = Meta {
     name: "haproxy",
-    short: "HAProxy, reloaded without a lost connection",
+    short: "HAProxy, with reloads that keep connections open",
     long: LONG,
     parameters: &[
         Parameter {
             name: "config",
             default: Some("/etc/haproxy/haproxy.cfg"),
-            short: "Configuration",
+            short: "Configuration files or directories",
             long: "Files, or directories of files that end in .cfg, separated by spaces.",
             ..Parameter::TEXT
         },
         Parameter {
             name: "revision",
             reloadable: true,
-            short: "Any word; a new one has the configuration read again",
+            short: "Any value; changing it reloads the configuration",
             ..Parameter::TEXT
         },
         Parameter {
@@ -40,30 +40,30 @@ pub const META: Meta = Meta {
         Parameter {
             name: "binary",
             default: Some("haproxy"),
-            short: "Program",
+            short: "HAProxy program",
             long: "The program, by its name or path.",
             ..Parameter::TEXT
         },
         Parameter {
             name: "options",
-            short: "Further options for the program",
-            long: "Further options for the program, separated by spaces, such as: -n 20000",
+            short: "Additional command line options",
+            long: "Additional command line options, separated by spaces, such as: -n 20000",
             ..Parameter::TEXT
         },
         Parameter {
             name: "pidfile",
             unique: true,
-            short: "File for the master's process number",
-            long: "File for the master's process number. When it is not set: haproxy-NAME.pid in \
-                   /run/resource-agents, with the resource's name.",
+            short: "PID file of the master process",
+            long: "PID file of the master process. The default is \
+               /run/resource-agents/haproxy-RESOURCE.pid.",
             ..Parameter::TEXT
         },
         Parameter {
             name: "master_socket",
             unique: true,
             short: "Socket of the master process",
-            long: "Socket of the master process, by which the agent asks it, and you can, too. When \
-                   it is not set: haproxy-NAME.sock in /run/resource-agents.",
+            long: "Socket of the master process. The default is \
+               /run/resource-agents/haproxy-RESOURCE.sock.",
             ..Parameter::TEXT
         },
         Parameter {
@@ -71,8 +71,9 @@ pub const META: Meta = Meta {
             kind: Kind::Integer,
             default: Some("5"),
             reloadable: true,
-            short: "Seconds that a stop gives to open connections",
-            long: "Seconds that a stop gives to open connections. It ends as soon as there are none.",
+            short: "Seconds that a stop waits for open connections",
+            long: "Seconds that a stop waits for open connections. It ends as soon as there are \
+               none.",
             ..Parameter::TEXT
         },
     ],

@@ -10,14 +10,14 @@ pub const START: u32 = 3600;
 pub static META: Meta = Meta {
     name: "rabbitmq",
     short: "A node of a RabbitMQ cluster",
-    long: "A clone; with notify=true nobody waits for a node that is known to be off. \
-           The nodes make the cluster themselves, once, and keep it: users, policies and \
-           messages are there again after all nodes were down. The configuration needs no \
-           cluster_formation; .erlang.cookie has to be the same on all hosts. A node that was \
-           removed from the cluster manager is forgotten by RabbitMQ as well. After all nodes were \
-           down each waits for those that went down last. When one of these will not return: \
-           disable the resource, run 'rabbitmqctl force_boot' on one node, enable it again. \
-           That works only with Mnesia; Khepri always needs a majority. Use at least three brokers.",
+    long: "Configure it as a clone of at least three brokers. With notify=true, a start does not \
+           wait for a node that is known to be off. The brokers form their cluster once and keep \
+           it, so users, policies and messages survive a full outage. They need no \
+           cluster_formation setting, but .erlang.cookie must be the same on all hosts. A node \
+           that is removed from the cluster manager is also removed from RabbitMQ. After a full \
+           outage, each broker waits for those that stopped last. If one of these is permanently \
+           lost, disable the resource, run 'rabbitmqctl force_boot' on one node, and enable it \
+           again. That works only with Mnesia; Khepri always needs a majority.",
     parameters: PARAMETERS,
     actions: &[
         Action::once("start", START),
@@ -34,40 +34,40 @@ const PARAMETERS: &[Parameter] = &[
     Parameter {
         name: "nodes",
         reloadable: true,
-        short: "The cluster's nodes, as node1,node2,node3; all when it is not set",
-        long: "The cluster's nodes that are to have RabbitMQ, as node1,node2,node3; all when it is \
-               not set. A new cluster is founded when each of them has said that it has no data.",
+        short: "The nodes that run a broker, as node1,node2,node3; by default all",
+        long: "The nodes that run a broker, as node1,node2,node3; by default all. A new RabbitMQ \
+               cluster is formed only after each has reported that it has no data.",
         ..Parameter::TEXT
     },
     Parameter {
         name: "port",
         kind: crate::ocf::Kind::Integer,
         default: Some("5672"),
-        short: "Where it listens for AMQP, with or without TLS",
+        short: "AMQP port, with or without TLS",
         ..Parameter::TEXT
     },
     Parameter {
         name: "binary",
         default: Some("/usr/lib/rabbitmq/bin/rabbitmq-server"),
-        short: "The server's program, one that stays in the foreground",
+        short: "Server program; it must stay in the foreground",
         ..Parameter::TEXT
     },
     Parameter {
         name: "home",
         default: Some("/var/lib/rabbitmq"),
-        short: "The home of the server's user, with the databases in mnesia/",
+        short: "Home directory of the server's user, which contains mnesia/",
         ..Parameter::TEXT
     },
     Parameter {
         name: "user",
         default: Some("rabbitmq"),
-        short: "The user that the server runs as",
+        short: "User that runs the server",
         ..Parameter::TEXT
     },
     Parameter {
         name: "log",
         default: Some("/var/log/rabbitmq/startup.log"),
-        short: "What the server says before it has its own log",
+        short: "File for the server's output during startup",
         ..Parameter::TEXT
     },
 ];

@@ -3,65 +3,66 @@
 use crate::ocf::{Action, Kind, Meta, Parameter};
 
 const LONG: &str = "\
-Addresses, IPv4 and IPv6, that are on one node at a time. Neighbours are told at once, and again in \
-the background a few times after the start.
+IPv4 and IPv6 addresses that are on one node at a time. A start announces them by gratuitous ARP \
+or neighbour advertisement, and repeats that in the background.
 
-Parameters have the names that ocf:heartbeat:IPaddr2 gives them: to switch, change the agent's name. \
-Without a counterpart here are: lvs_support, lvs_ipv6_addrlabel, mac, clusterip_hash, \
+The parameters are named as in ocf:heartbeat:IPaddr2, so switching needs only the new agent \
+name. Without a counterpart here are: lvs_support, lvs_ipv6_addrlabel, mac, clusterip_hash, \
 unique_clone_address, arp_bg, arp_sender, send_arp_opts, flush_routes, network_namespace.
 
-The start does not bring an interface up, and fails where it is down or has no carrier; so does the \
-monitor. Addresses on a loopback interface are left alone unless 'nic' names it. InfiniBand is refused: \
-for its neighbours there is ocf:heartbeat:IPaddr2.
+The start and the monitor fail if the interface is down or has no carrier; the agent does not \
+bring it up. Addresses on a loopback interface are ignored unless 'nic' names it. For \
+InfiniBand, use ocf:heartbeat:IPaddr2.
 
-The track_ parameters are for what Keepalived's users track. Without track_weight, what is not well \
-fails the start and the monitor, and the address goes elsewhere. With track_weight, each fault lowers \
-the node attribute track-NAME (NAME is the resource's) by it, for a location rule with that attribute \
-as its score; it begins at the priority. The other nodes have to look, too: add a second monitor with role=Stopped. For a service \
-in the same cluster use a colocation constraint instead.";
+The track_ parameters correspond to Keepalived's tracking. Without track_weight, a failed check \
+fails the start and the monitor, and the address moves. With track_weight, each failed check \
+subtracts that weight from the node attribute track-RESOURCE, which starts at the node's \
+priority; use the attribute as the score of a location rule. Add a second monitor with \
+role=Stopped, so that the other nodes run the checks too. To follow a service in the same \
+cluster, use a colocation constraint instead.";
 
 /// All of it.
 pub const META: Meta = Meta {
     name: "vip",
-    short: "Addresses that move between nodes",
+    short: "A virtual IP",
     long: LONG,
     parameters: &[
         Parameter {
             name: "ip",
             required: true,
             unique: true,
-            short: "The address, or several",
-            long: "IPv4 or IPv6, several separated by spaces: they come and go together. Each may \
-                   have the bits of its network, as in 10.0.0.5/24.",
+            short: "One or more IP addresses",
+            long: "IPv4 or IPv6 addresses, separated by spaces. They move together. Each may have a \
+               prefix length, as in 10.0.0.5/24.",
             ..Parameter::TEXT
         },
         Parameter {
             name: "cidr_netmask",
-            short: "Bits of the network",
-            long: "The bits of the network, such as 24, of addresses that do not say it \
-                   themselves. When it is not set, that of the route to the address.",
+            short: "Prefix length",
+            long: "Prefix length, such as 24, of addresses that have none. The default is that of \
+               the route to the address.",
             ..Parameter::TEXT
         },
         Parameter {
             name: "nic",
-            short: "Interface",
-            long: "The interface, such as eth0. When it is not set, the one that has a route to \
-                   the address without a router in between.",
+            short: "Network interface",
+            long: "Network interface, such as eth0. The default is the one with a direct route to \
+               the address.",
             ..Parameter::TEXT
         },
         Parameter {
             name: "broadcast",
             default: Some("+"),
             short: "Broadcast address",
-            long: "Where all of the network is reached: an address, or + for the last and - for \
-                   the first one of the network. IPv4 only.",
+            long: "Broadcast address; + means the last and - the first address of the network. IPv4 \
+               only.",
             ..Parameter::TEXT
         },
         Parameter {
             name: "iflabel",
-            short: "Label",
-            long: "A name for the address: programs that know no second address of an interface \
-                   see NIC:LABEL. Both have at most 15 letters together. IPv4 only.",
+            short: "Address label",
+            long: "Label under which older tools show the address, as NIC:LABEL. That may have 15 \
+               characters at most. IPv4 only.",
             ..Parameter::TEXT
         },
         Parameter {
@@ -74,10 +75,9 @@ pub const META: Meta = Meta {
         Parameter {
             name: "preferred_lft",
             default: Some("forever"),
-            short: "Seconds of use for new outgoing connections",
-            long: "For how many seconds new outgoing connections may come from it. With 0 the \
-                   node never uses the address as the sender of connections that it opens itself. \
-                   IPv6 only.",
+            short: "Preferred lifetime of an IPv6 address, in seconds",
+            long: "Preferred lifetime, in seconds. With 0, the node never uses the address as the \
+               source of its own connections. IPv6 only.",
             ..Parameter::TEXT
         },
         Parameter {
@@ -85,10 +85,10 @@ pub const META: Meta = Meta {
             kind: Kind::Boolean,
             default: Some("true"),
             reloadable: true,
-            short: "Ask whether another host has the IPv4 address",
-            long: "Before the start, ask whether another host has the IPv4 address. If one has, \
-                   the start fails and names its card. It takes 40 ms. Switch it off where a \
-                   router answers for all addresses (proxy ARP).",
+            short: "Check for a duplicate IPv4 address before the start",
+            long: "Check for a duplicate IPv4 address before the start, which takes 40 ms. If \
+               another host has it, the start fails and names its MAC address. Disable this on \
+               networks with proxy ARP.",
             ..Parameter::TEXT
         },
         Parameter {
@@ -96,7 +96,7 @@ pub const META: Meta = Meta {
             kind: Kind::Boolean,
             default: Some("false"),
             reloadable: true,
-            short: "Do not ask whether another host has the IPv6 address",
+            short: "Skip IPv6 duplicate address detection",
             ..Parameter::TEXT
         },
         Parameter {
@@ -104,7 +104,7 @@ pub const META: Meta = Meta {
             kind: Kind::Integer,
             default: Some("5"),
             reloadable: true,
-            short: "How often neighbours are told after a start",
+            short: "Number of announcements (gratuitous ARP) after a start",
             ..Parameter::TEXT
         },
         Parameter {
@@ -112,9 +112,9 @@ pub const META: Meta = Meta {
             kind: Kind::Integer,
             default: Some("200"),
             reloadable: true,
-            short: "Milliseconds until neighbours are told again",
-            long: "Milliseconds until neighbours are told again. Each further pause is twice as \
-                   long as the one before: a switch may not forward yet.",
+            short: "Milliseconds between the first two announcements",
+            long: "Milliseconds between the first two announcements. Each further interval is twice \
+               as long, because a switch may not be forwarding yet.",
             ..Parameter::TEXT
         },
         Parameter {
@@ -122,33 +122,31 @@ pub const META: Meta = Meta {
             kind: Kind::Integer,
             default: Some("0"),
             reloadable: true,
-            short: "How often neighbours are told at each monitor",
+            short: "Number of announcements at each monitor",
             ..Parameter::TEXT
         },
         Parameter {
             name: "track_interface",
             reloadable: true,
-            short: "Interfaces that have to be up and have a carrier",
-            long: "Interfaces that have to be up and have a carrier, separated by spaces. The \
-                   address's own one always has to.",
+            short: "Interfaces that must be up and have a carrier",
+            long: "Interfaces that must be up and have a carrier, separated by spaces. The address's \
+               own interface is always checked.",
             ..Parameter::TEXT
         },
         Parameter {
             name: "track_route",
             reloadable: true,
-            short: "Addresses or networks that there has to be a route to",
-            long: "Addresses or networks that there has to be a route to, separated by spaces. \
-                   For 10.20.0.0/16 a route to a bigger network, such as the default route, does \
-                   not count; for 10.20.0.1 it does.",
+            short: "Addresses or networks that must have a route",
+            long: "Addresses or networks that must have a route, separated by spaces. A wider route, \
+               such as the default route, counts for an address but not for a network.",
             ..Parameter::TEXT
         },
         Parameter {
             name: "track_peer",
             reloadable: true,
-            short: "Addresses that have to answer",
-            long: "Addresses that have to answer, a router's for example, separated by spaces. Each \
-                   is sent echo requests at each monitor, and is down when three in a row are not \
-                   answered.",
+            short: "Addresses that must answer a ping",
+            long: "Addresses that must answer a ping at each monitor, separated by spaces. An \
+               address is down after three unanswered pings in a row.",
             ..Parameter::TEXT
         },
         Parameter {
@@ -156,32 +154,32 @@ pub const META: Meta = Meta {
             kind: Kind::Integer,
             default: Some("100"),
             reloadable: true,
-            short: "Milliseconds that a peer has for each answer",
+            short: "Timeout of each ping, in milliseconds",
             ..Parameter::TEXT
         },
         Parameter {
             name: "track_script",
             reloadable: true,
-            short: "A command that has to succeed",
-            long: "A command that has to succeed, given to /bin/sh at each monitor and ended with \
-                   it.",
+            short: "A command that must succeed",
+            long: "A command that must succeed. Each monitor runs it with /bin/sh, and kills it when \
+               the monitor ends.",
             ..Parameter::TEXT
         },
         Parameter {
             name: "track_file",
             reloadable: true,
-            short: "Files with a number that has to be 0",
-            long: "Files with a number that has to be 0, separated by spaces. No file counts as \
-                   0; with track_weight the weight counts as often as the number says.",
+            short: "Files that must contain the number 0",
+            long: "Files that must contain the number 0, separated by spaces. A missing file counts \
+               as 0. With track_weight, the weight is multiplied by the number.",
             ..Parameter::TEXT
         },
         Parameter {
             name: "track_weight",
             kind: Kind::Integer,
             reloadable: true,
-            short: "How much each fault lowers the node's score",
-            long: "How much each fault lowers the node attribute. When it is not set, a fault \
-                   fails the monitor.",
+            short: "How much each failed check lowers the node's score",
+            long: "How much each failed check lowers the node attribute. Without it, a failed check \
+               fails the monitor.",
             ..Parameter::TEXT
         },
         Parameter {
@@ -221,9 +219,9 @@ pub const META: Meta = Meta {
         Parameter {
             name: "priority",
             reloadable: true,
-            short: "The nodes' scores when all is well",
-            long: "The nodes' scores when all is well, as in: node1:150 node2:100. Others have \
-                   100. No score falls below 0.",
+            short: "Each node's score when all checks pass",
+            long: "Each node's score when all checks pass, as in: node1:150 node2:100. Other nodes \
+               have 100. No score falls below 0.",
             ..Parameter::TEXT
         },
         Parameter {
@@ -231,9 +229,9 @@ pub const META: Meta = Meta {
             kind: Kind::Integer,
             default: Some("0"),
             reloadable: true,
-            short: "Seconds before a node that is back takes the address from another",
-            long: "For so many seconds a node has to be back, and without a fault, before its \
-                   priority counts. It gets the address earlier only when its holder loses it.",
+            short: "Seconds that a returning node waits before it takes the address back",
+            long: "Seconds that a returning node must pass its checks before its priority counts. It \
+               gets the address earlier only if the holder fails.",
             ..Parameter::TEXT
         },
     ],
