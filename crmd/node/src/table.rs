@@ -11,7 +11,7 @@ use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_executor::order::Order;
 use rota_executor::{Definition, Instance, Intent, OperationResult};
 use rota_ids::{BootId, Incarnation, NodeId, Text, leaf};
-use rota_instance::{IntentId, Limits, Op, Outcome, ProbeCause, Refusal};
+use rota_instance::{IntentId, Limits, Migration, Op, Outcome, ProbeCause, Refusal};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use records::Records;
@@ -247,22 +247,33 @@ impl Table {
 
     pub(crate) fn joined(&mut self, node: NodeId, boot: BootId) {
         let Some(host) = self.hosts.get_mut(&node).filter(|host| host.boot == boot) else {
-            self.powered_off(node);
-            self.hosts.insert(node, Host { boot, executor: None, has_departed: false });
-            let is_busy = |it: &Resource| {
-                it.instances
-                    .rows
-                    .values()
-                    .flat_map(|row| &row.pending)
-                    .any(|it| it.op == Op::MigrateTo(node))
-            };
-            for resource in self.resources.values_mut().filter(|it| is_busy(it)) {
-                self.changed.extend(Arc::make_mut(resource).instances.rebooted(node));
-            }
-            return;
+            return self.rebooted(node, boot);
         };
         if std::mem::take(&mut host.has_departed) {
             self.keys_on(node).iter().for_each(|key| self.reset(key, ProbeCause::Refresh));
+        }
+    }
+
+    /// A host joins in a new boot. Nothing of the old boot runs. A migration addresses the host and
+    /// not its boot, so one that the target has not completed may deliver to the new boot.
+    fn rebooted(&mut self, node: NodeId, boot: BootId) {
+        let delivered: Vec<(Key, Vec<_>)> = self
+            .rows_on(node)
+            .filter(|(_, row)| matches!(row.migration, Some(Migration::Received(_))))
+            .map(|(key, row)| (key.clone(), row.possible_definitions().cloned().collect()))
+            .collect();
+        self.powered_off(node);
+        self.hosts.insert(node, Host { boot, executor: None, has_departed: false });
+        for (key, definitions) in delivered {
+            self.step(&key, Event::Suspected(Role::Started, definitions));
+            self.step(&key, Event::Invalidated(ProbeCause::Unknown));
+        }
+        let is_busy = |it: &Resource| {
+            let mut pending = it.instances.rows.values().flat_map(|row| &row.pending);
+            pending.any(|it| it.op == Op::MigrateTo(node))
+        };
+        for resource in self.resources.values_mut().filter(|it| is_busy(it)) {
+            self.changed.extend(Arc::make_mut(resource).instances.rebooted(node));
         }
     }
 
@@ -338,5 +349,29 @@ impl Table {
     fn resource_mut(&mut self, key: &Key) -> &mut Resource {
         self.changed.insert(key.clone());
         Arc::make_mut(self.resources.entry(leaf(&key.name).into()).or_default())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_migration_delivered_before_a_reboot_was_noticed_stays_possible() {
+        let (source, target) = (NodeId(1), NodeId(2));
+        let (received, started) =
+            (Key { node: target, name: "vm".into() }, Key { node: target, name: "ip".into() });
+        let mut table = Table::default();
+        table.joined(target, BootId(1));
+        table.step(&started, Event::Suspected(Role::Started, Vec::new()));
+        table.step(&received, Event::Receiving(source, None));
+        table.step(&received, Event::SourceFinished { succeeded: true });
+
+        table.joined(target, BootId(2));
+
+        assert!(
+            table.get(&received).is_some_and(|it| it.may_be_active() && it.probe_due.is_some())
+        );
+        assert_eq!(table.get(&started), None);
     }
 }
