@@ -92,7 +92,8 @@ fn refresh() -> Outcome {
     let kept = Source::cluster()?.client().map(Client::private).transpose()?.unwrap_or_default();
     for name in kept.waiting.iter().map(|waits| &waits.name).collect::<BTreeSet<_>>() {
         eprintln!(
-            "Warning: {name} is still waiting for its delay; to end that: {TOOL} -n {name} -Y -d 0"
+            "Warning: {name} is not written until its dampening delay has passed; to \
+                 write it now: {TOOL} -n {name} -Y -d 0"
         );
     }
     Ok(())

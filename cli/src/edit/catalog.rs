@@ -162,7 +162,7 @@ pub(super) fn agents(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErro
     let names: Vec<String> = all.filter(is_meant).map(|agent| agent.agent).collect();
     if names.is_empty() {
         let advice = "'rota resource standards' and 'providers' list the valid values";
-        return Err(UserError::refused("there are no such agents here", advice));
+        return Err(UserError::refused("no matching agents are installed on this host", advice));
     }
     names.iter().for_each(|name| work.line(name));
     Ok(())

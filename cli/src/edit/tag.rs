@@ -110,7 +110,7 @@ fn update(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
     references.splice(into..into, new);
     if references.is_empty() {
         return Err(UserError::refused(
-            format!("the tag '{tag}' would be empty"),
+            format!("the change would leave the tag '{tag}' empty"),
             format!("delete it: rota tag delete {tag}"),
         ));
     }

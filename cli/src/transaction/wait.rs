@@ -96,8 +96,9 @@ fn give_up_a_failed_role(client: &mut Client, put: &Temporary) -> Result<(), Err
     let nodes = nodes.join(", ");
     put.take_back(client)?;
     Err(Error::Unsettled(format!(
-        "promoting {id} failed on {nodes}, and the move is cancelled: the role follows the promotion scores again, \
-         unless that failure blocks it   -> rota status {id}"
+        "promoting {id} failed on {nodes}, so the move is cancelled. The cluster chooses \
+             the promoted instance by its scores again, unless the failure blocks the \
+             resource   -> rota status {id}"
     )))
 }
 
@@ -130,8 +131,8 @@ pub fn stop_first(
         outcome.deleted.iter().find_map(|id| Some((id, report.restraint.left_running(id)?)))
     {
         return Err(Error::Refused(format!(
-            "{id} cannot be stopped: {left}; nothing has changed. Start that node first; --force deletes it as it \
-             is, and it is stopped when the node is back"
+            "{id} cannot be stopped: {left}; nothing has changed. Start that node first. \
+                 With --force the resource is deleted now, and stopped when the node rejoins"
         )));
     }
     if is_gone(&report, &outcome.deleted) {

@@ -44,5 +44,5 @@ fn what_is_being_started_may_be_moved() {
 fn what_is_being_started_is_not_moved_if_it_would_be_pulled_back() {
     let cib = starting(r#"<rsc_location id="l" rsc="s" node="n1" score="500"/>"#);
     let refused = run(&words("resource move s n2"), &on_file(&cib)).expect_err("it comes back");
-    assert!(refused.to_string().contains("would move away from the target node"), "{refused}");
+    assert!(refused.to_string().contains("would move it away from the target node"), "{refused}");
 }

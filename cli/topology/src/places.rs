@@ -185,9 +185,9 @@ impl<'a> Places<'a> {
     fn check_fencing(&self, host: &Host) -> Result<(), Mistake> {
         if host.bmc.is_none() {
             let kind = if host.role == Role::Compute { "remote node" } else { "member" };
-            let wrong = format!("{} is to be a {kind} and has no BMC", host.name);
-            let instead = "add 'bmcs = …' to its line: what ran on a lost host starts elsewhere once \
-                           that host is proven off";
+            let wrong = format!("{} is a {kind} but has no BMC", host.name);
+            let instead = "add 'bmcs = …' to its line: a lost host's services are recovered only after \
+                 the host has been fenced";
             return Err(self.refused(host.role, wrong, instead));
         }
         if self.site.pdu.is_some() && host.outlet.is_none() {
@@ -234,7 +234,7 @@ impl<'a> Places<'a> {
         }
         if !outside.is_empty() {
             notes.push(format!(
-                "no members, as the cluster has nothing to do there: {}",
+                "not cluster members, because the cluster manages nothing there: {}",
                 names(outside)
             ));
         }

@@ -12,7 +12,7 @@ pub fn expand(text: &str) -> Result<Vec<String>, String> {
     for word in text.split_whitespace() {
         names.extend(expand_word(word)?);
     }
-    if names.is_empty() { Err("there is nothing in it".to_owned()) } else { Ok(names) }
+    if names.is_empty() { Err("the host range is empty".to_owned()) } else { Ok(names) }
 }
 
 fn expand_word(word: &str) -> Result<Vec<String>, String> {
@@ -22,11 +22,13 @@ fn expand_word(word: &str) -> Result<Vec<String>, String> {
     for part in inside.split(',') {
         let (first, last) = part.split_once('-').unwrap_or((part, part));
         let number = |digits: &str| {
-            digits.parse::<u32>().map_err(|_| format!("'{digits}' in '{word}' is no number"))
+            digits.parse::<u32>().map_err(|_| format!("'{digits}' in '{word}' is not a number"))
         };
         let (from, to) = (number(first)?, number(last)?);
         if to < from || to - from >= NAMES_MAX {
-            return Err(format!("'{part}' in '{word}' does not count up to at most {NAMES_MAX}"));
+            return Err(format!(
+                "'{part}' in '{word}' is not an ascending range of at most {NAMES_MAX} hosts"
+            ));
         }
         // [01-12] keeps its zeros.
         let width = first.len();

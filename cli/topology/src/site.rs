@@ -146,13 +146,15 @@ impl Site {
         let end = self.text.len()..self.text.len();
         let vips_at = vips.values().next().map_or(end.clone(), Spanned::span);
         if !vips.contains_key(INTERNAL) {
-            let instead = "add 'internal = \"ADDRESS\"' to [vips]: services find each other by it";
+            let instead =
+                "add 'internal = \"ADDRESS\"' to [vips]: the services reach each other through it";
             return Err(Found::at(vips_at, "no VIP is called 'internal'", instead));
         }
         let count = self.vips_named(DATABASE).count();
         if self.database.kind != Kind::Galera && count != 1 {
             let wrong = format!("{count} VIPs are called 'database'");
-            let instead = "have one 'database = \"ADDRESS\"' in [vips]: it follows the database";
+            let instead = "set exactly one 'database = \"ADDRESS\"' in [vips]: this address moves with \
+                 the database";
             return Err(Found::at(vips_at, wrong, instead));
         }
         if !hosts.contains_key(&Role::Control) {
@@ -298,7 +300,7 @@ fn check_name(at: &Placed, name: &str) -> Result<(), Found> {
     if is_good {
         return Ok(());
     }
-    let instead = "begin with a letter, go on with letters, digits, '-', '.' and '_'";
+    let instead = "begin with a letter, followed by letters, digits, '-', '.' and '_'";
     Err(Found::at(at.span(), format!("'{}' is not a valid name", name.escape_debug()), instead))
 }
 
@@ -317,8 +319,8 @@ fn networks(written: &BTreeMap<String, Placed>) -> Result<Vec<Network>, Found> {
         Some((address.parse().ok()?, prefix))
     };
     let wrong = |text: &Placed| {
-        let wrong = format!("'{}' is no network", text.get_ref());
-        Found::at(text.span(), wrong, "write it as 10.3.1.0/24; a spec has only IPv4")
+        let wrong = format!("'{}' is not a valid network", text.get_ref());
+        Found::at(text.span(), wrong, "write it as 10.3.1.0/24; a spec supports only IPv4")
     };
     written.values().map(|text| parse(text).ok_or_else(|| wrong(text))).collect()
 }
@@ -339,8 +341,8 @@ fn vips(written: &BTreeMap<String, Placed>, networks: &[Network]) -> Result<Vec<
             };
             // RFC 3021: a network of two addresses has neither.
             if *prefix < 31 && [0, u32::MAX << prefix].contains(&(u32::from(address) << prefix)) {
-                let wrong = format!("{address} stands for its whole network");
-                return Err(Found::at(text.span(), wrong, "take an address that a host can have"));
+                let wrong = format!("{address} is a network or broadcast address");
+                return Err(Found::at(text.span(), wrong, "choose a host address"));
             }
             let number = if addresses.len() > 1 { format!("-{}", at + 1) } else { String::new() };
             let id = format!("vip-{name}{number}");

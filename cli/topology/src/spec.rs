@@ -202,7 +202,7 @@ pub enum Agents {
 /// A part of OpenStack.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[expect(missing_docs, reason = "their names are all there is to say")]
+#[expect(missing_docs, reason = "give only their names")]
 pub enum Service {
     Keystone,
     Glance,

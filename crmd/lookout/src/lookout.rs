@@ -70,7 +70,7 @@ impl Lookout {
             // A large history takes a while to open; the log waits in its queue.
             match Past::open(&config.history, config.key.clone()) {
                 Ok(past) => Watch::new(config, shared.get_or_init(|| past).clone()).run(&log),
-                Err(error) => tracing::error!(%error, "the history, alerts and metrics of this node are not running"),
+                Err(error) => tracing::error!(%error, "the daemon's thread for history, alerts and metrics is not running"),
             }
         })?;
         Ok(Self { queue, next: AtomicU64::new(0), past })

@@ -130,7 +130,7 @@ pub(crate) fn check_conf(conf: &ConfState) -> Result<(), &'static str> {
     let joint = !conf.voters_outgoing.is_empty();
     let voters = |id: &u64| conf.voters.contains(id) || conf.voters_outgoing.contains(id);
     if conf.voters.is_empty() || conf.learners.iter().any(voters) {
-        return Err("no voters, or a voter is also a learner");
+        return Err("the Raft membership has no voters, or lists a node as both voter and learner");
     }
     let next = |id: &u64| conf.voters_outgoing.contains(id) && !conf.voters.contains(id);
     if !conf.learners_next.iter().all(next) || (conf.auto_leave && !joint) {

@@ -8,7 +8,7 @@ pub enum Error {
     #[error("disk failed: {0}")]
     Disk(#[from] std::io::Error),
     /// Another process has it open.
-    #[error("store is in use by another process")]
+    #[error("the Raft log store is in use by another process")]
     InUse,
     /// What is there cannot be what was written.
     #[error("store is damaged: {0}")]

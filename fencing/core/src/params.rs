@@ -130,9 +130,10 @@ impl Hosts<'_> {
             Some("dynamic-list") => Ok(Targets::Listed(None)),
             Some("none") => Ok(Targets::Any(self.named)),
             Some("status") => Ok(Targets::Asked(self.named)),
-            Some(other) => {
-                Err(format!("\"{other}\" is not one of static-list, dynamic-list, status, none"))
-            }
+            Some(other) => Err(format!(
+                "\"{other}\" is not a valid value; use static-list, dynamic-list, status \
+                     or none"
+            )),
         }
     }
 }

@@ -196,7 +196,9 @@ impl Metadata {
     pub fn parse(xml: &str) -> Result<Self, String> {
         let said = said::Metadata::parse(xml).map_err(|error| error.to_string())?;
         if said.name.is_empty() {
-            return Err("meta-data has no <resource-agent name=...>".into());
+            return Err(
+                "the fence agent's metadata has no <resource-agent name=...> element".into()
+            );
         }
         let action = |said: said::ActionSpec| ActionInfo {
             name: said.name.into(),

@@ -28,7 +28,10 @@ pub struct Group {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NoGroup {
     /// The best group does not hold the majority.
-    #[error("the largest fully connected group has {votes} of {needed} votes")]
+    #[error(
+        "no quorum: the largest group of nodes that all reach each other has {votes} of \
+         {needed} votes"
+    )]
     NoMajority {
         /// The best group that there is.
         members: BTreeSet<NodeId>,

@@ -67,7 +67,10 @@ pub enum OptionsError {
     #[error("heartbeat interval {0:?} is not between 5 ms and 5 s")]
     Interval(Duration),
     /// The detection time is too short or too long for the interval.
-    #[error("detection time {silence:?} is not between 4 intervals of {interval:?} and 60 s")]
+    #[error(
+        "the failure detection time {silence:?} must be between 4 heartbeat intervals of \
+         {interval:?} and 60 s"
+    )]
     Silence {
         /// The refused detection time.
         silence: Duration,

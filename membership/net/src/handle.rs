@@ -53,7 +53,7 @@ pub enum Error {
     #[error("{0} peers are configured, at most 63 are possible")]
     Peers(usize),
     /// A socket could not be bound.
-    #[error("address {address} of link {link} cannot be bound")]
+    #[error("could not bind the address {address} of link {link}")]
     Bind {
         /// Counted from 0.
         link: usize,
@@ -180,10 +180,10 @@ fn bell() -> io::Result<(UnixStream, UnixStream)> {
 
 fn warn_of_refusals(privileges: &Privileges) {
     if let Grant::Refused(reason) = &privileges.realtime {
-        tracing::warn!(%reason, "heartbeats run without real-time priority");
+        tracing::warn!(%reason, "could not give the heartbeat thread real-time priority");
     }
     if let Grant::Refused(reason) = &privileges.locked_memory {
-        tracing::warn!(%reason, "heartbeats run without locked memory");
+        tracing::warn!(%reason, "could not lock the daemon's memory, so swapping can delay heartbeats");
     }
 }
 

@@ -55,7 +55,7 @@ impl Instance {
             }
         }
         match self.processes().first() {
-            Some(pid) => Err(Failure::generic(format!("process {pid} cannot be ended"))),
+            Some(pid) => Err(Failure::generic(format!("could not terminate process {pid}"))),
             None => Ok(()),
         }
     }

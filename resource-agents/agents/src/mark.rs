@@ -118,8 +118,9 @@ impl Mark {
     pub fn missing(&self) -> Failure {
         let (data, mark) = (self.data.display(), self.path.display());
         Failure::generic(format!(
-            "{data} has lost what was in it: is its disk mounted? If the data are gone for good, \
-             remove {mark} to copy them anew"
+            "the data directory {data} has lost its contents: check that its disk is \
+                 mounted. If the data is permanently lost, remove {mark} to copy it from \
+                 another node"
         ))
     }
 

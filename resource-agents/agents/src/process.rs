@@ -177,7 +177,8 @@ impl Home {
     /// When the host's users cannot be told: then nobody knows whether the server runs.
     pub fn of(directory: &Path, user: &str, word: String) -> Result<Self, Failure> {
         let user = User::from_name(user);
-        let user = user.map_err(|e| Failure::generic(format!("the users of this host: {e}")))?;
+        let user =
+            user.map_err(|e| Failure::generic(format!("could not read this host's users: {e}")))?;
         Ok(Self {
             path: fs::canonicalize(directory).unwrap_or_else(|_| directory.to_owned()),
             place: place(directory).ok(),
@@ -256,7 +257,7 @@ pub fn end(
     while !left.is_empty() {
         if begun.elapsed() >= limit {
             let pids: Vec<String> = left.iter().map(|one| one.pid.to_string()).collect();
-            let reason = format!("cannot be ended, not even by SIGKILL: {}", pids.join(", "));
+            let reason = format!("these processes survived SIGKILL: {}", pids.join(", "));
             return Err(Failure::generic(reason));
         }
         if begun.elapsed() >= patience {

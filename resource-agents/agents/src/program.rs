@@ -61,7 +61,7 @@ pub fn run(command: &mut Command, limit: Duration) -> Result<Ended, Failure> {
                 sleep(LOOK);
             }
             let limit = limit.as_secs_f32();
-            return Err(Failure::generic(format!("{name} has not ended within {limit:.1} s")));
+            return Err(Failure::generic(format!("{name} did not finish within {limit:.1} s")));
         }
         sleep(LOOK);
     };

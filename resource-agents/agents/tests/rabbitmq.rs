@@ -176,8 +176,8 @@ fn a_node_that_waits_says_for_whom() {
     fs::write(host.path("run/rota-rabbitmq-mq"), "waits").unwrap();
     let (code, said) = host.call("monitor", "1");
     assert_eq!(code, 190, "{said}");
-    assert!(said.contains("ocf-exit-reason:it is not started yet: "), "{said}");
-    assert!(said.contains("node3 may have data and has not said"), "{said}");
+    assert!(said.contains("ocf-exit-reason:RabbitMQ is not started yet: "), "{said}");
+    assert!(said.contains("node3 may have data and has not reported its state"), "{said}");
 }
 
 /// It began with nothing, beside all that it had had under its old name.
@@ -207,7 +207,7 @@ fn a_node_that_has_reached_nobody_joins_anew() {
     fs::write(host.path("home.rota"), "joins\n").unwrap();
     // The server ends at once.
     let (code, said) = host.call("start", "1");
-    assert!(code == 1 && said.contains("the server has ended"), "{code} {said}");
+    assert!(code == 1 && said.contains("the RabbitMQ server exited"), "{code} {said}");
     let calls = fs::read_to_string(host.path("store/calls")).unwrap();
     assert!(calls.contains("rabbit@node2 ping"), "{calls}");
     let kept = fs::read_dir(host.path("home/mnesia")).unwrap().flatten().next().unwrap();
@@ -224,7 +224,7 @@ fn a_node_whose_disk_is_not_mounted_is_not_forgotten() {
     let word = format!("serves,rabbit@node2,{}", host.name);
     fs::write(host.path("store/mq-rabbitmq/node2"), word).unwrap();
     let (code, said) = host.call("start", "1");
-    assert!(code == 1 && said.contains("is its disk mounted?"), "{code} {said}");
+    assert!(code == 1 && said.contains("its disk is mounted"), "{code} {said}");
     assert!(!host.path("store/calls").exists(), "the others would have deleted its queues");
 }
 
@@ -264,7 +264,7 @@ fn a_host_with_khepri_has_data() {
         .unwrap();
     // The server ends at once; what it was started for has been said.
     let (code, said) = host.call("start", "1");
-    assert!(code == 1 && said.contains("the server has ended"), "{code} {said}");
+    assert!(code == 1 && said.contains("the RabbitMQ server exited"), "{code} {said}");
     let word = fs::read_to_string(host.path("store/mq-rabbitmq").join(&host.node)).unwrap();
     assert_eq!(word.trim(), "member");
 }

@@ -91,7 +91,7 @@ impl Default for Config {
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The journal's directory or file.
-    #[error("open the journal of operations in {0}")]
+    #[error("could not open the operation journal in {0}")]
     Journal(PathBuf, #[source] io::Error),
 }
 

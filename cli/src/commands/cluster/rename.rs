@@ -132,7 +132,8 @@ pub fn node(words: &Words<'_>) -> Result<(), Error> {
     if let Err(error) = client.remove_node(old) {
         remote::on(&host, &["cluster", "start"], "").map_err(Error::Refused)?;
         return Err(Error::Refused(format!(
-            "{old} keeps its name, and was started again. Check it for unmanaged resources ({error})"
+            "the rename failed: {old} keeps its name, and was started again. Check it for \
+                 unmanaged resources ({error})"
         )));
     }
     come_back(words, &host, &join, entry, report.keys.number + 1).map_err(|error| {

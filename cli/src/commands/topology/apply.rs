@@ -38,8 +38,8 @@ const OF_PLANS: [&str; 10] = [
 /// Parameters that list hosts, in an order that has no meaning.
 const HOST_LISTS: [&str; 4] = ["node_list", "nodes", "pcmk_host_map", "wsrep_cluster_address"];
 
-const FILES: &str = "The generated files must match: 'rota topology check' on each host tells, and \
-                     'rota topology install' updates them";
+const FILES: &str = "The generated files must match the spec: on each host, 'rota topology check' verifies \
+     them and 'rota topology install' updates them";
 
 /// Makes the plan the configuration of the cluster, or of a file.
 ///
@@ -55,7 +55,7 @@ pub fn apply(plan: &Plan, options: &Words<'_>, file: Option<&str>) -> Result<(),
         let (cib, _) = client.cib_and_name(histories)?;
         if let Some(change) = changes(plan, options, &cib)? {
             client.change(&change)?;
-            out!("The cluster starts what is new: 'rota status'");
+            out!("The cluster is starting the new resources; see 'rota status'");
         }
         return Ok(());
     };

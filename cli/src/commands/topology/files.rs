@@ -75,11 +75,12 @@ pub fn write_tree(directory: &Path, plan: &Plan, is_dry: bool) -> Result<(), Err
     }
     let directory = directory.display();
     match changed.len() {
-        0 => out!("{directory} is as it should be"),
+        0 => out!("{directory} is up to date"),
         _ if is_dry => {}
         count if plan.files.iter().any(|file| file.private_to().is_some()) => out!(
-            "{count} files written. Those with passwords have mode 0600, and their service's group \
-             must be able to read them: 'rota topology install' on each host sees to that"
+            "{count} files written. Those with passwords have mode 0600, and their \
+                 service's group must be able to read them: 'rota topology install' on each \
+                 host sets the group"
         ),
         count => out!(
             "{count} files written. To install those of a host: rsync -rt {directory}/HOST/ \

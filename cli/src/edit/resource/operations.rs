@@ -331,7 +331,7 @@ pub(in super::super) fn remove(work: &mut Work<'_>, words: &[&str]) -> Result<()
             primitive.operations.ops.retain(|op| !fits(op, name, &wanted));
             if work.config == before {
                 return Err(UserError::refused(
-                    format!("'{resource}' has no such operation '{name}'"),
+                    format!("resource '{resource}' has no operation '{name}'"),
                     format!("see: rota resource config {resource}"),
                 ));
             }

@@ -137,7 +137,10 @@ fn check_move(work: &Work<'_>, asked: &Asked<'_>, id: &Text) -> Result<(), UserE
         Move::ComesBack if asked.role == Role::Promoted => {
             let from = places.join(" ");
             Err(UserError::refused(
-                format!("'{resource}' would move back to {from} immediately"),
+                format!(
+                    "'{resource}' cannot be moved: the scheduler would move it back to {from} \
+                     immediately"
+                ),
                 format!(
                     "for maintenance of that host: rota node standby {from}; for a limited time: rota resource \
                      move-with-constraint {resource} NODE lifetime=1h --promoted"
@@ -145,7 +148,10 @@ fn check_move(work: &Work<'_>, asked: &Asked<'_>, id: &Text) -> Result<(), UserE
             ))
         }
         Move::ComesBack => Err(UserError::refused(
-            format!("'{resource}' would move away from the target node again immediately"),
+            format!(
+                "'{resource}' cannot be moved: the scheduler would move it away from the \
+                 target node again immediately"
+            ),
             format!(
                 "use 'rota resource move-with-constraint {resource}', or give it a higher resource-stickiness; 'rota \
                  resource why {resource}' shows its scores"

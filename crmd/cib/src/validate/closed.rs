@@ -76,7 +76,7 @@ fn too_long(owner: &str, pair: &NvPair, findings: &mut Findings) {
     let length = |text: &Option<Text>| text.as_ref().map_or(0, |text| text.len());
     if length(&pair.name) + length(&pair.value) > PAIR_BYTES_MAX {
         let what = format!(
-            "a value of {} bytes for '{}' ({PAIR_BYTES_MAX} is what can be handed to an agent)",
+            "a value of {} bytes for '{}' (an agent accepts at most {PAIR_BYTES_MAX})",
             length(&pair.value),
             pair.name.as_deref().unwrap_or_default(),
         );

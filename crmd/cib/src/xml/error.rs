@@ -73,7 +73,7 @@ pub enum Problem {
     #[error("the root element is '{0}' and not 'cib'; give a whole CIB document")]
     NotACib(Text),
     /// Nothing is there.
-    #[error("the document has no element; give a CIB document")]
+    #[error("the XML document is empty; give a CIB document")]
     Empty,
     /// Something stands after the root's end.
     #[error("there is content after the end of the root element; remove it")]

@@ -25,7 +25,7 @@ use crate::peer::tls_errors::WrongClock;
 use rota_host::files;
 
 /// Part of the protocol: all releases compare this text.
-const REMOVED: &str = "you are no node of this cluster any more";
+const REMOVED: &str = "this host is no longer a node of the cluster";
 
 /// Carries the client's node name, which the server no longer knows after a removal.
 const NAME_HEADER: &str = "rota-node";

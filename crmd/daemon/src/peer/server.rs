@@ -162,7 +162,7 @@ impl Listener {
                 }
                 // Logged once: an interface may stay down for months.
                 Err(error) if logged != Some(error.kind()) => {
-                    tracing::warn!(%address, ?error, "could not listen for peers; retrying");
+                    tracing::warn!(%address, ?error, "could not listen for connections from other nodes; retrying");
                     logged = Some(error.kind());
                 }
                 Err(_) => {}

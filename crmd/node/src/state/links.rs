@@ -141,7 +141,7 @@ impl ClusterState {
             let user = self.roster.values().find(|one| one.links.contains(address));
             if let Some(user) = user {
                 let name = &user.name;
-                return Err(format!("{address} is an address of {name} already").into());
+                return Err(format!("{address} is already an address of {name}").into());
             }
             if addresses.values().any(|known| known == address) {
                 return Err(format!("{address} was given twice").into());
@@ -185,7 +185,7 @@ impl ClusterState {
         let is_away = |node: &&NodeId| !self.view.members.contains_key(*node);
         if let Some(away) = trial.addresses.keys().find(is_away) {
             let name = self.name_of(*away).map_or_else(|| away.to_string(), ToString::to_string);
-            let why = format!("{name} went away meanwhile; nothing was changed").into();
+            let why = format!("{name} went offline during the change; nothing was changed").into();
             self.links.as_mut().into_iter().for_each(|trial| {
                 trial.outcome = Some(LinkOutcome::Refused(Text::clone(&why)));
             });

@@ -133,7 +133,7 @@ impl Session {
                     if crossed > CROSSED_MAX {
                         // It is the network's doing, and no answer for good.
                         return Err(Failure::TimeUp(format!(
-                            "{address} accepts the password but refuses the login"
+                            "the BMC at {address} accepts the password but refuses the login"
                         )));
                     }
                 }

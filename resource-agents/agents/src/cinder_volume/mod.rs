@@ -43,7 +43,7 @@ impl Agent for CinderVolume {
         let service = Service::of(call)?;
         match (service.runs(), service.was_started()) {
             (false, false) => return Ok(State::Stopped),
-            (false, true) => return Err(Failure::generic("it has ended by itself")),
+            (false, true) => return Err(Failure::generic("cinder-volume exited unexpectedly")),
             (true, _) if !call.is_probe() && service.is_look_due() => service.check_reports()?,
             (true, _) => {}
         }

@@ -125,7 +125,7 @@ impl<'a> Service<'a> {
                 }
             };
             let down = reports.down();
-            let reason = format!("{} does not report to the database any more", down.join(", "));
+            let reason = format!("{} no longer reports its state to the database", down.join(", "));
             if down.len() < reports.count() {
                 if !down.is_empty() {
                     eprintln!("{reason}");

@@ -38,7 +38,8 @@ impl Unread {
 
 impl From<Failure> for Unread {
     fn from(failure: Failure) -> Self {
-        let reason = format!("cannot tell how new its data is: {}", failure.reason);
+        let reason =
+            format!("could not determine the position of this node's data: {}", failure.reason);
         Self { is_damage: false, why: Failure { reason, ..failure } }
     }
 }

@@ -45,7 +45,7 @@ pub fn course(me: &str, nodes: &[String], words: &BTreeMap<String, Word>) -> Cou
         Err(reason) => return Course::Wait(reason),
     };
     let Some((own, first)) = waiting.get(me).zip(waiting.get(founder)) else {
-        return Course::Wait("its own word is not known yet".to_owned());
+        return Course::Wait("this node has not reported its own position yet".to_owned());
     };
     let is_vote = |one: &Waiting| one.follows.as_ref() == Some(&first.token);
     if me == founder && own.follows.is_some() {
@@ -75,12 +75,20 @@ fn founder<'a>(nodes: &[String], waiting: &BTreeMap<&'a str, &Waiting>) -> Resul
     match told[..] {
         [] => {}
         [one] => return check_told(one, &waiting[one].position, waiting).map(|()| one),
-        _ => return Err(format!("only one can found the cluster, not {}", told.join(" and "))),
+        _ => {
+            return Err(format!(
+                "only one node can bootstrap the cluster, but several were chosen: {}",
+                told.join(" and ")
+            ));
+        }
     }
     let missing: Vec<&str> =
         nodes.iter().map(String::as_str).filter(|node| !waiting.contains_key(node)).collect();
     if !missing.is_empty() {
-        return Err(format!("{} may have newer data and has not said", missing.join(", ")));
+        return Err(format!(
+            "{} may have newer data and has not reported its position",
+            missing.join(", ")
+        ));
     }
     newest(waiting)
 }
@@ -94,13 +102,16 @@ fn check_told(
 ) -> Result<(), String> {
     match waiting.iter().find(|(_, other)| has_more(&other.position, own)) {
         Some((node, other)) if is_torn(&other.position) => Err(format!(
-            "{node} may have newer data than {told}, which was told to begin: they were restored or \
-             being copied; tell {node} instead, or stop it there if nobody needs them"
+            "{node} may have newer data than {told}, which was chosen to bootstrap: the \
+                 data was restored or its state transfer was interrupted. Choose {node} \
+                 instead, or stop the resource there if its data is not needed"
         )),
         Some((node, _)) => {
-            Err(format!("{node} has newer data than {told}, which was told to begin"))
+            Err(format!("{node} has newer data than {told}, which was chosen to bootstrap"))
         }
-        None if *own == Position::Nothing => Err(format!("{told} has no database to begin with")),
+        None if *own == Position::Nothing => {
+            Err(format!("{told} has no database to bootstrap from"))
+        }
         None => Ok(()),
     }
 }
@@ -134,12 +145,14 @@ fn newest<'a>(waiting: &BTreeMap<&'a str, &Waiting>) -> Result<&'a str, String> 
     };
     match all().find(|(_, position)| is_ahead(position)) {
         Some((node, _)) => Err(format!(
-            "{node} may have newer data than {best}, and perhaps only a part of it: it was restored or \
-             being copied"
+            "{node} may have newer but incomplete data than {best}: it was restored, or \
+                 its state transfer was interrupted"
         )),
-        None if *whole == Position::Nothing => Err("no node has a database: make one with \
-             mariadb-install-db, or set enable_creation=true"
-            .to_owned()),
+        None if *whole == Position::Nothing => {
+            Err("no node has a database: create one with mariadb-install-db, or set \
+             enable_creation=true"
+                .to_owned())
+        }
         None => Ok(best),
     }
 }
@@ -164,11 +177,15 @@ fn best<'a, 'p>(
                 return Err(format!("{first} had data, perhaps newer, {LOST}"));
             }
             (Position::Alone, Position::Alone) => {
-                return Err(format!("{first} and {node} have data that was never in a cluster"));
+                return Err(format!(
+                    "{first} and {node} both have data that never belonged to a Galera cluster"
+                ));
             }
             _ => match (position.place(), newest.place()) {
                 (Some((a, _)), Some((b, _))) if a != b => {
-                    return Err(format!("{first} and {node} are of different clusters"));
+                    return Err(format!(
+                        "{first} and {node} have data from different Galera clusters"
+                    ));
                 }
                 (Some((_, change)), Some((_, has))) if change != has => change > has,
                 // Who joins a cluster takes its data; what was never in one stays behind.

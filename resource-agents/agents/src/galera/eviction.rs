@@ -66,7 +66,7 @@ fn evict_stopped(call: &Call, server: &Server<'_>, provider: &Provider) -> Resul
     }
     let evictions: String = stopped.iter().map(|id| provider.evict(id)).collect();
     server.query(&(provider.shorten_join_period() + &evictions))?;
-    eprintln!("evicted {names}: stopped or fenced");
+    eprintln!("evicted {names} from the Galera cluster: stopped or fenced");
     let begun = Instant::now();
     let are_members = |members: String| stopped.iter().any(|id| members.contains(id));
     while server.query(OTHER_MEMBERS).is_ok_and(are_members) && begun.elapsed() < VIEW_TIMEOUT {
@@ -106,7 +106,9 @@ fn check_majority(
     let evicted: BTreeSet<&str> = pending.chain(stopped.iter().copied()).collect();
     match size.saturating_sub(evicted.len()) {
         remaining if remaining * 2 > size => Ok(()),
-        remaining => Err(format!("{remaining} of {size} members would not be a majority")),
+        remaining => Err(format!(
+            "the remaining {remaining} of {size} Galera members would not be a majority"
+        )),
     }
 }
 

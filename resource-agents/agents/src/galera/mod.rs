@@ -41,7 +41,9 @@ impl Agent for Galera {
         nodes::of(call)?;
         let binary = call.needed("binary")?;
         if binary.ends_with("_safe") {
-            return Err(Failure::configured(format!("'binary' is to be the server, not {binary}")));
+            return Err(Failure::configured(format!(
+                "'binary' must be the server program, not {binary}"
+            )));
         }
         Ok(())
     }
@@ -59,7 +61,7 @@ impl Agent for Galera {
             (Some(_), false) => {
                 // Whoever is to join it need not wait for it.
                 peers::not_needed(node.serves_no_more());
-                Err(Failure::new(Code::FailedPromoted, "the server has ended by itself"))
+                Err(Failure::new(Code::FailedPromoted, "the database server exited unexpectedly"))
             }
             (_, true) => node.check_serves(),
         }
@@ -71,8 +73,8 @@ impl Agent for Galera {
             return Ok(());
         }
         if node.server.runs()? {
-            let reason = "a server runs that the cluster has not started; see that nothing else \
-                          starts it (systemctl disable --now mariadb)";
+            let reason = "a database server is running that the cluster did not start; disable \
+                 whatever starts it (systemctl disable --now mariadb)";
             return Err(Failure::generic(reason));
         }
         node.server.check_place()?;

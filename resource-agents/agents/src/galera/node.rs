@@ -98,13 +98,13 @@ impl<'a> Node<'a> {
         let position = match self.server.position() {
             Ok(position) => position,
             Err(unread) if unread.is_damage && self.has_cluster()? => {
-                eprintln!("{}; it is replaced by what the others have", unread.why);
+                eprintln!("{}; a state transfer from another node will replace it", unread.why);
                 Position::Damaged
             }
             Err(unread) => return Err(unread.why),
         };
         let waiting = Waiting::new(position);
-        eprintln!("its data is at {}", waiting.position);
+        eprintln!("this node's data is at position {}", waiting.position);
         let word = Word::Waits(waiting).to_string();
         self.note.write(&word)?;
         // What the others have not heard is said at the next look.
@@ -124,8 +124,9 @@ impl<'a> Node<'a> {
                 Outlook::Votes => return peers::withdraw(self.call),
                 Outlook::NotYet(reason) => {
                     eprintln!(
-                        "not started yet: {reason}; found the cluster without that on the best node: \
-                         rota compat attrd_updater -n {} -U yes -N NODE",
+                        "not started yet: {reason}. To bootstrap anyway, choose the node \
+                             with the newest data: rota compat attrd_updater -n {} -U yes -N \
+                             NODE",
                         self.order()
                     );
                     return peers::withdraw(self.call);
@@ -187,18 +188,20 @@ impl<'a> Node<'a> {
                 Outlook::Join if self.somebody(&Word::Founds)? => {
                     if begun.elapsed() >= READY || self.call.time_left().is_zero() {
                         return Err(Failure::generic(
-                            "the founder of the cluster is not ready yet",
+                            "the node that bootstraps the Galera cluster is not ready yet",
                         ));
                     }
                     thread::sleep(ASK);
                     continue;
                 }
-                Outlook::Join => "the founder has not begun".to_owned(),
+                Outlook::Join => "the bootstrap has not started".to_owned(),
                 Outlook::Votes => "votes are missing".to_owned(),
                 Outlook::NotYet(reason) => reason,
             };
             if begun.elapsed() >= FOUNDER {
-                return Err(Failure::generic(format!("there is no cluster to join: {reason}")));
+                return Err(Failure::generic(format!(
+                    "there is no Galera cluster to join: {reason}"
+                )));
             }
             thread::sleep(ASK);
         }
@@ -217,7 +220,7 @@ impl<'a> Node<'a> {
     fn found(&self) -> Result<(), Failure> {
         let own = self.own_wait()?;
         self.say(&Word::Founds)?;
-        eprintln!("founds the cluster anew with the data of {}", own.position);
+        eprintln!("bootstrapping the Galera cluster from the data of {}", own.position);
         let part = if own.is_told { Part::Beginner } else { Part::Founder };
         let started = self.server.start(part, &own.position);
         self.or_take_back(started.and_then(|mut server| {
@@ -276,7 +279,9 @@ impl<'a> Node<'a> {
                 reported = Instant::now();
                 eprintln!("{}", server.progress());
                 if matches!(self.has_cluster(), Ok(false)) {
-                    return Err(Failure::generic("the cluster that it was to join has ended"));
+                    return Err(Failure::generic(
+                        "the Galera cluster stopped while this node was joining it",
+                    ));
                 }
             }
             thread::sleep(ASK);
@@ -295,7 +300,9 @@ impl<'a> Node<'a> {
         };
         while begun.elapsed() < TURN {
             if !self.has_cluster()? {
-                return Err(Failure::generic("the cluster that it was to join has ended"));
+                return Err(Failure::generic(
+                    "the Galera cluster stopped while this node was joining it",
+                ));
             }
             if connecting(self.words()?).is_none() {
                 self.say(&Word::Connects)?;
@@ -313,7 +320,7 @@ impl<'a> Node<'a> {
     fn own_wait(&self) -> Result<Waiting, Failure> {
         match self.word() {
             Some(Word::Waits(own)) => Ok(own),
-            _ => Err(Failure::generic("the node does not wait")),
+            _ => Err(Failure::generic("the resource is not started on this node")),
         }
     }
 
@@ -327,7 +334,10 @@ impl<'a> Node<'a> {
             return Err(Failure::generic(format!("the server has ended: {why}")));
         }
         if self.call.time_left().is_zero() {
-            let reason = format!("not ready within the time of a promotion: {}", server.progress());
+            let reason = format!(
+                "the server did not become ready within the promote timeout: {}",
+                server.progress()
+            );
             return Err(Failure::generic(reason));
         }
         Ok(false)
@@ -353,15 +363,15 @@ impl<'a> Node<'a> {
                 Ok(Status::Refuses(why)) => {
                     peers::not_needed(self.remind());
                     return Ok(State::DegradedPromoted(format!(
-                        "nobody can tell whether the server is cut off from the others: set check_user \
-                         and check_passwd ({why})"
+                        "could not check whether the server is in the primary component: \
+                             set check_user and check_passwd ({why})"
                     )));
                 }
                 Ok(Status::Apart(how)) => {
                     if std::mem::take(&mut can_be_joined) {
                         peers::not_needed(peers::unsay(&self.attribute));
                     }
-                    format!("the server is no member of the cluster: {how}")
+                    format!("the server is not a member of the Galera cluster: {how}")
                 }
                 Err(failure) => failure.reason,
             };

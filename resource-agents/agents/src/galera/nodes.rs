@@ -12,7 +12,7 @@ pub fn of(call: &Call) -> Result<Vec<String>, Failure> {
     let nodes = read(address, call.text("cluster_host_map").unwrap_or_default());
     if nodes.is_empty() {
         let reason =
-            format!("'wsrep_cluster_address' is to be gcomm://NODE,NODE,..., not '{address}'");
+            format!("'wsrep_cluster_address' must be gcomm://NODE,NODE,..., not '{address}'");
         return Err(Failure::configured(reason));
     }
     Ok(nodes)
@@ -28,13 +28,13 @@ pub fn check_known(call: &Call, has_cluster: bool) -> Result<(), Failure> {
     let (nodes, known) = (of(call)?, peers::nodes()?);
     if let Some(stranger) = nodes.iter().find(|node| !known.contains(node)) {
         let reason = format!(
-            "'{stranger}' of wsrep_cluster_address is no node of this cluster: say in \
-             cluster_host_map whose address it is (NODE:{stranger}), or leave it out"
+            "'{stranger}' in wsrep_cluster_address is not a node of this cluster: map it \
+                 to a node in cluster_host_map (NODE:{stranger}), or remove it"
         );
         if !has_cluster {
             return Err(Failure::new(Code::Arguments, reason));
         }
-        eprintln!("{reason}; without that the cluster cannot be founded anew");
+        eprintln!("{reason}; until that is fixed, the Galera cluster cannot be bootstrapped");
     }
     if !nodes.contains(&call.node()) {
         let reason = format!("{} is not in wsrep_cluster_address", call.node());

@@ -29,7 +29,7 @@ pub fn check(call: &Call, datadir: &Path, mark: &Mark) -> Result<(), Failure> {
     let said = match done(tool.arg("--mysqld"), PATIENCE) {
         Ok(said) => said,
         Err(failure) => {
-            eprintln!("takes its databases to be in {}: {failure}", datadir.display());
+            eprintln!("assuming that the data directory is {}: {failure}", datadir.display());
             return Ok(());
         }
     };
@@ -37,8 +37,8 @@ pub fn check(call: &Call, datadir: &Path, mark: &Mark) -> Result<(), Failure> {
         Some(other) if real(other) != real(datadir) => {
             let (other, datadir) = (other.display(), datadir.display());
             let reason = format!(
-                "the server's configuration has its databases in {other}, not in {datadir}: set the \
-                 parameter datadir to the right one"
+                "the server's configuration sets the data directory to {other}, not \
+                     {datadir}: correct the parameter datadir"
             );
             Err(Failure::new(Code::Arguments, reason))
         }

@@ -150,7 +150,7 @@ impl<'a> Server<'a> {
         if !ended.status.success() || !said.contains("Recovered position:") {
             let why = first_error(&said).unwrap_or_else(|| last_line(&said).to_owned());
             if !was_whole && Position::is_unknown(&self.datadir) {
-                eprintln!("it has half a copy of another node's data: {why}");
+                eprintln!("the data is incomplete because a state transfer was interrupted: {why}");
                 return Ok(Position::Nothing);
             }
             return Err(Unread::by(&said, &why));
@@ -292,7 +292,7 @@ impl<'a> Server<'a> {
         // All connections are taken, or the password is another one: it lives all the same. Errors
         // from 2000 to 2999 are the client's own.
         if why.strip_prefix("ERROR ").is_some_and(|code| !code.starts_with('2')) {
-            eprintln!("check_user is refused, so Galera's status file has to do: {why}");
+            eprintln!("check_user was refused, so the check uses Galera's status file: {why}");
             let text = fs::read_to_string(self.progress_file()).unwrap_or_default();
             return Ok(noted(&text).unwrap_or_else(|| Status::Refuses(why.to_owned())));
         }
@@ -347,7 +347,7 @@ impl Launched<'_> {
     /// What it is at, such as the transfer of a whole state, in its own words.
     pub fn progress(&self) -> String {
         let text = fs::read_to_string(self.server.progress_file()).unwrap_or_default();
-        progress(&text).unwrap_or_else(|| "the server has not said what it does".to_owned())
+        progress(&text).unwrap_or_else(|| "the server has not reported its state".to_owned())
     }
 }
 

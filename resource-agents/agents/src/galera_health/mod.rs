@@ -119,6 +119,6 @@ fn address_map(call: &Call) -> Result<Vec<(&str, IpAddr)>, Failure> {
 
 fn listen(call: &Call) -> Result<SocketAddr, Failure> {
     let text = call.needed("listen")?;
-    let wrong = |_| Failure::configured(format!("'listen' is to be ADDRESS:PORT, not '{text}'"));
+    let wrong = |_| Failure::configured(format!("'listen' must be ADDRESS:PORT, not '{text}'"));
     text.parse().map_err(wrong)
 }

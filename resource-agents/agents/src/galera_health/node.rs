@@ -75,7 +75,7 @@ impl Node {
             return no("it rejects queries (wsrep_reject_queries)");
         }
         match (value("wsrep_ready"), value("wsrep_local_state"), value("read_only")) {
-            (None, _, _) => no("it is no Galera node"),
+            (None, _, _) => no("it is not a Galera node"),
             (Some("ON"), Some(SYNCED), Some("OFF")) => Ok(()),
             (Some("ON"), Some(DONOR), Some("OFF")) if self.with_donor => Ok(()),
             (Some("ON"), Some(SYNCED | DONOR), Some("ON" | "1")) => no("it is read-only"),
@@ -120,6 +120,6 @@ mod tests {
         check(alone, true, Err("it is not synchronised with the cluster"));
         let read_only = "wsrep_local_state=4 wsrep_ready=ON read_only=ON";
         check(read_only, true, Err("it is read-only"));
-        check("read_only=OFF", true, Err("it is no Galera node"));
+        check("read_only=OFF", true, Err("it is not a Galera node"));
     }
 }

@@ -17,7 +17,7 @@ const PATIENCE_MAX: Duration = Duration::from_secs(60);
 pub fn worker(socket: &Path, limit: Duration) -> io::Result<u32> {
     let said = ask(socket, "@1 show info", limit)?;
     let pid = said.lines().find_map(|line| line.strip_prefix("Pid: ")?.parse().ok());
-    let silent = || io::Error::other("its master has no worker that answers");
+    let silent = || io::Error::other("HAProxy's master process has no responding worker");
     pid.ok_or_else(silent)
 }
 

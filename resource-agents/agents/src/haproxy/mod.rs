@@ -117,8 +117,7 @@ impl Agent for Haproxy {
     /// The cluster restarts what fails to reload: what serves would end for an error in a file.
     fn reload_agent(&self, call: &Call) -> Result<(), Failure> {
         if let Err(failure) = self.reload(call) {
-            let why =
-                format!("the old configuration stays in force, until the next start: {failure}");
+            let why = format!("the old configuration stays in use until the next start: {failure}");
             eprintln!("{why}");
             not_needed(refusal(call).write(&why));
         }
@@ -189,8 +188,8 @@ fn check_is_alone(call: &Call) -> Result<(), Failure> {
         let mut those = those.iter().filter_map(|pid| Process::read(pid.as_raw()));
         if let Some(other) = those.find(serves) {
             return Err(Failure::generic(format!(
-                "another HAProxy with {path} runs that the cluster has not started, process {}: see that \
-                 nothing else starts it (systemctl disable --now haproxy)",
+                "an HAProxy with {path} is running that the cluster did not start, \
+                     process {}: disable whatever starts it (systemctl disable --now haproxy)",
                 other.pid
             )));
         }
@@ -217,7 +216,8 @@ fn complaints(said: &str) -> String {
         said.lines()
             .last()
             .unwrap_or(
-                "it says no more; is an address in the file not this host's, or a port taken?",
+                "HAProxy gave no reason; check that the addresses in its configuration \
+                     belong to this host and that the ports are free",
             )
             .to_owned()
     } else {
@@ -238,5 +238,5 @@ fn await_worker(socket: &Path, before: Option<u32>, limit: Duration) -> Result<(
         }
         sleep(LOOK);
     }
-    Err(Failure::generic("HAProxy has started no new worker that answers"))
+    Err(Failure::generic("no new HAProxy worker responded"))
 }

@@ -89,7 +89,7 @@ impl Call {
     pub fn integer(&self, name: &str) -> Result<Option<u64>, Failure> {
         let read = |text: &str| {
             text.parse().map_err(|_| {
-                Failure::configured(format!("'{name}' is to be a whole number, not '{text}'"))
+                Failure::configured(format!("'{name}' must be a whole number, not '{text}'"))
             })
         };
         self.text(name).map(read).transpose()
@@ -101,7 +101,7 @@ impl Call {
             Some("1" | "true" | "yes" | "on" | "y" | "t") => Ok(true),
             None | Some("0" | "false" | "no" | "off" | "n" | "f") => Ok(false),
             Some(other) => {
-                Err(Failure::configured(format!("'{name}' is to be true or false, not '{other}'")))
+                Err(Failure::configured(format!("'{name}' must be true or false, not '{other}'")))
             }
         }
     }
@@ -120,7 +120,7 @@ impl Call {
                 Kind::Choice(words) => {
                     if let Some(text) = self.text(name).filter(|text| !words.contains(text)) {
                         let all = words.join(", ");
-                        let reason = format!("'{name}' is to be one of {all}, not '{text}'");
+                        let reason = format!("'{name}' must be one of {all}, not '{text}'");
                         return Err(Failure::new(Code::Configured, reason));
                     }
                 }

@@ -34,7 +34,7 @@ pub fn begin(call: &Call) -> Result<(), Failure> {
     if !instance(call).processes().is_empty() {
         return Ok(());
     }
-    eprintln!("some quorum queues may have no copy here yet: they are asked again");
+    eprintln!("some quorum queues may have no replica on this node yet; retrying");
     program::begin(META.name, GROW, &[call.resource()], Stdio::null())
 }
 
@@ -64,7 +64,7 @@ pub fn grow(call: &Call) -> Result<(), Failure> {
     }
     // As long as this one is there, nobody begins anew.
     thread::sleep(PAUSE);
-    Err(Failure::generic("not all quorum queues have a copy here"))
+    Err(Failure::generic("some quorum queues have no replica on this node"))
 }
 
 /// The tool ends well also when queues have refused. The last column of each says so.

@@ -13,7 +13,7 @@ pub enum Word {
     Empty,
     /// It starts as the first node of a new cluster.
     Founds,
-    /// It has data and does not serve, or not yet.
+    /// It has data but is not running, or not yet.
     Member,
     /// It answers clients.
     Serves,
@@ -64,11 +64,14 @@ pub fn course(me: &str, nodes: &[String], words: &BTreeMap<String, Word>) -> Cou
     let silent: Vec<&str> =
         nodes.iter().filter(|node| !words.contains_key(*node)).map(String::as_str).collect();
     if !silent.is_empty() {
-        return Course::Wait(format!("{} may have data and has not said", silent.join(", ")));
+        return Course::Wait(format!(
+            "{} may have data and has not reported its state",
+            silent.join(", ")
+        ));
     }
     let members = who_says(Word::Member);
     if !members.is_empty() {
-        return Course::Wait(format!("{} has data and does not serve", members.join(", ")));
+        return Course::Wait(format!("{} has data but is not running", members.join(", ")));
     }
     let is_first = nodes.iter().min().is_some_and(|first| first == me);
     if is_first && who_says(Word::Founds).is_empty() { Course::Found } else { Course::Expect }
@@ -135,9 +138,9 @@ mod tests {
     #[test]
     fn nobody_founds_while_somebody_may_have_data() {
         let wait = |why: &str| Course::Wait(why.to_owned());
-        let silent = || wait("node3 may have data and has not said");
+        let silent = || wait("node3 may have data and has not reported its state");
         check("ee-", &[silent(), silent()]);
-        let has = || wait("node2 has data and does not serve");
+        let has = || wait("node2 has data but is not running");
         check("eme", &[has(), has()]);
     }
 

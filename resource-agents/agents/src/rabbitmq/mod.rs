@@ -37,8 +37,8 @@ impl Agent for RabbitMq {
             return Ok(());
         }
         let reason = format!(
-            "RabbitMQ would be {name} here, and the others look for {wanted}: give the host and its node of \
-             the cluster the same name, capital letters as well"
+            "RabbitMQ's node name would be {name} here, but the other brokers expect \
+                 {wanted}: give the host and its cluster node the same name, including case"
         );
         Err(Failure::new(Code::Arguments, reason))
     }
@@ -50,10 +50,12 @@ impl Agent for RabbitMq {
             (Some(Phase::Waits), false) if call.is_probe() => {}
             (Some(Phase::Waits), false) => {
                 if let Launch::Later(reason) = node.launch()? {
-                    return Ok(State::Degraded(format!("it is not started yet: {reason}")));
+                    return Ok(State::Degraded(format!("RabbitMQ is not started yet: {reason}")));
                 }
             }
-            (Some(_), false) => return Err(Failure::generic("the server has ended by itself")),
+            (Some(_), false) => {
+                return Err(Failure::generic("the RabbitMQ server exited unexpectedly"));
+            }
             (_, true) => match node.server.answer()? {
                 Answer::Serves | Answer::Closed if call.is_probe() => {}
                 Answer::Serves => {
@@ -63,7 +65,11 @@ impl Agent for RabbitMq {
                     }
                 }
                 Answer::Closed => return node.check_patience().map(State::Degraded),
-                Answer::Mute => return Err(Failure::generic("the server does not greet clients")),
+                Answer::Mute => {
+                    return Err(Failure::generic(
+                        "the RabbitMQ server does not answer AMQP connections",
+                    ));
+                }
             },
         }
         Ok(State::Running)

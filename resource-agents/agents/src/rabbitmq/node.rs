@@ -220,12 +220,12 @@ impl<'a> Node<'a> {
                 },
             };
             if let Some(reason) = missing.filter(|_| begun.elapsed() >= OTHERS) {
-                eprintln!("goes on when others are there: {reason}");
+                eprintln!("RabbitMQ is waiting for other brokers: {reason}");
                 return Ok(());
             }
             if self.call.time_left().is_zero() {
                 return Err(Failure::generic(
-                    "the server does not answer within the time of a start",
+                    "the RabbitMQ server did not answer within the start timeout",
                 ));
             }
             thread::sleep(LOOK);
@@ -237,7 +237,7 @@ impl<'a> Node<'a> {
         match child.try_wait() {
             Ok(Some(how)) => {
                 let log = self.call.needed("log")?;
-                Err(Failure::generic(format!("the server has ended, {how}: see {log}")))
+                Err(Failure::generic(format!("the RabbitMQ server exited, {how}: see {log}")))
             }
             _ => Ok(()),
         }
@@ -284,7 +284,7 @@ impl<'a> Node<'a> {
             self.enter(Phase::Serves)?;
         }
         if let Err(error) = self.server.database().remember() {
-            eprintln!("it has no copy of the list of its members: {error}");
+            eprintln!("could not save a copy of RabbitMQ's member list: {error}");
         }
         peers::not_needed(self.say(Word::Serves).and_then(|()| self.forget_the_removed()));
         Ok(())
@@ -298,7 +298,7 @@ impl<'a> Node<'a> {
         }
         let strangers = strangers(&self.members()?, &peers::nodes()?);
         for gone in &strangers {
-            eprintln!("{gone} is no node of the cluster any more and is forgotten");
+            eprintln!("{gone} is no longer a cluster node; removing it from RabbitMQ");
             let mut tool = Server::tool("rabbitmqctl");
             done(tool.args(["forget_cluster_node", gone]), self.call.time_left())?;
         }
@@ -313,17 +313,20 @@ impl<'a> Node<'a> {
         if !matches!(self.phase(), Some(Phase::Boots | Phase::Joins)) {
             peers::not_needed(self.say(Word::Member));
             self.enter(Phase::Boots)?;
-            let why = "the server does not listen any more: it may be cut off from the others";
+            let why = "the RabbitMQ server no longer accepts connections: it may be partitioned \
+                 from the other brokers";
             return Ok(why.to_owned());
         }
         let since = self.note.written()?;
         if since.elapsed().unwrap_or_default() >= SILENCE {
-            return Err(Failure::generic("the server runs and has not listened for an hour"));
+            return Err(Failure::generic(
+                "the RabbitMQ server is running but has not accepted connections for an hour",
+            ));
         }
         let missing = self.missing().unwrap_or_default();
         Ok(missing.map_or_else(
-            || "the server does not listen yet".to_owned(),
-            |missing| format!("the server waits for others: {missing}"),
+            || "the RabbitMQ server does not accept connections yet".to_owned(),
+            |missing| format!("the RabbitMQ server is waiting for other brokers: {missing}"),
         ))
     }
 }

@@ -78,9 +78,9 @@ impl<'a> Server<'a> {
         let Some(other) = self.database().neighbour() else { return Ok(()) };
         let (home, name) = (self.home.display(), Self::name());
         let reason = format!(
-            "{home}/mnesia has the database of {other} and none of {name}: move it to another directory if \
-             nobody needs its queues, else give the host that name again (NODENAME in rabbitmq-env.conf \
-             does not count)"
+            "{home}/mnesia contains the database of {other}, not of {name}: move it to \
+                 another directory if its queues are not needed, or give the host its old \
+                 name again (NODENAME in rabbitmq-env.conf is ignored)"
         );
         Err(Failure::new(Code::Arguments, reason))
     }
@@ -95,8 +95,8 @@ impl<'a> Server<'a> {
         match place.try_exists() {
             Ok(true) => Ok(()),
             Ok(false) => Err(Failure::generic(format!(
-                "the server serves and there is no {}: if rabbitmq-env.conf sets MNESIA_BASE, make \
-                 {home}/mnesia a link to that place",
+                "the server is running but {} does not exist: if rabbitmq-env.conf sets \
+                     MNESIA_BASE, make {home}/mnesia a link to that directory",
                 place.display()
             ))),
             Err(error) => Err(Failure::generic(format!("{}: {error}", place.display()))),
@@ -144,7 +144,8 @@ impl<'a> Server<'a> {
     /// Connects as a client does. Starting rabbitmqctl for that costs a second of a core.
     pub fn answer(&self) -> Result<Answer, Failure> {
         let port = self.call.integer("port")?.and_then(|port| u16::try_from(port).ok());
-        let port = port.ok_or_else(|| Failure::configured("'port' is to be one, below 65536"))?;
+        let port =
+            port.ok_or_else(|| Failure::configured("'port' must be a port number below 65536"))?;
         let user = User::from_name(self.call.needed("user")?).ok().flatten();
         // The port may be somebody else's, a load balancer's for example.
         let own = |table: &str| {

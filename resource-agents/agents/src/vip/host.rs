@@ -45,7 +45,7 @@ impl Host {
     /// The interface with this number.
     pub fn link(&self, index: u32) -> Result<&Link, Failure> {
         let found = self.links.iter().find(|link| link.index == index);
-        found.ok_or_else(|| Failure::generic(format!("interface {index} has just gone")))
+        found.ok_or_else(|| Failure::generic(format!("interface {index} has disappeared")))
     }
 
     /// Takes all the addresses. When one cannot be taken, others may have been.
@@ -108,7 +108,8 @@ impl Host {
         let label = settings.label.as_ref().filter(|_| ip.is_ipv4());
         let label = label.map(|label| format!("{name}:{label}"));
         if let Some(label) = label.as_ref().filter(|label| label.len() > LABEL_LETTERS_MAX) {
-            let reason = format!("'{label}' has more than {LABEL_LETTERS_MAX} letters");
+            let reason =
+                format!("the label '{label}' has more than {LABEL_LETTERS_MAX} characters");
             // Elsewhere the interface may have a shorter name.
             return Err(Failure::new(Code::Arguments, reason));
         }
@@ -176,7 +177,9 @@ impl Host {
 
     /// Removes these addresses wherever they are, and looks that they are gone.
     pub fn remove_all(&self, ips: &[IpAddr], nic: Option<&str>) -> Result<(), Failure> {
-        let mut reason = Failure::generic("somebody puts the addresses back as they are removed");
+        let mut reason = Failure::generic(
+            "another process keeps adding the addresses again after they are removed",
+        );
         for _ in 0..REMOVALS_MAX {
             let held = self.held(ips, nic)?;
             if held.is_empty() {

@@ -76,7 +76,7 @@ pub fn held() -> io::Result<Vec<Held>> {
             answers => return Ok(answers?.into_iter().filter_map(Held::read).collect()),
         }
     }
-    Err(io::Error::other("the list of addresses does not come to rest"))
+    Err(io::Error::other("could not read the host's addresses: the list keeps changing"))
 }
 
 /// Takes an address. That it is there already is no error.

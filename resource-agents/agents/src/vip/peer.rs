@@ -20,10 +20,10 @@ pub const REQUESTS: u32 = 3;
 pub fn read(word: &str) -> Result<(IpAddr, Option<&str>), Failure> {
     let (ip, nic) = word.split_once('%').map_or((word, None), |(ip, nic)| (ip, Some(nic)));
     let wrong = |why: &str| Failure::configured(format!("the peer '{word}' {why}"));
-    let ip: IpAddr = ip.parse().map_err(|_| wrong("is to be one IP address"))?;
+    let ip: IpAddr = ip.parse().map_err(|_| wrong("must be one IP address"))?;
     let is_of_link = matches!(ip, IpAddr::V6(ip) if ip.is_unicast_link_local());
     if ip.is_unspecified() || ip.is_multicast() || ip == Ipv4Addr::BROADCAST {
-        Err(wrong("is no single host"))
+        Err(wrong("is not a unicast address"))
     } else if is_of_link != nic.is_some() {
         Err(wrong("needs its interface if it is link-local, and only then: fe80::1%eth0"))
     } else {

@@ -45,7 +45,7 @@ impl Scoring {
         let mut priority = PRIORITY;
         for word in words(priorities.unwrap_or_default()) {
             let pair = word.split_once(':').and_then(|(node, n)| Some((node, n.parse().ok()?)));
-            let wrong = format!("'priority' is to be NODE:NUMBER for each node, not '{word}'");
+            let wrong = format!("'priority' must be NODE:NUMBER for each node, not '{word}'");
             let (node, number) = pair.ok_or_else(|| Failure::configured(wrong))?;
             if node == call.node() {
                 priority = number;

@@ -45,7 +45,9 @@ impl Settings {
         for (ip, prefix) in all {
             let prefix = prefix.or(for_all.filter(|_| ip.is_ipv4() || !has_old));
             if prefix.is_some_and(|prefix| prefix > bits(ip)) {
-                return Err(Failure::configured(format!("the network of {ip} has too many bits")));
+                return Err(Failure::configured(format!(
+                    "the prefix length is too large for {ip}"
+                )));
             }
             wanted.push((ip, prefix));
         }
@@ -62,7 +64,7 @@ impl Settings {
                 Some("-") => Broadcast::First,
                 Some(text) => Broadcast::At(text.parse().map_err(|_| {
                     Failure::configured(format!(
-                        "'broadcast' is to be an address, + or -, not '{text}'"
+                        "'broadcast' must be an address, + or -, not '{text}'"
                     ))
                 })?),
             },
@@ -70,7 +72,7 @@ impl Settings {
                 None | Some("forever") => u32::MAX,
                 Some(text) => text.parse().map_err(|_| {
                     Failure::configured(format!(
-                        "'preferred_lft' is to be seconds or 'forever', not '{text}'"
+                        "'preferred_lft' must be seconds or 'forever', not '{text}'"
                     ))
                 })?,
             },
@@ -127,6 +129,10 @@ fn netmask(text: &str) -> Result<u8, Failure> {
         let mask = text.parse::<Ipv4Addr>().ok()?.to_bits();
         (mask.leading_ones() + mask.trailing_zeros() == 32).then(|| mask.leading_ones() as u8)
     };
-    let wrong = || Failure::configured(format!("'{text}' is no netmask: say the bits, such as 24"));
+    let wrong = || {
+        Failure::configured(format!(
+            "'{text}' is not a valid netmask: give the prefix length, such as 24"
+        ))
+    };
     text.parse().ok().or_else(dotted).ok_or_else(wrong)
 }

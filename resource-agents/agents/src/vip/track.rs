@@ -85,11 +85,13 @@ pub fn check(call: &Call, own: &[IpAddr]) -> Result<(), Failure> {
     list("track_route").try_for_each(|word| address(word).map(drop))?;
     for word in list("track_peer") {
         if own.contains(&peer::read(word)?.0) {
-            return Err(Failure::configured(format!("the peer '{word}' is the address itself")));
+            return Err(Failure::configured(format!(
+                "the tracked peer '{word}' is the virtual IP itself"
+            )));
         }
     }
     if call.integer("track_peer_wait")? == Some(0) {
-        return Err(Failure::configured("'track_peer_wait' leaves no time for an answer"));
+        return Err(Failure::configured("'track_peer_wait' is too short to receive a reply"));
     }
     Ok(())
 }

@@ -128,7 +128,11 @@ async fn query(socket: &Path) -> Option<Result<AgreedReply>> {
     match AdminClient::new(channel.ok()?).agreed(AgreedRequest {}).await {
         Ok(reply) => Some(Ok(reply.into_inner())),
         // The first release does not have this call, and SIGHUP would kill it.
-        Err(status) => (status.code() == tonic::Code::Unimplemented)
-            .then(|| Err(anyhow!("this release cannot be reloaded; see upgrade.md in the manual"))),
+        Err(status) => (status.code() == tonic::Code::Unimplemented).then(|| {
+            Err(anyhow!(
+                "the running release of rotad does not support reloading; see upgrade.md in \
+                 the manual"
+            ))
+        }),
     }
 }

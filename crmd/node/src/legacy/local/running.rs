@@ -236,7 +236,7 @@ const fn finds_nothing(rc: i32) -> bool {
 fn unknown(outcome: &AgentOutcome) -> AgentOutcome {
     const UNKNOWN_ERROR: i32 = 1;
     let advice = match outcome.status {
-        ExecStatus::Done => format!("its agent cannot look at it, exit code {}", outcome.rc),
+        ExecStatus::Done => format!("its agent cannot probe it, exit code {}", outcome.rc),
         _ => "install its agent again".to_owned(),
     };
     let reason = format!("it was started here and may run; {advice} ({})", outcome.reason);

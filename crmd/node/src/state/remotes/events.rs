@@ -30,7 +30,9 @@ impl ClusterState {
         news: &mut Vec<News>,
     ) -> Result<(), Text> {
         if self.reached < REMOTES {
-            return Err("remote nodes need a newer feature level".into());
+            return Err(
+                "remote nodes need a newer feature level: run 'rota upgrade finalize'".into()
+            );
         }
         let (mut changes, mut result) = (Changes::new(), Ok(()));
         for event in events {

@@ -60,7 +60,8 @@ fn who_has_voted_begins_a_new_wait_before_it_founds() {
 #[test]
 fn nobody_founds_without_the_word_of_every_node_unless_told() {
     let mut words = words(&[("a", at(5), ""), ("b", at(4), "a")]);
-    let missing = Course::Wait("node3 may have newer data and has not said".to_owned());
+    let missing =
+        Course::Wait("node3 may have newer data and has not reported its position".to_owned());
     assert_eq!(course("node1", &nodes(), &words), missing);
     if let Some(Word::Waits(waiting)) = words.get_mut("node1") {
         waiting.is_told = true;
@@ -86,11 +87,11 @@ fn data_that_cannot_be_compared_is_for_the_administrator() {
     let other = Position::At { history: "0b".to_owned(), change: 1 };
     refuses(
         &[("a", at(5), ""), ("b", other, ""), ("c", at(5), "")],
-        "node1 and node2 are of different clusters",
+        "node1 and node2 have data from different Galera clusters",
     );
     refuses(
         &[("a", Position::Alone, ""), ("b", Position::Empty, ""), ("c", Position::Alone, "")],
-        "node1 and node3 have data that was never in a cluster",
+        "node1 and node3 both have data that never belonged to a Galera cluster",
     );
 }
 
@@ -143,7 +144,7 @@ fn an_administrator_is_warned_of_newer_data() {
     if let Some(Word::Waits(waiting)) = words.get_mut("node1") {
         waiting.is_told = true;
     }
-    let why = "node2 has newer data than node1, which was told to begin";
+    let why = "node2 has newer data than node1, which was chosen to bootstrap";
     assert_eq!(course("node1", &nodes(), &words), Course::Wait(why.to_owned()));
     // Between two histories only a person can choose.
     if let Some(Word::Waits(waiting)) = words.get_mut("node2") {
@@ -166,7 +167,7 @@ fn an_administrator_is_warned_of_restored_data() {
     for (own, other) in [(Position::Empty, torn(9)), (at(8), torn(9)), (torn(8), torn(9))] {
         let course = told(own, other);
         let Course::Wait(why) = &course else { panic!("{course:?}") };
-        assert!(why.contains("restored or being copied"), "{why}");
+        assert!(why.contains("state transfer was interrupted"), "{why}");
     }
     // The one that was restored is told, or has no more than the others.
     for (own, other) in [(torn(9), Position::Empty), (at(9), torn(9))] {

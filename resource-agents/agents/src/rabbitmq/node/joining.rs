@@ -32,7 +32,7 @@ impl Node<'_> {
         }
         let moved = self.server.database().move_aside();
         let aside = moved.map_err(|error| Failure::generic(format!("its database: {error}")))?;
-        eprintln!("what it had without the others is in {} now", aside.display());
+        eprintln!("this broker's standalone database was moved to {}", aside.display());
         Ok(())
     }
 
@@ -42,7 +42,7 @@ impl Node<'_> {
         let words = peers::words(&self.attribute)?;
         let member = words.iter().find(|(_, word)| word.split(',').any(|member| member == me));
         let Some((peer, _)) = member else { return Ok(()) };
-        eprintln!("{peer} still has {me} for a member, whose data is gone");
+        eprintln!("{peer} still lists {me} as a member, but that broker's data is gone");
         let mut tool = Command::new("rabbitmqctl");
         tool.args(["-n", &Server::name_on(peer), "forget_cluster_node", &me]);
         done(&mut tool, self.call.time_left()).map(drop)
@@ -63,8 +63,9 @@ impl Node<'_> {
         match serves {
             Some((other, _)) if members.len() == 1 && !self.is_member_for(other)? => {
                 Err(Failure::generic(format!(
-                    "{me} and {other} have a cluster each: on the one whose queues you do not need, move \
-                     aside what is in mnesia/ of RabbitMQ's home, so that it joins the other one"
+                    "{me} and {other} belong to separate RabbitMQ clusters: on the one \
+                         whose queues you do not need, move aside the contents of mnesia/ in \
+                         RabbitMQ's home, so that it joins the other"
                 )))
             }
             _ => Ok(()),
@@ -82,8 +83,8 @@ impl Node<'_> {
 
 fn unreached() -> Failure {
     Failure::generic(
-        "it was to join the others and has not reached them: is .erlang.cookie the same on all hosts, do \
-         they find each other by their short names, are the ports 4369 and 25672 open? The next start \
-         tries it again",
+        "RabbitMQ could not reach the other brokers to join them. Check that \
+             .erlang.cookie is the same on all hosts, that their short names resolve, and \
+             that ports 4369 and 25672 are open. The next start retries",
     )
 }
