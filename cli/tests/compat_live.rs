@@ -134,7 +134,7 @@ fn what_agents_call_works_on_a_cluster() {
     check("attrd_updater -p -n a1 -N far -U 7", 105, "");
     check("attrd_updater -D -S state -n a1", 64, "");
     check("attrd_updater -n held -U 1 -d 300", 0, "");
-    check("attrd_updater -R 2>&1 | grep -c 'held is still waiting'", 0, "1\n");
+    check("attrd_updater -R 2>&1 | grep -c 'held is not written until'", 0, "1\n");
     check("attrd_updater -n held -B 5 -d 0", 0, "");
     check("attrd_updater -R 2>&1", 0, "");
     check("attrd_updater -n held -Q", 0, "name=\"held\" host=\"n1\" value=\"5\"\n");

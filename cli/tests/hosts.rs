@@ -321,7 +321,7 @@ fn slow_a_cluster_that_went_on_alone_is_the_only_one() {
     // From now on the others do not wait for it.
     hosts.until("n2", "status nodes", |said| said.contains("Unclean: n1"));
     // It is not heard, and the others may have yet to agree on that.
-    hosts.until("n2", "stonith confirm n1 --force", |said| !said.contains("is not unclean"));
+    hosts.until("n2", "stonith confirm n1 --force", |said| said.contains("is confirmed"));
     hosts.until("n2", "status nodes", |said| said.contains("Offline: n1"));
     let (code, said) = hosts.run("n1", "cluster recover --yes");
     assert!(code != 0 && said.contains("rotad answers on n2, n3"), "{said}");

@@ -199,6 +199,10 @@ fn normalise(config: &mut Config) {
     config.resources.sort_by(|a, b| a.id().cmp(b.id()));
     for resource in &mut config.resources {
         sets(resource.meta_mut());
+        if let rota_cib::resource::Resource::Bundle(bundle) = resource {
+            let ports = bundle.network.iter_mut().flat_map(|network| &mut network.ports);
+            ports.chain(&mut bundle.storage).for_each(|attributes| attributes.sort());
+        }
         for primitive in resource.primitives_mut() {
             sets(&mut primitive.parameters);
             sets(&mut primitive.meta);

@@ -16,6 +16,7 @@ const GROUPS: &Groups = &[
     ("resource", "Manage resources"),
     ("resource op", "Manage the operations of resources"),
     ("resource group", "Manage groups"),
+    ("resource bundle", "Manage bundles of containers"),
     ("constraint", "Manage location, order, colocation and ticket constraints"),
     ("constraint colocation", "Manage colocation constraints"),
     ("constraint ticket", "Manage ticket constraints"),

@@ -53,6 +53,8 @@ const HELP: &[(&str, &str)] = &[
     ("--plan", "Recompute this transition from the history"),
     ("--promoted", "Apply to the promoted role only"),
     ("--quiet", "Print nothing; report the result with the exit code"),
+    ("--remote", "Print the token for this remote or guest node"),
+    ("--remotes", "Add this many remote nodes to the sandbox"),
     ("--request-timeout", "How long to wait for another host"),
     ("--safe", "Refuse if other resources would be affected"),
     ("--show-secrets", "Print passwords"),

@@ -69,6 +69,7 @@ impl AgentMetadata for ByHeart {
                 actions: basic("10s", "20s"),
                 ..AgentInfo::default()
             },
+            "remote" => rota_cli::edit::connection_agent(),
             "Dummy" => AgentInfo {
                 parameters: vec![parameter("state", false), parameter("fake", false)],
                 actions: basic("10s", "20s"),

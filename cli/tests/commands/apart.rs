@@ -63,7 +63,7 @@ fn what_the_fencer_would_not_understand_is_refused() {
     for (parameter, problem) in [
         ("pcmk_off_timeout=soon", "not a time"),
         ("pcmk_off_retries=often", "not a number"),
-        ("pcmk_host_check=sometimes", "is not one of"),
+        ("pcmk_host_check=sometimes", "is not a valid value"),
         ("pcmk_reboot_action=cycle", "the only other value is 'off'"),
         ("pcmk_host_map=n2", "not of the form"),
     ] {

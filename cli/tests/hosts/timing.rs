@@ -46,7 +46,12 @@ fn slow_a_longer_detection_time_tolerates_a_slow_handshake() {
     hosts.found_pair();
     hosts.good("n1", "cluster timing 30s");
     hosts.power_cut("n2");
-    let slow_peer = TcpListener::bind(("127.0.0.1", hosts.ports[1])).unwrap();
+    // The killed daemon holds the port until its last thread has exited.
+    let bind = |_| {
+        std::thread::sleep(Duration::from_millis(20));
+        TcpListener::bind(("127.0.0.1", hosts.ports[1])).ok()
+    };
+    let slow_peer = (0..1500).find_map(bind).unwrap();
     let (mut connection, _) = slow_peer.accept().unwrap();
     // At the default detection time, n1 closes the connection after 1 s.
     connection.set_read_timeout(Some(Duration::from_secs(3))).unwrap();

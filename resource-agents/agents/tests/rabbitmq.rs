@@ -201,7 +201,7 @@ fn a_node_that_has_reached_nobody_joins_anew() {
     fs::create_dir_all(host.path("store/mq-rabbitmq")).unwrap();
     fs::write(host.path("store/mq-rabbitmq/node2"), "serves,rabbit@node2").unwrap();
     let (code, said) = host.call("start", "1");
-    let both = format!("{} and node2 have a cluster each", host.node);
+    let both = format!("{} and node2 belong to separate RabbitMQ clusters", host.node);
     assert!(code == 1 && said.contains(&both), "{code} {said}");
 
     fs::write(host.path("home.rota"), "joins\n").unwrap();

@@ -120,7 +120,7 @@ fn half_a_copy_founds_only_where_nothing_is_whole() {
     let old = Position::Torn { history: "0b".to_owned(), change: 20 };
     assert_eq!(founder([old, at(8), at(9)]).unwrap(), "node3");
     let why = founder([torn(10), at(9), at(9)]).unwrap_err();
-    assert!(why.starts_with("node1 may have newer data than node2"), "{why}");
+    assert!(why.starts_with("node1 may have newer but incomplete data than node2"), "{why}");
     assert!(founder([torn(1), Position::Empty, Position::Nothing]).is_err());
     let why = founder([(); 3].map(|()| Position::Nothing)).unwrap_err();
     assert!(why.starts_with("no node has a database"), "{why}");
