@@ -11,8 +11,11 @@ pub(super) fn add(files: &mut Files<'_>) {
     let (settings, address) = (&files.places.site.settings, files.host.address);
     if settings.layout() == Distribution::Debian {
         // Debian's init scripts start uwsgi with "--http-socket :PORT", and then read this file.
+        // Without --need-app, a worker that failed to load its application, for example during a
+        // database failover, keeps running and answers 500 for ever.
         let line = format!(
-            "DAEMON_ARGS=$(printf '%s' \"$DAEMON_ARGS\" | sed 's/-socket :/-socket {address}:/')\n"
+            "DAEMON_ARGS=$(printf '%s' \"$DAEMON_ARGS\" | \
+             sed -E 's/--https?-socket :/--need-app &/; s/-socket :/-socket {address}:/')\n"
         );
         let mut names: Vec<&str> = others.iter().filter_map(|unit| defaults_name(unit)).collect();
         names.sort_unstable();
