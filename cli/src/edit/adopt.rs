@@ -17,6 +17,8 @@ pub fn adopt(theirs: &Config, agents: &dyn AgentMetadata) -> (Config, Vec<String
     rota_node::unreachable::leave_out_invalid(&mut cib);
     let mut kept = cib.config;
     kept.templates.retain(|template| !is_remote(template));
+    let unsupported: BTreeSet<Text> = closed(&kept).into_iter().map(|found| found.id).collect();
+    kept.constraints.retain(|constraint| !unsupported.contains(constraint.id()));
     let gone = &ids(theirs) - &ids(&kept);
     let (mut remarks, stays) = (Vec::new(), closed(&kept));
     for found in closed(theirs).iter().filter(|found| !stays.contains(found)) {

@@ -2,6 +2,7 @@
 
 use rota_cib::resource::Resource;
 use rota_cib::validate::closed::is_remote;
+use rota_cib::value::parse_bool;
 
 use super::agents::{AgentInfo, AgentSpec, Parameter};
 use super::find::{self, Found};
@@ -94,7 +95,7 @@ fn check_new_node(work: &Work<'_>, name: &str) -> Result<(), UserError> {
         Some(known) => Err(UserError::refused(
             format!("there is already a node named {known}"),
             format!(
-                "choose another name; for a new join token: rota cluster token --remote {known}"
+                "choose another name; if {known} is a remote node that needs a new join token: rota cluster token --remote {known}"
             ),
         )),
         None => Ok(()),
@@ -136,9 +137,21 @@ fn remove_remote(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
             .find(|it| sets::value(&it.parameters, "server").is_some_and(|server| server == name))
     };
     let found = connections().find(|it| it.id == *name).or_else(by_address).map(|it| it.id.clone());
-    let id = found.ok_or_else(|| {
-        UserError::not_found("remote node", name, connections().map(|it| it.id.as_str()))
+    let id = found.ok_or_else(|| match node_names(work).iter().any(|known| known == name) {
+        true => UserError::refused(
+            format!("{name} is not a configured remote node"),
+            "remove a member with 'rota cluster node remove', and a guest with 'remove-guest'",
+        ),
+        false => UserError::not_found("remote node", name, connections().map(|it| it.id.as_str())),
     })?;
+    let entry = work.config.nodes.iter().find(|it| it.uname == id);
+    let maintenance = entry.and_then(|it| sets::value(&it.attributes, "maintenance"));
+    if maintenance.and_then(|it| parse_bool(it)) == Some(true) {
+        work.unless_forced(format!(
+            "{id} is in maintenance, so its resources would keep running, and it would be fenced \
+             when the maintenance ends"
+        ))?;
+    }
     resource::delete(work, &[&id])
 }
 

@@ -52,8 +52,8 @@ fn an_import_says_what_does_not_hold_and_lets_nothing_run_twice() {
     write(pacemakers("n1", true));
     let said = cluster.good(import);
     for line in [
-        "left out: 'far'",
-        "far-web",
+        "needs rota-remoted: far",
+        "left out: 'far-web'",
         "no effect: dc-deadtime",
         "ocf:shop:Web",
         "n2 has not joined",
@@ -62,7 +62,10 @@ fn an_import_says_what_does_not_hold_and_lets_nothing_run_twice() {
     }
     let kept = cluster.good("cluster cib");
     assert!(
-        kept.contains("web-n2") && !kept.contains("far") && !kept.contains("uname=\"n2\""),
+        kept.contains("web-n2")
+            && kept.contains("id=\"far\"")
+            && !kept.contains("far-web")
+            && !kept.contains("uname=\"n2\""),
         "{kept}"
     );
 

@@ -185,7 +185,7 @@ impl Site {
         }
     }
 
-    /// Neither a name nor an address belongs to two.
+    /// No two hosts share a name, an address, a BMC or an outlet: fencing would hit the wrong one.
     fn check_unique(
         &self,
         hosts: &BTreeMap<Role, Hosts>,
@@ -199,9 +199,10 @@ impl Site {
                 Some((host.name.clone(), &written.names)),
                 Some((host.address.to_string(), &written.addresses)),
                 bmc,
+                host.outlet.as_ref().map(|it| format!("outlet {it}")).zip(written.outlets.as_ref()),
             ];
             for (word, at) in own.into_iter().flatten() {
-                if let Some(other) = taken.insert(word.clone(), &host.name) {
+                if let Some(other) = taken.insert(word.to_lowercase(), &host.name) {
                     let wrong = format!("'{word}' is given twice, to {other} and {}", host.name);
                     return Err(Found::at(at.span(), wrong, "give each host its own"));
                 }

@@ -119,6 +119,8 @@ fn mistakes_are_answered_as_the_golden_file_says() {
         (Mixed, "\"[4-5]\"", "\"4;ctl1:5 6\""),
         (Mixed, "network = {", "database = {"),
         (Mixed, ", outlets = \"[4-5]\"", ""),
+        (Mixed, "outlets = \"[4-5]\"", "outlets = \"[1-2]\""),
+        (Mixed, "\"lb[1-2]\"", "\"CTL[1-2]\""),
     ];
     let mut text = String::new();
     for (topology, right, wrong) in cases {

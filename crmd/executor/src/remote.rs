@@ -13,8 +13,10 @@ use rota_instance::{Op, ProbeCause};
 use rota_transition::{OpKey, ResourceOp};
 use serde::{Deserialize, Serialize};
 
+use crate::agent::{AgentOutcome, Now, RunId};
+use crate::executor::{Executor, Output, Permit};
+use crate::memory::Memory;
 use crate::order::Token;
-use crate::{AgentOutcome, Executor, Memory, Now, Output, Permit, RunId};
 use dialer::{Dial, Dialer};
 pub use message::{Directory, Downstream, Gateway, Hello, PING_INTERVAL, SILENCE, Upstream};
 

@@ -8,7 +8,7 @@ use rota_fencing::{HistoryEntry, Outcome, Proof, Wish};
 use rota_ids::{NodeId, NodeName, Text};
 use rota_membership::ViewChange;
 use rota_node::entry::Entry;
-use rota_node::remotes::Response;
+use rota_node::remotes::{RemoteEvent, Response};
 use rota_node::state::{ClusterState, News, RemoteChange};
 
 use crate::history::Passage;
@@ -63,6 +63,9 @@ pub(crate) fn may_configure(entry: &Entry) -> bool {
         )
         | Entry::Admitted { .. }
         | Entry::Removed { .. } => true,
+        Entry::Remote(events) => {
+            events.iter().any(|it| matches!(it, RemoteEvent::Added(_) | RemoteEvent::Removed(_)))
+        }
         _ => false,
     }
 }

@@ -265,9 +265,14 @@ fn a_remote_node_has_only_its_own_permissions_and_loses_them_when_removed() {
     );
 
     let boots = lab.boots();
+    site.run("property set migration-limit=3");
+    let changes = site.run("history --changes");
+    let change = changes.lines().last().unwrap().split_whitespace().next().unwrap();
     site.run("cluster node remove-remote node4");
     site.serves_on("node5");
     site.until("node4 is removed", || site.remote("node4").is_null());
+    // The removal leaves no gap in the history of the configuration.
+    site.run(&format!("history undo {change} --yes"));
     // The name is reused, and the old certificate does not speak for it.
     site.run("cluster node add-remote node4");
     let refusal = "grep -q 'not a remote node of the cluster' /var/log/rota-remoted.log";

@@ -5,15 +5,15 @@ use rota_node::entry::{Entry, Proposal};
 
 use crate::cluster::{Cluster, THREE, adding, until};
 
-const REMOTE: &str =
-    "<resources><primitive id='r' class='ocf' provider='pacemaker' type='remote'/></resources>";
+const UNSUPPORTED: &str = "<resources><clone id='c'>\
+    <primitive id='r' class='ocf' provider='pacemaker' type='remote'/></clone></resources>";
 
 #[test]
 fn the_log_holds_the_leaders_verdict_and_replicas_do_not_judge_again() {
     let mut cluster = Cluster::empty().with(&["n1", "n2"]);
-    let change = Change::Configure(adding(REMOTE, true));
+    let change = Change::Configure(adding(UNSUPPORTED, true));
     for node in ["n1", "n2"] {
-        assert!(cluster.propose(node, &change).unwrap_err().contains("remote node"));
+        assert!(cluster.propose(node, &change).unwrap_err().contains("remote connection"));
     }
     cluster.kill(&["n1", "n2"]);
     let log = rota_replica::salvage(&cluster.store("n2")).unwrap().entries;

@@ -85,7 +85,9 @@ fn every_http_route_and_grpc_package_is_documented() {
 
 #[test]
 fn the_environment_variables_of_the_daemon_are_documented() {
-    let sources = rust_files(&top().join("crmd/daemon/src"));
+    let sources = ["daemon", "host", "remote"];
+    let sources =
+        sources.map(|name| rust_files(&top().join("crmd").join(name).join("src"))).concat();
     let sources: String = sources.iter().map(|file| fs::read_to_string(file).unwrap()).collect();
     let names =
         ["env::var(\"", "env::var_os(\"", "from_env(\""].map(|call| between(&sources, call, '"'));

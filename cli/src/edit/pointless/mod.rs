@@ -3,12 +3,14 @@
 mod operations;
 
 use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::ops::RangeInclusive;
 
 use rota_cib::constraint::{Constraint, Location};
 use rota_cib::nvset::NvSet;
-use rota_cib::resource::Resource;
+use rota_cib::resource::{Primitive, Resource};
 use rota_cib::rule::{Condition, DateTest, Rule};
+use rota_cib::validate::closed::is_remote;
 use rota_cib::validate::{Problem, validate};
 use rota_cib::value::parse_duration;
 use rota_cib::{Config, date, zone};
@@ -102,6 +104,7 @@ pub fn all(config: &Config) -> Vec<String> {
             found.extend(discovery(location));
         }
     }
+    found.extend(config.all_primitives().filter(|it| is_remote(it)).filter_map(remote_address));
     config.all_sets(|_, owner, set| found.extend(values(owner, set)));
     config.all_sets(|_, _, set| set.rule.iter().for_each(|rule| dates(rule, &mut found)));
     found
@@ -113,10 +116,24 @@ fn values<'s>(owner: &'s str, set: &'s NvSet) -> impl Iterator<Item = String> + 
             "{name} of {owner} is a cibsecret placeholder, which the agent would get literally; \
                  set the real value"
         )),
+        ("remote-fencing-rate", rate) if rate.parse::<i64>().is_ok_and(|rate| rate < 1) => {
+            Some(format!("remote-fencing-rate={rate} is not a positive rate; with 0, no lost remote node is fenced automatically"))
+        }
         ("clone-max", count) if count.parse::<u64>().is_ok_and(|count| count > 1000) => {
             Some(format!("clone-max of {owner} exceeds the limit of 1000 instances"))
         }
         _ => None,
+    })
+}
+
+fn remote_address(connection: &Primitive) -> Option<String> {
+    let server = value(&connection.parameters, "server")?;
+    server.parse::<IpAddr>().is_err().then(|| {
+        format!(
+            "server={server} of {} is not an IP address, so network checks use the address that the \
+             node connects from",
+            connection.id
+        )
     })
 }
 

@@ -6,6 +6,7 @@ use rota_cib::constraint::Role;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::{CloneChild, Resource};
 use rota_cib::rule::{BooleanOp, Rule};
+use rota_cib::validate::closed::is_remote;
 use rota_cib::{Score, Text, date};
 use rota_ids::NodeName;
 use rota_policy::Running;
@@ -19,6 +20,12 @@ use crate::error::UserError;
 /// `rota resource restart RESOURCE [NODE]`
 pub(super) fn restart(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
     let mut asked = asked(work, given)?;
+    if work.config.all_primitives().any(|it| it.id == asked.resource && is_remote(it)) {
+        return Err(UserError::refused(
+            format!("'{}' is the connection to a remote node", asked.resource),
+            "to reconnect the node, run 'systemctl restart rota-remoted' there",
+        ));
+    }
     let wanted = Restart {
         resource: asked.resource.into(),
         node: asked.node.map(Text::from),

@@ -12,7 +12,9 @@ use rota_ids::{Incarnation, NodeId, Text};
 use rota_instance::ProbeCause;
 use serde::{Deserialize, Serialize};
 
-use crate::{Definition, Instance, Report};
+use crate::definition::Definition;
+use crate::report::Report;
+use crate::row::Instance;
 
 /// How often a gateway with quorum pings its remote nodes.
 pub const PING_INTERVAL: Duration = Duration::from_secs(1);

@@ -130,7 +130,13 @@ pub(super) fn unmanaged(world: &Assignment<'_>, rid: Rid) -> Reason {
         holder(world, rid, "maintenance")
     } else {
         let node = rsc.running_on.iter().find(|&&n| world.nodes[n].maintenance);
-        node.map_or_else(|| rsc.id.clone(), |&n| format_smolstr!("node {}", world.nodes[n].name))
+        match node.map(|&n| &world.nodes[n]) {
+            Some(node) if node.connects_itself() && node.pending => {
+                format_smolstr!("unreachable {}", node.name)
+            }
+            Some(node) => format_smolstr!("node {}", node.name),
+            None => rsc.id.clone(),
+        }
     };
     Reason::Unmanaged { by }
 }

@@ -148,6 +148,9 @@ fn company(score: i32, role: Option<&Text>) -> String {
 }
 
 fn unmanaged(by: &str) -> String {
+    if let Some(node) = by.strip_prefix("unreachable ") {
+        return format!("it is not recovered, because {node} is unreachable and not fenced");
+    }
     match by.strip_prefix("node ") {
         Some(node) => format!("it is not managed, because {node} is in maintenance"),
         None if by == "maintenance-mode" => {
@@ -218,7 +221,10 @@ pub(super) fn command(reason: &Reason, score: Option<i32>, about: About<'_>) -> 
         Reason::Unmanaged { by } if by.starts_with("node ") => {
             format!("rota node unmaintenance {}", by.trim_start_matches("node "))
         }
-        Reason::Unmanaged { by } => format!("rota resource manage {by}"),
+        Reason::Unmanaged { by } => match by.strip_prefix("unreachable ") {
+            Some(node) => format!("rota stonith fence {node}"),
+            None => format!("rota resource manage {by}"),
+        },
         Reason::CloneNode { clone, limit } => {
             format!("rota resource meta {clone} clone-node-max={}", limit + 1)
         }

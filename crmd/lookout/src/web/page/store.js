@@ -2,6 +2,8 @@
 
 import { get, run } from "./server.js";
 
+const REMOTE_AGENT = "ocf:pacemaker:remote";
+
 /**
  * @typedef {{name: string, state: string, votes: boolean, witness?: boolean, remote: boolean}} ClusterNode
  * @typedef {{id: string, agent: string, parents: string[], role: string, nodes: string[], active_nodes: string[],

@@ -289,8 +289,8 @@ impl ClusterState {
             .map(|guest| (guest.node.id, guest.node.name.clone()))
             .collect();
         for (&node, name) in &stopped {
-            let state = self.node_state(node);
-            if let Some(daemon) = state.live().or(state.ended()) {
+            let guest = self.node_state(node);
+            if let Some(daemon) = guest.live().or(guest.ended()) {
                 self.node_event(node, NodeEvent::Fenced(daemon), at);
             }
             self.drop_notifications_for(name);
