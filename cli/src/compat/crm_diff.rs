@@ -65,7 +65,7 @@ fn read(path: Option<&str>, text: Option<&str>, which: &str) -> Result<Element, 
         (Some(path), _) => {
             crate::host::input::xml(path).map_err(|error| wrong(format!("{path}: {error}")))?
         }
-        (None, None) => return Err(wrong("none was given; see --help".to_owned())),
+        (None, None) => return Err(wrong("no XML input was given; see --help".to_owned())),
     };
     Element::parse(&text).map_err(wrong)
 }

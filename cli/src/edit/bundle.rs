@@ -232,7 +232,7 @@ fn mapping(
     };
     if !is_complete {
         return Err(UserError::refused(
-            format!("the {section} is incomplete or ambiguous"),
+            format!("the bundle's {section} is incomplete or ambiguous"),
             format!("give {needs}"),
         ));
     }

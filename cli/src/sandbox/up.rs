@@ -43,8 +43,9 @@ pub fn up((crew, remotes): (Crew, u8)) -> Result<(), Error> {
     {
         if !found(&sibling(program)) {
             return Err(Error::Refused(format!(
-                "{program} is not beside this program: build it too (-p rotad -p rota-remoted -p \
-                 rota-fencing-devices), or run ./sandbox at the repository's top"
+                "{program} was not found in this program's directory: build it too (-p \
+                     rotad -p rota-remoted -p rota-fencing-devices), or run ./sandbox at the \
+                     repository's top"
             )));
         }
     }

@@ -238,9 +238,11 @@ pub fn rests(patience: Duration) -> Receiver<Ended> {
 fn ended(ends: &Receiver<Ended>, pause: Duration) -> Option<Ended> {
     match ends.recv_timeout(pause) {
         Ok(ended) => Some(ended),
-        Err(RecvTimeoutError::Disconnected) => {
-            Some(Err(Error::TimedOut("the wait for the cluster ended without a result".to_owned())))
-        }
+        Err(RecvTimeoutError::Disconnected) => Some(Err(Error::TimedOut(
+            "the change was committed, but waiting for its actions ended without a \
+                 result; see 'rota status'"
+                .to_owned(),
+        ))),
         Err(RecvTimeoutError::Timeout) => None,
     }
 }

@@ -144,7 +144,7 @@ impl Effects {
             Effect::Depart => {
                 tracing::info!("leaving the cluster");
                 if let Err(error) = self.heartbeat.leave() {
-                    tracing::error!(%error, "could not announce the shutdown");
+                    tracing::error!(%error, "could not announce this node's shutdown to the other nodes");
                     return Some(ExitCode::FAILURE);
                 }
             }

@@ -63,7 +63,9 @@ impl Start {
     /// failure is not fatal, because the run directory holds the same data.
     pub fn persist_or_log(&mut self) {
         if let Err(error) = self.persist() {
-            tracing::error!("could not record this start in the state directory: {error:#}");
+            tracing::error!(
+                "could not record this start of the daemon in the state directory: {error:#}"
+            );
         }
     }
 
@@ -73,7 +75,8 @@ impl Start {
                 // Not synced: it is only read within this boot.
                 if let Err(error) = replace(&config_marker, line.as_bytes()) {
                     tracing::warn!(
-                        "could not record this boot in the configuration directory: {error:#}"
+                        "could not record this host's boot id in the configuration \
+                             directory: {error:#}"
                     );
                 }
                 replace_durably(&state, line.as_bytes())
@@ -134,7 +137,9 @@ fn begin_in(
         // The next start would otherwise count as another boot.
         Err(error) if !is_same_boot => return Err(error),
         Err(error) => {
-            tracing::error!("could not record this start in the run directory: {error:#}")
+            tracing::error!(
+                "could not record this start of the daemon in the run directory: {error:#}"
+            )
         }
         Ok(()) => {}
     }

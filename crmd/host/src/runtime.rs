@@ -37,6 +37,8 @@ pub fn save_executor(run_dir: &Path, state: &[u8]) {
     if let Err(error) = files::replace(&path, state) {
         // Missing state causes probes, whereas stale state would be trusted.
         let _ = fs::remove_file(&path);
-        tracing::error!("could not save the executor state: {error:#}");
+        tracing::error!(
+            "could not save the executor state (the resource operations in progress): {error:#}"
+        );
     }
 }

@@ -87,7 +87,8 @@ impl Caller {
             if lane.dropped.fetch_add(1, Ordering::Relaxed) == 0 {
                 tracing::warn!(
                     alert = %target.alert, recipient = %target.recipient,
-                    "its agent is too slow: {CALLS_WAITING_MAX} calls are queued, and further ones are dropped"
+                    "the alert agent is too slow: {CALLS_WAITING_MAX} calls are queued, \
+                         and further ones are dropped"
                 );
             }
             self.counters.alert(&target.alert, "dropped");

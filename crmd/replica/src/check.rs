@@ -31,7 +31,7 @@ fn check_message(message: &Message) -> Result<(), &'static str> {
     let kind = MessageType::try_from(message.msg_type).map_err(|_| "unknown kind of message")?;
     // raft takes a message of term 0 for one of its own.
     if kind == MessageType::Hup || message.term == 0 {
-        return Err("local message from a peer");
+        return Err("a peer sent a Raft message that is only valid locally");
     }
     if message.request_snapshot != 0 || message.priority != 0 {
         return Err("feature not in use");
@@ -49,7 +49,7 @@ fn check_message(message: &Message) -> Result<(), &'static str> {
         | MessageType::RequestPreVote
         | MessageType::RequestPreVoteResponse => match message.entries.is_empty() {
             true => Ok(()),
-            false => Err("entries in the wrong kind of message"),
+            false => Err("a Raft message has log entries, but its type allows none"),
         },
     }
 }
@@ -58,7 +58,7 @@ fn check_entries(message: &Message) -> Result<(), &'static str> {
     let (mut index, mut term) = (message.index, message.log_term);
     // raft finds term 0 wherever its log holds nothing, and would take these for a match.
     if (index == 0) != (term == 0) {
-        return Err("entries without a preceding index");
+        return Err("a Raft message has log entries without the index that precedes them");
     }
     for entry in &message.entries {
         if Some(entry.index) != index.checked_add(1) || entry.term < term {
@@ -69,7 +69,7 @@ fn check_entries(message: &Message) -> Result<(), &'static str> {
     }
     match term <= message.term {
         true => Ok(()),
-        false => Err("entry from a future term"),
+        false => Err("a Raft log entry has a later term than its message"),
     }
 }
 
@@ -90,7 +90,7 @@ pub(crate) fn conf_change(data: &[u8]) -> Result<(ConfChange, ChangeContext), &'
     }
     for single in &change.changes {
         if ChangeType::try_from(single.change_type).is_err() || !is_node(single.node) {
-            return Err("bad change of a member");
+            return Err("a Raft log entry has an invalid membership change");
         }
     }
     Ok((change, context))

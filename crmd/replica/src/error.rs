@@ -42,7 +42,7 @@ pub enum ProposeError {
     #[error("the Raft leader is busy")]
     Busy,
     /// Larger than [`crate::limits::PROPOSAL_BYTES_MAX`], or empty.
-    #[error("proposal is empty or too large")]
+    #[error("the proposed Raft log entry is empty or too large")]
     Size,
 }
 
@@ -57,10 +57,10 @@ pub enum Refused {
     #[error("the cluster has seen a newer Raft log of this node; restart with an empty store")]
     StaleStore,
     /// The leader does not remove itself: transfer leadership first.
-    #[error("leader cannot remove itself; transfer leadership first")]
+    #[error("the Raft leader cannot remove itself; transfer leadership first")]
     LeaderItself,
     /// Without that node the voters that answer are no majority.
-    #[error("without this node the reachable voters are not a majority")]
+    #[error("this node cannot be removed: without it the reachable voters are not a majority")]
     WouldLoseQuorum,
     /// See [`crate::limits::VOTERS_MAX`] and [`crate::limits::MEMBERS_MAX`].
     #[error("too many members")]

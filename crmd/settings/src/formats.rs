@@ -27,8 +27,8 @@ pub const RUN: Formats = Formats(&[("memory", 1), ("journal", 1), ("markers", 1)
 /// A directory holds data of a later release.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "{} lists '{format}' in format {found}, but this release reads only up to {supported}; \
-     install the release that wrote it",
+    "{} records that the data '{format}' has format version {found}, but this release \
+         reads only up to {supported}; install the release that wrote it",
     file.display()
 )]
 pub struct TooNew {

@@ -15,8 +15,8 @@ pub enum Error {
     Damaged(String),
     /// Another version of Rota wrote it, and this one cannot read it. It was left as it is.
     #[error(
-        "the store was written by another version of Rota ({0}) and is left as it is; install that \
-         version or a later one"
+        "the Raft log store was written by another version of Rota ({0}) and is left as \
+             it is; install that version or a later one"
     )]
     OtherFormat(String),
     /// It is whole, and sealed with another key than the one at hand. It was left as it is.
@@ -27,7 +27,10 @@ pub enum Error {
     )]
     OtherKey,
     /// There are [`crate::limits::DAMAGED_MAX`] damaged stores already.
-    #[error("too many damaged stores are kept; check the disk, then delete them")]
+    #[error(
+        "too many damaged stores of the Raft log have been set aside; check the disk, then \
+         delete them"
+    )]
     TooManyDamaged,
 }
 

@@ -73,9 +73,9 @@ impl<K: Kv> KvLog<K> {
         })?;
         match wrong {
             Some(error) => Err(error),
-            None if (at, link) != (self.meta.last_index, self.meta.last_link) => {
-                Err(Error::damaged(format!("log ends at {at}, not {}", self.meta.last_index)))
-            }
+            None if (at, link) != (self.meta.last_index, self.meta.last_link) => Err(
+                Error::damaged(format!("the Raft log ends at {at}, not {}", self.meta.last_index)),
+            ),
             None => Ok(()),
         }
     }
@@ -89,7 +89,9 @@ impl<K: Kv> KvLog<K> {
             let here = if key == value::piece_key(generation, piece) {
                 value::open_piece(generation, piece, bytes)
             } else {
-                Err(Error::damaged("a snapshot chunk belongs to no snapshot"))
+                Err(Error::damaged(
+                    "the Raft log store is damaged: a snapshot chunk belongs to no snapshot",
+                ))
             };
             match here {
                 Ok(bytes) => {
@@ -105,7 +107,9 @@ impl<K: Kv> KvLog<K> {
         })?;
         match wrong {
             Some(error) => Err(error),
-            None if piece != pieces => Err(Error::damaged("a snapshot chunk is missing")),
+            None if piece != pieces => {
+                Err(Error::damaged("the Raft log store is damaged: a snapshot chunk is missing"))
+            }
             None => Ok(data),
         }
     }

@@ -233,7 +233,9 @@ fn host_map(value: &str) -> Result<Vec<(NodeName, Text)>, String> {
                     entries.push((NodeName(name.into()), std::mem::take(&mut text).into()));
                 }
                 None if text.is_empty() => {}
-                Some(_) | None => return Err("not of the form node:plug;node:plug".into()),
+                Some(_) | None => {
+                    return Err("the host map is not of the form node:plug;node:plug".into());
+                }
             },
             other => text.push(other),
         }

@@ -28,7 +28,10 @@ pub(crate) async fn translate(
     if let Some(host) = given("hostname").filter(|_| call.target.is_some())
         && NodeName::resolve(host, [call.plug.as_str()]).is_none()
     {
-        return Err(refused(format!("the device controls {host} (hostname), not {}", call.plug)));
+        return Err(refused(format!(
+            "the fence device controls {host} (its parameter hostname), not {}",
+            call.plug
+        )));
     }
     if given("hostname").is_none() && given(HOST_CHECK) == Some(SEVERAL) {
         return Err(refused("a BMC controls one node: create one device for each".into()));

@@ -41,7 +41,7 @@ pub enum NoGroup {
         needed: usize,
     },
     /// More nodes speak than a cluster may have.
-    #[error("{0} nodes send heartbeats, more than a cluster may have")]
+    #[error("{0} nodes send heartbeats, which exceeds the maximum number of cluster members")]
     TooMany(usize),
 }
 

@@ -104,7 +104,8 @@ impl Stuck {
             .map_err(std::io::Error::from)
             .and_then(|text| std::fs::write(file, text));
         if let Err(error) = written {
-            tracing::warn!(%error, "could not record the agent that hangs in the kernel");
+            tracing::warn!(%error, "could not record that an agent hangs in the kernel; after a restart of the \
+                 daemon, operations may not wait for it");
         }
     }
 }

@@ -69,7 +69,8 @@ impl Unlisted {
     /// Keeps the turn until the agent has ended. When it began is not known: it has its whole time once more.
     pub(crate) async fn outlast(self, turn: Turn, stuck: &Stuck) {
         let Self { keeper, result, resource, timeout } = self;
-        tracing::warn!(%resource, %keeper, "waiting for a running agent that is missing from the journal");
+        tracing::warn!(%resource, %keeper, "waiting for an agent that an earlier run of the daemon started, and that is \
+             missing from the operation journal");
         // Its file says nothing: a new operation may have got its number.
         let ended = pin!(async {
             while is_keeper_of(keeper, &result) {

@@ -330,8 +330,8 @@ pub(super) fn can_be_asked(report: &StatusReport, named: &[&str]) -> Result<(), 
     }
     match named.iter().find(waits) {
         Some(name) => Err(Error::Refused(format!(
-            "{name} is running but has not joined the membership yet: run 'rota cluster \
-                 stop' there, then retry"
+            "{name} is running but has not joined the membership yet, so it cannot be \
+                 removed now: run 'rota cluster stop' there, then retry"
         ))),
         None => Ok(()),
     }

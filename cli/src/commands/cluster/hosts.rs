@@ -258,7 +258,8 @@ fn wait_for_others(
     match deaf.first() {
         None => Ok(()),
         Some(Member { name, .. }) => Err(Error::Refused(format!(
-            "{name} may still be running, because it was not a member: run 'rota cluster stop' there"
+            "{name} may still be running: it was not a cluster member, so it could not be \
+                 told to stop. Run 'rota cluster stop' there"
         ))),
     }
 }

@@ -60,7 +60,10 @@ impl Options {
     fn of(run_dir: &Path) -> Self {
         let client = Client::connect_to(&run_dir.join("rota.sock"));
         let agreed = client.and_then(|mut client| client.agreed()).unwrap_or_else(|_| {
-            eprintln!("rotad does not answer, so link_mode, priorities and token are omitted");
+            eprintln!(
+                "rotad does not answer, so link_mode, priorities and token are omitted from \
+                 this output"
+            );
             AgreedReply::default()
         });
         let priorities = agreed.link_priorities.into_iter().collect();

@@ -111,7 +111,8 @@ fn keep_membership(
     ];
     if let Some((what, _)) = checks.iter().find(|(_, is_same)| !is_same) {
         return Err(Error::Refused(format!(
-            "this host is already node {node} of cluster {cluster}, and the command names another {what}"
+            "this host is already node {node} of cluster {cluster}, and the command names \
+                 another {what}; nothing was changed"
         )));
     }
     out!("Unchanged: this host is already node {node} of cluster {cluster}.");
@@ -240,7 +241,8 @@ fn own_links(given: &[&str]) -> Result<Vec<SocketAddr>, Error> {
     let links = links(given)?;
     if let Some(link) = links.iter().find(|link| link.ip().is_unspecified() || link.port() == 0) {
         return Err(Error::Usage(format!(
-            "--link {link}: the other nodes connect to this address; give one of this host's addresses"
+            "--link {link}: not a usable address, because the other nodes connect to this \
+                 address; give one of this host's addresses"
         )));
     }
     match foreign(&links, &own_addresses()?) {

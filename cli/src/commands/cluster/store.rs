@@ -53,7 +53,9 @@ pub fn resync(words: &Words<'_>) -> Result<ExitCode, Error> {
 pub fn export(words: &Words<'_>) -> Result<ExitCode, Error> {
     let [store] = words.words() else {
         return Err(Error::Usage(
-            "give the directory of one store, as 'rota status' names it".into(),
+            "give the directory of one store (a copy of the Raft log that was set aside), \
+                 as 'rota status' names it"
+                .into(),
         ));
     };
     rotad(words, ["export-store", "--", store])

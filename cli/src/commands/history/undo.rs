@@ -100,7 +100,8 @@ fn reverted(client: &mut Client, number: Place, now: &Cib) -> Result<Config, Err
         all.iter().rposition(|(place, change)| *place <= number && change.to == command.0)
     else {
         return Err(Error::Refused(format!(
-            "this node's history lacks the first step of {number}; ask another node"
+            "cannot undo the change: this node's history lacks the first step of \
+                 {number}; run this on another node"
         )));
     };
     let (_, steps) = rewind(now, &all[first..], |change| command_of(change) == command)?;

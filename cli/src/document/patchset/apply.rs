@@ -8,10 +8,14 @@ use rota_tree::XPath;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
     /// The document has been changed since.
-    #[error("the document is newer than the base of the patch")]
+    #[error(
+        "the patch does not apply: the CIB is newer than the version that the patch was made from"
+    )]
     Newer,
     /// The document does not know yet what the patch was made for.
-    #[error("the document is older than the base of the patch")]
+    #[error(
+        "the patch does not apply: the CIB is older than the version that the patch was made from"
+    )]
     Older,
     /// It is none, or is written in the way of old releases.
     #[error("a patch is a <diff format=\"2\">, as crm_diff writes it")]

@@ -49,7 +49,10 @@ pub(super) fn parse<'a>(
         let (resources, set_options): (Vec<&str>, Vec<&str>) =
             part.iter().partition(|word| !word.contains('='));
         if resources.is_empty() {
-            return Err(UserError::refused("a set has no resources", "name them after 'set'"));
+            return Err(UserError::refused(
+                "a resource set has no resources",
+                "name them after 'set'",
+            ));
         }
         for resource in &resources {
             check_resource(work, resource)?;

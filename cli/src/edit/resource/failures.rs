@@ -93,7 +93,8 @@ pub(in super::super) fn cleanup(
         (Depth::Everything, None) => OperationFilter::All,
         (Depth::Everything, Some(_)) => {
             return Err(UserError::refused(
-                "refresh clears a resource's whole history",
+                "refresh clears a resource's whole history, so it cannot be limited to \
+                     one operation",
                 "omit 'operation', or use: rota resource cleanup",
             ));
         }

@@ -39,7 +39,7 @@ pub(in super::super) fn update(work: &mut Work<'_>, words: &[&str]) -> Result<()
         sections.clone.is_some() || sections.group.is_some() || sections.bundle.is_some();
     if has_place {
         return Err(UserError::refused(
-            "an update changes only parameters, operations and meta attributes",
+            "'resource update' changes only parameters, operations and meta attributes",
             "see: rota resource clone, rota resource group add; options of a clone: rota resource meta CLONE-ID",
         ));
     }

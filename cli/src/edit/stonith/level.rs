@@ -74,7 +74,7 @@ pub(super) fn add(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
     };
     if let Some(other) = work.config.fencing_topology.iter().find(same) {
         return Err(UserError::refused(
-            format!("the level '{}' is identical", other.id),
+            format!("the existing fencing level '{}' is identical", other.id),
             "there is nothing to do",
         ));
     }

@@ -49,14 +49,17 @@ pub fn parse(request: AlterRequest, cluster: &str) -> Result<Ask, Status> {
         Some(What::Name(name)) => Ok(Ask::Agree(Common::Name(name.into()))),
         Some(What::Priority(new)) => match (u8::try_from(new.link), u8::try_from(new.priority)) {
             (Ok(link), Ok(priority)) => Ok(Ask::Agree(Common::LinkPriority { link, priority })),
-            _ => Err(Status::invalid_argument("links and their priorities go up to 255")),
+            _ => Err(Status::invalid_argument(
+                "link numbers and link priorities must not exceed 255",
+            )),
         },
         Some(What::LinkMode(name)) => match LinkMode::named(&name) {
             Some(mode) => Ok(Ask::Agree(Common::LinkMode(mode))),
             None => Err(Status::invalid_argument(format!("there is no link_mode {name:?}"))),
         },
         None => Err(Status::invalid_argument(
-            "rotad does not support this change; is it older than rota?",
+            "rotad does not support this change; it may be an older release than the \
+                 'rota' command",
         )),
     }
 }

@@ -105,7 +105,9 @@ impl ArpCheck {
                 .and_then(|targets| targets.all_replied_at.map(drop).ok_or(SILENT));
             match result {
                 _ if logged.replace(result) == Some(result) => {}
-                Ok(()) => tracing::info!("the ARP reachability check is available"),
+                Ok(()) => {
+                    tracing::info!("the ARP reachability check is available for two-node fencing")
+                }
                 Err(why) => tracing::info!("the ARP reachability check is unavailable: {why}"),
             }
             let mut targets = self.targets();

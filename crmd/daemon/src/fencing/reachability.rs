@@ -178,7 +178,7 @@ impl DeviceChecker {
         let found = tokio::select! {
             found = timeout(NODE_TIMEOUT, request) => found,
             () = self.fencing_begins() => {
-                return Err(Status::aborted("a node is being fenced, which has precedence; try again"));
+                return Err(Status::aborted("the device check was skipped because a node is being fenced; try again"));
             }
         };
         let found = found.map_err(|_| Status::deadline_exceeded("the device check timed out"))?;

@@ -13,7 +13,7 @@ const NICE: i32 = -10;
 /// Raises the calling thread. Threads and processes that it starts run at normal priority.
 pub fn raise(thread: &str) {
     if let Err(error) = try_raise() {
-        tracing::warn!(%error, "the {thread} runs at the same CPU priority as agents");
+        tracing::warn!(%error, "could not raise the CPU priority of the {thread}, so busy agents can delay it");
     }
 }
 

@@ -88,7 +88,8 @@ pub fn listen(run_dir: &Path) -> Result<Signals> {
     };
     // A full /run must not prevent a restart.
     if let Err(error) = carry_across_exec(&run_dir.join(PENDING_SIGNALS)) {
-        tracing::warn!(%error, "could not record signals; a SIGTERM during a reload may be lost");
+        tracing::warn!(%error, "could not keep pending signals across the reload; a SIGTERM during a reload may \
+             be lost");
     }
     handled().thread_unblock().context("could not unblock signals")?;
     Ok(signals)

@@ -28,7 +28,8 @@ pub fn run(config: &Path) -> Result<ExitCode> {
             return Ok(ExitCode::from(NEEDS_OPERATOR));
         }
         Err(error) if config.is_dir() => {
-            tracing::warn!(%error, "could not take the supervisor lock");
+            tracing::warn!(%error, "could not lock the supervisor's lock file; another 'rotad supervise' may be \
+                 running");
             None
         }
         Err(error) => return Err(error).with_context(|| format!("opening {}", config.display())),

@@ -32,7 +32,7 @@ pub fn membership(report: &Report, cluster: &ClusterState) {
             LinkState::Untried => tracing::info!("link {link} to {} is untested", name(peer)),
         },
         Report::Overslept { by } => {
-            tracing::warn!(delay = ?by, "the heartbeat thread was not scheduled in time");
+            tracing::warn!(delay = ?by, "the heartbeat thread was not scheduled in time; the host may be overloaded");
         }
         Report::BestLinkChanged { .. }
         | Report::StillTalking(_)

@@ -51,7 +51,10 @@ fn work(queue: &Receiver<Box<DigestJob>>, inputs: &Inputs, state_dir: &Path) {
         };
         match job.run() {
             Ok(digest) => inputs.send(Input::Event(Event::Digested(digest))),
-            Err(error) => tracing::error!(%error, "could not compute the state digest"),
+            Err(error) => {
+                tracing::error!(%error, "could not compute the checksum that compares this node's cluster state with \
+                 the others'")
+            }
         }
     }
 }
@@ -76,7 +79,7 @@ pub fn record(state_dir: &Path, diverged: bool) {
         );
         files::replace_durably(&file, b"")
     } else {
-        tracing::info!("the state on this node matches the cluster's again");
+        tracing::info!("the replicated state on this node matches the cluster's again");
         match fs::remove_file(&file) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
             _ => Ok(()),

@@ -42,8 +42,8 @@ pub fn open(directory: &Directory, settings: &Settings) -> Result<Opened<Store>>
         .with_context(|| format!("opening the log in {}", dir.display()))?;
     if let Opened::Damaged { why, moved_to, .. } = &opened {
         tracing::error!(
-            "the Raft log was damaged ({why}) and is kept in {}; this node resynchronises before \
-             it votes",
+            "the Raft log was damaged ({why}) and was moved to {}; this node copies the \
+                 state from the other nodes before it votes",
             moved_to.display()
         );
     }
@@ -120,7 +120,8 @@ pub fn set_aside_after(error: &anyhow::Error, state_dir: &Path) -> Result<()> {
     };
     let kept = rota_store::set_aside_as(&active(state_dir), suffix)?;
     tracing::error!(
-        "{problem}. The store is kept in {}; this node resynchronises before it votes",
+        "{problem}. The Raft log was moved to {}; this node copies the state from the \
+             other nodes before it votes",
         kept.display()
     );
     Ok(())
@@ -154,8 +155,8 @@ pub fn resync(config: &Path) -> Result<ExitCode> {
     let _locked = open_existing(&directory, &path)?;
     let kept = rota_store::set_aside_as(&path, "diverged")?;
     println!(
-        "The store of {node} is kept in {}.\nRun 'rota cluster start' while all other nodes are \
-         online: {node} then copies the state from the DC.",
+        "The Raft log of {node} was moved to {}.\nRun 'rota cluster start' while all \
+             other nodes are online: {node} then copies the state from the DC.",
         kept.display()
     );
     Ok(ExitCode::SUCCESS)

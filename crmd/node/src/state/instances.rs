@@ -69,7 +69,9 @@ impl ClusterState {
         let table = self.table_mut()?;
         if !table.accepts(node, report.incarnation) {
             return Err(
-                "the report is from a daemon that was fenced or replaced, or has left".into()
+                "ignored an operation result: the report is from a daemon that was fenced \
+                     or replaced, or has left"
+                    .into(),
             );
         }
         let Some(result) = &report.result else {
@@ -79,7 +81,10 @@ impl ClusterState {
         let row = table.get(&key);
         let is_pending = row.is_some_and(|row| row.pending.iter().any(|intent| intent.id == id));
         if !is_pending && report.sequence <= table.records(&key).sequence {
-            return Err("the report is a duplicate".into());
+            return Err(
+                "ignored an operation result that was already recorded: the report is a duplicate"
+                    .into(),
+            );
         }
         let monitors = |row: Option<&Instance>| row.map_or(0, |row| row.monitors.len());
         let monitors_before = monitors(row);
@@ -178,7 +183,7 @@ impl ClusterState {
         match event {
             ExecutorEvent::Registered { incarnation, reprobe, running } => {
                 if !self.is_member(node, *incarnation) || self.unregistered().all(|it| it != node) {
-                    return Err("the daemon is not a new member".into());
+                    return Err("the daemon cannot register for resource operations: it is not a new member".into());
                 }
                 self.register((node, *incarnation), *reprobe, running, at)?;
                 if reprobe.is_none() {

@@ -151,7 +151,7 @@ fn verify<S: LogStore>(store: &S, hard: HardState) -> Result<(), Error> {
         return wrong("the start of the log is missing");
     }
     if store.term(bounds.last)? > hard.term {
-        return wrong("entry from a future term");
+        return wrong("a Raft log entry has a later term than this node's current term");
     }
     match &meta.conf_state {
         Some(conf) => check::check_conf(conf).or_else(wrong),

@@ -171,7 +171,7 @@ impl Hand<'_> {
             *exchange = complete.ok_or(Setback::Mistrusted)?;
             return Ok(());
         }
-        Err(Setback::Again("no answer to RAKP 1"))
+        Err(Setback::Again("the BMC did not answer during the login: no answer to RAKP 1"))
     }
 
     /// Sent once: a BMC that answered and whose answer was lost ignores a repeat, so the whole
@@ -198,7 +198,9 @@ impl Hand<'_> {
                 return Err(Setback::Mistrusted);
             }
             self.pace.back_off();
-            return Err(Setback::Again("no answer to RAKP 3"));
+            return Err(Setback::Again(
+                "the BMC did not answer during the login: no answer to RAKP 3",
+            ));
         };
         self.pace.measured(sent);
         match answer.status {
@@ -211,7 +213,9 @@ impl Hand<'_> {
 fn ok(code: u8) -> Result<(), Setback> {
     match rakp::status(code) {
         Status::Ok => Ok(()),
-        Status::SuiteRefused => Err(Setback::SuiteRefused("the BMC does not offer it")),
+        Status::SuiteRefused => {
+            Err(Setback::SuiteRefused("the BMC does not offer the requested cipher suite"))
+        }
         Status::Again => Err(Setback::Again("the BMC has no free session")),
         Status::Refused(why) => Err(Setback::Refused(why)),
     }

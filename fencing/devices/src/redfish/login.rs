@@ -86,7 +86,7 @@ pub(super) fn basic(options: &Options) -> Result<Key, Failure> {
             header.set_sensitive(true);
             Ok(Key::Password(header))
         }
-        _ => Err(Failure::Refused("the password does not fit into a request".into())),
+        _ => Err(Failure::Refused("the password is too long for a request to the BMC".into())),
     }
 }
 
@@ -95,7 +95,8 @@ fn credentials(options: &Options) -> Result<Zeroizing<Vec<u8>>, Failure> {
     // An escaped byte takes six. A buffer that grew would leave copies behind.
     let room = 64 + 6 * (user_name.len() + password.len());
     let mut body = Zeroizing::new(Vec::with_capacity(room));
-    serde_json::to_writer(&mut *body, &Credentials { user_name, password })
-        .map_err(|error| Failure::Refused(format!("the login cannot be written: {error}")))?;
+    serde_json::to_writer(&mut *body, &Credentials { user_name, password }).map_err(|error| {
+        Failure::Refused(format!("could not encode the login request for the BMC: {error}"))
+    })?;
     Ok(body)
 }

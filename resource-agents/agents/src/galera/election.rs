@@ -178,7 +178,9 @@ fn best<'a, 'p>(
             }
             (Position::Alone, Position::Alone) => {
                 return Err(format!(
-                    "{first} and {node} both have data that never belonged to a Galera cluster"
+                    "{first} and {node} both have data that never belonged to a Galera \
+                         cluster, so the newer one cannot be determined; choose the node that \
+                         bootstraps"
                 ));
             }
             _ => match (position.place(), newest.place()) {

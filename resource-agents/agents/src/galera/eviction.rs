@@ -66,7 +66,9 @@ fn evict_stopped(call: &Call, server: &Server<'_>, provider: &Provider) -> Resul
     }
     let evictions: String = stopped.iter().map(|id| provider.evict(id)).collect();
     server.query(&(provider.shorten_join_period() + &evictions))?;
-    eprintln!("evicted {names} from the Galera cluster: stopped or fenced");
+    eprintln!(
+        "evicted {names} from the Galera cluster, because the cluster has stopped or fenced them"
+    );
     let begun = Instant::now();
     let are_members = |members: String| stopped.iter().any(|id| members.contains(id));
     while server.query(OTHER_MEMBERS).is_ok_and(are_members) && begun.elapsed() < VIEW_TIMEOUT {
@@ -99,7 +101,9 @@ fn check_majority(
     };
     // Galera does not show the weights of other members.
     if !has_one_vote || number("wsrep_cluster_weight").is_some_and(|weight| weight != size) {
-        return Err("the members have different weights (pc.weight)".to_owned());
+        return Err(
+            "the Galera members have different weights (pc.weight), so none is evicted".to_owned()
+        );
     }
     let listed = value(component, "wsrep_evs_evict_list").unwrap_or_default().split(',');
     let pending = listed.map(str::trim).filter(|id| value(members, id).is_some());

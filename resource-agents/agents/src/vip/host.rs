@@ -156,7 +156,10 @@ impl Host {
             let holder = holder.map_err(|e| Failure::generic(format!("{}: {e}", link.name)))?;
             if let Some((ip, mac)) = holder {
                 let mac = mac.map(|byte| format!("{byte:02x}")).join(":");
-                return Err(Failure::generic(format!("{ip} is in use by {mac} on {}", link.name)));
+                return Err(Failure::generic(format!(
+                    "the virtual IP {ip} is in use by {mac} on {}",
+                    link.name
+                )));
             }
         }
         Ok(())

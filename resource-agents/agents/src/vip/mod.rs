@@ -64,7 +64,7 @@ impl Agent for Vip {
             let link = host.link(held.link)?;
             if let Some(nic) = settings.nic.as_ref().filter(|nic| **nic != link.name) {
                 return Err(Failure::generic(format!(
-                    "{} is on {}, not on {nic}",
+                    "the virtual IP {} is on interface {}, not on {nic}",
                     held.ip, link.name
                 )));
             }

@@ -118,7 +118,7 @@ impl Conf {
         const NODE: [&str; 2] = ["nodelist", "node"];
         let (mut conf, mut open) = (Self::default(), Vec::new());
         if text.lines().count() > 10_000 {
-            return Err("it exceeds the limit of 10000 lines".to_owned());
+            return Err("corosync.conf is too long: it exceeds the limit of 10000 lines".to_owned());
         }
         let lines = (1..).zip(text.lines().map(str::trim));
         for (number, line) in lines.filter(|(_, line)| !line.is_empty() && !line.starts_with('#')) {

@@ -38,8 +38,8 @@ pub(super) fn keep(before: &Config, after: &mut Config, old: &str, new: &str) ->
     };
     match then.iter().find(|(id, then)| !now.get(*id).is_some_and(|now| is_kept(then, now))) {
         Some((id, _)) => Err(Error::Refused(format!(
-            "{id} would control a different plug than it does now. Nothing was changed; give it its own {MAP} that \
-             names {old}"
+            "after the rename, the fence device {id} would control a different plug than \
+                 it does now. Nothing was changed; give it its own {MAP} that names {old}"
         ))),
         None => Ok(()),
     }

@@ -83,7 +83,7 @@ impl Peer for PeerService {
             let envelope = tokio::select! {
                 biased;
                 _ = &mut outdated => {
-                    return Err(Status::unauthenticated("the keys were rotated; reconnect"));
+                    return Err(Status::unauthenticated("the cluster keys were rotated; reconnect with the new certificate"));
                 }
                 _ = &mut removed => return Err(exclusion::refusal()),
                 envelope = stream.next() => match envelope {
@@ -92,7 +92,10 @@ impl Peer for PeerService {
                 },
             };
             if envelope.from != from.0 {
-                return Err(Status::permission_denied("the sender does not match the certificate"));
+                return Err(Status::permission_denied(
+                    "refused a peer message: the sender does not match the certificate of the \
+                     connection",
+                ));
             }
             let event = match envelope.body {
                 Some(Body::Raft(message)) => Event::Raft { from, message },
