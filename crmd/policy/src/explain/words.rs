@@ -164,6 +164,16 @@ fn list(parts: &[Text]) -> String {
     if parts.is_empty() { "none".into() } else { parts.join(", ") }
 }
 
+/// The command after which the cluster acts on an unmanaged resource again.
+fn manage_command(by: &str) -> String {
+    match by.split_once(' ') {
+        Some(("node", node)) => format!("rota node unmaintenance {node}"),
+        Some(("unreachable", node)) => format!("rota stonith fence {node}"),
+        _ if by == "maintenance-mode" => "rota property unset maintenance-mode".into(),
+        _ => format!("rota resource manage {by}"),
+    }
+}
+
 /// The command that would let a node run things, if there is one.
 fn node_command(node: &str, state: NodeState) -> Option<String> {
     Some(match state {
@@ -215,16 +225,7 @@ pub(super) fn command(reason: &Reason, score: Option<i32>, about: About<'_>) -> 
         Reason::Disabled { by } => format!("rota resource enable {by}"),
         Reason::NotToPromote { by } => format!("rota resource meta {by} target-role="),
         Reason::StopAll => "rota property unset stop-all-resources".into(),
-        Reason::Unmanaged { by } if by == "maintenance-mode" => {
-            "rota property unset maintenance-mode".into()
-        }
-        Reason::Unmanaged { by } if by.starts_with("node ") => {
-            format!("rota node unmaintenance {}", by.trim_start_matches("node "))
-        }
-        Reason::Unmanaged { by } => match by.strip_prefix("unreachable ") {
-            Some(node) => format!("rota stonith fence {node}"),
-            None => format!("rota resource manage {by}"),
-        },
+        Reason::Unmanaged { by } => manage_command(by),
         Reason::CloneNode { clone, limit } => {
             format!("rota resource meta {clone} clone-node-max={}", limit + 1)
         }

@@ -76,8 +76,11 @@ impl Agent for GaleraHealth {
         let socket = stdin().as_fd().try_clone_to_owned();
         let listener = socket.map(TcpListener::from);
         let listener = listener.and_then(|listener| listener.local_addr().map(|_| listener));
-        let listener =
-            listener.map_err(|_| Failure::generic("'start' does this, with a socket"))?;
+        let listener = listener.map_err(|_| {
+            Failure::generic(
+                "this action is internal: the agent's start runs it, with a listening socket",
+            )
+        })?;
         let options = call.text("options").unwrap_or_default();
         let node = Node {
             client: call.needed("client")?.to_owned(),
