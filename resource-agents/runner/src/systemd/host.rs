@@ -54,7 +54,9 @@ impl Host {
                 let (host, config, request) = (self.clone(), config.clone(), request.clone());
                 tokio::spawn(async move { host.reload(&config, &request).await });
             }
-            Err(error) => tracing::warn!(%error, unit, "systemd may start or stop it by itself"),
+            Err(error) => {
+                tracing::warn!(%error, unit, "could not install the drop-in for the unit, so systemd may start or stop it by itself")
+            }
         }
     }
 
