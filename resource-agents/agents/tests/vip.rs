@@ -97,8 +97,8 @@ fn all_addresses_come_or_none() {
     let Some([host, other]) = hosts() else { return };
     for (ip, reason) in [
         ("10.0.0.100 192.0.2.7", "192.0.2.7 is in no network of this host"),
-        ("10.0.0.100 10.0.0.2", "10.0.0.2 is in use by"),
-        ("10.0.0.100 2001:db8::2", "2001:db8::2 is in use by"),
+        ("10.0.0.100 10.0.0.2", "the virtual IP 10.0.0.2 is in use by"),
+        ("10.0.0.100 2001:db8::2", "the virtual IP 2001:db8::2 is in use by"),
     ] {
         let ended = host.agent("vip", "start", &[("ip", ip)]);
         assert_eq!(ended.code, FAILED, "{ended:?}");
@@ -154,7 +154,10 @@ fn the_monitor_sees_what_is_wrong() {
         assert_eq!((ended.code, ended.reason.as_str()), (FAILED, reason), "{words}");
     };
     check("address del 10.0.0.100/24 dev eth0", "10.0.0.100 is gone");
-    check("address add 10.0.0.100/24 dev eth1", "10.0.0.100 is on eth1, not on eth0");
+    check(
+        "address add 10.0.0.100/24 dev eth1",
+        "the virtual IP 10.0.0.100 is on interface eth1, not on eth0",
+    );
     check("link set eth0 down", "2001:db8::100 is gone");
     let v4_only = host.agent("vip", "monitor", &[("ip", V4)]);
     assert_eq!((v4_only.code, v4_only.reason.as_str()), (FAILED, "eth0 is down"));

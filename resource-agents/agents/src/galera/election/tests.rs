@@ -91,7 +91,8 @@ fn data_that_cannot_be_compared_is_for_the_administrator() {
     );
     refuses(
         &[("a", Position::Alone, ""), ("b", Position::Empty, ""), ("c", Position::Alone, "")],
-        "node1 and node3 both have data that never belonged to a Galera cluster",
+        "node1 and node3 both have data that never belonged to a Galera cluster, so the newer one \
+         cannot be determined; choose the node that bootstraps",
     );
 }
 
