@@ -92,7 +92,7 @@ mod tests {
         STATE.record(directory).unwrap();
         assert_eq!(listed(directory)["store"], 2);
         let error = STATE.check(directory).unwrap_err().to_string();
-        assert!(error.contains("'history' in format 2"), "{error}");
+        assert!(error.contains("'history' has format version 2"), "{error}");
         RUN.check(directory).unwrap();
     }
 }
