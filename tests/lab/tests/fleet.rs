@@ -44,7 +44,7 @@ fn all_reconnect_without_a_restart() {
     };
     wait_until("all use node3", PATIENCE, || Ok(connected_to(|it| it == "node3"))).unwrap();
     run("wait --timeout 300");
-    // A start creates the file anew.
+    // A restart would recreate the state file, and change its timestamp.
     let started = || rack.sh("stat -c '%n %i %y' /run/r*/Dummy-nova.state").unwrap();
     let before = started();
     assert_eq!(before.lines().count(), NODES);

@@ -1,9 +1,9 @@
 //! What a browser or a scraper gets from this node over HTTP: a page that shows the cluster as it is now, and
 //! [`crate::metrics`].
 //!
-//! The page is the files in `page/`, built into the program. It asks for two documents again and again: the
-//! report that `rota status` shows, too, and the newest records of the history. Who has signed in
-//! ([`Guests`]) also has `rota` run ([`commands`], [`edits`]); nobody else changes anything.
+//! The page is the files in `page/`, built into the program. It polls the status report and
+//! the newest history entries. Only a signed-in user ([`Guests`]) can make changes, which run as
+//! `rota` commands ([`commands`], [`edits`]).
 
 pub mod commands;
 pub mod edits;

@@ -103,7 +103,7 @@ impl<S: LogStore> Node<S> {
         self.remotes.lacks_nodes
     }
 
-    /// Whether a remote node shows any sign of life, as far as the DC knows.
+    /// Whether a remote node still responds, as far as the DC knows.
     pub(super) fn is_remote_alive(&self, name: &NodeName) -> bool {
         let Remotes { supervisor, configured, .. } = &self.remotes;
         self.state

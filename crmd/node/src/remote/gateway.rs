@@ -1,7 +1,7 @@
 //! The streams that remote nodes hold to this member.
 //!
 //! Each stream commits a session before it gets any row. This member has then applied everything
-//! that an earlier gateway can have told the node.
+//! that an earlier gateway can have sent to the node.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;

@@ -87,7 +87,7 @@ impl Supervisor {
         self.disconnected.clear();
     }
 
-    /// Whether a node shows any sign of life. A device that reports it off has switched another host.
+    /// Whether a node still responds. If so, a device that reports it as off controls another host.
     pub fn is_alive(&self, remote: &Remote, state: &ClusterState, configured: &Configured) -> bool {
         let (id, mut names) = (remote.node.id, network_names(configured.of(remote)));
         let checks = self.checks_of(id, configured);

@@ -124,7 +124,7 @@ impl ClusterState {
         self.change_all(cib::remotes_enrolled(&self.cib, &added), at)
     }
 
-    /// The DC has checked that they run nothing. One that has connected since then stays.
+    /// Removes remote nodes that the DC found to run no resources, unless they have reconnected.
     fn remove_remotes(
         &mut self,
         nodes: &[NodeId],
