@@ -149,7 +149,8 @@ pub fn failures(view: &View, detail: bool) -> Vec<String> {
 pub fn failed_fencing(view: &View) -> Vec<String> {
     let report = view.report.iter();
     let events = report.flat_map(|report| report.fencing_history.iter().rev());
-    let failed = events.filter(|event| !event.proven && event.outcome.starts_with("no device"));
+    let failed = events
+        .filter(|event| !event.proven && event.outcome.starts_with("all fence devices failed"));
     let each = failed.map(|event| {
         let at = iso(event.at.0);
         let (what, target, outcome) = (what_was_done(event), &event.target, &event.outcome);
