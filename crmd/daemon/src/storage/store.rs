@@ -39,7 +39,7 @@ pub fn open(directory: &Directory, settings: &Settings) -> Result<Opened<Store>>
         directory.make_store_key()?;
     }
     let opened = rota_store::open(&dir, fresh, directory.store_key()?.map(Into::into).as_ref())
-        .with_context(|| format!("opening the log in {}", dir.display()))?;
+        .with_context(|| format!("could not open the Raft log in {}", dir.display()))?;
     if let Opened::Damaged { why, moved_to, .. } = &opened {
         tracing::error!(
             "the Raft log was damaged ({why}) and was moved to {}; this node copies the \
@@ -62,7 +62,14 @@ pub fn open_replica(
     // cluster.
     let marker = directory.path().join("log-began");
     let had_a_log = marker.exists();
-    if had_a_log && matches!(opened, Opened::Fresh(_)) {
+    let is_replaced = had_a_log && matches!(opened, Opened::Fresh(_));
+    if is_replaced && has_store_set_aside(&settings.state_dir) {
+        tracing::warn!(
+            "this node starts with an empty Raft log, and resynchronises before it votes; an \
+             earlier Raft log was set aside in {}",
+            settings.state_dir.display()
+        );
+    } else if is_replaced {
         tracing::error!(
             "the Raft log in {0} is missing. If a disk is not mounted ('findmnt -T {0}'), mount \
              it and restart rotad. Until then this node uses an empty log, and resynchronises \
@@ -81,6 +88,14 @@ pub fn open_replica(
         files::replace(&marker, b"this node has had a log\n")?;
     }
     Ok(replica)
+}
+
+/// Whether `state_dir` holds a store that was set aside, which shows that its disk is mounted.
+fn has_store_set_aside(state_dir: &Path) -> bool {
+    let prefixes = ["log.damaged-", "log.diverged-", "log.forked-"];
+    let is_set_aside = |name: &str| prefixes.iter().any(|prefix| name.starts_with(*prefix));
+    let mut entries = std::fs::read_dir(state_dir).into_iter().flatten().flatten();
+    entries.any(|entry| entry.file_name().to_str().is_some_and(is_set_aside))
 }
 
 /// The state of a new cluster with this node as its only member.
@@ -169,13 +184,14 @@ pub fn resync(config: &Path) -> Result<ExitCode> {
 pub fn export(config: &Path, path: &Path) -> Result<ExitCode> {
     let directory = Directory::at(config);
     let file = path.join(STORE_FILE);
-    ensure!(file.is_file(), "{} is not a store: it has no {STORE_FILE}", path.display());
+    ensure!(file.is_file(), "{} is not a Raft log store: it has no {STORE_FILE}", path.display());
     // Opening a store writes to it, and this may be the only copy of some changes.
     let copy = tempfile::Builder::new().permissions(Permissions::from_mode(0o700)).tempdir()?;
     let original =
         File::open(&file).with_context(|| format!("could not read {}", file.display()))?;
     original.try_lock_shared().map_err(|_| in_use(path))?;
-    std::fs::copy(&file, copy.path().join(STORE_FILE)).context("could not copy the store")?;
+    std::fs::copy(&file, copy.path().join(STORE_FILE))
+        .context("could not copy the Raft log store")?;
     let store = open_existing(&directory, copy.path());
     let log = rota_replica::salvage(&store.with_context(|| path.display().to_string())?)?;
     let state = ClusterState::of_log(&log.snapshot, &log.entries)?;
@@ -189,9 +205,9 @@ fn open_existing(directory: &Directory, path: &Path) -> Result<Store> {
     rota_store::open_existing(path, key.as_ref()).map_err(|error| match error {
         rota_store::Error::InUse => in_use(path),
         rota_store::Error::OtherKey => {
-            anyhow!("the store is encrypted with another key; run this on the node that wrote it")
+            anyhow!("the Raft log store is encrypted with another key; run this on the node that wrote it")
         }
-        error => anyhow!(error).context("could not open the store"),
+        error => anyhow!(error).context("could not open the Raft log store"),
     })
 }
 
