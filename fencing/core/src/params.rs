@@ -97,8 +97,8 @@ impl Device {
     }
 }
 
-const DECEIVES: &str =
-    "it is ignored: a host whose network is down would be reported as powered off";
+const DECEIVES: &str = "this parameter is ignored: with it, a host whose network is down would be reported as \
+     powered off";
 
 fn is_for_the_shell(name: &str) -> bool {
     FOR_THE_SHELL.contains(&name) || (name.ends_with("_action") && name != "pcmk_reboot_action")
@@ -217,7 +217,7 @@ fn limit(of: &mut Duration, text: &str) -> Result<(), &'static str> {
 }
 
 const NO_NUMBER: &str = "not a number";
-const NO_TIME: &str = "not a time (30, 30s, 500ms, 2min, 1h)";
+const NO_TIME: &str = "the value is not a time (30, 30s, 500ms, 2min, 1h)";
 
 /// `n1:1;n2:2,3`, separated by `;` or blanks; a backslash keeps the next character.
 fn host_map(value: &str) -> Result<Vec<(NodeName, Text)>, String> {

@@ -171,7 +171,7 @@ impl Agent<'_> {
             return Reply::ProvenOff { how: how.into() };
         }
         if !self.metadata.can("status") && self.call.params.get("pcmk_status_action").is_none() {
-            let why = format!("off succeeded, but {agent} {NO_STATUS}");
+            let why = format!("the power-off succeeded, but {agent} {NO_STATUS}");
             return Reply::Refused { why: why.into() };
         }
         match self.status().await {
@@ -205,8 +205,8 @@ impl Agent<'_> {
                 Reply::Works => {}
                 failed => {
                     let why = format!(
-                        "it was already off but may only be suspended, and could not be resumed to power it off: \
-                         {failed}"
+                        "the host was already off but may only be suspended, and could not be \
+                         resumed to power it off: {failed}"
                     );
                     return Some(Reply::Unreachable { why: why.into() });
                 }
@@ -360,11 +360,11 @@ fn host_argument<'a>(params: &'a Params, metadata: &Metadata) -> Option<&'a str>
 /// Values that the agents' line format cannot carry.
 pub(crate) fn check_value(name: &str, value: &str) -> Result<(), Error> {
     let problem = if value.contains(['\n', '\r', '\0']) || name.contains(['\n', '\r', '=', '\0']) {
-        "contains a line break, which would inject another parameter"
+        "the value contains a line break, which would inject another parameter"
     } else if value != value.trim_end() {
-        "ends with a blank, which fence agents cut off"
+        "the value ends with a blank, which fence agents cut off"
     } else if value.len() > 1 && value.starts_with('"') && value.ends_with('"') {
-        "is quoted, and fence agents take the quotes away"
+        "the value is quoted, and fence agents take the quotes away"
     } else {
         return Ok(());
     };

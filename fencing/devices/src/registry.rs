@@ -179,7 +179,7 @@ impl Registry {
         // Aside, for the disk may be slow.
         let looking = spawn_blocking(move || registry.file(&name));
         let Ok(Ok(found)) = timeout_at(end, looking).await else {
-            let problem = "timed out while checking its file".into();
+            let problem = "timed out while checking the fence agent's file".into();
             return Err(Error::Agent { agent: agent.into(), problem });
         };
         let (path, changed) = found?;

@@ -90,7 +90,7 @@ fn act(device: BuiltIn, params: &Params) -> u8 {
             }
             Err(error) => failed(device, &error),
         },
-        other => failed(device, &format!("there is no action {other}")),
+        other => failed(device, &format!("the fence agent has no action {other}")),
     }
 }
 
@@ -120,7 +120,7 @@ fn parameters() -> Result<Params, String> {
     let mut text = Zeroizing::new(String::new());
     std::io::stdin().read_to_string(&mut text).map_err(|error| error.to_string())?;
     for line in text.lines().map(str::trim).filter(|l| !l.is_empty() && !l.starts_with('#')) {
-        let (name, value) = line.split_once('=').ok_or("not a name=value line")?;
+        let (name, value) = line.split_once('=').ok_or("the input is not a name=value line")?;
         params.set(name.trim(), value);
     }
     Ok(params)

@@ -529,7 +529,7 @@ async fn fence_rota_redfish_does_every_action_for_other_managers() {
         ("list", 0, "N/A"),
         ("validate-all", 0, ""),
         ("metadata", 0, "<?xml"),
-        ("dance", 1, "fence_rota_redfish: there is no action dance"),
+        ("dance", 1, "fence_rota_redfish: the fence agent has no action dance"),
     ] {
         let ended = run(action).await;
         assert_eq!(ended.0, Some(code), "{action}: {}", ended.1);

@@ -21,7 +21,7 @@ async fn a_certificate_that_nobody_vouches_for_is_refused_before_the_password_is
     let pinned = |print: &str| with(idrac.strict.clone(), &[("tls_fingerprint", print)]);
     let another = pinned(&"0".repeat(64));
     for (params, why) in
-        [(&idrac.strict, "its issuer is unknown on this host"), (&another, "the pinned one")]
+        [(&idrac.strict, "its issuer is unknown on this host"), (&another, "fingerprint differs")]
     {
         let reply = run(params, Action::Off).await;
         assert!(refused(&reply).contains(why), "{reply}");

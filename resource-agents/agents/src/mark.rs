@@ -73,7 +73,7 @@ impl Mark {
             return Ok(());
         }
         let Err(error) = self.replace(&text) else { return Ok(()) };
-        eprintln!("goes on without {}: {error}", self.path.display());
+        eprintln!("could not write {}, continuing without it: {error}", self.path.display());
         self.remove()
     }
 

@@ -80,7 +80,7 @@ fn soon(call: &Call) -> Duration {
 /// is busy or restarts.
 pub fn not_needed(done: Result<(), Failure>) {
     if let Err(failure) = done {
-        eprintln!("goes on without that: {failure}");
+        eprintln!("continuing after a non-fatal error: {failure}");
     }
 }
 

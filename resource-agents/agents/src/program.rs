@@ -78,7 +78,8 @@ pub fn run(command: &mut Command, limit: Duration) -> Result<Ended, Failure> {
 /// # Errors
 /// When it cannot be started.
 pub fn begin(agent: &str, task: &str, words: &[&str], input: Stdio) -> Result<(), Failure> {
-    let cannot = |error| Failure::generic(format!("no '{task}' in the background: {error}"));
+    let cannot =
+        |error| Failure::generic(format!("could not start the background task '{task}': {error}"));
     let mut command = Command::new(std::env::current_exe().map_err(cannot)?);
     // It may have been called by a link with the agent's name.
     command.arg0("rota-agent").args([agent, task]).args(words).current_dir("/").process_group(0);

@@ -153,12 +153,15 @@ fn the_monitor_sees_what_is_wrong() {
         let ended = host.agent("vip", "monitor", &on_eth0);
         assert_eq!((ended.code, ended.reason.as_str()), (FAILED, reason), "{words}");
     };
-    check("address del 10.0.0.100/24 dev eth0", "10.0.0.100 is gone");
+    check(
+        "address del 10.0.0.100/24 dev eth0",
+        "the virtual IP 10.0.0.100 is missing from this host",
+    );
     check(
         "address add 10.0.0.100/24 dev eth1",
         "the virtual IP 10.0.0.100 is on interface eth1, not on eth0",
     );
-    check("link set eth0 down", "2001:db8::100 is gone");
+    check("link set eth0 down", "the virtual IP 2001:db8::100 is missing from this host");
     let v4_only = host.agent("vip", "monitor", &[("ip", V4)]);
     assert_eq!((v4_only.code, v4_only.reason.as_str()), (FAILED, "eth0 is down"));
     // It does not come back where it can be reached by nobody.
@@ -224,9 +227,17 @@ fn what_is_tracked_fails_the_monitor_or_lowers_the_score() {
     check(("track_route", "10.0.0.0/24 10.0.0.77"), "", "100");
     check(("track_route", "10.0.0.0/28"), "there is no route to 10.0.0.0/28", "80");
     check(("track_peer", "10.0.0.2 2001:db8::2 fe80::2%eth0"), "", "100");
-    check(("track_peer", "10.0.0.2 10.0.0.9"), "10.0.0.9 has answered none of 3 requests", "80");
-    check(("track_peer", "2001:db8::9"), "2001:db8::9 has answered none of 3 requests", "80");
-    let no_way = "192.0.2.1 cannot be asked: Network is unreachable (os error 101)";
+    check(
+        ("track_peer", "10.0.0.2 10.0.0.9"),
+        "the tracked peer 10.0.0.9 has answered none of 3 pings",
+        "80",
+    );
+    check(
+        ("track_peer", "2001:db8::9"),
+        "the tracked peer 2001:db8::9 has answered none of 3 pings",
+        "80",
+    );
+    let no_way = "could not ping the tracked peer 192.0.2.1: Network is unreachable (os error 101)";
     check(("track_peer", "192.0.2.1"), no_way, "80");
     check(("track_script", "exit 0"), "", "100");
     check(("track_script", "echo no; exit 3"), "'echo no; exit 3': exit status: 3, no", "80");

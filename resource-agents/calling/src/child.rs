@@ -153,7 +153,7 @@ async fn started(
     let limit = invocation.output_limit;
     let (child, stdout, stderr) = begin(invocation, stdin, deadline, stop).await?;
     let group = child.id().and_then(|id| i32::try_from(id).ok()).map(Pid::from_raw);
-    let group = group.ok_or_else(|| End::Failed("the process has no id".into()))?;
+    let group = group.ok_or_else(|| End::Failed("could not get the agent's process id".into()))?;
     Ok((child, group, Streams::new(Some(stdout), Some(stderr), limit)))
 }
 

@@ -173,7 +173,8 @@ pub(crate) fn outcome(
         End::Lost => (
             OcfCode::UnknownError,
             Status::Lost,
-            "it ended while rotad was not running, and its result is unknown".into(),
+            "the operation ended while the daemon was not running, and its result is unknown"
+                .into(),
         ),
         End::Failed(why) => {
             let why = format!("could not be executed: {why}");

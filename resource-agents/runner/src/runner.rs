@@ -242,7 +242,7 @@ impl Runner {
         let (status, reason) = tokio::select! {
             found = timeout(request.timeout, looking) => match found {
                 Ok(Ok(plan)) => return plan,
-                _ => (Status::TimedOut, "timed out while checking its agent's file"),
+                _ => (Status::TimedOut, "timed out while checking the resource agent's file"),
             },
             () = stop.notified() => (Status::Cancelled, "cancelled"),
         };

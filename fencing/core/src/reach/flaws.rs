@@ -25,7 +25,8 @@ pub fn why_unused(devices: &[Device], target: &NodeName, level: &[DeviceId]) -> 
         }
     });
     let switches = level.iter().filter_map(device).any(|device| !device.only_permits());
-    let why = why.or_else(|| (!switches).then(|| "none of its devices can fence".to_owned()))?;
+    let why =
+        why.or_else(|| (!switches).then(|| "none of the level's devices can fence".to_owned()))?;
     let ids: Vec<&str> = level.iter().map(|id| id.0.as_str()).collect();
     Some(
         format!("the fencing level of {target} with {} is never used: {why}", ids.join(",")).into(),

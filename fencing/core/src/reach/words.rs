@@ -63,7 +63,7 @@ fn found_in_trials(cover: &Cover, others: usize) -> Option<Text> {
             return None;
         }
         let why = match reasons(&cover.failures) {
-            none if none.is_empty() => "no other node may use its devices".to_owned(),
+            none if none.is_empty() => "no other node may use its fence devices".to_owned(),
             why => why,
         };
         return Some(

@@ -98,7 +98,7 @@ fn settings() -> Result<Settings, String> {
     let identity = match (certificate, key) {
         (None, None) => None,
         (Some(certificate), Some(key)) => Some((certificate, key)),
-        _ => return Err("--certificate and --key belong together".into()),
+        _ => return Err("--certificate and --key must be given together".into()),
     };
     let suite = |name: &str| match name {
         "3" => Ok(Suite::Three),
@@ -121,7 +121,7 @@ fn settings() -> Result<Settings, String> {
 }
 
 fn account(line: &str) -> Result<Account, String> {
-    let wrong = || "an account is name:password:privilege".to_owned();
+    let wrong = || "each line of the accounts file must be name:password:privilege".to_owned();
     let (name, rest) = line.split_once(':').ok_or_else(wrong)?;
     let (password, privilege) = rest.rsplit_once(':').ok_or_else(wrong)?;
     let privilege = match privilege {

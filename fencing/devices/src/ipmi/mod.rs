@@ -51,7 +51,7 @@ pub async fn run(params: &Params, action: Action, deadline: Duration) -> Reply {
         && !delay.is_zero()
         && timeout_at(end, sleep(delay)).await.is_err()
     {
-        return Reply::TimedOut { why: "delay is longer than the timeout".into() };
+        return Reply::TimedOut { why: "the configured delay is longer than the timeout".into() };
     }
     match login(params, end).await {
         Ok(login) => act(&login, action, end).await.unwrap_or_else(Reply::from),

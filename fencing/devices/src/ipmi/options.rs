@@ -95,15 +95,18 @@ impl Options {
             return Err(bad("lanplus", "only IPMI 2.0 (lanplus) is supported"));
         }
         if params.get("method").is_some_and(|method| method != "onoff") {
-            return Err(bad("method", "only onoff can be verified"));
+            return Err(bad(
+                "method",
+                "only method=onoff is supported, because a power cycle cannot be verified",
+            ));
         }
         let user = get(params, "username").unwrap_or_default();
         if user.len() > USER_MAX {
-            return Err(bad("username", "longer than the 16 bytes of IPMI 2.0"));
+            return Err(bad("username", "the user name is longer than the 16 bytes of IPMI 2.0"));
         }
         let password = get(params, "password").unwrap_or_default();
         if password.is_empty() || password.len() > PASSWORD_MAX {
-            return Err(bad("password", "IPMI 2.0 needs 1 to 20 bytes"));
+            return Err(bad("password", "IPMI 2.0 needs a password of 1 to 20 bytes"));
         }
         let host = get(params, "ip").filter(|ip| !ip.is_empty());
         let (host, port) = split_port(host.ok_or_else(|| bad("ip", "is required"))?);
@@ -181,7 +184,10 @@ fn suites(cipher: &str) -> Result<Vec<Suite>, Error> {
         "auto" => Ok(vec![Suite::Seventeen, Suite::Three]),
         "17" => Ok(vec![Suite::Seventeen]),
         "3" => Ok(vec![Suite::Three]),
-        _ => Err(bad("cipher", "one of 17, 3, auto; weaker suites are not supported")),
+        _ => Err(bad(
+            "cipher",
+            "the cipher suite must be one of 17, 3, auto; weaker suites are not supported",
+        )),
     }
 }
 
@@ -190,12 +196,16 @@ fn privilege(level: &str) -> Result<u8, Error> {
         "user" => Ok(2),
         "operator" => Ok(3),
         "administrator" => Ok(4),
-        _ => Err(bad("privlvl", "one of user, operator, administrator")),
+        _ => {
+            Err(bad("privlvl", "the privilege level must be one of user, operator, administrator"))
+        }
     }
 }
 
 fn key(hex: &str) -> Result<Zeroizing<Vec<u8>>, Error> {
-    let wrong = || bad("hexadecimal_kg", "up to 40 hexadecimal digits, two for each byte");
+    let wrong = || {
+        bad("hexadecimal_kg", "the key must have up to 40 hexadecimal digits, two for each byte")
+    };
     let digits = hex.trim_start_matches("0x");
     if digits.is_empty()
         || digits.len() > 40

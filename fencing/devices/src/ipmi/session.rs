@@ -208,7 +208,7 @@ impl Session {
         deadline: Instant,
     ) -> Result<Self, Failure> {
         let level = [login.privilege];
-        let mut why = "the session was lost while it was opened";
+        let mut why = "the BMC session was lost during the login";
         let failure = loop {
             match self.ask(packet::SET_SESSION_PRIVILEGE, &level, pace, deadline).await {
                 Some(Answer { code: 0, .. }) => return Ok(self),

@@ -288,7 +288,9 @@ fn no_tls(error: &std::io::Error, judge: &Judge) -> Setback {
 
 fn distrust(why: &CertificateError) -> String {
     match why {
-        CertificateError::ApplicationVerificationFailure => "it is not the pinned one".into(),
+        CertificateError::ApplicationVerificationFailure => {
+            "its fingerprint differs from tls_fingerprint".into()
+        }
         // The others: what a certificate that signed itself is refused for.
         CertificateError::UnknownIssuer | CertificateError::Other(_) => {
             "its issuer is unknown on this host".into()

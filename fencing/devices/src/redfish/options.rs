@@ -65,7 +65,7 @@ impl Options {
         }
         let user = given.get("username").unwrap_or_default();
         if user.is_empty() || user.contains(':') {
-            return Err(bad("username", "is required, and cannot contain a colon"));
+            return Err(bad("username", "a user name is required, and cannot contain a colon"));
         }
         let password = given.get("password").unwrap_or_default();
         if password.is_empty() {
@@ -90,7 +90,7 @@ impl Options {
             login: match given.get("auth") {
                 None | Some("basic") => Login::Basic,
                 Some("session") => Login::Session,
-                Some(_) => return Err(bad("auth", "one of basic, session")),
+                Some(_) => return Err(bad("auth", "the value must be one of basic, session")),
             },
             root: given.path("redfish_uri")?.unwrap_or_else(|| "/redfish/v1".into()),
             system: given.path("systems_uri")?,
@@ -143,7 +143,7 @@ impl<'a> Given<'a> {
             return Ok(None);
         };
         if !path.starts_with('/') || path.parse::<Uri>().is_err() {
-            return Err(bad(name, "is a path, such as /redfish/v1/Systems/1"));
+            return Err(bad(name, "the value must be a path, such as /redfish/v1/Systems/1"));
         }
         Ok(Some(path.to_owned()))
     }
@@ -167,7 +167,10 @@ impl<'a> Given<'a> {
             (false, 0) => Ok(Some(Trust::System)),
             (false, 1) => Ok(ways.pop()),
             (true, 0) => Ok(None),
-            (true, _) => Err(bad("plain_http", "has no certificate to verify")),
+            (true, _) => Err(bad(
+                "plain_http",
+                "HTTP without TLS has no certificate to verify; omit the TLS options",
+            )),
             (false, _) => Err(bad(
                 "tls_fingerprint",
                 "set only one of tls_fingerprint, tls_ca_file and tls_insecure (ssl_insecure)",
@@ -181,7 +184,7 @@ fn host(host: &str) -> Result<String, Error> {
         return Err(bad("ip", "is required"));
     }
     if host.contains(['/', ' ', '@']) {
-        return Err(bad("ip", "is an address or a name, not a URL"));
+        return Err(bad("ip", "the value must be an address or a name, not a URL"));
     }
     Ok(host.to_owned())
 }

@@ -33,7 +33,10 @@ impl Agent for CinderVolume {
         for name in ["binary", "config"] {
             let path = call.needed(name)?;
             if !std::path::Path::new(path).exists() {
-                return Err(Failure::new(Code::NotInstalled, format!("there is no {path}")));
+                return Err(Failure::new(
+                    Code::NotInstalled,
+                    format!("the file {path} does not exist"),
+                ));
             }
         }
         Ok(())

@@ -38,8 +38,10 @@ impl Unread {
 
 impl From<Failure> for Unread {
     fn from(failure: Failure) -> Self {
-        let reason =
-            format!("could not determine the position of this node's data: {}", failure.reason);
+        let reason = format!(
+            "could not determine the Galera position (sequence number) of this node's data: {}",
+            failure.reason
+        );
         Self { is_damage: false, why: Failure { reason, ..failure } }
     }
 }

@@ -45,7 +45,9 @@ pub fn course(me: &str, nodes: &[String], words: &BTreeMap<String, Word>) -> Cou
         Err(reason) => return Course::Wait(reason),
     };
     let Some((own, first)) = waiting.get(me).zip(waiting.get(founder)) else {
-        return Course::Wait("this node has not reported its own position yet".to_owned());
+        return Course::Wait(
+            "this node has not reported its own Galera sequence number yet".to_owned(),
+        );
     };
     let is_vote = |one: &Waiting| one.follows.as_ref() == Some(&first.token);
     if me == founder && own.follows.is_some() {
@@ -86,7 +88,7 @@ fn founder<'a>(nodes: &[String], waiting: &BTreeMap<&'a str, &Waiting>) -> Resul
         nodes.iter().map(String::as_str).filter(|node| !waiting.contains_key(node)).collect();
     if !missing.is_empty() {
         return Err(format!(
-            "{} may have newer data and has not reported its position",
+            "{} may have newer data and has not reported its Galera sequence number",
             missing.join(", ")
         ));
     }
@@ -136,7 +138,9 @@ fn newest<'a>(waiting: &BTreeMap<&'a str, &Waiting>) -> Result<&'a str, String> 
     let all = || waiting.iter().map(|(node, one)| (*node, &one.position));
     let Some((best, whole)) = best(all().filter(|(_, position)| !is_torn(position)))? else {
         let torn = best(all())?;
-        return torn.map(|(node, _)| node).ok_or_else(|| "no node waits".to_owned());
+        return torn
+            .map(|(node, _)| node)
+            .ok_or_else(|| "no node is waiting to start Galera".to_owned());
     };
     // With another history it was about to get this one.
     let is_ahead = |position: &Position| match (position, whole.place()) {
@@ -157,7 +161,7 @@ fn newest<'a>(waiting: &BTreeMap<&'a str, &Waiting>) -> Result<&'a str, String> 
     }
 }
 
-const LOST: &str = "and it is damaged";
+const LOST: &str = "but that data is damaged";
 
 /// Of nodes with the same data the first by name: the choice has to be everybody's.
 fn best<'a, 'p>(
@@ -171,10 +175,10 @@ fn best<'a, 'p>(
         };
         let is_newer = match (position, newest) {
             (Position::Damaged, _) => {
-                return Err(format!("{node} had data, perhaps newer, {LOST}"));
+                return Err(format!("{node} may have had the newest data, {LOST}"));
             }
             (_, Position::Damaged) => {
-                return Err(format!("{first} had data, perhaps newer, {LOST}"));
+                return Err(format!("{first} may have had the newest data, {LOST}"));
             }
             (Position::Alone, Position::Alone) => {
                 return Err(format!(

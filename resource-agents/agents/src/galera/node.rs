@@ -104,7 +104,7 @@ impl<'a> Node<'a> {
             Err(unread) => return Err(unread.why),
         };
         let waiting = Waiting::new(position);
-        eprintln!("this node's data is at position {}", waiting.position);
+        eprintln!("this node's data is at Galera position {}", waiting.position);
         let word = Word::Waits(waiting).to_string();
         self.note.write(&word)?;
         // What the others have not heard is said at the next look.
@@ -124,9 +124,9 @@ impl<'a> Node<'a> {
                 Outlook::Votes => return peers::withdraw(self.call),
                 Outlook::NotYet(reason) => {
                     eprintln!(
-                        "not started yet: {reason}. To bootstrap anyway, choose the node \
-                             with the newest data: rota compat attrd_updater -n {} -U yes -N \
-                             NODE",
+                        "Galera is not started yet: {reason}. To bootstrap anyway, choose the \
+                         node with the newest data: rota compat attrd_updater -n {} -U yes -N \
+                         NODE",
                         self.order()
                     );
                     return peers::withdraw(self.call);
@@ -194,8 +194,10 @@ impl<'a> Node<'a> {
                     thread::sleep(ASK);
                     continue;
                 }
-                Outlook::Join => "the bootstrap has not started".to_owned(),
-                Outlook::Votes => "votes are missing".to_owned(),
+                Outlook::Join => "the Galera bootstrap has not started".to_owned(),
+                Outlook::Votes => {
+                    "the nodes have not yet agreed on which of them bootstraps".to_owned()
+                }
                 Outlook::NotYet(reason) => reason,
             };
             if begun.elapsed() >= FOUNDER {
@@ -331,7 +333,7 @@ impl<'a> Node<'a> {
             return Ok(true);
         }
         if let Some(why) = server.why_ended() {
-            return Err(Failure::generic(format!("the server has ended: {why}")));
+            return Err(Failure::generic(format!("the database server exited: {why}")));
         }
         if self.call.time_left().is_zero() {
             let reason = format!(

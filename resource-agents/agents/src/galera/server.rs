@@ -296,7 +296,7 @@ impl<'a> Server<'a> {
             let text = fs::read_to_string(self.progress_file()).unwrap_or_default();
             return Ok(noted(&text).unwrap_or_else(|| Status::Refuses(why.to_owned())));
         }
-        Err(Failure::generic(format!("the server does not answer: {why}")))
+        Err(Failure::generic(format!("the database server does not answer: {why}")))
     }
 
     /// Ends it and all that it has started; without asking when its time runs out.
@@ -347,7 +347,8 @@ impl Launched<'_> {
     /// What it is at, such as the transfer of a whole state, in its own words.
     pub fn progress(&self) -> String {
         let text = fs::read_to_string(self.server.progress_file()).unwrap_or_default();
-        progress(&text).unwrap_or_else(|| "the server has not reported its state".to_owned())
+        progress(&text)
+            .unwrap_or_else(|| "the database server has not reported its state".to_owned())
     }
 }
 

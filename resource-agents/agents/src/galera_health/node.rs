@@ -72,15 +72,17 @@ impl Node {
         };
         let no = |reason: &str| Err(Failure::generic(reason));
         if value("wsrep_reject_queries").is_some_and(|rejected| rejected != "NONE") {
-            return no("it rejects queries (wsrep_reject_queries)");
+            return no("the database server rejects queries (wsrep_reject_queries)");
         }
         match (value("wsrep_ready"), value("wsrep_local_state"), value("read_only")) {
-            (None, _, _) => no("it is not a Galera node"),
+            (None, _, _) => no("the database server is not a Galera node"),
             (Some("ON"), Some(SYNCED), Some("OFF")) => Ok(()),
             (Some("ON"), Some(DONOR), Some("OFF")) if self.with_donor => Ok(()),
-            (Some("ON"), Some(SYNCED | DONOR), Some("ON" | "1")) => no("it is read-only"),
-            (Some("ON"), Some(DONOR), _) => no("it is a donor or desynchronised"),
-            _ => no("it is not synchronised with the cluster"),
+            (Some("ON"), Some(SYNCED | DONOR), Some("ON" | "1")) => {
+                no("the database server is read-only")
+            }
+            (Some("ON"), Some(DONOR), _) => no("the database server is a donor or desynchronised"),
+            _ => no("the database server is not synchronised with the cluster"),
         }
     }
 }
@@ -109,17 +111,21 @@ mod tests {
         check(&format!("{synced} wsrep_reject_queries=NONE"), false, Ok(()));
         for mode in ["ALL", "ALL_KILL"] {
             let rejecting = format!("{synced} wsrep_reject_queries={mode}");
-            check(&rejecting, false, Err("it rejects queries (wsrep_reject_queries)"));
+            check(
+                &rejecting,
+                false,
+                Err("the database server rejects queries (wsrep_reject_queries)"),
+            );
         }
         let donor = "wsrep_local_state=2 wsrep_ready=ON read_only=OFF";
         check(donor, true, Ok(()));
-        check(donor, false, Err("it is a donor or desynchronised"));
+        check(donor, false, Err("the database server is a donor or desynchronised"));
         let joining = "wsrep_local_state=1 wsrep_ready=OFF read_only=OFF";
-        check(joining, true, Err("it is not synchronised with the cluster"));
+        check(joining, true, Err("the database server is not synchronised with the cluster"));
         let alone = "wsrep_local_state=4 wsrep_ready=OFF read_only=OFF";
-        check(alone, true, Err("it is not synchronised with the cluster"));
+        check(alone, true, Err("the database server is not synchronised with the cluster"));
         let read_only = "wsrep_local_state=4 wsrep_ready=ON read_only=ON";
-        check(read_only, true, Err("it is read-only"));
-        check("read_only=OFF", true, Err("it is not a Galera node"));
+        check(read_only, true, Err("the database server is read-only"));
+        check("read_only=OFF", true, Err("the database server is not a Galera node"));
     }
 }

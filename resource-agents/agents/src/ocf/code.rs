@@ -66,6 +66,6 @@ impl Failure {
 
     /// An agent does not know this action.
     pub fn unimplemented(action: &str) -> Self {
-        Self::new(Code::Unimplemented, format!("there is no action '{action}'"))
+        Self::new(Code::Unimplemented, format!("the agent has no action '{action}'"))
     }
 }

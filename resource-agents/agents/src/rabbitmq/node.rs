@@ -181,8 +181,11 @@ impl<'a> Node<'a> {
         tool.args(["-q", "eval", "rabbit_nodes:list_members()."]);
         let said = done(&mut tool, self.call.time_left())?;
         let listed = said.rsplit_once('[').map(|(_, members)| format!("[{members}"));
-        let listed =
-            listed.ok_or_else(|| Failure::generic(format!("no list of members: {said}")))?;
+        let listed = listed.ok_or_else(|| {
+            Failure::generic(format!(
+                "could not read RabbitMQ's member list from this output: {said}"
+            ))
+        })?;
         database.list(&listed).map_err(|error| Failure::generic(error.to_string()))
     }
 

@@ -126,7 +126,10 @@ impl<'a> Server<'a> {
         })?;
         let binary = self.call.needed("binary")?;
         if !PathBuf::from(binary).exists() {
-            return Err(Failure::new(Code::NotInstalled, format!("there is no {binary}")));
+            return Err(Failure::new(
+                Code::NotInstalled,
+                format!("the program {binary} does not exist"),
+            ));
         }
         let mended = self.database().mend(&known);
         mended.map_err(|e| Failure::generic(format!("{}: {e}", self.home.display())))?;

@@ -71,7 +71,8 @@ impl Debounce {
             {
                 let passes = passes + 1;
                 after.insert(check.clone(), Streak::Down { passes, times });
-                let what = format!("{check} has passed only {passes} of {} times", self.rise);
+                let what =
+                    format!("{check} has passed only {passes} of {} times in a row", self.rise);
                 down.push(Fault { check, what, times });
             }
         }

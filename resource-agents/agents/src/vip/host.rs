@@ -26,14 +26,17 @@ impl Host {
     /// Looks at it.
     pub fn look() -> Result<Self, Failure> {
         let links = Link::all();
-        let links = links.map_err(|e| Failure::generic(format!("the interfaces: {e}")))?;
+        let links = links
+            .map_err(|e| Failure::generic(format!("could not list the network interfaces: {e}")))?;
         Ok(Self { links })
     }
 
     /// Which of these addresses are here, wherever; on a loopback interface only if that is `nic`.
     pub fn held(&self, ips: &[IpAddr], nic: Option<&str>) -> Result<Vec<Held>, Failure> {
         let all = kernel::held();
-        let all = all.map_err(|error| Failure::generic(format!("the addresses: {error}")))?;
+        let all = all.map_err(|error| {
+            Failure::generic(format!("could not list this host's IP addresses: {error}"))
+        })?;
         let is_ours = |held: &Held| {
             let link = self.links.iter().find(|link| link.index == held.link);
             ips.contains(&held.ip)
@@ -71,7 +74,7 @@ impl Host {
             added.map_err(|error| {
                 let is_off = new.ip.is_ipv6() && error.kind() == io::ErrorKind::PermissionDenied;
                 let hint = if is_off { "; is IPv6 off there (sysctl disable_ipv6)?" } else { "" };
-                Failure::generic(format!("{} cannot be taken: {error}{hint}", new.ip))
+                Failure::generic(format!("could not add the virtual IP {}: {error}{hint}", new.ip))
             })
         })
     }
@@ -93,7 +96,9 @@ impl Host {
             (Some(link), Some(prefix)) => (link, prefix),
             (named, prefix) => {
                 let route = kernel::route(ip, named);
-                let route = route.map_err(|e| Failure::generic(format!("the routes: {e}")))?;
+                let route = route.map_err(|e| {
+                    Failure::generic(format!("could not read the routing table: {e}"))
+                })?;
                 // With a router in between, that network is not here.
                 let is_here = |r: &Route| r.is_direct && named.is_none_or(|link| link == r.link);
                 let Some(route) = route.filter(is_here) else { return Err(self.no_network(ip)) };
@@ -173,7 +178,9 @@ impl Host {
             let ips: Vec<IpAddr> = here.map(|held| held.ip).collect();
             if !ips.is_empty() {
                 let done = rota_segment::announce(link, &ips);
-                done.unwrap_or_else(|error| eprintln!("{} takes no frames: {error}", link.name));
+                done.unwrap_or_else(|error| {
+                    eprintln!("could not announce the virtual IP on {}: {error}", link.name)
+                });
             }
         }
     }
@@ -206,6 +213,8 @@ impl Host {
             );
         }
         let removed = kernel::remove(held);
-        removed.map_err(|e| Failure::generic(format!("{} cannot be removed: {e}", held.ip)))
+        removed.map_err(|e| {
+            Failure::generic(format!("could not remove the virtual IP {}: {e}", held.ip))
+        })
     }
 }

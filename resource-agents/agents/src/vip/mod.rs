@@ -58,7 +58,7 @@ impl Agent for Vip {
             return Ok(State::Stopped);
         }
         if let Some(ip) = ips.iter().find(|ip| !held.iter().any(|held| held.ip == **ip)) {
-            return Err(Failure::generic(format!("{ip} is gone")));
+            return Err(Failure::generic(format!("the virtual IP {ip} is missing from this host")));
         }
         for held in &held {
             let link = host.link(held.link)?;

@@ -39,7 +39,7 @@ impl Scoring {
         let delay = Duration::from_secs(call.integer("preempt_delay")?.unwrap_or(0));
         if priorities.is_none() && !delay.is_zero() {
             return Err(Failure::configured(
-                "'preempt_delay' holds 'priority' back: set that, too",
+                "'preempt_delay' has no effect without 'priority': set both",
             ));
         }
         let mut priority = PRIORITY;

@@ -119,7 +119,7 @@ pub fn words(text: &str) -> impl Iterator<Item = &str> {
 /// `10.0.0.5` or `10.0.0.5/24`.
 pub fn address(word: &str) -> Result<(IpAddr, Option<u8>), Failure> {
     let (ip, prefix) = word.split_once('/').map_or((word, None), |(ip, bits)| (ip, Some(bits)));
-    let ip = ip.parse().map_err(|_| Failure::configured(format!("'{ip}' is no IP address")))?;
+    let ip = ip.parse().map_err(|_| Failure::configured(format!("'{ip}' is not an IP address")))?;
     Ok((ip, prefix.map(netmask).transpose()?))
 }
 

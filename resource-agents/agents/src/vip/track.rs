@@ -100,15 +100,18 @@ fn peer_fault(word: &str, wait: Duration) -> Result<Option<String>, Failure> {
     let (ip, nic) = peer::read(word)?;
     Ok(match peer::answers(ip, nic, wait) {
         Ok(true) => None,
-        Ok(false) => Some(format!("{word} has answered none of {} requests", peer::REQUESTS)),
-        Err(error) => Some(format!("{word} cannot be asked: {error}")),
+        Ok(false) => {
+            Some(format!("the tracked peer {word} has answered none of {} pings", peer::REQUESTS))
+        }
+        Err(error) => Some(format!("could not ping the tracked peer {word}: {error}")),
     })
 }
 
 /// What is wrong with the way to an address or a network.
 fn route_fault(word: &str) -> Result<Option<String>, Failure> {
     let (ip, prefix) = address(word)?;
-    let route = kernel::route(ip, None).map_err(|e| Failure::generic(format!("routes: {e}")))?;
+    let route = kernel::route(ip, None)
+        .map_err(|e| Failure::generic(format!("could not read the routing table: {e}")))?;
     let least = prefix.unwrap_or(0);
     Ok(match route {
         Some(route) if route.prefix >= least && route.is_alive => None,

@@ -18,7 +18,7 @@ pub(super) fn parse(xml: &str) -> Result<Metadata, Unreadable> {
                 state.open(&element).map_err(wrong)?;
                 state.path.push(name(&element));
                 if state.path.len() > METADATA_DEPTH {
-                    return Err(wrong("nested too deeply".into()));
+                    return Err(wrong("the metadata is nested too deeply".into()));
                 }
                 state.text.clear();
             }
@@ -35,7 +35,7 @@ pub(super) fn parse(xml: &str) -> Result<Metadata, Unreadable> {
                 state.text.push_str(&resolve(&reference).map_err(wrong)?);
             }
             Event::Eof if state.seen && state.path.is_empty() => return Ok(state.metadata),
-            Event::Eof => return Err(wrong("it is truncated".into())),
+            Event::Eof => return Err(wrong("the metadata is truncated".into())),
             Event::Comment(_) | Event::Decl(_) | Event::PI(_) | Event::DocType(_) => {}
         }
     }

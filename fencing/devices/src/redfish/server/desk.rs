@@ -132,7 +132,7 @@ impl Bmc {
         let to_on = kind != "ForceOff";
         if self.power.is_on().await == Some(to_on) && kind != "ForceRestart" {
             let id = if to_on { "IDRAC.2.8.PSU502" } else { "IDRAC.2.8.PSU501" };
-            return refusal(409, id, "The server is already so.");
+            return refusal(409, id, "The server is already in that power state.");
         }
         if !self.behave(|b| b.stuck) && self.power.set(to_on).await.is_none() {
             return refusal(500, "Base.1.12.InternalError", "The power program failed.");
@@ -149,7 +149,7 @@ impl Bmc {
         };
         let mut sessions = locked(&self.sessions);
         if sessions.len() >= self.behave(|b| b.sessions_max) {
-            return refusal(503, "IDRAC.2.8.RAC0218", "The most sessions there can be are open.");
+            return refusal(503, "IDRAC.2.8.RAC0218", "The session limit has been reached.");
         }
         let number = {
             let mut log = locked(&self.log);

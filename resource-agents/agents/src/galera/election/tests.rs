@@ -60,8 +60,9 @@ fn who_has_voted_begins_a_new_wait_before_it_founds() {
 #[test]
 fn nobody_founds_without_the_word_of_every_node_unless_told() {
     let mut words = words(&[("a", at(5), ""), ("b", at(4), "a")]);
-    let missing =
-        Course::Wait("node3 may have newer data and has not reported its position".to_owned());
+    let missing = Course::Wait(
+        "node3 may have newer data and has not reported its Galera sequence number".to_owned(),
+    );
     assert_eq!(course("node1", &nodes(), &words), missing);
     if let Some(Word::Waits(waiting)) = words.get_mut("node1") {
         waiting.is_told = true;

@@ -31,7 +31,9 @@ impl Node<'_> {
             return Err(unreached());
         }
         let moved = self.server.database().move_aside();
-        let aside = moved.map_err(|error| Failure::generic(format!("its database: {error}")))?;
+        let aside = moved.map_err(|error| {
+            Failure::generic(format!("could not move this broker's database aside: {error}"))
+        })?;
         eprintln!("this broker's standalone database was moved to {}", aside.display());
         Ok(())
     }
