@@ -97,7 +97,7 @@ fn pack(folder: &Path, archive: &str) -> Result<(), Error> {
     let file = std::fs::File::options().write(true).create_new(true).mode(0o600).open(archive);
     let file = file.map_err(|error| Error::File(format!("{archive}: {error}")))?;
     let done = Command::new("tar").arg("-cz").arg("-C").arg(folder).arg(".").stdout(file).output();
-    let done = done.map_err(|error| Error::File(format!("running tar: {error}")))?;
+    let done = done.map_err(|error| Error::File(format!("could not run tar: {error}")))?;
     let said = String::from_utf8_lossy(&done.stderr);
     if done.status.success() { Ok(()) } else { Err(Error::File(format!("tar: {}", said.trim()))) }
 }

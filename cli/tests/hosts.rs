@@ -420,7 +420,7 @@ fn slow_whoever_has_the_last_log_is_told_so() {
     for host in ["n1", "n2", "n3"] {
         hosts.good(host, "cluster start");
     }
-    hosts.until("n3", "status", |said| said.contains("n1 and n2 have lost their logs"));
+    hosts.until("n3", "status", |said| said.contains("n1 and n2 have lost their Raft logs"));
     hosts.until("n1", "status", |said| said.contains("this node has no Raft log"));
     let (_, said) = hosts.run("n1", "status");
     assert!(!said.contains("fence device"), "{said}");

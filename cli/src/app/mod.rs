@@ -66,7 +66,7 @@ pub fn parse(args: &[String]) -> Result<Invocation, UserError> {
 /// Runs the program under the name that it was called by.
 pub fn main() -> ExitCode {
     let check_output = |code| match output::write_error() {
-        Some(error) => Err(Error::File(format!("standard output: {error}"))),
+        Some(error) => Err(Error::File(format!("could not write to standard output: {error}"))),
         None => Ok(code),
     };
     run().and_then(check_output).unwrap_or_else(|error| {

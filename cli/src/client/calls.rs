@@ -71,8 +71,8 @@ impl Client {
             }
             if began.elapsed() >= START_TIMEOUT || !Locks::beside(&self.socket).is_reloading() {
                 return Err(Error::NoDaemon(format!(
-                    "the daemon has been unresponsive for {} s: the disk that holds its Raft log may be stalled. See \
-                     the kernel log ('journalctl -k')",
+                    "the daemon has been unresponsive for {} s: the disk that holds its state \
+                     directory may be stalled. See the kernel log ('journalctl -k')",
                     READ_TIMEOUT.as_secs()
                 )));
             }

@@ -40,8 +40,8 @@ const MESSAGE_MAX: usize = 256 << 20;
 /// Of HTTP/2. With the usual 16 kB a large CIB takes hundreds of calls of the kernel on each side.
 const FRAME_BYTES: u32 = 256 << 10;
 
-const SHADOW: &str = "CIB_shadow is set, and this would act on the cluster itself. Unset it, or work \
-                      on the shadow copy: rota -f \"$(crm_shadow --file)\"";
+const SHADOW: &str = "CIB_shadow is set, but this command would act on the live cluster. Unset it, or work on the \
+ shadow copy: rota -f \"$(crm_shadow --file)\"";
 
 /// Where the daemon listens: `ROTA_SOCKET`, where the settings in `ROTA_CONFIG` have it, or the usual place.
 pub fn socket_path() -> PathBuf {
@@ -99,8 +99,9 @@ impl Client {
         }
         let (socket, path) = (path.to_owned(), path.to_owned());
         let shown = path.display().to_string();
-        let runtime = crate::host::runtime::here()
-            .map_err(|error| Error::File(format!("cannot start: {error}")))?;
+        let runtime = crate::host::runtime::here().map_err(|error| {
+            Error::File(format!("could not start the client's I/O runtime: {error}"))
+        })?;
         let connector = service_fn(move |_: Uri| {
             let path = path.clone();
             async move { connect(&path).await.map(TokioIo::new) }

@@ -70,8 +70,9 @@ pub fn run(words: &[String]) -> Outcome {
 fn input(args: &Args) -> Result<Cib, Failure> {
     let text = match args.value("xml-text") {
         None => return Source::open()?.cib_without_history(),
-        Some("-") => crate::host::input::xml("-")
-            .map_err(|error| Failure::new(DATA, format!("crm_rule: standard input: {error}")))?,
+        Some("-") => crate::host::input::xml("-").map_err(|error| {
+            Failure::new(DATA, format!("crm_rule: could not read standard input: {error}"))
+        })?,
         Some(text) => text.to_owned(),
     };
     read(&text).map_err(|failure| Failure::new(DATA, failure.words))

@@ -27,7 +27,12 @@ pub const SPECS: &[Spec] = &[
     ("switch", "s", &["switch"], Value),
     ("force", "f", &["force"], Nothing),
     ("batch", "b", &["batch"], Nothing),
-    ("all", "a", &["all"], Refused("the status comes from probes and cannot be uploaded")),
+    (
+        "all",
+        "a",
+        &["all"],
+        Refused("the CIB's status section comes from probes and cannot be uploaded"),
+    ),
     ("validate-with", "v", &["validate-with"], Value),
 ];
 

@@ -49,8 +49,9 @@ pub fn run(words: &[String]) -> Outcome {
     } else if let Some(text) = args.value("xml-text") {
         text.to_owned()
     } else if args.has("xml-pipe") {
-        input::xml("-")
-            .map_err(|error| Failure::new(ERROR, format!("crm_verify: standard input: {error}")))?
+        input::xml("-").map_err(|error| {
+            Failure::new(ERROR, format!("crm_verify: could not read standard input: {error}"))
+        })?
     } else if args.has("live") {
         Source::open()?.text()?
     } else {

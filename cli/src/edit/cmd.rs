@@ -74,7 +74,7 @@ fn variable(id: &str, name: &str) -> String {
 
 /// What stands in the configuration, and in no command.
 fn not_written(id: &str, what: &str) -> String {
-    format!("# not exported: {id}: {what}; no command creates that, so use its XML")
+    format!("# not exported: {id}: {what}; no command creates that, so copy it from the CIB XML")
         .replace('\n', " ")
 }
 
@@ -237,10 +237,12 @@ fn location(c: &Location) -> Vec<String> {
     let resource = match (&c.rsc, &c.rsc_pattern) {
         (Some(id), _) => id.to_string(),
         (None, Some(pattern)) => format!("regexp%{pattern}"),
-        (None, None) => return vec![not_written(&c.id, "a location of several resources")],
+        (None, None) => {
+            return vec![not_written(&c.id, "a location constraint on several resources")];
+        }
     };
     if !c.lifetime.is_empty() || c.rules.len() > 1 {
-        return vec![not_written(&c.id, "a location with several rules")];
+        return vec![not_written(&c.id, "a location constraint with several rules")];
     }
     if let Some(node) = &c.node {
         let words = ["constraint", "location", "add", &c.id, &resource, node].map(str::to_owned);
@@ -253,7 +255,10 @@ fn location(c: &Location) -> Vec<String> {
     }
     let rules = c.rules.iter().map(|rule| {
         let Some(expression) = expression(rule) else {
-            return not_written(&c.id, "a location with a rule that has no command syntax");
+            return not_written(
+                &c.id,
+                "a location constraint with a rule that has no command syntax",
+            );
         };
         let words = ["constraint", "location", &resource, "rule"].map(str::to_owned);
         let options = [

@@ -75,7 +75,8 @@ pub(super) fn no_resource(config: &Config, id: &str) -> UserError {
     if config.templates.iter().any(|template| template.id == id) {
         return UserError::refused(
             format!("'{id}' is a template, but this command needs a resource"),
-            "name a resource that uses it; to change the template, edit the CIB: rota cluster cib FILE",
+            "name a resource that uses the template; to change the template, edit the CIB: rota \
+             cluster cib FILE",
         );
     }
     if let Some(tag) = config.tags.iter().find(|tag| tag.id == id) {

@@ -160,9 +160,10 @@ impl<'a> Reader<'_, 'a> {
                 self.depth -= 1;
                 match self.next("')'")? {
                     ")" => Ok(inner),
-                    other => {
-                        Err(refused(other, "close the bracket before it, or join by 'and' or 'or'"))
-                    }
+                    other => Err(refused(
+                        other,
+                        "close the open bracket, or join the expressions with 'and' or 'or'",
+                    )),
                 }
             }
             "defined" | "not_defined" => {

@@ -178,7 +178,7 @@ fn verify(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
     let errors: String = errors.iter().map(|finding| format!("\n  {finding}")).collect();
     Err(UserError::refused(
         format!("the configuration is invalid:{errors}\n"),
-        "fix that, then verify again",
+        "fix these errors, then verify again",
     ))
 }
 

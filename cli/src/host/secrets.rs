@@ -62,7 +62,7 @@ impl Secret {
         let (mut line, mut stdin) = (Vec::new(), std::io::stdin().lock().take(1 << 20));
         stdin.read_until(b'\n', &mut line)?;
         if stdin.limit() == 0 {
-            return Err(std::io::Error::other("the line exceeds the limit of 1 MiB"));
+            return Err(std::io::Error::other("the input line exceeds the limit of 1 MiB"));
         }
         Self::parse(&line)
     }

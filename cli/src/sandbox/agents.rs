@@ -80,9 +80,9 @@ pub fn configure(
 }
 
 fn parse(document: &str) -> Result<Config, Error> {
-    xml::read(document.as_bytes())
-        .map(|cib| cib.config)
-        .map_err(|error| Error::Refused(format!("the sandbox's own configuration: {error}")))
+    xml::read(document.as_bytes()).map(|cib| cib.config).map_err(|error| {
+        Error::Refused(format!("the sandbox's built-in configuration is invalid: {error}"))
+    })
 }
 
 fn document(place: &Place, crew: Crew, password: &str) -> String {

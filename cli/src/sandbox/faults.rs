@@ -45,7 +45,7 @@ fn ends_of_loss(place: &Place, host: Host) -> Ends {
 }
 
 fn say_it_rejoins() {
-    out!("It is powered on again now and rejoins; '{} status' shows it.", called());
+    out!("The host is powered on again now and rejoins; '{} status' shows it.", called());
 }
 
 /// Stops all processes of a host, as when its kernel hangs.
@@ -120,7 +120,7 @@ pub fn cut(place: &Place, what: &str, rest: &[&str]) -> Result<(), Error> {
         host.name()
     );
     follow.until(&ends)?;
-    out!("'{} mend {}' reconnects them, so that the node can rejoin.", called(), host.name());
+    out!("'{} mend {}' reconnects the cables, so that the node can rejoin.", called(), host.name());
     Ok(())
 }
 

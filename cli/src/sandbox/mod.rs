@@ -91,5 +91,5 @@ fn exec(place: &Place, host: Host, args: &[String]) -> Result<(), Error> {
         .env("ROTA_CONFIG", place.host_dir(host))
         .env(crate::commands::cluster::remote::VARIABLE, format!("{} sandbox exec", me.display()))
         .exec();
-    Err(Error::File(format!("running rota: {error}")))
+    Err(Error::File(format!("could not run rota: {error}")))
 }

@@ -307,7 +307,8 @@ impl Place {
 /// # Errors
 /// When the system does not say.
 pub fn own_program() -> Result<PathBuf, Error> {
-    std::env::current_exe().map_err(|error| Error::File(format!("finding this program: {error}")))
+    std::env::current_exe()
+        .map_err(|error| Error::File(format!("could not find the path of this program: {error}")))
 }
 
 /// An error about a file.

@@ -73,7 +73,9 @@ pub fn on(place: &Place, host: Host) -> Result<(), Error> {
     command.args(["sandbox", "boot", &host.name()]);
     part_of(&mut command, place, &host.name());
     command.stdin(Stdio::null()).stdout(log).stderr(errors);
-    command.spawn().map_err(|error| Error::File(format!("starting {}: {error}", host.name())))?;
+    command
+        .spawn()
+        .map_err(|error| Error::File(format!("could not start {}: {error}", host.name())))?;
     Ok(())
 }
 
@@ -110,7 +112,7 @@ pub fn boot(place: &Place, host: Host) -> Result<(), Error> {
     let program = sibling(host.daemon());
     let error =
         Command::new(&program).args(["supervise", "--config"]).arg(place.host_dir(host)).exec();
-    Err(Error::File(format!("starting {}: {error}", program.display())))
+    Err(Error::File(format!("could not start {}: {error}", program.display())))
 }
 
 /// One hand at a time on the switch.

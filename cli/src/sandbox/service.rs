@@ -40,7 +40,8 @@ pub fn run(words: &[&str]) -> Result<(), Error> {
 /// Runs the service as a process of its own; returns when it listens.
 fn detach(words: &[&str]) -> Result<(), Error> {
     use std::os::unix::process::CommandExt;
-    let failed = |error: std::io::Error| Error::File(format!("starting the service: {error}"));
+    let failed =
+        |error: std::io::Error| Error::File(format!("could not start the service: {error}"));
     let mut child = Command::new(own_program()?)
         .args(["sandbox", "serve"])
         .args(words)
@@ -59,7 +60,7 @@ fn detach(words: &[&str]) -> Result<(), Error> {
         return Ok(());
     }
     child.wait().map_err(failed)?;
-    Err(Error::Refused(format!("the service does not start: {}", line.trim())))
+    Err(Error::Refused(format!("the service failed to start: {}", line.trim())))
 }
 
 /// Whoever started us reads our first line.

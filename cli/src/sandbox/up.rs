@@ -144,7 +144,7 @@ fn start_part(
     first_word: &str,
 ) -> Result<(), Error> {
     use std::os::unix::process::CommandExt;
-    let odd = |error: std::io::Error| Error::File(format!("starting {name}: {error}"));
+    let odd = |error: std::io::Error| Error::File(format!("could not start {name}: {error}"));
     let log = place.dir().join(format!("{name}.log"));
     let log = fs::File::create(&log).map_err(odd)?;
     power::part_of(command, place, CABINET);
@@ -224,7 +224,7 @@ fn output(command: &mut Command) -> Result<String, Error> {
         .env_remove(MARK)
         .stdin(Stdio::null())
         .output()
-        .map_err(|error| Error::File(format!("running rota: {error}")))?;
+        .map_err(|error| Error::File(format!("could not run rota: {error}")))?;
     if done.status.success() {
         return Ok(String::from_utf8_lossy(&done.stdout).into_owned());
     }

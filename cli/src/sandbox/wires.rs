@@ -99,7 +99,8 @@ fn read_cut(word: &str) -> Option<Cut> {
 /// # Errors
 /// When an address is taken.
 pub fn run(place: &Place) -> Result<(), Error> {
-    let odd = |error: std::io::Error| Error::File(format!("the sandbox's cables: {error}"));
+    let odd =
+        |error: std::io::Error| Error::File(format!("the sandbox's network relay failed: {error}"));
     nix::unistd::setsid().map_err(|error| odd(error.into()))?;
     let runtime = crate::host::runtime::here();
     runtime.map_err(odd)?.block_on(serve(place)).map_err(odd)

@@ -296,7 +296,7 @@ impl Asked<'_> {
         }
         // What has only begun counts as active, and may yet fail.
         if let Some((task, node)) = one.pending.as_ref().filter(|(task, _)| task != "monitor") {
-            return Some(format!("is still in its {task} on {node}"));
+            return Some(format!("has not finished its {task} on {node}"));
         }
         // A clone need not run everywhere.
         let runs = all.iter().any(|other| other.id == one.id && other.is_active());
@@ -505,7 +505,7 @@ mod tests {
     fn what_is_being_started_does_not_run_yet() {
         let mut now = view("Started", 0);
         change(&mut now, |web| web.pending = Some(("start".into(), "n1".into())));
-        assert_eq!(judge("move web n1", &now).unwrap_err(), "web is still in its start on n1");
+        assert_eq!(judge("move web n1", &now).unwrap_err(), "web has not finished its start on n1");
     }
 
     fn change(view: &mut View, with: impl FnOnce(&mut Instance)) {

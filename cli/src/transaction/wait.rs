@@ -174,10 +174,12 @@ pub fn stop_first(
         }
         return Ok(true);
     }
-    let why = ended.err().map_or_else(|| "it still runs".to_owned(), |error| error.to_string());
+    let why =
+        ended.err().map_or_else(|| "the resource still runs".to_owned(), |error| error.to_string());
     Err(Error::Unsettled(format!(
-        "{why}. It is now disabled and has no constraints, but is still configured. Fix the cause and delete it \
-         again, or use --force (--dry-run shows whether that fences a node); 'rota history undo' restores it"
+        "{why}. The resource is now disabled and has no constraints, but is still configured. \
+         Fix the cause and delete it again, or use --force (--dry-run shows whether that fences \
+         a node); 'rota history undo' restores it"
     )))
 }
 

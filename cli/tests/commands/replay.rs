@@ -143,7 +143,7 @@ fn a_ban_for_a_while_says_that_it_replaces_one_for_good() {
     let says_so = |rest: &str| {
         let line = format!("rota resource ban c-all {rest}");
         let made = run(&words(&line)[1..], &super::on_file(&shop)).expect("a ban");
-        made.messages.iter().any(|one| one.contains("this replaces cli-ban-c-all-on-n2"))
+        made.messages.iter().any(|one| one.contains("constraint replaces cli-ban-c-all-on-n2"))
     };
     assert!(says_so("n2 lifetime=3s") && says_so("n2 --promoted"));
     assert!(!says_so("n2") && !says_so("n1 lifetime=3s"));

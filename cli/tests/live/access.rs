@@ -53,7 +53,7 @@ fn no_device_takes_its_password_from_where_others_can_read_it() {
     std::fs::write(cluster.path("lent.xml"), document).unwrap();
     cluster.bad(
         "cluster cib-push lent.xml --force",
-        "f takes its password from a place that other users",
+        "f takes its password from a place that users other",
     );
 }
 

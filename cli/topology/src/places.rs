@@ -165,8 +165,8 @@ impl<'a> Places<'a> {
         if count < MEMBERS_MIN {
             let last = part.members.last().map_or(Role::Control, |host| host.role);
             let wrong = format!("the cluster '{}' would have {count} members", part.name);
-            let instead = "it needs at least 3: add hosts, or remove the line so that the control \
-                           hosts do its work";
+            let instead = "a cluster needs at least 3 members: add hosts, or remove the line so that the \
+             control hosts do its work";
             return Err(self.refused(last, wrong, instead));
         }
         for job in part.jobs.iter().filter(|job| self.has_votes(**job)) {
@@ -174,8 +174,8 @@ impl<'a> Places<'a> {
             if count < MEMBERS_MIN {
                 let role = self.role(*job);
                 let wrong = format!("{count} {} hosts are too few for a majority", role_name(role));
-                let instead =
-                    "use at least 3, or remove the line so that the control hosts do its work";
+                let instead = "use at least 3 hosts, or remove the line so that the control hosts do its \
+                     work";
                 return Err(self.refused(role, wrong, instead));
             }
         }
@@ -186,13 +186,17 @@ impl<'a> Places<'a> {
         if host.bmc.is_none() {
             let kind = if host.role == Role::Compute { "remote node" } else { "member" };
             let wrong = format!("{} is a {kind} but has no BMC", host.name);
-            let instead = "add 'bmcs = …' to its line: a lost host's services are recovered only after \
-                 the host has been fenced";
+            let instead = "add 'bmcs = …' to the host's line: a lost host's services are recovered only after \
+             the host has been fenced";
             return Err(self.refused(host.role, wrong, instead));
         }
         if self.site.pdu.is_some() && host.outlet.is_none() {
             let wrong = format!("there is a [pdu], and {} has no outlet on it", host.name);
-            return Err(self.refused(host.role, wrong, "add 'outlets = \"[1-3]\"' to its line"));
+            return Err(self.refused(
+                host.role,
+                wrong,
+                "add 'outlets = \"[1-3]\"' to the host's line",
+            ));
         }
         Ok(())
     }

@@ -204,14 +204,14 @@ impl Site {
             for (word, at) in own.into_iter().flatten() {
                 if let Some(other) = taken.insert(word.to_lowercase(), &host.name) {
                     let wrong = format!("'{word}' is given twice, to {other} and {}", host.name);
-                    return Err(Found::at(at.span(), wrong, "give each host its own"));
+                    return Err(Found::at(at.span(), wrong, "give each host a value of its own"));
                 }
             }
         }
         for vip in &self.vips {
             if let Some(other) = taken.insert(vip.address.to_string(), &vip.id) {
-                let wrong = format!("{} belongs to {other} already", vip.address);
-                return Err(Found::at(vips[&vip.name].span(), wrong, "take a free address"));
+                let wrong = format!("the address {} belongs to {other} already", vip.address);
+                return Err(Found::at(vips[&vip.name].span(), wrong, "choose an unused address"));
             }
         }
         Ok(())
@@ -249,8 +249,12 @@ fn each(written: Option<&Placed>, names: &[String]) -> Result<Vec<Option<String>
     let Some(written) = written else { return Ok(vec![None; names.len()]) };
     let found = all(written)?;
     if found.len() != names.len() {
-        let wrong = format!("{} for {} hosts", found.len(), names.len());
-        return Err(Found::at(written.span(), wrong, "give each host one, in the same order"));
+        let wrong = format!("{} values are given for {} hosts", found.len(), names.len());
+        return Err(Found::at(
+            written.span(),
+            wrong,
+            "give each host one value, in the same order as the host names",
+        ));
     }
     Ok(found.into_iter().map(Some).collect())
 }
@@ -269,7 +273,7 @@ fn hosts_of(role: Role, written: &Hosts) -> Result<Vec<Host>, Found> {
             && outlet.contains([';', ':', '='])
         {
             let wrong = format!("'{outlet}' is not a valid outlet");
-            return Err(Found::at(at.span(), wrong, "write its number or name"));
+            return Err(Found::at(at.span(), wrong, "write the outlet's number or name"));
         }
         let address = address.unwrap_or_default();
         hosts.push(Host { address: parse(&written.addresses, &address)?, name, role, bmc, outlet });
@@ -306,7 +310,7 @@ fn check_name(at: &Placed, name: &str) -> Result<(), Found> {
 }
 
 fn parse(at: &Placed, address: &str) -> Result<Ipv4Addr, Found> {
-    let wrong = || format!("'{address}' is no IPv4 address");
+    let wrong = || format!("'{address}' is not an IPv4 address");
     address.parse().map_err(|_| Found::at(at.span(), wrong(), "write it as 10.3.1.11"))
 }
 
@@ -338,7 +342,11 @@ fn vips(written: &BTreeMap<String, Placed>, networks: &[Network]) -> Result<Vec<
             };
             let Some((_, prefix)) = networks.iter().find(is_in) else {
                 let wrong = format!("{address} is in none of [networks]");
-                return Err(Found::at(text.span(), wrong, "add its network, or correct it"));
+                return Err(Found::at(
+                    text.span(),
+                    wrong,
+                    "add the address's network to [networks], or correct the address",
+                ));
             };
             // RFC 3021: a network of two addresses has neither.
             if *prefix < 31 && [0, u32::MAX << prefix].contains(&(u32::from(address) << prefix)) {

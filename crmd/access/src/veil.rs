@@ -46,8 +46,9 @@ impl std::fmt::Display for Exposed {
         let Self { device, parameter } = self;
         write!(
             f,
-            "{device} takes its {parameter} from a place that other users than root can read: give it its own, or \
-             refer to the {parameter} of another fence device"
+            "{device} takes its {parameter} from a place that users other than root can read: \
+             set the value on the device itself, or refer to the {parameter} of another fence \
+             device"
         )
     }
 }

@@ -118,24 +118,32 @@ impl fmt::Display for Finding {
             Self::Malformed(id) => write!(f, "action {id} is malformed"),
             Self::Circle(id) => write!(f, "action {id} depends on itself"),
             Self::NotOnline { action, node } => {
-                write!(f, "action {action} on {node}, which is offline")
+                write!(f, "action {action} is scheduled on {node}, which is offline")
             }
             Self::StartOnFenced { action, node } => {
-                write!(f, "start {action} on {node}, which is to be fenced")
+                write!(f, "start {action} is scheduled on {node}, which is to be fenced")
             }
             Self::MayBeActive { action, resource, node } => {
-                write!(f, "start {action} of {resource}, which may be active on {node}")
+                write!(
+                    f,
+                    "start {action} is scheduled for {resource}, which may be active on {node}"
+                )
             }
             Self::MayBePromoted { action, resource, node } => {
-                write!(f, "promotion {action} of {resource}, which is promoted on {node}")
+                write!(
+                    f,
+                    "promotion {action} is scheduled for {resource}, which is promoted on {node}"
+                )
             }
             Self::StartOnStandby { action, node } => {
-                write!(f, "start {action} on {node}, which is in standby")
+                write!(f, "start {action} is scheduled on {node}, which is in standby")
             }
             Self::WrongCompany { action, constraint, node } => {
                 write!(f, "start {action} on {node} violates colocation {constraint}")
             }
-            Self::OrderLost { constraint } => write!(f, "order {constraint} is violated"),
+            Self::OrderLost { constraint } => {
+                write!(f, "order constraint {constraint} is violated")
+            }
         }
     }
 }

@@ -152,10 +152,10 @@ pub enum Refused {
     #[error("the change would make the configuration invalid: {}", summary(.0))]
     Invalid(Vec<Finding>),
     /// A text that no document can hold.
-    #[error("this cannot be stored as XML: {0}")]
+    #[error("the change cannot be stored as XML: {0}")]
     Unwritable(crate::xml::Unwritable),
     /// What nobody would act upon, whether forced or not.
-    #[error("refused: {}", summary(.0))]
+    #[error("the change cannot be applied, even with --force: {}", summary(.0))]
     NotBuilt(Vec<Finding>),
     /// An item that was to be removed is not there.
     #[error("there is no '{id}' to remove; it may have been removed already")]

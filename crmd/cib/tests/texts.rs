@@ -94,8 +94,8 @@ fn what_no_document_can_hold_is_refused_with_its_place() {
     let refused = apply(&mut cib, &attribute("foo", set, Lifetime::UntilReboot), NOW);
     assert_eq!(
         refused.map_err(|refused| refused.to_string()),
-        Err("this cannot be stored as XML: attribute 'value' of nvpair \
-             \"status-1-foo\": it contains the character U+001B"
+        Err("the change cannot be stored as XML: attribute 'value' of nvpair \
+             \"status-1-foo\": the value contains the character U+001B"
             .to_owned())
     );
 }

@@ -75,7 +75,7 @@ impl Access {
             return Ok(());
         }
         Err(Status::permission_denied(format!(
-            "this requires permission to {what}; 'rota acl' shows the roles"
+            "this request requires permission to {what}; 'rota acl' shows the roles"
         )))
     }
 

@@ -49,7 +49,7 @@ pub fn start(
         history: settings.state_dir.join("history"),
         key: directory.store_key()?.map(Into::into),
     };
-    Lookout::start(config).context("could not start the observer thread")
+    Lookout::start(config).context("could not start the thread for history, alerts and metrics")
 }
 
 /// Publishes alert failures as private attributes, so that every node's status shows them.

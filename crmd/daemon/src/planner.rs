@@ -40,11 +40,12 @@ impl Planner {
     /// When there can be no further thread.
     pub fn start(inputs: Inputs, kept: PlanInputs) -> Result<Self> {
         let (jobs, asked) = channel();
-        let kept = kept.writer().context("starting the writer of scheduler inputs")?;
+        let kept =
+            kept.writer().context("could not start the thread that saves scheduler inputs")?;
         thread::Builder::new()
             .name("planner".into())
             .spawn(move || work(&asked, &inputs, &kept))
-            .context("starting the scheduler")?;
+            .context("could not start the scheduler")?;
         Ok(Self { jobs, latest: Cell::default() })
     }
 

@@ -158,5 +158,9 @@ fn step_for_resource(
     }
     let why = resource.why.as_deref().unwrap_or("it has failed");
     let cause = why.split(" -> ").next().unwrap_or(why).trim_end();
-    (format!("{id}: {cause}"), "find out what blocks it", format!("rota resource why {id}"))
+    (
+        format!("{id}: {cause}"),
+        "find out what blocks the resource",
+        format!("rota resource why {id}"),
+    )
 }

@@ -298,7 +298,7 @@ fn what_ran_on_behind_a_cut_serves_again_when_its_node_is_back() {
     let step = past.small.members(&[1, 3]);
     assert_eq!(past.text(step), ["n2 was lost", "web became unavailable (n2 was lost)"]);
     let step = past.small.members(&[1, 2, 3]);
-    assert_eq!(past.text(step), ["n2 became a member", "web is available (n2 is back)"]);
+    assert_eq!(past.text(step), ["n2 joined the cluster", "web is available (n2 is back)"]);
     let step = past.small.ended(2, ("web", "monitor", 10_000), 7, 0);
     assert_eq!(past.keep(step).len(), 2, "it is known to have served");
 }
@@ -344,7 +344,7 @@ fn when_all_were_away_services_ended_when_this_host_was_last_awake() {
     let came = at.iter().filter(|(ms, _)| *ms != 20_000).map(|(_, text)| text.as_str());
     assert_eq!(
         came.collect::<Vec<_>>(),
-        ["n1 became a member", "n2 became a member", "n3 became a member"]
+        ["n1 joined the cluster", "n2 joined the cluster", "n3 joined the cluster"]
     );
 }
 

@@ -14,7 +14,7 @@ pub fn replace(path: &Path, content: &[u8]) -> Result<()> {
         private_file(&new)?.write_all(content)?;
         fs::rename(&new, path)
     };
-    write().with_context(|| format!("writing {}", path.display()))
+    write().with_context(|| format!("could not write {}", path.display()))
 }
 
 fn private_file(path: &Path) -> io::Result<File> {
@@ -34,5 +34,5 @@ pub fn replace_durably(path: &Path, content: &[u8]) -> Result<()> {
             None => Ok(()),
         }
     };
-    write().with_context(|| format!("writing {}", path.display()))
+    write().with_context(|| format!("could not write {}", path.display()))
 }

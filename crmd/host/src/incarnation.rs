@@ -119,7 +119,8 @@ fn begin_in(
     let is_first = earlier == 0;
     let start = start_count(&counter)?.unwrap_or(0).max(earlier).saturating_add(1);
     let incarnation = Incarnation { boot, start: StartId(start) };
-    fs::create_dir_all(state_dir).with_context(|| format!("creating {}", state_dir.display()))?;
+    fs::create_dir_all(state_dir)
+        .with_context(|| format!("could not create {}", state_dir.display()))?;
     let line = format!("{:016x} {start} {} {}\n", boot.0, host_boot.kernel, host_boot.init_start);
     let pending = PendingWrite {
         line,
@@ -153,7 +154,7 @@ fn clear_run_dir(run_dir: &Path) -> Result<()> {
         let gone = if path.is_dir() { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
         match gone {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                Err(error).context(format!("removing {}", path.display()))
+                Err(error).context(format!("could not remove {}", path.display()))
             }
             _ => Ok(()),
         }
@@ -163,8 +164,8 @@ fn clear_run_dir(run_dir: &Path) -> Result<()> {
 
 fn host_boot() -> Result<HostBoot> {
     let kernel =
-        fs::read_to_string(KERNEL_BOOT).with_context(|| format!("reading {KERNEL_BOOT}"))?;
-    let stat = fs::read_to_string("/proc/1/stat").context("reading /proc/1/stat")?;
+        fs::read_to_string(KERNEL_BOOT).with_context(|| format!("could not read {KERNEL_BOOT}"))?;
+    let stat = fs::read_to_string("/proc/1/stat").context("could not read /proc/1/stat")?;
     let init_start = start_time(&stat).context("could not parse /proc/1/stat")?;
     Ok(HostBoot { kernel: kernel.trim().to_owned(), init_start })
 }
@@ -179,7 +180,7 @@ fn read(path: &Path) -> Result<Option<String>> {
     match fs::read_to_string(path) {
         Ok(text) => Ok(Some(text)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(error).context(format!("reading {}", path.display())),
+        Err(error) => Err(error).context(format!("could not read {}", path.display())),
     }
 }
 

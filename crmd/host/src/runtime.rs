@@ -27,7 +27,7 @@ pub fn load_executor(run_dir: &Path) -> Result<Option<Vec<u8>>> {
     match fs::read(&path) {
         Ok(bytes) => Ok(Some(bytes)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(error).context(format!("reading {}", path.display())),
+        Err(error) => Err(error).context(format!("could not read {}", path.display())),
     }
 }
 

@@ -14,7 +14,7 @@ pub fn listen(path: &Path, group: Option<&Group>) -> Result<UnixListener> {
     // Clients that wait for a restart must not find the socket missing, or without its permissions.
     let staged = path.with_extension("temp");
     let listener = bind(&staged, group)?;
-    rename(&staged, path).with_context(|| format!("creating {}", path.display()))?;
+    rename(&staged, path).with_context(|| format!("could not create {}", path.display()))?;
     Ok(listener)
 }
 
@@ -22,15 +22,15 @@ fn bind(path: &Path, group: Option<&Group>) -> Result<UnixListener> {
     match remove_file(path) {
         Ok(()) => {}
         Err(error) if error.kind() == ErrorKind::NotFound => {}
-        Err(error) => return Err(error).context(format!("removing {}", path.display())),
+        Err(error) => return Err(error).context(format!("could not remove {}", path.display())),
     }
-    let listener =
-        UnixListener::bind(path).with_context(|| format!("listening on {}", path.display()))?;
+    let listener = UnixListener::bind(path)
+        .with_context(|| format!("could not listen on {}", path.display()))?;
     if let Some(group) = group {
         // If this is not permitted, only root and the daemon's user can connect.
         let _ = chown(path, None, Some(group.gid));
     }
     set_permissions(path, Permissions::from_mode(0o660))
-        .with_context(|| format!("permissions of {}", path.display()))?;
+        .with_context(|| format!("could not set the permissions of {}", path.display()))?;
     Ok(listener)
 }

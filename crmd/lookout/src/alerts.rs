@@ -111,7 +111,7 @@ impl Caller {
             health.ended(&target, ended.as_ref().err().map(|failed| failed.how.as_str()));
             if let Err(Failed { how, said }) = ended {
                 let colon = if said.is_empty() { "" } else { ": " };
-                tracing::warn!(%alert, "its agent failed: {how}{colon}{said}");
+                tracing::warn!(%alert, "the alert agent failed: {how}{colon}{said}");
             }
         });
     }
@@ -155,7 +155,10 @@ struct Failed {
 
 /// Runs an agent, and ends it with all its children if it takes too long.
 async fn run(mut command: Command, timeout: Duration) -> Result<(), Failed> {
-    let unrun = |error| Failed { how: format!("could not run it: {error}"), said: String::new() };
+    let unrun = |error| Failed {
+        how: format!("could not run the alert agent: {error}"),
+        said: String::new(),
+    };
     let mut child = command.spawn().map_err(unrun)?;
     let group = child.id().and_then(|id| i32::try_from(id).ok()).map(Pid::from_raw);
     let (mut stderr, mut words) = (child.stderr.take(), Vec::new());
@@ -174,7 +177,7 @@ async fn run(mut command: Command, timeout: Duration) -> Result<(), Failed> {
         Ok(Err(error)) => error.to_string(),
         Err(_) => {
             end(&mut child, group).await;
-            format!("it timed out after {} s", timeout.as_secs())
+            format!("the alert agent timed out after {} s", timeout.as_secs())
         }
     };
     // Children of it may hold its output open for ever.

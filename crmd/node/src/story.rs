@@ -221,8 +221,8 @@ impl fmt::Display for Story {
             ),
             Self::Refused { key, term, newest } => write!(
                 f,
-                "rejected {key}: it was requested in term {term}, and this node has seen requests \
-                 of term {newest}"
+                "rejected {key}: it was requested by a former DC (term {term}), and this node \
+                 has seen requests of term {newest}"
             ),
             Self::LeftOut { names } => {
                 f.write_str("ignoring configured nodes that have not joined the cluster: ")?;
@@ -271,7 +271,7 @@ fn votes_alone(f: &mut fmt::Formatter<'_>, without: &NodeName) -> fmt::Result {
 }
 
 /// The reason in [`Story::AwaitsPeer`] when a fence device reports that the peer has power.
-pub(crate) const PEER_IS_ON: &str = "it is powered on, but does not respond";
+pub(crate) const PEER_IS_ON: &str = "the peer is powered on, but does not respond";
 
 fn awaits_peer(f: &mut fmt::Formatter<'_>, peer: &NodeName, why: &Text) -> fmt::Result {
     write!(
@@ -308,7 +308,7 @@ fn remotes(f: &mut fmt::Formatter<'_>, nodes: &[NodeName], change: RemoteChange)
         }
         RemoteChange::Left => f.write_str("shut down"),
         RemoteChange::Stopped => {
-            f.write_str("offline, because the resource that it ran in has stopped")
+            f.write_str("offline, because the resource that the guest node ran in has stopped")
         }
         RemoteChange::Network => f.write_str("a network has gone up or down; see 'rota status'"),
     }

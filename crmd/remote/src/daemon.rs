@@ -108,7 +108,8 @@ async fn next(session: Option<&mut Session>) -> session::Event {
 
 fn lock(run_dir: &Path) -> Result<File> {
     let path = run_dir.join("remoted.lock");
-    let file = File::create(&path).with_context(|| format!("creating {}", path.display()))?;
+    let file =
+        File::create(&path).with_context(|| format!("could not create {}", path.display()))?;
     file.try_lock().map_err(|_| anyhow!("another rota-remoted uses {}", run_dir.display()))?;
     Ok(file)
 }
@@ -281,7 +282,7 @@ impl Daemon {
                 self.logged.clear();
                 tracing::info!(%gateway, "connected to the cluster");
             }
-            Notice::GatewayLost(gateway) => tracing::warn!(%gateway, "lost the connection; resources keep running"),
+            Notice::GatewayLost(gateway) => tracing::warn!(%gateway, "lost the connection to the cluster; resources keep running"),
             Notice::Refused(why) => self.warn_once(format!("the cluster refuses this node: {why}")),
             Notice::Fenced => self.warn_once("the cluster considers this node fenced: stopping its resources. Reboot the host to rejoin".to_owned()),
         }

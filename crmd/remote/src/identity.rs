@@ -35,7 +35,7 @@ impl Identity {
             path.display()
         );
         let text = std::fs::read_to_string(&path)
-            .with_context(|| format!("reading {}", path.display()))?;
+            .with_context(|| format!("could not read {}", path.display()))?;
         // The parser's error may quote the key.
         toml::from_str(&text).map_err(|_| {
             anyhow!("{} is damaged; join again with a new token and --force", path.display())

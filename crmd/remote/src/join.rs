@@ -35,12 +35,12 @@ pub fn run(settings: &Settings, token: &str, options: Options) -> Result<ExitCod
     );
     if token == "-" {
         token.clear();
-        std::io::stdin().read_to_string(&mut token).context("reading the token")?;
+        std::io::stdin().read_to_string(&mut token).context("could not read the token")?;
     }
     let line: JoinLine = token.parse()?;
     // The token is used up even if the result cannot be stored.
     let trial = dir.join("remote-identity-trial");
-    std::fs::create_dir_all(dir).with_context(|| format!("creating {}", dir.display()))?;
+    std::fs::create_dir_all(dir).with_context(|| format!("could not create {}", dir.display()))?;
     rota_host::files::replace_durably(&trial, &[0; 8_192])?;
     std::fs::remove_file(trial)?;
     let (key, csr) = rota_settings::Identity::request()?;
@@ -70,7 +70,7 @@ pub fn run(settings: &Settings, token: &str, options: Options) -> Result<ExitCod
         let status = Command::new("systemctl")
             .args([verb, "rota-remoted.service"])
             .status()
-            .context("running systemctl")?;
+            .context("could not run systemctl")?;
         ensure!(
             status.success(),
             "the host has joined, but 'systemctl {verb} rota-remoted' failed"

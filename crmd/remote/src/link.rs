@@ -113,7 +113,11 @@ fn is_rejection(error: &io::Error) -> bool {
 async fn client(connection: Box<dyn Connection>) -> Result<GatewayClient<Channel>> {
     let mut connection = Some(TokioIo::new(connection));
     let once = tower::service_fn(move |_| {
-        std::future::ready(connection.take().ok_or_else(|| anyhow!("the connection has ended")))
+        std::future::ready(
+            connection
+                .take()
+                .ok_or_else(|| anyhow!("the connection to the cluster member was closed")),
+        )
     });
     let channel = Endpoint::from_static("http://gateway").connect_with_connector(once).await?;
     Ok(GatewayClient::new(channel).max_decoding_message_size(MESSAGE_MAX))

@@ -41,7 +41,7 @@ impl Settings {
         let path = config_dir.join("rota-remoted.toml");
         let text = match std::fs::read_to_string(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
-            read => read.with_context(|| format!("reading {}", path.display()))?,
+            read => read.with_context(|| format!("could not read {}", path.display()))?,
         };
         let mut settings: Self =
             toml::from_str(&text).with_context(|| format!("{} is invalid", path.display()))?;

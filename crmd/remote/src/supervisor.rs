@@ -32,7 +32,7 @@ pub fn run(settings: &Settings) -> Result<ExitCode> {
 
 fn run_once(program: &Path, settings: &Settings, signals: &SigSet) -> Result<Option<ExitCode>> {
     let child = Command::new(program).arg("--config").arg(&settings.config_dir).arg("run").spawn();
-    let daemon = Pid::from_raw(child.context("starting the daemon")?.id().cast_signed());
+    let daemon = Pid::from_raw(child.context("could not start the daemon")?.id().cast_signed());
     let mut is_stopping = false;
     loop {
         let signal = signals.wait()?;

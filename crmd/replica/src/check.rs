@@ -16,25 +16,27 @@ pub(crate) fn decode(
     bytes: &[u8],
 ) -> Result<(Envelope, Message), &'static str> {
     if bytes.len() > limits::MESSAGE_BYTES_MAX {
-        return Err("message too large");
+        return Err("a Raft message exceeds the size limit");
     }
-    let mut envelope = Envelope::decode(bytes).map_err(|_| "malformed message envelope")?;
-    let message = envelope.message.take().ok_or("no message")?;
+    let mut envelope =
+        Envelope::decode(bytes).map_err(|_| "a Raft message has a malformed envelope")?;
+    let message = envelope.message.take().ok_or("a Raft envelope contains no message")?;
     if message.from != from || message.to != me || from == me {
-        return Err("wrong sender or receiver");
+        return Err("a Raft message names the wrong sender or receiver");
     }
     check_message(&message)?;
     Ok((envelope, message))
 }
 
 fn check_message(message: &Message) -> Result<(), &'static str> {
-    let kind = MessageType::try_from(message.msg_type).map_err(|_| "unknown kind of message")?;
+    let kind = MessageType::try_from(message.msg_type)
+        .map_err(|_| "a Raft message has an unknown type")?;
     // raft takes a message of term 0 for one of its own.
     if kind == MessageType::Hup || message.term == 0 {
         return Err("a peer sent a Raft message that is only valid locally");
     }
     if message.request_snapshot != 0 || message.priority != 0 {
-        return Err("feature not in use");
+        return Err("a Raft message uses a feature that Rota does not support");
     }
     match kind {
         MessageType::Append => check_entries(message),
@@ -62,7 +64,7 @@ fn check_entries(message: &Message) -> Result<(), &'static str> {
     }
     for entry in &message.entries {
         if Some(entry.index) != index.checked_add(1) || entry.term < term {
-            return Err("entries out of order");
+            return Err("a Raft message has log entries out of order");
         }
         (index, term) = (entry.index, entry.term);
         check_entry(entry)?;
@@ -77,16 +79,18 @@ fn check_entry(entry: &Entry) -> Result<(), &'static str> {
     match EntryType::try_from(entry.entry_type) {
         Ok(EntryType::Normal) => Ok(()),
         Ok(EntryType::ConfChangeV2) => conf_change(&entry.data).map(|_| ()),
-        Ok(EntryType::ConfChange) | Err(_) => Err("unknown kind of entry"),
+        Ok(EntryType::ConfChange) | Err(_) => Err("a Raft log entry has an unknown type"),
     }
 }
 
 /// Decodes and checks a change of membership.
 pub(crate) fn conf_change(data: &[u8]) -> Result<(ConfChange, ChangeContext), &'static str> {
-    let change = ConfChange::decode(data).map_err(|_| "not a change of membership")?;
-    let context = ChangeContext::decode(change.context.as_slice()).map_err(|_| "bad context")?;
+    let change =
+        ConfChange::decode(data).map_err(|_| "could not decode a Raft membership change")?;
+    let context = ChangeContext::decode(change.context.as_slice())
+        .map_err(|_| "could not decode the context of a Raft membership change")?;
     if change.transition != 0 || change.changes.len() > limits::MEMBERS_MAX {
-        return Err("unknown transition");
+        return Err("a Raft membership change is unsupported or too large");
     }
     for single in &change.changes {
         if ChangeType::try_from(single.change_type).is_err() || !is_node(single.node) {
@@ -97,11 +101,12 @@ pub(crate) fn conf_change(data: &[u8]) -> Result<(ConfChange, ChangeContext), &'
 }
 
 fn check_snapshot(message: &Message) -> Result<(), &'static str> {
-    let snapshot = message.snapshot.as_ref().ok_or("the snapshot is missing")?;
-    let meta = snapshot.metadata.as_ref().ok_or("the snapshot has no metadata")?;
-    let conf = meta.conf_state.as_ref().ok_or("the snapshot has no membership")?;
+    let snapshot =
+        message.snapshot.as_ref().ok_or("a Raft snapshot message contains no snapshot")?;
+    let meta = snapshot.metadata.as_ref().ok_or("the Raft snapshot has no metadata")?;
+    let conf = meta.conf_state.as_ref().ok_or("the Raft snapshot has no membership")?;
     if meta.index == 0 || meta.term == 0 || meta.term > message.term {
-        return Err("empty snapshot");
+        return Err("the Raft snapshot is empty");
     }
     check_conf(conf)?;
     body(&snapshot.data).map(|_| ())
@@ -109,10 +114,10 @@ fn check_snapshot(message: &Message) -> Result<(), &'static str> {
 
 /// Decodes and checks the data of a snapshot.
 pub(crate) fn body(data: &[u8]) -> Result<SnapshotBody, &'static str> {
-    let body = SnapshotBody::decode(data).map_err(|_| "malformed snapshot body")?;
+    let body = SnapshotBody::decode(data).map_err(|_| "the Raft snapshot has a malformed body")?;
     match crc32fast::hash(&body.payload) == body.crc {
         true => Ok(body),
-        false => Err("wrong snapshot checksum"),
+        false => Err("the Raft snapshot has a wrong checksum"),
     }
 }
 
@@ -124,7 +129,7 @@ pub(crate) fn check_conf(conf: &ConfState) -> Result<(), &'static str> {
         sorted.sort_unstable();
         sorted.dedup();
         if sorted.len() != set.len() || !set.iter().all(|id| is_node(*id)) {
-            return Err("bad member");
+            return Err("the Raft membership has an invalid member");
         }
     }
     let joint = !conf.voters_outgoing.is_empty();
@@ -134,7 +139,7 @@ pub(crate) fn check_conf(conf: &ConfState) -> Result<(), &'static str> {
     }
     let next = |id: &u64| conf.voters_outgoing.contains(id) && !conf.voters.contains(id);
     if !conf.learners_next.iter().all(next) || (conf.auto_leave && !joint) {
-        return Err("impossible joint membership");
+        return Err("the Raft membership has an invalid joint configuration");
     }
     Ok(())
 }

@@ -11,22 +11,22 @@ pub enum Error {
     #[error("the Raft log store failed")]
     Store(#[from] StoreError),
     /// The store contradicts itself. Nothing was changed; it must be set aside.
-    #[error("store is inconsistent: {0}")]
+    #[error("the Raft log store is inconsistent: {0}")]
     Inconsistent(String),
     /// A leader sent another entry for a place that is committed here. Nothing was changed.
     #[error("the Raft log differs from the leader's at committed index {0}")]
     Diverged(u64),
     /// raft refused its own state. Nothing can be said about memory; the disk is as last synced.
-    #[error("raft refused: {0}")]
+    #[error("the Raft library reported an error: {0}")]
     Raft(String),
     /// `bootstrap` was called on a store that already holds a log. Nothing was changed.
-    #[error("store is not empty")]
+    #[error("the Raft log store is not empty")]
     NotEmpty,
 }
 
 /// The one to ask instead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not the leader")]
+#[error("this node is not the Raft leader")]
 pub struct NotLeader {
     /// Who leads, if known.
     pub leader: Option<NodeId>,
@@ -63,6 +63,6 @@ pub enum Refused {
     #[error("this node cannot be removed: without it the reachable voters are not a majority")]
     WouldLoseQuorum,
     /// See [`crate::limits::VOTERS_MAX`] and [`crate::limits::MEMBERS_MAX`].
-    #[error("too many members")]
+    #[error("the cluster would have too many members")]
     TooMany,
 }

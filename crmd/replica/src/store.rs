@@ -32,13 +32,13 @@ pub struct Bounds {
 pub enum StoreError {
     /// The operating system or the database under it failed. What was written since the last
     /// `sync` may or may not be there.
-    #[error("disk failed: {0}")]
+    #[error("disk I/O failed: {0}")]
     Disk(String),
     /// A record does not verify. The store must not be used any more.
-    #[error("record is damaged: {0}")]
+    #[error("a Raft log record is damaged: {0}")]
     Damaged(String),
     /// Asked for what is not there. A bug of the caller; nothing was changed.
-    #[error("no such entry: {0}")]
+    #[error("the Raft log has no such entry: {0}")]
     Missing(u64),
 }
 

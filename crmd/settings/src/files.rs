@@ -262,7 +262,7 @@ impl Directory {
         })?;
         bytes.try_into().map_err(|bytes: Vec<u8>| Error::Damaged {
             path,
-            why: format!("it has {} bytes instead of 32", bytes.len()),
+            why: format!("the key has {} bytes instead of 32", bytes.len()),
         })
     }
 

@@ -43,7 +43,7 @@ impl JoinLine {
     /// None in practice: the fields always encode.
     pub fn encode(&self) -> Result<String, Error> {
         let bytes = rmp_serde::to_vec(self)
-            .map_err(|e| Error::JoinLine { why: format!("it does not encode: {e}") })?;
+            .map_err(|e| Error::JoinLine { why: format!("the token could not be encoded: {e}") })?;
         Ok(format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(bytes)))
     }
 }
@@ -52,15 +52,14 @@ impl FromStr for JoinLine {
     type Err = Error;
 
     fn from_str(word: &str) -> Result<Self, Error> {
-        let body = word
-            .trim()
-            .strip_prefix(PREFIX)
-            .ok_or_else(|| Error::JoinLine { why: format!("it does not begin with '{PREFIX}'") })?;
-        let bytes = URL_SAFE_NO_PAD
-            .decode(body)
-            .map_err(|_| Error::JoinLine { why: "it is truncated or modified".to_owned() })?;
+        let body = word.trim().strip_prefix(PREFIX).ok_or_else(|| Error::JoinLine {
+            why: format!("the token does not begin with '{PREFIX}'"),
+        })?;
+        let bytes = URL_SAFE_NO_PAD.decode(body).map_err(|_| Error::JoinLine {
+            why: "the token is truncated or modified".to_owned(),
+        })?;
         rmp_serde::from_slice(&bytes)
-            .map_err(|_| Error::JoinLine { why: "it is truncated or modified".to_owned() })
+            .map_err(|_| Error::JoinLine { why: "the token is truncated or modified".to_owned() })
     }
 }
 

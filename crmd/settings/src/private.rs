@@ -19,7 +19,7 @@ const SECRETS: [(&str, u32, &str); 8] = [
     ("node.key", 0o077, ROTATE),
     ("link.key", 0o077, ROTATE),
     ("keys.ring", 0o077, ROTATE),
-    ("store.key", 0o077, "it decrypts the fence device passwords in the Raft log"),
+    ("store.key", 0o077, "that key decrypts the fence device passwords in the Raft log"),
     ("web.key", 0o007, "delete web.key and web.pem; the next start creates new ones"),
     (SETTINGS, 0o007, PASSWORDS),
     (LAST_SETTINGS, 0o007, PASSWORDS),

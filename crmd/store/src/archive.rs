@@ -144,7 +144,7 @@ fn size(key: &[u8], event: &[u8]) -> u64 {
 /// sled panics on some damage.
 fn guarded<T>(act: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
     let done = catch_unwind(AssertUnwindSafe(act));
-    done.unwrap_or_else(|_| Err(Error::damaged("the archive panicked")))
+    done.unwrap_or_else(|_| Err(Error::damaged("the history database panicked")))
 }
 
 fn failed(error: sled::Error) -> Error {

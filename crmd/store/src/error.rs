@@ -5,7 +5,7 @@
 pub enum Error {
     /// The operating system refused or failed. Nothing is known about the data; try again or let
     /// the daemon die. Never a reason to set a store aside.
-    #[error("disk failed: {0}")]
+    #[error("disk I/O failed: {0}")]
     Disk(#[from] std::io::Error),
     /// Another process has it open.
     #[error("the Raft log store is in use by another process")]
@@ -21,9 +21,9 @@ pub enum Error {
     OtherFormat(String),
     /// It is whole, and sealed with another key than the one at hand. It was left as it is.
     #[error(
-        "the store is encrypted with a key that this host does not have, and is left unchanged. Restore store.key \
-         beside rotad.toml. Alternatively, if the other nodes have quorum, move the store away, and this node \
-         resynchronises"
+        "the Raft log store is encrypted with a key that this host does not have, and is left \
+         unchanged. Restore store.key beside rotad.toml. Alternatively, if the other nodes have \
+         quorum, move the store away, and this node resynchronises"
     )]
     OtherKey,
     /// There are [`crate::limits::DAMAGED_MAX`] damaged stores already.

@@ -34,7 +34,7 @@ impl<K: Kv> KvLog<K> {
     pub(crate) fn open(dir: &Path, key: Option<&Key>) -> Result<Self, Error> {
         let kv = Sealed::as_found(K::open(dir)?, key)?;
         let meta =
-            kv.get(value::META)?.ok_or_else(|| Error::damaged("the log header is missing"))?;
+            kv.get(value::META)?.ok_or_else(|| Error::damaged("the Raft log header is missing"))?;
         let meta = value::open_meta(&meta)?;
         let mut log = KvLog { kv, meta, held: VecDeque::new() };
         log.verify_entries()?;
@@ -50,7 +50,7 @@ impl<K: Kv> KvLog<K> {
         self.kv.scan(b"e", b"f", &mut |key, bytes| {
             let next = value::index_of(key)
                 .filter(|index| *index == at + 1)
-                .ok_or_else(|| Error::damaged(format!("no entry follows {at}")))
+                .ok_or_else(|| Error::damaged(format!("the Raft log has a gap after entry {at}")))
                 .and_then(|index| value::open_entry(link, index, bytes));
             match next {
                 Ok((entry, own)) if entry.term >= term => {

@@ -35,8 +35,8 @@ impl Key {
         let mut nonce = [0; NONCE_BYTES];
         getrandom::fill(&mut nonce).map_err(std::io::Error::from)?;
         let sealed = self.0.encrypt(XNonce::from_slice(&nonce), Payload { msg: plain, aad: place });
-        let sealed =
-            sealed.map_err(|_| std::io::Error::other("a record is too long to be encrypted"))?;
+        let sealed = sealed
+            .map_err(|_| std::io::Error::other("a Raft log record is too long to be encrypted"))?;
         Ok(value::with_head(SEALED, 0, &[&nonce, sealed.as_slice()].concat()).0)
     }
 
@@ -54,7 +54,8 @@ impl Key {
             if place == META {
                 Error::OtherKey
             } else {
-                Error::damaged("a record belongs to another store")
+                Error::damaged("a Raft log record could not be decrypted: it is corrupt, or belongs to another \
+                 store")
             }
         })
     }

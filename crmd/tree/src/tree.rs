@@ -61,9 +61,9 @@ impl Element {
             }
         }
         if !open.is_empty() {
-            return Err("the document ends too early".to_owned());
+            return Err("the XML document ends too early".to_owned());
         }
-        root.ok_or_else(|| "there is no element".to_owned())
+        root.ok_or_else(|| "the XML document has no root element".to_owned())
     }
 
     fn started(start: &BytesStart<'_>) -> Result<Self, String> {

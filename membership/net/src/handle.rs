@@ -63,7 +63,7 @@ pub enum Error {
         source: io::Error,
     },
     /// The system gave no random numbers, so nothing can be sealed.
-    #[error("no random numbers: {0}")]
+    #[error("could not get random numbers: {0}")]
     Random(getrandom::Error),
     /// The thread could not be made.
     #[error("the heartbeat thread could not be started")]

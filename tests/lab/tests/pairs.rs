@@ -200,7 +200,7 @@ fn a_restored_sole_voter_waits_for_its_running_peer() {
     restored.power_on().unwrap();
     let waits = || {
         let status = life.cluster.status(restored).unwrap_or_default();
-        Ok(status["warnings"].to_string().contains("it is powered on, but does not respond"))
+        Ok(status["warnings"].to_string().contains("the peer is powered on, but does not respond"))
     };
     rota_lab::wait_until("the restored node says why it waits", SOON, waits).unwrap();
     let confirm = life.cluster.run(restored, "stonith confirm node2 --i-verified-it-is-off");

@@ -48,7 +48,7 @@ pub(super) fn until_ended(members: &[Member], patience: Duration) -> Result<(), 
     let still: Vec<&str> = waits.iter().map(|(member, _)| member.name.as_str()).collect();
     let parts = [
         (still, "resources are still running; see 'rota status' on that node"),
-        (lost, "unreachable from this host, so its resources may still be running"),
+        (lost, "the node is unreachable from this host, so its resources may still be running"),
     ];
     let parts = parts.iter().filter(|(names, _)| !names.is_empty());
     let parts: Vec<String> =

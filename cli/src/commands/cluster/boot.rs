@@ -76,7 +76,7 @@ fn enable(place: &Directory) -> Result<(), Error> {
             return Err(no_systemd("there is no /etc/systemd/system"));
         }
         let program = std::fs::canonicalize(sibling("rotad"))
-            .map_err(|error| Error::File(format!("finding rotad: {error}")))?;
+            .map_err(|error| Error::File(format!("could not find the rotad program: {error}")))?;
         let text = TEXT.replace("/usr/sbin/rotad", &program.to_string_lossy());
         for (name, text) in [(UNITS.0, UNITS.1), (UNIT, &text)] {
             let path = folder.join(name);

@@ -90,6 +90,6 @@ fn spawn(place: &Directory) -> Result<(), Error> {
         .stdout(log)
         .stderr(errors)
         .spawn()
-        .map_err(|error| Error::File(format!("starting {}: {error}", program.display())))?;
+        .map_err(|error| Error::File(format!("could not start {}: {error}", program.display())))?;
     Ok(())
 }

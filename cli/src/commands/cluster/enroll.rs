@@ -79,9 +79,10 @@ fn newcomers<'a>(words: &[&'a str]) -> Result<Vec<Newcomer<'a>>, Error> {
             if matches!(word, "transport" | "totem" | "quorum" | "link" | "crypto" | "compression")
             {
                 return Err(Error::Usage(format!(
-                    "'{word}' takes no options here: every network with an addr= is used (one, if none is given), \
-                     and traffic is always encrypted. Omit it; 'rota cluster timing' changes the failure detection \
-                     time afterwards"
+                    "'{word}' options are not supported by this command: every network with an \
+                     addr= is used (one, if none is given), and traffic is always encrypted. \
+                     Omit them; 'rota cluster timing' changes the failure detection time \
+                     afterwards"
                 )));
             }
             all.push(Newcomer { name: word, links: Vec::new() });
@@ -376,7 +377,9 @@ mod tests {
         {
             assert!(newcomers(&odd.split(' ').collect::<Vec<_>>()).is_err(), "{odd}");
         }
-        let why = newcomers(&["n1", "transport", "knet"]).expect_err("no options").to_string();
+        let why = newcomers(&["n1", "transport", "knet"])
+            .expect_err("options are not supported")
+            .to_string();
         assert!(why.contains("an addr= is used"), "nobody relies on a network that is not: {why}");
     }
 }

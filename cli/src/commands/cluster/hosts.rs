@@ -210,7 +210,7 @@ fn stop_each(
 ) -> Result<(), Error> {
     let asks: Vec<&str> =
         ["cluster", "stop"].into_iter().chain(words.has("--force").then_some("--force")).collect();
-    out!("There is no quorum: each host stops by itself.");
+    out!("There is no quorum: each host stops its own resources, without moving them.");
     let (here, others) = std::thread::scope(|scope| {
         let others = scope.spawn(|| remote::everywhere(others, &asks));
         let here = if here { super::stop(patience) } else { Ok(()) };
@@ -348,7 +348,8 @@ fn until_all(
         let Some(waits) = names.iter().find(|name| !is_done(name)) else { return Ok(()) };
         if Instant::now() > deadline {
             return Err(Error::TimedOut(format!(
-                "{waits} is not {word} after {} s; check 'rota status' on this node and on {waits}",
+                "node {waits} is not {word} after {} s; check 'rota status' on this node and on \
+                 {waits}",
                 patience.as_secs()
             )));
         }

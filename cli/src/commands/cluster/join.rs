@@ -48,7 +48,7 @@ pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
         return Err(take_by_standard_input(word));
     }
     let line: JoinLine = crate::host::input::text("-")
-        .map_err(|error| Error::File(format!("standard input: {error}")))?
+        .map_err(|error| Error::File(format!("could not read the join token: {error}")))?
         .parse()?;
     if is_repeat {
         return super::keep_membership(
@@ -120,7 +120,7 @@ fn take_by_standard_input(line: &str) -> Error {
         Err(anew.arg0(name).args(words).stdin(read).exec())
     };
     match begin() {
-        Err(error) => Error::File(format!("starting 'rota cluster join -': {error}")),
+        Err(error) => Error::File(format!("could not run 'rota cluster join -': {error}")),
         Ok(never) => match never {},
     }
 }
@@ -146,7 +146,7 @@ fn roster(reply: &JoinReply) -> Result<Roster, Error> {
 /// Asks one member after the other. The line names the only authority that is believed.
 fn ask_to_join(line: &JoinLine, request: &JoinRequest) -> Result<JoinReply, Error> {
     let runtime = crate::host::runtime::here()
-        .map_err(|error| Error::File(format!("cannot start: {error}")))?;
+        .map_err(|error| Error::File(format!("could not start the I/O runtime: {error}")))?;
     let mut failures = Vec::new();
     for address in &line.addresses {
         match runtime.block_on(knock(*address, line, request)) {

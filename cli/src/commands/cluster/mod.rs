@@ -216,7 +216,7 @@ fn node_name(given: Option<&str>) -> Result<String, Error> {
     let name = match given {
         Some(name) => name.to_owned(),
         None => nix::unistd::gethostname()
-            .map_err(|error| Error::File(format!("this host's name: {error}")))?
+            .map_err(|error| Error::File(format!("could not read this host's name: {error}")))?
             .to_string_lossy()
             .into_owned(),
     };
@@ -287,7 +287,7 @@ fn own_address() -> Result<IpAddr, Error> {
 /// All addresses of this host, by its interfaces.
 fn own_addresses() -> Result<Vec<IpAddr>, Error> {
     let interfaces = nix::ifaddrs::getifaddrs()
-        .map_err(|error| Error::File(format!("this host's addresses: {error}")))?;
+        .map_err(|error| Error::File(format!("could not list this host's addresses: {error}")))?;
     let addresses = interfaces.filter_map(|interface| interface.address).filter_map(|address| {
         let v4 = address.as_sockaddr_in().map(|v4| IpAddr::V4(v4.ip()));
         v4.or_else(|| address.as_sockaddr_in6().map(|v6| IpAddr::V6(v6.ip())))

@@ -111,7 +111,7 @@ fn ask_at(
     let shell = std::env::var(VARIABLE).unwrap_or_else(|_| ssh());
     let mut shell = shell.split_whitespace();
     let address = address.map(|address| format!("HostName={address}"));
-    let explain = |error: std::io::Error| format!("running ssh: {error}");
+    let explain = |error: std::io::Error| format!("could not run ssh: {error}");
     let mut asked = Command::new(shell.next().unwrap_or("ssh"))
         .args(shell)
         .args(address.iter().flat_map(|address| ["-o", address.as_str()]))

@@ -110,7 +110,9 @@ pub fn node(words: &Words<'_>) -> Result<(), Error> {
     let knows_how = remote::on(&host, &["cluster", "join", "--help"], "");
     knows_how
         .and_then(|help| {
-            help.contains("--anew").then_some(()).ok_or("it runs an older release".into())
+            help.contains("--anew")
+                .then_some(())
+                .ok_or("the node runs an older release of Rota".into())
         })
         .map_err(|why| {
             Error::Refused(format!(
@@ -147,7 +149,7 @@ pub fn node(words: &Words<'_>) -> Result<(), Error> {
 
 fn names<'a>(words: &Words<'a>) -> Result<(&'a str, &'a str), Error> {
     let &[old, new] = words.words() else {
-        return Err(Error::Usage("give the old name and the new one".to_owned()));
+        return Err(Error::Usage("give the node's old name and its new name".to_owned()));
     };
     NodeName::from(new).check().map_err(|why| Error::Usage(why.to_string()))?;
     Ok((old, new))
@@ -213,7 +215,11 @@ fn is_taken(new: &str) -> Error {
 fn say_what_is_left(words: &Words<'_>, config: &Config) -> Result<(), Error> {
     let (old, new) = names(words)?;
     let left = mentions::left(&renamed(words, config)?, old, new);
-    doubt(words, &format!("these may refer to {old}, and must be changed manually"), &left)
+    doubt(
+        words,
+        &format!("these configuration elements may refer to {old}, and must be changed manually"),
+        &left,
+    )
 }
 
 fn doubt(words: &Words<'_>, what: &str, which: &[String]) -> Result<(), Error> {

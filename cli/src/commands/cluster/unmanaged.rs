@@ -27,8 +27,9 @@ pub(super) fn say(report: &StatusReport, goes: impl Fn(&str) -> bool) {
             there.map(|(one, _)| *one).partition(|one| holds_it(one));
         for ResourceReport { id, .. } in blocked {
             out!(
-                "{id} is blocked on {0} and may still run there; outside maintenance mode, {0} cannot leave until it \
-                 stops. Fix it, then: rota resource cleanup {1}",
+                "{id} is blocked on {0} and may still run there; outside maintenance mode, {0} \
+                 cannot leave until the resource stops. Fix the cause, then: rota resource \
+                 cleanup {1}",
                 node.name,
                 rota_ids::leaf(id)
             );

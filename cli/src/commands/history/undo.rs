@@ -91,8 +91,9 @@ fn reverted(client: &mut Client, number: Place, now: &Cib) -> Result<Config, Err
     let all = changes(client, Place::default(), number)?;
     let Some((_, named)) = all.iter().find(|(place, _)| *place == number) else {
         return Err(Error::Refused(format!(
-            "{number} is not a change of the CIB configuration; 'rota history --changes' lists those. To revert a \
-             change of timing, links or names, use 'rota cluster'"
+            "history entry {number} is not a change of the CIB configuration; 'rota history \
+             --changes' lists those. To revert a change of timing, links or names, use 'rota \
+             cluster'"
         )));
     };
     let command = command_of(named);
@@ -112,10 +113,10 @@ fn reverted(client: &mut Client, number: Place, now: &Cib) -> Result<Config, Err
         cib.config = merge(&after, &before, &cib).map_err(|error| {
             Error::Refused(match error {
                 Unmerged::Both(ids) => format!(
-                    "{number} cannot be undone alone: later changes also affect {ids}. \
+                    "change {number} cannot be undone alone: later changes also affect {ids}. \
                      Revert those first, newest first; 'rota history --changes' lists them"
                 ),
-                Unmerged::Refused(why) => format!("{number} cannot be undone: {why}"),
+                Unmerged::Refused(why) => format!("change {number} cannot be undone: {why}"),
             })
         })?;
     }

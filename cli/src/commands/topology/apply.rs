@@ -129,8 +129,8 @@ fn report_hosts(cluster: &Cluster, config: &Config) {
     let pending = pending(cluster, config);
     if !pending.is_empty() {
         out!(
-            "not joined yet: {}. Join them now ('rota cluster token'), then apply the spec again. Until \
-             then, Galera cannot bootstrap after a full outage",
+            "these hosts have not joined yet: {}. Join them now ('rota cluster token'), then \
+             apply the spec again. Until then, Galera cannot bootstrap after a full outage",
             pending.join(" ")
         );
     }
@@ -144,7 +144,10 @@ fn report_hosts(cluster: &Cluster, config: &Config) {
     for device in devices.filter(|one| one.class == Some(AgentClass::Stonith)) {
         let id = &device.id;
         if id.strip_prefix("bmc-").is_some_and(|host| !is_in_spec(host)) {
-            out!("no longer in the spec: {id}. It stays; to remove it: rota stonith delete {id}");
+            out!(
+                "no longer in the spec: {id}. The fence device stays configured; to remove it: rota \
+             stonith delete {id}"
+            );
         }
     }
 }
@@ -294,7 +297,10 @@ fn keep_members(new: &mut Group, old: &Group, planned: &Config) {
         let before = old.members[..at].iter().rev().find_map(place);
         new.members.insert(before.map_or(0, |before| before + 1), member.clone());
         let (id, group) = (&member.id, &new.id);
-        out!("not in the spec: {id} in {group}. It stays; to remove it: rota resource delete {id}");
+        out!(
+            "not in the spec: {id} in {group}. The resource stays configured; to remove it: rota \
+         resource delete {id}"
+        );
     }
 }
 
@@ -320,7 +326,10 @@ fn dropped(tag: &Text, wanted: &[Text], config: &Config) -> Vec<Text> {
     let old = old.into_iter().flat_map(|old| &old.references);
     let dropped: Vec<Text> = old.filter(|id| !wanted.contains(id)).cloned().collect();
     for id in &dropped {
-        out!("no longer in the spec: {id}. It stays; to remove it: rota resource delete {id}");
+        out!(
+            "no longer in the spec: {id}. The resource stays configured; to remove it: rota resource \
+         delete {id}"
+        );
     }
     dropped
 }

@@ -98,5 +98,8 @@ fn output(program: &str, arguments: &[&str]) -> Result<String, String> {
         return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
     }
     let errors = String::from_utf8_lossy(&output.stderr);
-    Err(format!("{program}: {}", errors.lines().next().unwrap_or("failed without a message")))
+    Err(format!(
+        "{program}: {}",
+        errors.lines().next().unwrap_or("the command failed without a message")
+    ))
 }

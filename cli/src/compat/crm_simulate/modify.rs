@@ -80,7 +80,9 @@ pub fn modify(cib: &mut Cib, change: &Change, now: WallTime) -> Result<String, S
             format!("Activating ticket {ticket}")
         }
         Change::Inject(spec) => {
-            let (key, node, rc) = spec_of(spec).ok_or_else(|| format!("cannot read '{spec}'"))?;
+            let (key, node, rc) = spec_of(spec).ok_or_else(|| {
+                format!("cannot read '{spec}' as RESOURCE_OPERATION_INTERVAL@NODE=RC")
+            })?;
             need(cib, &node, now)?;
             let more = simulate::inject(cib, &key, &node, rc, now);
             let mut text = format!("Injecting {spec} into the configuration");

@@ -115,8 +115,14 @@ impl Request {
                 "standby" => Change::TicketStandby,
                 "activate" => Change::TicketActivate,
                 "op-fail" => {
-                    let failure = spec_of(value)
-                        .ok_or_else(|| wrong(USAGE, &format!("cannot read '{value}'")))?;
+                    let failure = spec_of(value).ok_or_else(|| {
+                        wrong(
+                            USAGE,
+                            &format!(
+                                "cannot read '{value}' as RESOURCE_OPERATION_INTERVAL@NODE=RC"
+                            ),
+                        )
+                    })?;
                     request.failures.push(failure);
                     continue;
                 }

@@ -55,7 +55,8 @@ pub const SPECS: &[Spec] = &[
     ("html-title", "", &["html-title"], Refused("there is no HTML output")),
 ];
 
-const IN_CIB: &str = "devices and levels exist only in the CIB; see 'rota help stonith'";
+const IN_CIB: &str =
+    "fence devices and fencing levels exist only in the CIB; see 'rota help stonith'";
 
 const COMMANDS: &[&str] = &[
     "fence",

@@ -18,7 +18,7 @@ pub enum Refused {
     )]
     Older,
     /// It is none, or is written in the way of old releases.
-    #[error("a patch is a <diff format=\"2\">, as crm_diff writes it")]
+    #[error("unsupported patch format: expected a <diff format=\"2\">, as crm_diff writes it")]
     Format,
     /// Something that is to be made is there already.
     #[error("a <{0}> with this id already exists")]

@@ -24,7 +24,7 @@ fn with_action<'a>(given: &[&'a str]) -> Result<(&'a str, &'a str), UserError> {
         [resource] => Ok(("start", resource)),
         [action @ ("start" | "stop" | "promote" | "demote"), resource] => Ok((action, resource)),
         [action, _] => Err(UserError::refused(
-            format!("'{action}' is not a valid action that can be ordered"),
+            format!("'{action}' is not a valid action for an order constraint"),
             "write start, stop, promote or demote",
         )),
         _ => Err(UserError::Form),

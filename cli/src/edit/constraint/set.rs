@@ -84,7 +84,7 @@ fn set(resources: Vec<&str>, options: &[&str], kind: Kind) -> Result<ResourceSet
         Some(action @ ("start" | "stop" | "promote" | "demote")) => Some(action.into()),
         Some(other) => {
             return Err(UserError::refused(
-                format!("'{other}' is not a valid action that can be ordered"),
+                format!("'{other}' is not a valid action for an order constraint"),
                 "write start, stop, promote or demote",
             ));
         }

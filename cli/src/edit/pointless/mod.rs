@@ -168,7 +168,11 @@ fn dates(rule: &Rule, found: &mut Vec<String>) {
         match condition {
             Condition::Rule(inner) => dates(inner, found),
             Condition::Date(test) => {
-                found.extend(never(test).map(|why| format!("'{}' is never true: {why}", test.id)));
+                found.extend(
+                    never(test).map(|why| {
+                        format!("the date expression '{}' is never true: {why}", test.id)
+                    }),
+                );
             }
             Condition::Attribute(_) | Condition::Resource { .. } | Condition::Operation { .. } => {}
         }
@@ -180,7 +184,7 @@ fn never(test: &DateTest) -> Option<String> {
     if let (Some(start), Some(end)) = (&test.start, &test.end)
         && date::parse(start, &zone::UTC)? > date::parse(end, &zone::UTC)?
     {
-        return Some(format!("{start} is after {end}; write the earlier one first"));
+        return Some(format!("{start} is after {end}; write the earlier date first"));
     }
     test.spec.iter().flatten().find_map(|(name, range)| {
         let (_, possible) = CALENDAR.iter().find(|(known, _)| known == name)?;
@@ -191,8 +195,9 @@ fn never(test: &DateTest) -> Option<String> {
             (Ok(low), Ok(high)) => low.max(first) <= high.min(last),
             _ => false,
         };
-        let advice =
-            format!("{name} run from {first} to {last}; a range must begin with the lower value");
+        let advice = format!(
+            "valid {name} run from {first} to {last}; a range must begin with the lower value"
+        );
         (!fits).then(|| format!("{name}={range}; {advice}"))
     })
 }

@@ -47,7 +47,7 @@ fn on_fail(resource: &str, op: &Operation) -> Option<String> {
     let word = option(op, "on-fail")?;
     let why = match word.as_str() {
         "demote" if !is_of_promoted => {
-            "it applies only to promote, and to a monitor with role=Promoted"
+            "that setting applies only to promote, and to a monitor with role=Promoted"
         }
         "stop" | "standby" if op.name == "stop" => {
             "a failed stop leads to fencing, or blocks the resource"

@@ -33,7 +33,7 @@ pub(super) fn clone(
         Resource::Clone(_) | Resource::Bundle(_) => {
             return Err(UserError::refused(
                 format!("'{id}' is a clone or a bundle already"),
-                "change it with: rota resource meta",
+                "change its options with: rota resource meta",
             ));
         }
     };
@@ -94,7 +94,8 @@ pub(super) fn unclone(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErr
     };
     if work.context.local_node.is_some() {
         work.remark(
-            "all running instances stop and one starts again, not necessarily on the promoted node",
+            "when the clone is removed, all running instances stop and one starts again, not \
+             necessarily on the promoted node",
         );
     }
     for remark in refs::demote(&mut work.config, &clone_id) {

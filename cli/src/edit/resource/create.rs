@@ -315,7 +315,7 @@ fn into_bundle(work: &mut Work<'_>, primitive: Primitive, given: &[&str]) -> Res
         if let Some(inside) = &bundle.primitive {
             return Err(UserError::refused(
                 format!("bundle '{bundle_id}' has a resource already: '{}'", inside.id),
-                "delete that one first, or use another bundle",
+                "delete that resource first, or use another bundle",
             ));
         }
         bundle.primitive = Some(primitive);

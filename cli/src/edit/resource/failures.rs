@@ -115,7 +115,7 @@ pub(in super::super) fn cleanup(
         resources.extend(named);
     }
     if resources.is_empty() {
-        work.remark("there is nothing to clear");
+        work.remark("there is nothing to clear: no resource matches");
     }
     if let Some(warning) = meant.misses(work.context.cib, &resources) {
         work.remark(warning);

@@ -104,7 +104,10 @@ pub(super) fn add(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
         moving.push(movable(&work.config, id)?.clone());
     }
     if moving.iter().any(|p| p.class == Some(rota_cib::resource::AgentClass::Stonith)) {
-        return Err(UserError::refused("fence devices cannot be in groups", "leave them out"));
+        return Err(UserError::refused(
+            "fence devices cannot be in groups",
+            "leave the fence devices out of the group",
+        ));
     }
     if !exists(&work.config, group) {
         let mut ids = work.ids();
@@ -192,7 +195,7 @@ pub(super) fn remove(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErro
                 _ => {
                     return Err(UserError::refused(
                         format!("group '{id}' is cloned, and a clone has one member only"),
-                        "unclone it first, or leave one member in the group",
+                        "unclone the group first, or leave one member in the group",
                     ));
                 }
             }

@@ -297,7 +297,7 @@ fn utilization(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
         find::Found::Group(_) | find::Found::Clone(_) | find::Found::Bundle(_) => {
             Err(UserError::refused(
                 format!("'{id}' is not a primitive resource"),
-                "set the utilization of its members",
+                "set the utilization of its member resources instead",
             ))
         }
     }

@@ -221,7 +221,7 @@ fn check_intervals(all: &[Complete]) -> Result<(), UserError> {
                     "two '{}' operations have the interval {}",
                     operation.name, operation.interval
                 ),
-                "give each of them an interval of its own",
+                "give each operation an interval of its own",
             ));
         }
     }
@@ -270,7 +270,7 @@ fn primitive_only<'c>(
         Found::Primitive(primitive) => Ok(primitive),
         Found::Group(_) | Found::Clone(_) | Found::Bundle(_) => Err(UserError::refused(
             format!("'{id}' has no operations of its own"),
-            "name one of its members",
+            "name one of its member resources",
         )),
     }
 }
@@ -284,8 +284,11 @@ fn check_free(resource: &str, known: &[Operation], new: &Complete) -> Result<(),
     match same {
         None => Ok(()),
         Some(same) => Err(UserError::refused(
-            format!("'{resource}' has a '{}' with that interval: '{}'", same.name, same.id),
-            "give another interval, or remove that one first",
+            format!(
+                "'{resource}' already has a '{}' operation with that interval: '{}'",
+                same.name, same.id
+            ),
+            "give another interval, or remove the existing operation first",
         )),
     }
 }

@@ -86,7 +86,7 @@ pub(super) fn move_away(
             let ban = ban_id(asked.resource, node);
             if work.config.constraints.iter().any(|constraint| constraint.id() == &ban) {
                 work.config.constraints.retain(|constraint| constraint.id() != &ban);
-                work.remark(format!("this lifts the ban of '{}' from {node}", asked.resource));
+                work.remark(format!("the move lifts the ban of '{}' from {node}", asked.resource));
             }
             let id = Text::from(format!("cli-prefer-{}", asked.resource));
             put(work, &id, &asked, node, Score::INFINITY);
@@ -168,7 +168,7 @@ fn check_alone(work: &Work<'_>, resource: &str) -> Result<(), UserError> {
     }
     let others: Vec<&str> = others.iter().map(Text::as_str).collect();
     Err(UserError::refused(
-        format!("this would also affect {}", others.join(", ")),
+        format!("the move would also affect {}", others.join(", ")),
         "omit --strict to do it anyway",
     ))
 }
@@ -219,13 +219,13 @@ fn ban_here(work: &mut Work<'_>, asked: &Asked<'_>) -> Result<Text, UserError> {
             [] => {
                 return Err(UserError::refused(
                     format!("'{}' is not running", asked.resource),
-                    "name the node that it should leave",
+                    "name the node that the resource should leave",
                 ));
             }
             several => {
                 return Err(UserError::refused(
                     format!("'{}' runs on {}", asked.resource, several.join(", ")),
-                    "name the node that it should leave",
+                    "name the node that the resource should leave",
                 ));
             }
         },
@@ -262,7 +262,7 @@ pub(super) fn put(work: &mut Work<'_>, id: &Text, asked: &Asked<'_>, node: &str,
         _ => false,
     };
     if work.config.constraints.iter().any(outlasts) {
-        work.remark(format!("this replaces {id}, which had no lifetime"));
+        work.remark(format!("the new constraint replaces {id}, which had no lifetime"));
     }
     work.config.constraints.retain(|constraint| constraint.id() != id);
     work.config.constraints.push(Constraint::Location(location));

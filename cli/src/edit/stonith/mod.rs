@@ -205,7 +205,7 @@ fn create(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
     if sections.clone.is_some() || sections.group.is_some() || sections.bundle.is_some() {
         return Err(UserError::refused(
             "fence devices cannot be in clones, groups or bundles",
-            "omit that: every node can use a fence device",
+            "omit the clone, group or bundle: every node can use a fence device",
         ));
     }
     let agent = agent.strip_prefix("stonith:").unwrap_or(agent);

@@ -118,12 +118,12 @@ fn passwords(spec: &Document) -> Result<BTreeMap<String, String>, Found> {
         }
         if password.get_ref().is_empty() {
             let wrong = format!("the password of '{account}' is empty");
-            return Err(Found::at(password.span(), wrong, "set it, or remove the line"));
+            return Err(Found::at(password.span(), wrong, "set a password, or remove the line"));
         }
         // oslo.messaging decodes it, and does not encode it again for the connection.
         if account == RABBITMQ && password.get_ref().contains('/') {
             let wrong = "OpenStack cannot use a RabbitMQ password that contains '/'";
-            return Err(Found::at(password.span(), wrong, "choose one without it"));
+            return Err(Found::at(password.span(), wrong, "choose a password without '/'"));
         }
         // These would need percent-encoding, on which 'keystone-manage db_sync' fails.
         let is_plain = |c: char| c.is_ascii_graphic() && !"@%\\'\"".contains(c);
@@ -143,7 +143,7 @@ fn volumes(spec: &Document) -> Result<(String, Vec<String>), Found> {
     let host = cinder.host.as_ref().unwrap_or(&spec.name);
     if !spec.openstack.contains(&Service::Cinder) {
         let at = cinder.backends.as_ref().unwrap_or(host).span();
-        let instead = "add \"cinder\" to it, or remove [cinder]";
+        let instead = "add \"cinder\" to 'openstack', or remove [cinder]";
         return Err(Found::at(
             at,
             "[cinder] is set, but 'openstack' does not list Cinder",

@@ -103,14 +103,14 @@ fn check_unit_names(spec: &Document) -> Result<(), Found> {
         && !spec.openstack.contains(&Service::Neutron)
     {
         let wrong = "[neutron] is set, but 'openstack' does not list Neutron";
-        let instead = "add \"neutron\" to it, or remove [neutron]";
+        let instead = "add \"neutron\" to 'openstack', or remove [neutron]";
         return Err(Found::at(neutron.backend.span(), wrong, instead));
     }
     for (name, unit) in &spec.units {
         let is_additional = spec.services.keys().any(|service| service.get_ref() == name);
         if !is_additional && !catalog::names().any(|known| known == name) {
             let known = catalog::names().collect::<Vec<_>>().join(", ");
-            let instead = format!("define it in [services.{name}], or use one of {known}");
+            let instead = format!("define the service in [services.{name}], or use one of {known}");
             return Err(Found::at(
                 unit.span(),
                 format!("'{name}' is not a known service"),
@@ -121,7 +121,11 @@ fn check_unit_names(spec: &Document) -> Result<(), Found> {
             check_name(unit, unit.get_ref())?;
         } else if is_additional || INFRASTRUCTURE.contains(&name.as_str()) {
             let wrong = format!("'{name}' cannot be omitted");
-            return Err(Found::at(unit.span(), wrong, "give its unit's name, or remove the line"));
+            return Err(Found::at(
+                unit.span(),
+                wrong,
+                "give the name of the service's systemd unit, or remove the line",
+            ));
         }
     }
     Ok(())
@@ -172,7 +176,11 @@ fn additional(spec: &Document, name: &Placed, settings: &ServiceSettings) -> Res
     }
     if catalog::names().any(|known| known == text) {
         let wrong = format!("the built-in service '{text}' is not enabled");
-        return Err(Found::at(name.span(), wrong, "check 'openstack' and [units], or remove this"));
+        return Err(Found::at(
+            name.span(),
+            wrong,
+            "check 'openstack' and [units], or remove this service's section",
+        ));
     }
     let job = match settings.role.as_ref().map(|role| *role.get_ref()) {
         Some(Role::Control) => Job::Api,
@@ -214,7 +222,10 @@ fn adjust(unit: &mut Unit, name: &Placed, settings: &ServiceSettings) -> Result<
     let Some(port) = &mut unit.port else {
         let is_http = settings.public.is_some() || settings.check.is_some();
         if is_http || !settings.haproxy.is_empty() || own.request.or(own.drain).is_some() {
-            return refuse("has HTTP settings but no port", "set 'port', or remove them");
+            return refuse(
+                "has HTTP settings but no port",
+                "set 'port', or remove the HTTP settings",
+            );
         }
         return Ok(());
     };

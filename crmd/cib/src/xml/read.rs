@@ -98,7 +98,11 @@ fn read_document(text: &str, ids: Ids) -> Read<Cib> {
             cib.status = status::status(doc, &section)?;
             Ok(())
         }
-        _ => doc.unknown(&section, "cib", "it has a 'configuration' and a 'status'"),
+        _ => doc.unknown(
+            &section,
+            "cib",
+            "the 'cib' element may contain a 'configuration' and a 'status'",
+        ),
     })?;
     doc.end()?;
     upgrade(&mut cib);
@@ -160,8 +164,8 @@ fn configuration<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Config> {
             _ => doc.unknown(
                 &section,
                 "configuration",
-                "its sections are crm_config, nodes, \
-                 resources, constraints, fencing-topology, tags, acls, alerts and defaults",
+                "the valid sections are crm_config, nodes, resources, constraints, \
+                 fencing-topology, tags, acls, alerts and defaults",
             )?,
         }
         Ok(())

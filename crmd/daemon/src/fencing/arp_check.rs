@@ -121,7 +121,7 @@ impl ArpCheck {
 async fn dry_run(peers: &Peers, peer: NodeId, sight: Sight) -> Result<Targets, &'static str> {
     let named = move || addresses(&fences::devices(&sight.state, now().wall, &sight.zone));
     let named = spawn_blocking(named).await.ok().flatten().filter(|named| !named.is_empty());
-    let named = named.ok_or("there is no fence device, or one has no 'ip'")?;
+    let named = named.ok_or("there is no fence device, or a fence device has no 'ip' parameter")?;
     let mut devices = BTreeSet::new();
     for name in &named {
         devices.insert(

@@ -44,7 +44,9 @@ pub async fn run(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> Ag
                 }
                 listed = Some(found.hosts);
             }
-            Err(error) => reason = format!("could not list its targets: {error}").into(),
+            Err(error) => {
+                reason = format!("could not list the fence device's targets: {error}").into()
+            }
         }
     }
     AgentOutcome {

@@ -183,7 +183,9 @@ impl DeviceChecker {
         };
         let found = found.map_err(|_| Status::deadline_exceeded("the device check timed out"))?;
         let found = found.map_err(|status| match status.code() {
-            tonic::Code::Unimplemented => Status::unimplemented("it runs an older Rota"),
+            tonic::Code::Unimplemented => {
+                Status::unimplemented("the node runs an older Rota without this check")
+            }
             _ => status,
         })?;
         for Look { device, concerns, .. } in found.iter().filter(|look| !look.concerns.is_empty()) {

@@ -120,7 +120,7 @@ fn run_with_runtime(directory: Directory, settings: Settings) -> Result<ExitCode
         .thread_name("io")
         .enable_all()
         .build()
-        .context("starting the runtime")?;
+        .context("could not start the I/O runtime")?;
     priority::raise("event loop");
     // This runs on the only worker, which carries the peer messages. The blocking threads keep normal priority.
     runtime.spawn(async { priority::raise("peer I/O thread") });

@@ -32,13 +32,15 @@ pub fn run(config: &Path) -> Result<ExitCode> {
                  running");
             None
         }
-        Err(error) => return Err(error).with_context(|| format!("opening {}", config.display())),
+        Err(error) => {
+            return Err(error).with_context(|| format!("could not open {}", config.display()));
+        }
     };
     rotation::start().context("could not start log rotation")?;
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
-        .context("starting the runtime")?;
+        .context("could not start the I/O runtime")?;
     runtime.block_on(keep_alive(config))
 }
 
@@ -66,7 +68,7 @@ async fn keep_alive(config: &Path) -> Result<ExitCode> {
         let mut is_stopping = false;
         let status = loop {
             tokio::select! {
-                status = daemon.wait() => break status.context("waiting for the daemon")?,
+                status = daemon.wait() => break status.context("could not wait for the daemon")?,
                 _ = terminate.recv() => {
                     is_stopping = true;
                     forward(&daemon, Signal::SIGTERM);

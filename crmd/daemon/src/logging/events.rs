@@ -18,7 +18,7 @@ pub fn membership(report: &Report, cluster: &ClusterState) {
         Report::PeerLost { peer, silent_for, reason, .. } => {
             let cause = match reason {
                 LostReason::Silent => format!("no heartbeat for {} ms", silent_for.as_millis()),
-                LostReason::Stalled => "its event loop has stalled".to_owned(),
+                LostReason::Stalled => "the event loop of its daemon has stalled".to_owned(),
                 LostReason::Restarting => "its daemon keeps restarting".to_owned(),
             };
             tracing::warn!("{} is lost: {cause}", name(peer));

@@ -296,11 +296,11 @@ impl Findings {
         (!report.quorum && !lost.is_empty() && left.len() <= lost.len()).then(|| {
             let names: Vec<&str> = lost.iter().map(|node| node.name.as_str()).collect();
             format!(
-                "{} have lost their logs, and the other nodes are not a majority, so no leader \
-                 can be elected. If a disk is not mounted there ('findmnt -T /var/lib/rota'): \
-                 'rota cluster stop', mount it, 'rota cluster start'. Only if the logs are \
-                 permanently lost: stop those hosts, run 'rota cluster recover' here, then 'rota \
-                 cluster destroy' and 'rota cluster join' there",
+                "{} have lost their Raft logs, and the other nodes are not a majority, so no \
+                 leader can be elected. If a disk is not mounted there ('findmnt -T \
+                 /var/lib/rota'): 'rota cluster stop', mount it, 'rota cluster start'. Only if \
+                 the logs are permanently lost: stop those hosts, run 'rota cluster recover' \
+                 here, then 'rota cluster destroy' and 'rota cluster join' there",
                 names.join(" and ")
             )
             .into()

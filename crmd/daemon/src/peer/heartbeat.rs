@@ -35,7 +35,8 @@ pub fn start(
         lock_memory: true,
     };
     let report = Box::new(move |report| inputs.send(Input::Event(Event::Membership(report))));
-    let handle = rota_membership_net::start(config, report).context("starting heartbeats")?;
+    let handle =
+        rota_membership_net::start(config, report).context("could not start heartbeats")?;
     tracing::info!(privileges = ?handle.privileges(), "heartbeats started");
     links::log_missing_addresses(settings.listen());
     Ok(handle)

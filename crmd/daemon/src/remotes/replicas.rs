@@ -99,7 +99,9 @@ impl Replicas {
         }
         match self.serve(name) {
             Ok(()) => drop(listening.insert(name.clone())),
-            Err(error) => tracing::error!("could not listen for the replica {name}: {error:#}"),
+            Err(error) => {
+                tracing::error!("could not listen for the bundle replica {name}: {error:#}")
+            }
         }
     }
 
@@ -107,7 +109,8 @@ impl Replicas {
         let dir = self.dir.join(name.as_str());
         rota_settings::private::state_dir(&dir)?;
         // A socket's path is limited to 108 bytes.
-        let opened = std::fs::File::open(&dir).context("opening its directory")?;
+        let opened = std::fs::File::open(&dir)
+            .context("could not open the bundle replica's socket directory")?;
         let short = format!("/proc/self/fd/{}/{SOCKET}", std::os::fd::AsRawFd::as_raw_fd(&opened));
         let connections =
             UnixListenerStream::new(rota_host::socket::listen(Path::new(&short), None)?);

@@ -25,7 +25,7 @@ impl Digester {
         thread::Builder::new()
             .name("digest".into())
             .spawn(move || work(&queue, &inputs, &state_dir))
-            .context("could not start the digest thread")?;
+            .context("could not start the thread that computes checksums of the cluster state")?;
         Ok(Self(jobs))
     }
 

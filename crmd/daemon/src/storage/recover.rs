@@ -50,7 +50,7 @@ pub fn run(config: &Path, options: Options) -> Result<ExitCode> {
     let Opened::Ready(store) = opened? else {
         bail!("this host has no usable Raft log; try another surviving host");
     };
-    let found = rota_replica::salvage(&store).context("reading the log")?;
+    let found = rota_replica::salvage(&store).context("could not read the Raft log")?;
     drop(store);
     let (me, at) = (settings.node_id, now().wall);
     let (state, gone) = ClusterState::survivor(&found.snapshot, &found.entries, me, at)?;

@@ -74,7 +74,7 @@ pub fn verify(state_dir: &Path, opened: &Opened<Store>) -> Result<()> {
         read_all(store)?;
     }
     let marker = marker(state_dir);
-    std::fs::remove_file(&marker).with_context(|| format!("removing {}", marker.display()))
+    std::fs::remove_file(&marker).with_context(|| format!("could not remove {}", marker.display()))
 }
 
 /// Records the cluster's feature level.

@@ -106,7 +106,7 @@ impl Account {
             outages.extend(blind_ms.map(|ms| Outage::unseen(ms, None)));
         }
         if !known && !serves_now {
-            let why = "it has not been available since the history began".into();
+            let why = "the resource has not been available since the history began".into();
             outages.push(Outage { from_ms: since_ms, to_ms: None, why, wanted: true });
         }
         Self { since_ms, until_ms, outages }.within()

@@ -24,7 +24,7 @@ impl fmt::Display for What {
             }
             Self::Node { node, how } => {
                 let how = match how {
-                    Passage::Came => "became a member",
+                    Passage::Came => "joined the cluster",
                     Passage::Restarted => "restarted rotad",
                     Passage::Left => "left",
                     Passage::Lost => "was lost",

@@ -108,7 +108,7 @@ pub enum Unknown {
     #[error("the web UI has no such command; 'rota help' lists those of the command line")]
     Command,
     /// Names are missing, too many, or none.
-    #[error("that is not a valid name of a node, a resource or a change")]
+    #[error("the command needs a valid node name, resource id or change number")]
     Names,
     /// There is no plan of it.
     #[error("this command has no preview")]

@@ -245,11 +245,13 @@ impl Peer {
             self.debts.iter().find(|(_, debt)| clock.saturating_sub(debt.since) >= answers_within);
         match debt {
             // Without a seat nothing of the log is owed, and nothing is given either.
-            _ if !self.has_seat && silent => Some("it is not a Raft member"),
-            _ if silent => Some("it does not answer Raft messages"),
-            _ if self.has_seat && stands => Some("it does not acknowledge Raft log entries"),
-            Some((Question::Order(_), _)) => Some("it does not acknowledge an action request"),
-            Some((Question::Sync(_), _)) => Some("it does not report its in-flight actions"),
+            _ if !self.has_seat && silent => Some("the node is not a Raft member"),
+            _ if silent => Some("the node does not answer Raft messages"),
+            _ if self.has_seat && stands => Some("the node does not acknowledge Raft log entries"),
+            Some((Question::Order(_), _)) => {
+                Some("the node does not acknowledge an action request")
+            }
+            Some((Question::Sync(_), _)) => Some("the node does not report its in-flight actions"),
             None => None,
         }
     }

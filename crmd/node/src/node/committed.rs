@@ -151,7 +151,7 @@ impl<S: LogStore> Node<S> {
         if is_panic || self.awaits_watchdog_reset() {
             self.todo.push(Effect::ResetHost);
         }
-        let why = "the cluster has fenced this node, which must not continue";
+        let why = "the cluster has fenced this node, so its daemon is exiting";
         self.todo.push(Effect::Die(why.into()));
     }
 

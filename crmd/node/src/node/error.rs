@@ -6,7 +6,7 @@ use rota_replica as replica;
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The log failed.
-    #[error("the replicated log failed")]
+    #[error("an operation on the Raft log failed")]
     Replica(#[from] replica::Error),
     /// The log holds something that this version cannot read.
     #[error(

@@ -19,8 +19,8 @@ use crate::state::Answer;
 const FINALIZE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The refusal of a feature that release bbe5289 lacks.
-pub(super) const NOT_FINALIZED: &str =
-    "this needs a newer feature level: upgrade all nodes, then run 'rota upgrade finalize'";
+pub(super) const NOT_FINALIZED: &str = "this request needs a newer feature level: upgrade all nodes, then run 'rota upgrade \
+     finalize'";
 
 impl<S: LogStore> Node<S> {
     /// Limits the feature level that this node supports. For simulations of mixed clusters.

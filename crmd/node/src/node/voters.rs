@@ -359,7 +359,8 @@ impl<S: LogStore> Node<S> {
             return;
         }
         if let Err(error) = self.replica.renumber(replica::StoreId(least)) {
-            let why = format!("could not give the empty store the ID {least}: {error}");
+            let why =
+                format!("could not give this node's empty Raft log store the ID {least}: {error}");
             self.todo.push(Effect::Die(why.into()));
         }
         self.retries.hurry(Retry::AskForSeat);

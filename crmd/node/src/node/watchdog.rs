@@ -323,10 +323,10 @@ impl<S: LogStore> Node<S> {
         let stuck = self.neighbours.audible_life_of(node).is_some() && !self.neighbours.hears(node);
         let words = match stuck {
             true => format!(
-                "it still sends heartbeats but hangs: its watchdog has not reset it, so waiting {wait} s confirms \
-                 nothing"
+                "the node still sends heartbeats but hangs: its watchdog has not reset it, so \
+                 waiting {wait} s cannot confirm its fencing"
             ),
-            false => format!("waiting {wait} s for its watchdog"),
+            false => format!("waiting {wait} s for its watchdog to reset the node"),
         };
         matches!(phase, Phase::Exhausted { .. }).then(|| FencingNow {
             target: target.clone(),

@@ -124,7 +124,7 @@ impl Response {
     pub const fn reason(self) -> &'static str {
         match self {
             Self::Wait => {
-                "it still answers on a network, or no second member has confirmed the loss"
+                "the node still answers on a network, or no second member has confirmed the loss"
             }
             Self::Maintenance => "it is in maintenance",
             Self::Pause => {

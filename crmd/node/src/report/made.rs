@@ -118,7 +118,8 @@ fn resource(sight: &Sight, restraint: &Restraint, found: rota_policy::Running) -
 
 /// Says as well that an instance is no mere replica, before the command that ends the reason.
 fn with_doubt(why: Option<Text>) -> Text {
-    const DOUBT: &str = "it may be promoted, which blocks the promotion of another instance";
+    const DOUBT: &str =
+        "this instance may be promoted, which blocks the promotion of another instance";
     let Some(why) = why else { return DOUBT.into() };
     let (reason, command) = why.split_at(why.find(" -> ").unwrap_or(why.len()));
     format!("{}; {DOUBT}{command}", reason.trim_end()).into()

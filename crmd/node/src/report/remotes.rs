@@ -116,6 +116,8 @@ const fn advice(response: Response) -> &'static str {
 /// An imported configuration may define remote nodes before the cluster can run them.
 pub(super) fn not_finalized(state: &ClusterState) -> Option<Text> {
     (state.reached < REMOTES && rota_cib::remote::is_used(&state.cib.config)).then(|| {
-        "ignored: remote nodes, guests and bundles with a resource inside, until 'rota upgrade finalize'".into()
+        "remote nodes, guest nodes and bundles that contain a resource are ignored until you run \
+         'rota upgrade finalize'"
+            .into()
     })
 }

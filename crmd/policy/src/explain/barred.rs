@@ -35,7 +35,7 @@ impl Causes<'_, '_> {
             |f: &&Fact| matches!(f.reason, Reason::Blocked { .. } | Reason::MultiplyActive { .. });
         if let Some(root) = fact.because.iter().find(blocked) {
             let step = format_smolstr!(
-                "it is colocated with {with}, which accepts no dependent resources now"
+                "the resource is colocated with {with}, which accepts no dependent resources now"
             );
             return Some(Origin { path: vec![step], reason: root.reason.clone() });
         }

@@ -82,7 +82,9 @@ impl Causes<'_, '_> {
         {
             return words::words(&state, None, About { resource: "", node: "" }).into();
         }
-        let Some(rid) = act.rid else { return "the fencing that it needs is not possible".into() };
+        let Some(rid) = act.rid else {
+            return "the fencing that this action needs is not possible".into();
+        };
         let leaf = self.world.leaves(rid).first().copied().unwrap_or(rid);
         let id = &self.world.rscs[leaf].id;
         let whole = whole::of(self.world, leaf);

@@ -115,10 +115,12 @@ impl Causes<'_, '_> {
             Verb::ClearFailures => {
                 Reason::Other { words: format_smolstr!("its failures are cleared: {}", reason()?) }
             }
-            Verb::LiftLock => Reason::Other { words: "its shutdown lock has expired".into() },
-            Verb::Delete => {
-                Reason::Other { words: "its operation history is no longer needed".into() }
+            Verb::LiftLock => {
+                Reason::Other { words: "the resource's shutdown lock has expired".into() }
             }
+            Verb::Delete => Reason::Other {
+                words: "the resource's operation history is no longer needed".into(),
+            },
             Verb::Start
             | Verb::Stop
             | Verb::Promote
@@ -147,7 +149,7 @@ impl Causes<'_, '_> {
         let why = if begins {
             "recurring operation, as configured"
         } else {
-            "it is configured but not active"
+            "the recurring operation is configured but not active"
         };
         Some(Reason::Recurring { why: why.into() })
     }
@@ -316,7 +318,7 @@ impl Causes<'_, '_> {
             (Some(words), _) => Reason::Other { words: words.as_str().into() },
             (None, Verb::Promote) if primitive => Reason::NotPromoted,
             (None, Verb::Start) if primitive => Reason::NotRunning,
-            (None, _) => Reason::Other { words: "other actions depend on it".into() },
+            (None, _) => Reason::Other { words: "other actions depend on this action".into() },
         }
     }
 

@@ -199,7 +199,7 @@ impl Found<'_, '_> {
                 let failure = self.failure(ban.rid);
                 let consequence = Text::new_static(match ban.why {
                     Banned::StopFailed => "it could not be stopped",
-                    Banned::HardError => "it cannot run there as configured",
+                    Banned::HardError => "the resource cannot run there as configured",
                     Banned::OnFailBan => "on-fail=ban",
                     Banned::OnFailStop => "on-fail=stop",
                 });

@@ -88,10 +88,12 @@ fn limited(world: &Assignment<'_>, rid: Rid, reasons: &mut Vec<Reason>) {
             reasons.push(Reason::MultiplyActive { nodes });
         }
         Some(Limit::NodeLeaves) if settled => {
-            reasons.push(Reason::Other { words: "its remote node is shutting down".into() });
+            reasons.push(Reason::Other {
+                words: "the resource's remote node is shutting down".into(),
+            });
         }
         Some(Limit::RemoteReset) if settled => {
-            let words = "its connection waits until the remote node is fenced".into();
+            let words = "the connection resource waits until the remote node is fenced".into();
             reasons.push(Reason::Other { words });
         }
         _ => {}

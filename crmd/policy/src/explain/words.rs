@@ -93,10 +93,10 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
         Reason::Utilization { needs, has } => capacity(needs, has),
         Reason::Disabled { by } => format!("it is disabled (target-role=Stopped of {by})"),
         Reason::NotToPromote { by } => {
-            format!("it may not be promoted (target-role=Unpromoted of {by})")
+            format!("the resource may not be promoted (target-role=Unpromoted of {by})")
         }
         Reason::StopAll => "everything is stopped (stop-all-resources)".into(),
-        Reason::Removed => "it is not configured any more".into(),
+        Reason::Removed => "the resource is not configured any more".into(),
         Reason::Unmanaged { by } => unmanaged(by),
         Reason::Blocked { failure, why } => blocked(failure.as_ref(), why),
         Reason::MultiplyActive { nodes } => format!("it is active on {} at once", list(nodes)),
@@ -123,7 +123,7 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
         Reason::NoNode { nodes } if nodes.is_empty() => "no node is available for it".into(),
         Reason::NoNode { nodes } => format!("no node can run it: {}", nodes.join("; ")),
         Reason::NotRunning => "it is enabled but not running".into(),
-        Reason::NotPromoted => "it is due to be promoted".into(),
+        Reason::NotPromoted => "the resource is due to be promoted".into(),
         Reason::Unknown => "it has not been probed there yet".into(),
         Reason::Definition { resource, changes } if changes.is_empty() => {
             format!("definition change of {resource}")
@@ -149,14 +149,16 @@ fn company(score: i32, role: Option<&Text>) -> String {
 
 fn unmanaged(by: &str) -> String {
     if let Some(node) = by.strip_prefix("unreachable ") {
-        return format!("it is not recovered, because {node} is unreachable and not fenced");
+        return format!(
+            "the resource is not recovered, because {node} is unreachable and not fenced"
+        );
     }
     match by.strip_prefix("node ") {
-        Some(node) => format!("it is not managed, because {node} is in maintenance"),
+        Some(node) => format!("the resource is not managed, because {node} is in maintenance"),
         None if by == "maintenance-mode" => {
-            "it is not managed, because the cluster is in maintenance mode".into()
+            "the resource is not managed, because the cluster is in maintenance mode".into()
         }
-        None => format!("it is not managed (is-managed or maintenance of {by})"),
+        None => format!("the resource is not managed (is-managed or maintenance of {by})"),
     }
 }
 

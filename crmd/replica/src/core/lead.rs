@@ -163,7 +163,9 @@ impl<S: LogStore> Replica<S> {
         }
         let roll = self.rolls.range(..=index).next_back().map(|(_, roll)| roll);
         let (Some(roll), true) = (roll, index > old && index <= self.applied) else {
-            return Err(Error::Inconsistent(format!("no snapshot possible at {index}")));
+            return Err(Error::Inconsistent(format!(
+                "cannot take a snapshot of the Raft log at index {index}"
+            )));
         };
         let term = self.store().term(index)?;
         let made = make_snapshot(index, term, roll, snapshot);

@@ -142,13 +142,13 @@ fn verify<S: LogStore>(store: &S, hard: HardState) -> Result<(), Error> {
         Err(Error::Inconsistent(text))
     };
     if hard.commit > bounds.last || hard.commit < meta.index {
-        return wrong("commit index outside of the log");
+        return wrong("the commit index is outside the Raft log");
     }
     if meta.index + 1 < bounds.first || meta.index > bounds.last {
-        return wrong("gap between the snapshot and the log");
+        return wrong("entries are missing between the snapshot and the Raft log");
     }
     if meta.index == 0 && bounds.last > 0 {
-        return wrong("the start of the log is missing");
+        return wrong("the start of the Raft log is missing");
     }
     if store.term(bounds.last)? > hard.term {
         return wrong("a Raft log entry has a later term than this node's current term");
@@ -156,6 +156,6 @@ fn verify<S: LogStore>(store: &S, hard: HardState) -> Result<(), Error> {
     match &meta.conf_state {
         Some(conf) => check::check_conf(conf).or_else(wrong),
         None if meta.index == 0 => Ok(()),
-        None => wrong("snapshot without a membership"),
+        None => wrong("the Raft snapshot has no membership"),
     }
 }

@@ -33,11 +33,16 @@ const NOT_HONOURED: [(&str, &str, &str); 10] = [
     (
         "quorum.wait_for_all",
         "0",
-        "a majority starts resources, and fences the nodes that have not joined within 20 s",
+        "Rota starts resources once a majority is present, and fences the nodes that have not \
+         joined within 20 s",
     ),
     ("quorum.last_man_standing", "0", MAJORITY),
     ("quorum.auto_tie_breaker", "0", MAJORITY),
-    ("quorum.device.model", "", "let its host join as a witness: rota cluster join … --witness"),
+    (
+        "quorum.device.model",
+        "",
+        "instead, let the quorum device's host join as a witness: rota cluster join … --witness",
+    ),
     ("nodelist.node.quorum_votes", "1", ONE_VOTE),
 ];
 
@@ -144,7 +149,7 @@ impl Conf {
         }
         match open.pop() {
             Some(section) => Err(format!("the section '{section}' is not closed")),
-            None if conf.values.is_empty() => Err("it is empty".to_owned()),
+            None if conf.values.is_empty() => Err("the file is empty".to_owned()),
             None => Ok(conf),
         }
     }

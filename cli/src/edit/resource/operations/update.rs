@@ -42,7 +42,7 @@ pub(in super::super) fn update(
         if same_name.len() > 1 && option("interval").is_none() {
             return Err(UserError::refused(
                 format!("'{resource}' has several '{}' operations", given.name),
-                "select one by its interval",
+                "select one operation by its interval",
             ));
         }
         check_free(resource, ops, &asked)?;

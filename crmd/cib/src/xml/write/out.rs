@@ -133,7 +133,7 @@ impl Out {
             value.clone_into(&mut self.id);
         }
         if let Some(c) = value.chars().find(|c| is_forbidden(*c)) {
-            self.note(name, format!("it contains the character U+{:04X}", u32::from(c)));
+            self.note(name, format!("the value contains the character U+{:04X}", u32::from(c)));
             let readable = |c: char| if is_forbidden(c) { char::REPLACEMENT_CHARACTER } else { c };
             self.escaped(&value.chars().map(readable).collect::<String>());
         } else {
@@ -186,7 +186,7 @@ impl Out {
         for (name, value) in attributes {
             // Within a value quotes are escaped.
             if self.text[self.tag_at..].contains(&format!(" {name}=\"")) {
-                self.note(name, "the element has one of its own".to_owned());
+                self.note(name, "the element already has an attribute of that name".to_owned());
                 continue;
             }
             self.attr(name, value);

@@ -36,7 +36,10 @@ const LEGACY_GRACE: Duration = Duration::from_millis(500);
 /// Runs the command and prints why it failed.
 pub fn run(config: &Path) -> ExitCode {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    match runtime.context("starting the runtime").and_then(|it| it.block_on(reload(config))) {
+    match runtime
+        .context("could not start the I/O runtime")
+        .and_then(|it| it.block_on(reload(config)))
+    {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("rotad: reload failed: {error:#}");
@@ -53,12 +56,14 @@ async fn reload(config: &Path) -> Result<()> {
     let not_running = || format!("rotad is not running at {}", socket.display());
     ensure!(socket.exists(), not_running());
     let locks = Locks::beside(&socket);
-    let _command = locks.take(&[Lock::Command], EXEC_TIMEOUT).context("locking reload.lock")?;
+    let _command =
+        locks.take(&[Lock::Command], EXEC_TIMEOUT).context("could not lock reload.lock")?;
     while locks.is_held(Lock::Starting) {
         sleep(POLL_INTERVAL).await;
     }
     let (mut connection, pid) = connect(&socket).await.with_context(not_running)?;
-    let before = wait_until_serving(&socket, pid).await.context("the running daemon")?;
+    let before =
+        wait_until_serving(&socket, pid).await.context("could not query the running daemon")?;
     start::check(config, Some(before.level))?;
 
     // This process serves no requests, so only the lock file matters.
@@ -72,7 +77,7 @@ async fn reload(config: &Path) -> Result<()> {
     };
     // Usually there is none.
     let _ = std::fs::remove_file(&refusal);
-    kill(pid, Signal::SIGHUP).with_context(|| format!("sending SIGHUP to process {pid}"))?;
+    kill(pid, Signal::SIGHUP).with_context(|| format!("could not send SIGHUP to process {pid}"))?;
     let mut sink = tokio::io::sink();
     tokio::select! {
         _ = tokio::io::copy(&mut connection, &mut sink) => drop(paused),
@@ -82,14 +87,17 @@ async fn reload(config: &Path) -> Result<()> {
             limit.as_secs()
         ),
     }
-    wait_until_serving(&next.join("rota.sock"), pid).await.context("the new daemon").map(drop)
+    wait_until_serving(&next.join("rota.sock"), pid)
+        .await
+        .context("could not query the new daemon")
+        .map(drop)
 }
 
 async fn connect(socket: &Path) -> Result<(UnixStream, Pid)> {
     let connection = UnixStream::connect(socket).await?;
     // Zero would signal our own process group.
     let pid = connection.peer_cred()?.pid().filter(|pid| *pid > 0);
-    Ok((connection, Pid::from_raw(pid.context("it is in another PID namespace")?)))
+    Ok((connection, Pid::from_raw(pid.context("the daemon is in another PID namespace")?)))
 }
 
 async fn wait_for_file(path: &Path) -> String {
@@ -106,14 +114,14 @@ async fn wait_until_serving(socket: &Path, pid: Pid) -> Result<AgreedReply> {
         loop {
             let reply = query(socket).await.transpose()?;
             // After the query: the answer may be from a daemon that the supervisor has restarted.
-            ensure!(kill(pid, None).is_ok(), "exited; see its log ('journalctl -u rotad')");
+            ensure!(kill(pid, None).is_ok(), "rotad exited; see its log ('journalctl -u rotad')");
             match reply {
                 Some(reply) => return Ok(reply),
                 None => sleep(POLL_INTERVAL).await,
             }
         }
     };
-    let late = || format!("no answer within {} s", START_TIMEOUT.as_secs());
+    let late = || format!("rotad gave no answer within {} s", START_TIMEOUT.as_secs());
     timeout(START_TIMEOUT, poll).await.ok().with_context(late)?
 }
 

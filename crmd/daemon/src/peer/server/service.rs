@@ -108,7 +108,7 @@ impl Peer for PeerService {
                             Event::Peer { from, message }
                         }
                         Err(error) => {
-                            tracing::warn!(%from, %error, "peer message not understood");
+                            tracing::warn!(%from, %error, "a message from another node was not understood");
                             continue;
                         }
                     }

@@ -71,7 +71,7 @@ impl<S: LogStore> Node<S> {
             Some((off, None)) => check.cleared.extend([off]),
             Some((peer, Some(Reply::On))) => self.wait_for(peer, PEER_IS_ON.into()),
             Some((peer, Some(reply))) => {
-                self.wait_for(peer, format!("its power status is unknown: {reply}").into());
+                self.wait_for(peer, format!("the peer's power status is unknown: {reply}").into());
             }
             None if !rota_policy::fences(&self.state.cib, now.wall, &self.zone) => {
                 check.cleared.extend((waited >= WAIT_WITHOUT_FENCING).then_some(peer));
@@ -80,7 +80,11 @@ impl<S: LogStore> Node<S> {
                 && !self.query_power(now, peer)
                 && waited >= REPORT_AFTER =>
             {
-                self.wait_for(peer, "it does not respond, and no device reports its power".into());
+                self.wait_for(
+                    peer,
+                    "the peer does not respond, and no fence device reports its power status"
+                        .into(),
+                );
             }
             None => {}
         }
@@ -156,7 +160,7 @@ impl<S: LogStore> Node<S> {
         if self.log_state().supersedes(theirs, self.config.me < peer) {
             self.fencing.restart.iter_mut().for_each(|check| check.cleared.extend([peer]));
         } else {
-            self.wait_for(peer, "it has a newer Raft log, or is already the DC".into());
+            self.wait_for(peer, "the peer has a newer Raft log, or is already the DC".into());
         }
     }
 
