@@ -10,6 +10,7 @@ mod local;
 mod planner;
 mod refused;
 mod relations;
+mod remote_model;
 mod shown;
 mod state;
 mod unchanged;
