@@ -116,12 +116,11 @@ pub fn is_recorded_otherwise(cib: &Cib, node: &NodeName, op: &ResourceOp) -> boo
     })
 }
 
-/// Whether a failure of a resource on a node is on record.
-pub fn has_failed_before(cib: &Cib, node: &NodeName, resource: &Text) -> bool {
-    let mut states = cib.status.nodes.iter().filter(|state| state.uname == node.0);
+/// The nodes and resources that have a failure on record.
+pub fn recorded_failures(cib: &Cib) -> impl Iterator<Item = (&Text, &Text)> {
     let is_failure = |record: &OperationRecord| record.id.ends_with("_last_failure_0");
-    states.any(|state| {
-        let mut histories = state.history.iter().filter(|one| one.id == *resource);
-        histories.any(|one| one.operations.iter().any(is_failure))
+    cib.status.nodes.iter().flat_map(move |state| {
+        let failed = state.history.iter().filter(move |it| it.operations.iter().any(is_failure));
+        failed.map(|history| (&state.uname, &history.id))
     })
 }

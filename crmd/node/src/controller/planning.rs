@@ -168,21 +168,25 @@ impl Controller {
             .collect();
         // Nobody is promoted while the start of another instance cannot be done; once nothing else starts, one is.
         let may_rise = |op: &ResourceOp| op.is_promotable() && !promoted.contains(op.leaf());
+        let failed: BTreeSet<_> = cib::recorded_failures(cib).collect();
         actions().any(|action| match (&action.task, &action.node) {
             (Task::Cancel { .. } | Task::ClearFailures { .. } | Task::DeleteHistory { .. }, _) => {
                 true
             }
             (Task::Resource(op), Some(node)) => match op.operation.as_str() {
-                "start" => may_rise(op) || cib::has_failed_before(cib, node, &op.resource),
+                "start" => may_rise(op) || failed.contains(&(&node.0, &op.resource)),
                 // Whose promotion has failed may try again once it is demoted, if nobody else can.
-                "demote" => may_rise(op) && cib::has_failed_before(cib, node, &op.resource),
-                // A probed orphan is deleted from the history next.
-                "monitor" => op.is_probe && op.digests.start.is_empty(),
+                "demote" => may_rise(op) && failed.contains(&(&node.0, &op.resource)),
+                // A probed orphan is deleted from the history next. A probe can also end a failure
+                // that has blocked other actions.
+                "monitor" if op.is_probe => {
+                    op.digests.start.is_empty() || failed.contains(&(&node.0, &op.resource))
+                }
                 // It has come with a parameter that it has yet to take up.
                 "migrate_from" => op.digests.all != op.digests.start,
                 // A failure that waited for this stop may expire now.
                 "stop" => {
-                    !begun.contains(&op.resource) || cib::has_failed_before(cib, node, &op.resource)
+                    !begun.contains(&op.resource) || failed.contains(&(&node.0, &op.resource))
                 }
                 _ => false,
             },

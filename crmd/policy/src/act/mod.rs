@@ -46,6 +46,7 @@ pub(crate) fn run(world: Assignment<'_>) -> (Assignment<'_>, Actions) {
 
     acts.settle(&world);
     create::down_in_part(&mut acts);
+    create::await_members(&mut acts);
     create::least_points(&world, &mut acts);
     create::under_way(&mut acts);
     create::one_after_other(&world, &mut acts);

@@ -16,6 +16,9 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions) {
     }
     let places = instance_places(world);
     acts.acts.reserve(expected(world));
+    // Each of thousands of remote nodes may have a fence device, and only members probe those.
+    let is_device = |rid: Rid| world.is_fencing(rid) && !world.rscs[rid].orphan;
+    let services: Vec<Rid> = world.turns.iter().copied().filter(|&rid| !is_device(rid)).collect();
     for nid in world.nodes.ids() {
         let node = &world.nodes[nid];
         if !world.presence[nid].online
@@ -28,7 +31,7 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions) {
         if !node.discovery {
             continue;
         }
-        for &rid in &world.turns {
+        for &rid in if node.is_remote() { &services } else { &world.turns } {
             resource(world, acts, rid, nid, &places);
         }
     }
@@ -230,7 +233,7 @@ pub(crate) fn is_wanted(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
 }
 
 /// Such an instance is probed even where probes are otherwise ruled out.
-fn may_be_active(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
+pub(super) fn may_be_active(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     let node = rota_ids::NodeName(world.nodes[nid].name.clone());
     world.asked.doubted.contains(&(world.rscs[rid].history_id.clone(), node))
 }

@@ -4,6 +4,7 @@ use rota_cib::constraint::Role;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::act::actions::{Actions, Aid, Collect, Verb, edge};
+use crate::act::probe::may_be_active;
 use crate::assign::Assignment;
 use crate::model::{Kind, Rid};
 
@@ -39,6 +40,8 @@ pub(crate) fn order(world: &Assignment<'_>, acts: &mut Actions) {
             let looks = (acts.acts[probe].runnable || joins) && !(is_far && is_at_work);
             let kind = |kind: edge::Effects| if looks { kind } else { edge::ORDER };
             before.extend(thens.iter().map(|&(then, k)| (probe, then, kind(k))));
+            before
+                .extend(promotions(world, acts, rid, probe).map(|then| (probe, then, edge::ORDER)));
         }
     }
     for (rid, then) in after_stops(world, acts) {
@@ -54,6 +57,19 @@ pub(crate) fn order(world: &Assignment<'_>, acts: &mut Actions) {
     for (probe, then, kind) in before {
         acts.order(probe, then, kind);
     }
+}
+
+/// An instance that may be active may also be promoted. The promotion of another one waits for its
+/// probe, even if no instance starts.
+fn promotions(
+    world: &Assignment<'_>,
+    acts: &Actions,
+    rid: Rid,
+    probe: Aid,
+) -> impl Iterator<Item = Aid> {
+    let is_doubted = acts.acts[probe].node.is_some_and(|nid| may_be_active(world, rid, nid));
+    let clone = world.instance_owner(rid).filter(|_| is_doubted);
+    clone.into_iter().flat_map(|clone| acts.all(clone, Verb::Promote))
 }
 
 /// What of a resource itself, or of what it is part of, waits for its probes.

@@ -234,7 +234,11 @@ impl World {
         for (place, at) in economy.trouble.iter_mut().chain(&mut economy.asked) {
             let is_ill = self.hosts[*place].card != crate::fence::Mood::Good || is_unreached;
             let is_alone = working == [*place];
-            if (is_ill || nobody_decides || is_alone) && now < *at + CAUSE_COUNTS {
+            // A manual request is retried, with growing pauses, until it succeeds or is cancelled.
+            let mut daemons = self.hosts.iter().filter_map(|host| host.daemon.as_ref());
+            let is_requested =
+                daemons.any(|it| it.node.state().fence_request(&self.hosts[*place].name).is_some());
+            if (is_ill || nobody_decides || is_alone || is_requested) && now < *at + CAUSE_COUNTS {
                 *at = now;
             }
         }

@@ -1,5 +1,7 @@
 //! Promotable clones and their notifications.
 
+use rota_node::level::LEVEL;
+
 use super::*;
 
 #[test]
@@ -161,6 +163,54 @@ fn a_refresh_during_a_reload_does_not_create_a_second_primary() {
         s.prefer_primary(N2);
         s.until_ended(N1, "pg", "reload-agent")?;
         s.administer(Deed::Add);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_promotion_waits_for_the_probe_of_a_primary_whose_demotion_failed_during_a_refresh() {
+    check_at(LEVEL, &with(Piece { threshold: Some(1), ..pg() }), |s| {
+        s.place_primary(N2)?;
+        s.trick(N2, "pg", "demote", Trick::Hang);
+        s.administer(Deed::Demote(0, N2, 600));
+        s.until_running(N2, "pg", "demote")?;
+        s.trick(N2, "pg", "monitor", Trick::Slow);
+        s.administer(Deed::Refresh(0));
+        s.until_running(N2, "pg", "stop")?;
+        s.assert_soon(|s| s.promoted("pg").iter().any(|host| *host != N2));
+        Ok(())
+    });
+}
+
+#[test]
+fn a_probe_that_ends_a_failed_stop_is_followed_by_a_transition() {
+    check_at(LEVEL, &with(pg()), |s| {
+        s.place_primary(N2)?;
+        // n2 cannot be fenced without losing the quorum.
+        s.shut_down(N1)?;
+        s.until_idle()?;
+        s.trick(N2, "pg", "demote", Trick::Fail);
+        s.trick(N2, "pg", "stop", Trick::Hang);
+        s.administer(Deed::Demote(0, N2, 600));
+        s.until_running(N2, "pg", "stop")?;
+        s.trick(N2, "pg", "monitor", Trick::Slow);
+        s.administer(Deed::Refresh(0));
+        s.kill_service(N2, "pg");
+        s.until_ended(N2, "pg", "stop")?;
+        s.assert_soon(|s| s.promoted("pg").iter().any(|host| *host != N2));
+        Ok(())
+    });
+}
+
+#[test]
+fn the_post_stop_notification_waits_for_the_stop_beside_a_blocked_group_member() {
+    let group = resource("cg", Kind::ClonedGroup(2));
+    let group = Piece { notify: true, on_fail: vec![("monitor", "block")], ..group };
+    check_at(LEVEL, &with(group), |s| {
+        s.trick(N1, "cgb", "stop", Trick::Slow);
+        s.kill_service(N1, "cga");
+        s.until_requested("cgb_post_notify_stop_0")?;
+        assert!(!s.active("cgb").contains(&N1), "the notification has overtaken the stop");
         Ok(())
     });
 }

@@ -158,6 +158,20 @@ pub(crate) fn down_in_part(acts: &mut Actions) {
     }
 }
 
+/// A cloned group with a blocked member never counts as stopped or demoted. The clone, and so its
+/// notifications, must then wait for the other members directly.
+pub(crate) fn await_members(acts: &mut Actions) {
+    let mut pairs = Vec::new();
+    for clone in acts.acts.iter().filter(|it| matches!(it.verb, Verb::Stop | Verb::Demote)) {
+        let groups = clone.members.iter().map(|&group| &acts.acts[group]);
+        let unfinished = groups.filter(|group| !group.mirrored.iter().any(|&it| acts.happens(it)));
+        for &member in unfinished.flat_map(|group| &group.members).filter(|&&it| acts.happens(it)) {
+            pairs.extend(clone.mirrored.iter().map(|&done| (member, done)));
+        }
+    }
+    pairs.into_iter().for_each(|(member, done)| acts.order(member, done, edge::ORDER));
+}
+
 /// Instances of clones with `ordered` start one after the other and stop the other way round;
 /// those that have nothing to do are passed over, so it must be known who has.
 pub(crate) fn one_after_other(world: &Assignment<'_>, acts: &mut Actions) {

@@ -9,7 +9,9 @@ use crate::act::actions::Actions;
 use crate::assign::Assignment;
 use crate::model::{Kind, Rid};
 
-pub(crate) use collective::{down_in_part, least_points, one_after_other, under_way};
+pub(crate) use collective::{
+    await_members, down_in_part, least_points, one_after_other, under_way,
+};
 pub(crate) use make::act;
 
 /// Makes the actions of everything.
