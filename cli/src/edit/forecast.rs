@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use rota_cib::change::{Author, apply};
+use rota_cib::change::{Author, Rules, apply_with};
 use rota_cib::constraint::Role;
 use rota_cib::secret::VEIL;
 use rota_cib::status::PENDING;
@@ -52,7 +52,7 @@ impl Forecast {
         named: &[&str],
     ) -> Result<Outcome, UserError> {
         let now = moment(context);
-        let after = after(context.cib, &outcome, now)?;
+        let after = after(context, &outcome, now)?;
         let plan = planned(context, &after);
         let others = others(context, &plan, named, self.is_strict);
         if self.is_safe && !others.is_empty() {
@@ -86,10 +86,11 @@ fn moment(context: &Context<'_>) -> WallTime {
 }
 
 /// The Cib after a command.
-fn after(cib: &Cib, outcome: &Outcome, now: WallTime) -> Result<Cib, UserError> {
-    let mut after = cib.clone();
-    for change in outcome.changes_for(cib, Author::default()) {
-        apply(&mut after, &change, now)
+fn after(context: &Context<'_>, outcome: &Outcome, now: WallTime) -> Result<Cib, UserError> {
+    let rules = if context.restraint.is_some() { Rules::Live } else { Rules::File };
+    let mut after = context.cib.clone();
+    for change in outcome.changes_for(context.cib, Author::default()) {
+        apply_with(&mut after, &change, now, rules)
             .map_err(|error| UserError::refused(error.to_string(), "nothing was done"))?;
     }
     Ok(after)

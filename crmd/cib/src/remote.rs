@@ -21,6 +21,9 @@ use crate::{Config, Text};
 /// The UDP port on which a remote node answers network checks.
 pub const DEFAULT_PORT: u16 = 3121;
 
+/// A shorter `remote-timeout` would expire while a node changes its gateway.
+pub const TIMEOUT_MIN_S: u64 = 3;
+
 /// The network that carries a remote node's connection.
 pub const MANAGEMENT: &str = "management";
 

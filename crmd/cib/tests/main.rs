@@ -9,6 +9,7 @@ mod hostile;
 mod lossless;
 mod reading;
 mod records;
+mod remotes;
 mod rules;
 mod secret;
 mod small;

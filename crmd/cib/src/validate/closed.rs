@@ -1,7 +1,7 @@
 //! What a live cluster would not act on. A change that introduces it is refused, and the status warns
 //! of what exists already.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rota_ids::WallTime;
 
@@ -9,6 +9,7 @@ use super::{Finding, Findings, Problem};
 use crate::constraint::Constraint;
 use crate::nvset::NvPair;
 use crate::resource::{AgentClass, Primitive};
+use crate::value::{lenient_integer, parse_duration};
 use crate::walk::SetKind;
 use crate::{Config, Text, remote, zone};
 
@@ -20,12 +21,26 @@ pub fn closed(config: &Config) -> Vec<Finding> {
 }
 
 pub(super) fn check(config: &Config, findings: &mut Findings) {
+    remote_limits(config, findings);
     let mut not_built = |id: &str, what: &str| {
         findings.warning(id, Problem::NotBuilt { what: what.into() });
     };
-    for invalid in remote::read(config, WallTime(0), &zone::UTC).into_iter().filter_map(Result::err)
-    {
+    let nodes = remote::read(config, WallTime(0), &zone::UTC);
+    for invalid in nodes.iter().filter_map(|node| node.as_ref().err()) {
         not_built(&invalid.resource, &invalid.what);
+    }
+    // One of the two would fail its network checks.
+    let mut owners = BTreeMap::new();
+    for node in nodes.iter().flatten().filter(|node| node.kind == remote::Kind::Host) {
+        for address in node.address.iter().chain(node.networks.iter().map(|(_, it)| it)) {
+            let owner = *owners.entry((address, node.port)).or_insert(&node.name);
+            if *owner != node.name {
+                not_built(
+                    node.name.as_str(),
+                    &format!("the address {address}, which {owner} has too,"),
+                );
+            }
+        }
     }
     for template in config.templates.iter().filter(|template| is_remote(template)) {
         not_built(&template.id, "a remote connection as a template");
@@ -48,6 +63,23 @@ pub(super) fn check(config: &Config, findings: &mut Findings) {
             set.pairs.iter().for_each(|pair| too_long(owner, pair, findings));
         }
     });
+}
+
+fn remote_limits(config: &Config, findings: &mut Findings) {
+    for set in &config.properties {
+        let mut refuse = |name: &str, expected: &str, is_wrong: fn(&str) -> bool| {
+            if let Some(value) = set.get(name).filter(|value| is_wrong(value)) {
+                let (value, expected) = (value.clone(), expected.into());
+                findings.warning(name, Problem::BadValue { name: name.into(), value, expected });
+            }
+        };
+        refuse("remote-timeout", &format!("at least {}s", remote::TIMEOUT_MIN_S), |value| {
+            parse_duration(value).is_some_and(|it| it.as_secs() < remote::TIMEOUT_MIN_S)
+        });
+        refuse("remote-max-lost", "a share from 0% to 100%", |value| {
+            lenient_integer(value).is_some_and(|it| !(0..=100).contains(&it))
+        });
+    }
 }
 
 /// A remote node connects by itself, so its connection resource has no actions to order.

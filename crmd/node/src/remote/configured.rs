@@ -13,9 +13,6 @@ use crate::cib;
 use crate::protocol::level::REMOTES;
 use crate::state::{ClusterState, Remote};
 
-/// A shorter `remote-timeout` would expire while a node changes its gateway.
-const TIMEOUT_MIN_S: u64 = 3;
-
 #[derive(Default)]
 pub struct Configured {
     /// Administrative epoch and last edit.
@@ -42,7 +39,7 @@ impl Configured {
         let property = |name| Property { cib: &state.cib, name, now, zone };
         let number = |value: &str| usize::try_from(lenient_integer(value)?).ok();
         let timeout = property("remote-timeout").parse(parse_duration).as_secs();
-        self.timeout = u32::try_from(timeout.max(TIMEOUT_MIN_S)).unwrap_or(u32::MAX);
+        self.timeout = u32::try_from(timeout.max(remote::TIMEOUT_MIN_S)).unwrap_or(u32::MAX);
         self.max_lost_percent = property("remote-max-lost").parse(number);
         self.per_minute = property("remote-fencing-rate").parse(number);
         true
