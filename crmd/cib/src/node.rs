@@ -70,3 +70,12 @@ impl NodeKind {
         }
     }
 }
+
+/// Finds a node by id. A live cluster lists its members first, and then its remote nodes in numeric
+/// order, so a binary search usually succeeds. Any other order only takes longer.
+pub fn position<T>(nodes: &[T], id: &str, id_of: impl Fn(&T) -> &Text) -> Option<usize> {
+    const MEMBERS: usize = 16;
+    let scan = |most: usize| nodes.iter().take(most).position(|node| id_of(node) == id);
+    let order = |node: &T| (id_of(node).len(), id_of(node).as_str()).cmp(&(id.len(), id));
+    scan(MEMBERS).or_else(|| nodes.binary_search_by(order).ok()).or_else(|| scan(nodes.len()))
+}

@@ -23,6 +23,18 @@ pub struct Status {
     pub tickets: Vec<TicketState>,
 }
 
+impl Status {
+    /// Where the state of the node with this id is in `nodes`.
+    pub fn position(&self, id: &str) -> Option<usize> {
+        crate::node::position(&self.nodes, id, |state| &state.id)
+    }
+
+    /// The state of the node with this id.
+    pub fn node(&self, id: &str) -> Option<&NodeState> {
+        self.nodes.get(self.position(id)?)
+    }
+}
+
 /// What is known of one node.
 ///
 /// The membership attributes are kept as Pacemaker writes them, as text: releases differ in

@@ -237,7 +237,7 @@ impl PlanJob {
         // That they are not managed is true of this plan alone.
         let stuck = stuck.chain(left_alone.unwrap_or_default());
         let refused = refusal.iter().flat_map(|it| &it.left_alone);
-        let why = || Text::from("its transition failed the safety check");
+        let why = || Text::from("the transition for this resource failed the safety check");
         let stuck = stuck.chain(refused.map(|id| (id.clone(), why())));
         let reasons = Reasons {
             actions: plan.explained.iter().map(|e| e.text.as_str().into()).collect(),

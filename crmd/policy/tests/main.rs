@@ -8,6 +8,7 @@ mod crowds;
 mod explain;
 mod failures;
 mod fields;
+mod large_clones;
 mod migration;
 mod notify;
 mod openstack;

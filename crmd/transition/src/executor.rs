@@ -277,7 +277,7 @@ impl Executor {
 
     fn hand_out(&mut self, held: &dyn Fn(&Action) -> bool, todo: &mut Vec<Effect>) {
         let mut held_back = Vec::new();
-        while let Some(id) = self.ready.first(|node| self.has_room(Some(node))) {
+        while let Some(id) = self.ready.first(|node| self.has_room(node)) {
             let action = &self.graph.actions[id.index()];
             self.ready.remove(action);
             if !self.may_begin(id) || held(action) {

@@ -16,31 +16,45 @@ type Turn = (Reverse<i32>, ActionId);
 pub(crate) struct Ready {
     /// Without a node: what no limit of a node concerns.
     queues: BTreeMap<Option<NodeName>, BTreeSet<Turn>>,
+    /// The first action of each queue.
+    heads: BTreeMap<Turn, Option<NodeName>>,
 }
 
 impl Ready {
     pub fn insert(&mut self, action: &Action) {
-        self.queues.entry(queue_of(action)).or_default().insert(turn_of(action));
+        self.update(action, BTreeSet::insert);
     }
 
     pub fn remove(&mut self, action: &Action) {
-        if let Some(queue) = self.queues.get_mut(&queue_of(action)) {
-            queue.remove(&turn_of(action));
-        }
+        self.update(action, |queue, turn| queue.remove(&turn));
     }
 
     pub fn clear(&mut self) {
-        self.queues.clear();
+        *self = Self::default();
     }
 
     pub fn is_empty(&self) -> bool {
-        self.queues.values().all(BTreeSet::is_empty)
+        self.heads.is_empty()
     }
 
-    /// Whose turn it is, but for work on nodes that have no room.
-    pub fn first(&self, has_room: impl Fn(&NodeName) -> bool) -> Option<ActionId> {
-        let open = self.queues.iter().filter(|(node, _)| node.as_ref().is_none_or(&has_room));
-        open.filter_map(|(_, queue)| queue.first()).min().map(|(_, id)| *id)
+    /// The next action within the limits. `has_room` is asked for a node, or with none for the cluster.
+    pub fn first(&self, has_room: impl Fn(Option<&NodeName>) -> bool) -> Option<ActionId> {
+        let (_, id) = if has_room(None) {
+            self.heads.iter().find(|(_, node)| has_room(node.as_ref()))?.0
+        } else {
+            self.queues.get(&None)?.first()?
+        };
+        Some(*id)
+    }
+
+    fn update(&mut self, action: &Action, change: impl FnOnce(&mut BTreeSet<Turn>, Turn) -> bool) {
+        let node = queue_of(action);
+        let queue = self.queues.entry(node.clone()).or_default();
+        if let Some(head) = queue.first() {
+            self.heads.remove(head);
+        }
+        change(queue, turn_of(action));
+        self.heads.extend(queue.first().map(|head| (*head, node)));
     }
 }
 

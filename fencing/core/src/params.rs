@@ -42,6 +42,7 @@ impl Device {
     }
 
     /// As [`Device::from_params`], with host names resolved to these nodes by [`NodeName::resolve`].
+    /// That is faster if `nodes` is sorted.
     pub fn for_nodes<'a>(
         id: DeviceId,
         agent: impl Into<Text>,
@@ -113,13 +114,16 @@ struct Hosts<'a> {
 
 impl Hosts<'_> {
     fn node(&self, written: &str) -> NodeName {
-        NodeName::canonical(written, self.nodes.iter().copied())
+        match self.nodes.binary_search(&written) {
+            Ok(_) => written.into(),
+            Err(_) => NodeName::canonical(written, self.nodes.iter().copied()),
+        }
     }
 
     /// The entries of a map. Exact spellings come last, so they override others.
     fn map(&self, value: &str) -> Result<Vec<(NodeName, Text)>, String> {
         let mut entries = host_map(value)?;
-        entries.sort_by_key(|(host, _)| self.nodes.contains(&host.as_str()));
+        entries.sort_by_cached_key(|(host, _)| self.nodes.contains(&host.as_str()));
         Ok(entries.into_iter().map(|(host, text)| (self.node(host.as_str()), text)).collect())
     }
 

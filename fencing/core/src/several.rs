@@ -23,7 +23,11 @@ const TAKE_NAMES: [&str; 2] = ["fence_powerman", "fence_vmware"];
 impl Device {
     /// Notes for whoever drives it whether it has several of these nodes.
     pub fn is_for<'a>(&mut self, nodes: impl IntoIterator<Item = &'a NodeName>) {
-        let hosts = nodes.into_iter().filter(|node| self.targets.plug(node).is_some()).count();
+        if matches!(&self.targets, Targets::Static(hosts) if hosts.len() < 2) {
+            return;
+        }
+        let hosts =
+            nodes.into_iter().filter(|node| self.targets.plug(node).is_some()).take(2).count();
         let how = match self.targets {
             Targets::Listed(_) => LISTS,
             Targets::Static(_) | Targets::Any(_) if hosts > 1 => SEVERAL,

@@ -33,6 +33,8 @@ pub struct Violation {
 /// What the checkers remember.
 pub struct Checks {
     pub(crate) latest: crate::table_check::LatestTable,
+    /// Whether replicas are compared with each other, and their tables with the truth.
+    pub(crate) compares_states: bool,
     /// How many actions the admission check refused.
     pub not_admitted: u64,
     unique: Vec<Text>,
@@ -71,6 +73,7 @@ impl Checks {
     pub fn new(setup: &Setup) -> Self {
         Self {
             latest: Default::default(),
+            compares_states: true,
             not_admitted: 0,
             unique: setup.unique(),
             never_two: setup.unique().into_iter().chain(["extra".into()]).collect(),
@@ -234,7 +237,7 @@ impl World {
             }
         }
         let applied = replica.applied().0;
-        if applied <= daemon.checked {
+        if applied <= daemon.checked || !self.checks.compares_states {
             return;
         }
         daemon.checked = applied;

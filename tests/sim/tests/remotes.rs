@@ -167,14 +167,19 @@ fn a_report_for_another_node_is_refused() {
         world.run_for(15 * SECOND);
         // No other simulated remote node is ever refused, so the checkers report it.
         let found = world.violation.as_ref().map(|it| it.what.clone()).unwrap_or_default();
-        assert!(found.contains("r1: it reported for another node"), "{found}\n{}", tail(&world));
+        assert!(
+            found.contains("r1: the remote node reported for another node"),
+            "{found}\n{}",
+            tail(&world)
+        );
         assert!(!rota_cib::xml::write(world.cib().unwrap()).contains("fail-count-nova"));
     }
 }
 
 #[test]
 fn a_fleet_is_silent_when_idle_and_a_mass_loss_pauses_fencing() {
-    let figures = remotes::scale::run(60, |_| {}).unwrap();
+    let fleet = Fleet { hosts: 60, device_per_host: true, ..Fleet::default() };
+    let figures = remotes::scale::run(&fleet, true, |_| {}).unwrap();
     assert_eq!(
         (figures.idle_entries, figures.restarts, figures.fenced, figures.paused),
         (0, 0, 0, 9)

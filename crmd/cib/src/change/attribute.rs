@@ -71,7 +71,7 @@ impl AttributeChange {
                 })
             }
             Lifetime::UntilReboot => {
-                let state = cib.status.nodes.iter().find(|state| state.id == self.node)?;
+                let state = cib.status.node(&self.node)?;
                 Some(match self.kind {
                     AttributeKind::Plain => &state.attributes,
                     AttributeKind::Utilization => &state.utilization,

@@ -86,8 +86,8 @@ pub enum TicketAction {
 
 /// The state of a node; made if there is none.
 pub(super) fn node_state<'c>(cib: &'c mut Cib, node: &str) -> &'c mut NodeState {
-    let nodes = &mut cib.status.nodes;
-    let at = match nodes.iter().position(|state| state.id == node) {
+    let (known, nodes) = (cib.status.position(node), &mut cib.status.nodes);
+    let at = match known {
         Some(at) => at,
         None => {
             let configured = cib.config.nodes.iter().find(|n| n.id == node);
@@ -100,7 +100,7 @@ pub(super) fn node_state<'c>(cib: &'c mut Cib, node: &str) -> &'c mut NodeState 
 }
 
 fn existing<'c>(cib: &'c mut Cib, node: &str) -> Option<&'c mut NodeState> {
-    cib.status.nodes.iter_mut().find(|state| state.id == node)
+    cib.status.position(node).map(|at| &mut cib.status.nodes[at])
 }
 
 /// Gives a field its new value; whether that changed anything.
@@ -112,7 +112,7 @@ pub(super) fn replace<T: PartialEq>(field: &mut T, value: T) -> bool {
 
 /// What is known of a node changes. All functions here say whether anything changed.
 pub(super) fn node_update(cib: &mut Cib, update: &NodeUpdate) -> bool {
-    let is_new = !cib.status.nodes.iter().any(|state| state.id == update.id);
+    let is_new = cib.status.node(&update.id).is_none();
     let state = node_state(cib, &update.id);
     let mut changed = is_new;
     if let Some(uname) = &update.uname {

@@ -49,7 +49,7 @@ fn edits_nothing(config: &Config, edits: &[edit::Edit]) -> bool {
 }
 
 fn state<'c>(cib: &'c Cib, node: &str) -> Option<&'c NodeState> {
-    cib.status.nodes.iter().find(|state| state.id == node)
+    cib.status.node(node)
 }
 
 fn is_known(state: &NodeState, update: &NodeUpdate) -> bool {

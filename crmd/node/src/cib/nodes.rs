@@ -100,10 +100,18 @@ pub fn is_wish_to_leave(change: &Change, node: NodeId) -> bool {
 
 /// Whether the log holds that a node shall leave, whoever asked.
 pub fn is_asked_to_leave(cib: &Cib, node: NodeId) -> bool {
-    let id = uuid(node);
-    let own = cib.status.nodes.iter().filter(|state| state.id == id);
+    let own = cib.status.node(&uuid(node)).into_iter();
     let mut asked = own.flat_map(|state| &state.attributes).filter_map(|set| set.get("shutdown"));
     asked.any(|at| at != "0")
+}
+
+/// [`super::node_attribute`] by node id, which needs no search through all nodes.
+pub fn attribute_of<'c>(cib: &'c Cib, node: NodeId, name: &str) -> Option<&'c rota_cib::Text> {
+    let (id, entries) = (uuid(node), &cib.config.nodes);
+    let transient = cib.status.node(&id).map(|state| &state.attributes);
+    let permanent =
+        rota_cib::node::position(entries, &id, |it| &it.id).map(|at| &entries[at].attributes);
+    transient.into_iter().chain(permanent).flatten().find_map(|set| set.get(name))
 }
 
 pub(super) fn set_words(state: &mut NodeState, [in_ccm, crmd, join, expected]: Words) {

@@ -1,9 +1,8 @@
 //! Action requests go through the Raft log, and are in flight for as long as the table holds them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use rota_cib::nvset::NvSet;
 use rota_cib::remote::Kind;
 use rota_executor::order::{Order, OrderId, OrderTask};
 use rota_executor::{Definition, Instance};
@@ -212,8 +211,9 @@ impl Controller {
         self.withdraw(order, desk);
     }
 
-    /// Stops waiting for the requests that have left the table without a result.
-    pub(crate) fn follow_table(&mut self, desk: &mut Desk<'_>) {
+    /// Stops waiting for the requests that have left the table without a result. Of the remote
+    /// nodes, only those whose rows have `changed` can have any.
+    pub(crate) fn follow_table(&mut self, changed: &[NodeId], desk: &mut Desk<'_>) {
         let Some(table) = desk.state.table() else { return };
         let first_logged = self.dispatcher.first_logged.unwrap_or(u64::MAX);
         let is_gone = |Given { order, node, taken, .. }: &Given| {
@@ -225,7 +225,13 @@ impl Controller {
                 && order.task != OrderTask::Leave
                 && row().is_none_or(|row| row.intent(order.id.into()).is_none())
         };
-        let gone = self.given.values().filter(|given| is_gone(given)).map(|given| given.order.id);
+        let is_affected = |it: &&Given| it.node < FIRST_REMOTE || changed.contains(&it.node);
+        let gone = self
+            .given
+            .values()
+            .filter(is_affected)
+            .filter(|given| is_gone(given))
+            .map(|given| given.order.id);
         for order in gone.collect::<Vec<_>>() {
             self.withdraw(order, desk);
         }
@@ -299,16 +305,9 @@ fn probed_remotes(target: NodeId, all: bool, state: &ClusterState) -> Vec<NodeId
         true => state.remotes().collect(),
         false => state.remote(target).into_iter().collect(),
     };
-    if hosts.is_empty() {
-        return Vec::new();
-    }
-    let transient = state.cib.status.nodes.iter().map(|it| (&it.uname, &it.attributes));
-    let permanent = state.cib.config.nodes.iter().map(|it| (&it.uname, &it.attributes));
-    let has_switch =
-        |(_, sets): &(_, &Vec<NvSet>)| sets.iter().any(|set| set.get(SWITCH).is_some());
-    let exempt: BTreeSet<&Text> =
-        transient.chain(permanent).filter(has_switch).map(|it| it.0).collect();
-    let is_probed = |it: &&Remote| it.kind == Kind::Host && !exempt.contains(&it.node.name.0);
+    let is_probed = |it: &&Remote| {
+        it.kind == Kind::Host && cib::attribute_of(&state.cib, it.node.id, SWITCH).is_none()
+    };
     hosts.into_iter().filter(is_probed).map(|it| it.node.id).collect()
 }
 

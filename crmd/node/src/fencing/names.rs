@@ -11,15 +11,22 @@ use rota_ids::{NodeName, Text, WallTime};
 use crate::state::ClusterState;
 
 pub(super) fn of_config(config: &Config) -> Vec<&str> {
-    config.nodes.iter().map(|node| node.uname.as_str()).collect()
+    sorted(config.nodes.iter().map(|node| node.uname.as_str()))
 }
 
 pub(super) fn of_cluster(state: &ClusterState) -> Vec<&str> {
-    state.hosts().map(|member| member.name.as_str()).collect()
+    sorted(state.hosts().map(|member| member.name.as_str()))
+}
+
+fn sorted<'a>(names: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
+    let mut names: Vec<&str> = names.collect();
+    names.sort_unstable();
+    names
 }
 
 pub(super) fn means(written: &str, nodes: &[&str], node: &str) -> bool {
-    NodeName::resolve(written, nodes.iter().copied()) == Some(node)
+    written.eq_ignore_ascii_case(node)
+        && NodeName::resolve(written, nodes.iter().copied()) == Some(node)
 }
 
 pub(super) fn is_target(config: &Config, nodes: &[&str], target: &LevelTarget, node: &str) -> bool {
@@ -69,7 +76,7 @@ pub fn unmatched(config: &Config, now: WallTime, zone: &Zone) -> Vec<String> {
     for device in super::configured::of(config, now, zone) {
         let Targets::Static(hosts) = &device.targets else { continue };
         let hosts: Vec<&str> = hosts.keys().map(NodeName::as_str).collect();
-        if !hosts.iter().any(|host| nodes.contains(host)) {
+        if !hosts.iter().any(|host| nodes.binary_search(host).is_ok()) {
             warnings.push(format!(
                 "fence device {} is never used: its host list '{}' matches no node. Correct pcmk_host_list or \
                  pcmk_host_map, or delete the device",

@@ -36,7 +36,7 @@ impl<S: LogStore> Node<S> {
             self.waits.remove(name);
         }
         self.legacy_committed(now, proposal);
-        let changes_table = self.follow_table(now, proposal, &applied);
+        let changed_nodes = self.follow_table(now, proposal, &applied);
         for news in applied.news {
             self.news(now, news);
         }
@@ -63,8 +63,8 @@ impl<S: LogStore> Node<S> {
         if matches!(proposal.entry, Entry::Executor { .. }) {
             self.with_controller(now, |controller, desk| controller.resume(desk));
         }
-        if changes_table {
-            self.with_controller(now, |controller, desk| controller.follow_table(desk));
+        if let Some(nodes) = changed_nodes {
+            self.with_controller(now, |controller, desk| controller.follow_table(&nodes, desk));
         }
     }
 

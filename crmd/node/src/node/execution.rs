@@ -22,13 +22,13 @@ impl<S: LogStore> Node<S> {
             || self.runs_legacy_engine() && self.proposals.waits_for(Purpose::Itself)
     }
 
-    /// Passes an applied entry on to the executor. Returns whether the table has changed.
+    /// Passes an applied entry on to the executor. If the table has changed, returns on which nodes.
     pub(super) fn follow_table(
         &mut self,
         now: Now,
         proposal: &Proposal,
         applied: &Applied,
-    ) -> bool {
+    ) -> Option<Vec<rota_ids::NodeId>> {
         let me = self.config.me;
         if let (Entry::Dispatch(request), Some(Answer::Done(_))) =
             (&proposal.entry, &applied.answer)
@@ -58,7 +58,8 @@ impl<S: LogStore> Node<S> {
             }
         }
         self.forward_rows(now, proposal, changed);
-        !changed.is_empty() || matches!(proposal.entry, Entry::Finalize { .. })
+        (!changed.is_empty() || matches!(proposal.entry, Entry::Finalize { .. }))
+            .then(|| changed.iter().map(|key| key.node).collect())
     }
 
     pub(super) fn advance_execution(&mut self, now: Now, quorate: bool) {

@@ -39,9 +39,9 @@ impl Preferences {
         (now, zone): (WallTime, &Zone),
     ) -> bool {
         let is_available = |member: &Member| {
-            let standby = cib::node_attribute(&state.cib, &member.name, "standby");
+            let standby = cib::attribute_of(&state.cib, member.id, "standby");
             state.is_online(member.id)
-                && standby.is_none_or(|value| parse_bool(&value) != Some(true))
+                && standby.is_none_or(|value| parse_bool(value) != Some(true))
                 && !cib::is_asked_to_leave(&state.cib, member.id)
         };
         let members: Vec<_> =

@@ -244,7 +244,9 @@ impl Gateway {
                         session.uncommitted += 1;
                         context.entries.push(Entry::Report(report));
                     }
-                    Vetted::Valid(_) => self.forbid(remote, "it sent too many reports", context),
+                    Vetted::Valid(_) => {
+                        self.forbid(remote, "the remote node sent too many reports", context)
+                    }
                     Vetted::Obsolete(report) => {
                         let committed = Some((report.instance, report.sequence));
                         send(stream.id, Downstream::Rows { rows: Vec::new(), committed }, context);
@@ -320,22 +322,22 @@ fn refusal(remote: &Remote, hello: &Hello, context: &Context<'_>) -> Option<Down
         // A node that still runs resources has to connect in order to stop them.
         None if before.live().is_none() => "the node is no longer configured",
         Some(it) if it.is_disabled && before.live().is_none() => {
-            "its connection resource is disabled"
+            "the remote node's connection resource is disabled"
         }
-        _ if is_recovered && is_too_early => "its reconnect_interval has not passed",
+        _ if is_recovered && is_too_early => "the remote node's reconnect_interval has not passed",
         Some(it)
             if before.lost().is_some_and(|old| old.boot == daemon.boot)
                 && remote.is_given_up()
                 && it.calls_for_fencing(is_down) =>
         {
-            "it is being fenced for a lost network"
+            "the remote node is being fenced for a lost network"
         }
         // It would get resources and be fenced again, after every reboot.
         Some(it) if is_recovered && it.calls_for_fencing(is_unanswered) => {
-            "it still does not answer on a network that fence_when_lost requires"
+            "the remote node still does not answer on a network that fence_when_lost requires"
         }
         _ if remote.kind == Kind::Host && state.is_copy(id, daemon) && (context.fences)() => {
-            "it runs on different hardware than the lost host, which is not fenced yet"
+            "the remote node runs on different hardware than the lost host, which is not fenced yet"
         }
         _ => state.why_no_session(remote, daemon)?,
     };

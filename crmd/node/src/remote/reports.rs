@@ -28,7 +28,7 @@ pub fn vet(
     state: &ClusterState,
 ) -> Vetted {
     if report.node != remote.node.name || report.incarnation != daemon {
-        return Vetted::Forbidden("it reported for another node");
+        return Vetted::Forbidden("the remote node reported for another node");
     }
     let key = Key { node: remote.node.id, name: report.instance.clone() };
     let Some(row) = state.table().and_then(|table| table.get(&key)) else {
@@ -56,7 +56,9 @@ pub fn vet(
         || result.order.is_some_and(|answered| answered != order)
         || !is_as_requested
     {
-        return Vetted::Forbidden("it reported an action that was not requested of it");
+        return Vetted::Forbidden(
+            "the remote node reported an action that was not requested of it",
+        );
     }
     result.listed = None;
     result.afterwards = result.order.and(intent).and_then(|it| it.payload.afterwards.clone());
@@ -66,7 +68,7 @@ pub fn vet(
     if are_plain && changes.iter().all(|it| change::apply(&mut scratch, it, WallTime(0)).is_ok()) {
         Vetted::Valid(report)
     } else {
-        Vetted::Forbidden("its report contains text that the CIB cannot hold")
+        Vetted::Forbidden("the remote node's report contains text that the CIB cannot hold")
     }
 }
 

@@ -285,10 +285,10 @@ fn network_names(definition: Option<&Definition>) -> impl Iterator<Item = &str> 
 }
 
 fn is_in_maintenance(remote: &Remote, situation: &Situation<'_>) -> bool {
-    let attribute = cib::node_attribute(&situation.state.cib, &remote.node.name, "maintenance");
+    let attribute = cib::attribute_of(&situation.state.cib, remote.node.id, "maintenance");
     situation.is_maintenance
         || situation.configured.of(remote).is_some_and(|it| it.is_unmanaged)
-        || attribute.is_some_and(|value| parse_bool(&value) == Some(true))
+        || attribute.is_some_and(|value| parse_bool(value) == Some(true))
 }
 
 fn runs_nothing(remote: &Remote, situation: &Situation<'_>) -> bool {

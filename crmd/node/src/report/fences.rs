@@ -17,8 +17,16 @@ pub(super) fn unprotected(sight: &Sight, fencing: bool, now: WallTime) -> Option
     let devices = configured::devices(&sight.state, now, &sight.zone);
     let state = &sight.state;
     let has_watchdogs = !state.watchdogs.armed.is_empty();
+    let mut listed = std::collections::BTreeSet::new();
+    for device in &devices {
+        if let rota_fencing::Targets::Static(hosts) = &device.targets {
+            listed.extend(hosts.keys().filter(|host| device.fences(host)));
+        }
+    }
     let is_reached = |name: &NodeName| {
-        state.watchdog_of(name).is_some() || devices.iter().any(|one| one.fences(name))
+        listed.contains(name)
+            || state.watchdog_of(name).is_some()
+            || devices.iter().any(|one| one.fences(name))
     };
     // Also those that are disabled: when all were, nobody said a word.
     let is_device = |one: &Primitive| one.class == Some(AgentClass::Stonith);

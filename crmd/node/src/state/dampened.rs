@@ -146,7 +146,7 @@ impl ClusterState {
 
     fn public_value(&self, node: NodeId, name: &Text) -> Option<Text> {
         let uuid = cib::uuid(node);
-        let state = self.cib.status.nodes.iter().find(|state| state.id == uuid)?;
+        let state = self.cib.status.node(&uuid)?;
         state.attributes.iter().find_map(|set| set.get(name)).cloned()
     }
 }

@@ -263,7 +263,7 @@ impl ClusterState {
         let (operations, identity, node) =
             (table.history(key), table.identity(key), cib::uuid(key.node));
         let is_stopped = table.get(key).is_none_or(|row| row.presumed == Role::Stopped);
-        let Some(place) = self.cib.status.nodes.iter().position(|it| it.id == node) else { return };
+        let Some(place) = self.cib.status.position(&node) else { return };
         let cib = Arc::make_mut(&mut self.cib);
         let shown = cib.status.nodes[place].history_of(&key.name);
         let shutdown_lock =

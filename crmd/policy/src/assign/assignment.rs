@@ -190,7 +190,7 @@ impl<'a> Assignment<'a> {
 
     /// Minus infinity everywhere; nodes that were no candidates are listed, too.
     pub(crate) fn ban_all(&mut self, rid: Rid) {
-        for cand in self.choice[rid].allowed.iter_mut() {
+        for cand in self.choice[rid].allowed.all_mut().iter_mut() {
             *cand = Cand { score: -INF, present: true, discover: cand.discover };
         }
     }

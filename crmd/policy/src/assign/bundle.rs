@@ -86,7 +86,7 @@ fn beside_host(world: &mut Assignment<'_>, remote: Rid, host: Nid) {
         return;
     };
     let Some(at) = world.choice[connection].assigned else { return };
-    for (nid, cand) in world.choice[remote].allowed.each_mut() {
+    for (nid, cand) in world.choice[remote].allowed.all_mut().each_mut() {
         if nid != at && cand.present {
             cand.score = -INF;
         }

@@ -4,12 +4,21 @@ use rota_cib::constraint::Role;
 
 use super::assignment::Progress;
 use super::colocate::{self, Wish};
+use super::ranking::Ranking;
 use super::scratch::Toward;
 use super::sort::merge_sort;
 use super::{Assign, add_dependents, available, colocs_as_dependent, colocs_as_primary, primitive};
 use crate::assign::{Assignment, Source};
 use crate::model::{Cand, Nid, Rid, Scores};
 use crate::score::INF;
+
+/// What is known while the instances of one clone or bundle are placed.
+struct Distribution {
+    owner: Rid,
+    /// The instances that are blocked where they failed, with those nodes.
+    stuck: Vec<(Rid, Nid)>,
+    ranking: Option<Ranking>,
+}
 
 /// Assigns a clone's instances, and roles if it is promotable.
 pub(super) fn assign(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid) {
@@ -70,6 +79,8 @@ pub(crate) fn distribute(
         let share = (max / open.len()).max(1);
         share.min(node_max.max(1))
     };
+    let ranking = Ranking::of(world, state, owner, instances);
+    let all = &mut Distribution { owner, stuck: stuck_places(world, owner), ranking };
     let mut assigned = 0;
     for &instance in &order {
         if assigned >= max {
@@ -79,7 +90,7 @@ pub(crate) fn distribute(
             continue;
         }
         let Some(here) = stay_place(world, state, owner, instance, fair) else { continue };
-        if early(world, state, owner, instance, here, max - assigned) {
+        if early(world, state, all, instance, here, max - assigned) {
             assigned += 1;
         }
     }
@@ -91,10 +102,10 @@ pub(crate) fn distribute(
             // More than wanted.
             ban_tree(world, instance);
             world.mark_tree(instance, Source::CloneEnough);
-            one(world, state, owner, instance, None);
+            one(world, state, all, instance, None);
             continue;
         }
-        if one(world, state, owner, instance, None).is_some() {
+        if one(world, state, all, instance, None).is_some() {
             assigned += 1;
         }
     }
@@ -133,7 +144,7 @@ fn stay_place(
 fn early(
     world: &mut Assignment<'_>,
     state: &mut Assign,
-    owner: Rid,
+    all: &mut Distribution,
     instance: Rid,
     here: Nid,
     left: usize,
@@ -144,7 +155,7 @@ fn early(
     let mut aside: Vec<Nid> = Vec::new();
     let mut kept = false;
     while aside.len() < left {
-        let chosen = one(world, state, owner, instance, Some(here));
+        let chosen = one(world, state, all, instance, Some(here));
         if chosen == Some(here) {
             kept = true;
             break;
@@ -165,9 +176,10 @@ fn early(
         }
     }
     for nid in aside {
-        if let Some(count) = state.counts.get_mut(&(owner, nid)) {
+        if let Some(count) = state.counts.get_mut(&(all.owner, nid)) {
             *count -= 1;
         }
+        all.ranking.iter_mut().for_each(Ranking::rewind);
     }
     kept
 }
@@ -176,45 +188,47 @@ fn early(
 fn one(
     world: &mut Assignment<'_>,
     state: &mut Assign,
-    owner: Rid,
+    all: &mut Distribution,
     instance: Rid,
     prefer: Option<Nid>,
 ) -> Option<Nid> {
+    let owner = all.owner;
     let node_max = world.per_node(owner).unwrap_or(0);
     if !world.choice[instance].is_provisional() {
         return None;
     }
-    let stuck = stuck_places(world, owner, instance);
-    let is_taken = |nid: Nid| stuck.iter().filter(|&&n| n == nid).count() >= node_max.max(1);
-    for nid in world.nodes.ids() {
-        if !world.choice[instance].allowed[nid].present {
-            continue;
-        }
-        let count = state.counts.get(&(owner, nid)).copied().unwrap_or(0);
+    let in_bundle = world.in_bundle(owner);
+    let is_free = |nid: Nid| {
         // What is inside of a replica is in there, whether it will run or not.
-        let inside = world.in_bundle(owner) && world.nodes[nid].container.is_some();
-        let open = match inside {
+        let is_available = match in_bundle && world.nodes[nid].container.is_some() {
             true => world.choice[owner].allowed[nid].effective() >= 0,
             false => available(world, owner, nid),
         };
-        if !open || count >= node_max || is_taken(nid) {
-            close(world, instance, nid);
-        }
-    }
+        is_available && state.counts.get(&(owner, nid)).copied().unwrap_or(0) < node_max
+    };
+    let is_open = |nid: Nid| {
+        let others = all.stuck.iter().filter(|&&(other, at)| at == nid && other != instance);
+        is_free(nid) && others.count() < node_max.max(1)
+    };
+    state.shortlist = all.ranking.as_mut().and_then(|it| it.shortlist(world, instance, is_open));
+    let is_closed = |&nid: &Nid| world.choice[instance].allowed[nid].present && !is_open(nid);
+    let closed: Vec<Nid> = primitive::nodes(world, state).filter(is_closed).collect();
+    close(world, instance, &closed);
     world.mark_tree(instance, Source::CloneNode);
     let chosen = super::resource(world, state, instance, prefer);
+    state.shortlist = None;
     if let Some(nid) = chosen {
         *state.counts.entry((owner, nid)).or_default() += 1;
     }
     chosen
 }
 
-/// The places that other instances take up which are blocked where they failed: whoever started another
+/// The places that instances take up which are blocked where they failed: whoever started another
 /// one there would touch what waits for an administrator. (`crm_simulate` starts it.)
-fn stuck_places(world: &Assignment<'_>, owner: Rid, instance: Rid) -> Vec<Nid> {
+fn stuck_places(world: &Assignment<'_>, owner: Rid) -> Vec<(Rid, Nid)> {
     let mut all = Vec::new();
     for &other in &world.rscs[owner].children {
-        if other == instance || !world.rscs[other].anonymous {
+        if !world.rscs[other].anonymous {
             continue;
         }
         let parts = std::iter::once(&other).chain(&world.rscs[other].children);
@@ -224,17 +238,19 @@ fn stuck_places(world: &Assignment<'_>, owner: Rid, instance: Rid) -> Vec<Nid> {
         let mut places: Vec<Nid> = stuck.flat_map(|r| r.running_on.iter().copied()).collect();
         places.sort_unstable();
         places.dedup();
-        all.extend(places);
+        all.extend(places.into_iter().map(|nid| (other, nid)));
     }
     all
 }
 
-fn close(world: &mut Assignment<'_>, rid: Rid, nid: Nid) {
-    if world.choice[rid].allowed[nid].present {
-        world.choice[rid].allowed[nid].score = -INF;
-    }
-    for child in world.rscs[rid].children.clone() {
-        close(world, child, nid);
+fn close(world: &mut Assignment<'_>, instance: Rid, nodes: &[Nid]) {
+    for rid in world.tree(instance) {
+        let allowed = &mut world.choice[rid].allowed;
+        for &nid in nodes {
+            if allowed[nid].present {
+                allowed[nid].score = -INF;
+            }
+        }
     }
 }
 
@@ -309,7 +325,7 @@ fn sort(world: &Assignment<'_>, state: &mut Assign, owner: Rid, list: &mut Vec<R
 
 /// What the colocations of a clone make of each node, its own scores apart.
 fn wishes(world: &Assignment<'_>, state: &mut Assign, owner: Rid) -> Scores {
-    let mut table = world.nodes.map(|_| Cand::OPEN);
+    let mut table = world.nodes.map(|_| Cand::OPEN).into();
     let as_dependent = colocs_as_dependent(world, owner).into_iter().map(|i| (i, true));
     let as_primary = colocs_as_primary(world, owner).into_iter().map(|i| (i, false));
     for (i, depends) in as_dependent.chain(as_primary) {

@@ -4,6 +4,8 @@
 //! comparing with what was last seen. So the entries of a resource on a node always add up to its
 //! score there, whichever way a stage computes.
 
+use std::rc::Rc;
+
 use rustc_hash::FxHashMap;
 
 use crate::model::{Cand, Nid, Rid, Scores, Table, World};
@@ -62,14 +64,18 @@ pub(crate) struct Entry {
     pub after: Cand,
 }
 
+/// The changes of one step, in the order of their nodes.
+type Step = Rc<Vec<Entry>>;
+
 /// All changes, by resource.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ledger {
     /// Scores as they were when somebody last looked.
     seen: Table<Rid, Scores>,
-    /// What changed those of each resource.
-    entries: Table<Rid, Vec<Entry>>,
-
+    /// What changed those of each resource, step by step.
+    entries: Table<Rid, Vec<Step>>,
+    /// The last comparison of whole tables. The instances of a clone repeat it.
+    last: Option<(Scores, Scores, Source, Step)>,
     /// Location constraints that speak of each resource.
     locations: FxHashMap<Rid, Vec<usize>>,
     /// How gladly each instance would be promoted.
@@ -86,6 +92,7 @@ impl Ledger {
         Self {
             seen: world.rscs.iter().map(|r| r.candidates.clone()).collect(),
             entries: world.rscs.map(|_| Vec::new()),
+            last: None,
             locations,
             promotion: FxHashMap::default(),
         }
@@ -93,7 +100,7 @@ impl Ledger {
 
     /// The changes of a resource on a node, in order.
     pub fn of(&self, rid: Rid, nid: Nid) -> impl Iterator<Item = &Entry> {
-        self.entries[rid].iter().filter(move |e| e.nid == nid)
+        self.entries[rid].iter().filter_map(move |step| Some(&step[position(step, nid)?]))
     }
 
     /// The location constraints about a resource itself, by index.
@@ -111,27 +118,57 @@ impl Ledger {
         self.promotion.get(&instance).copied()
     }
 
-    /// Writes down what has changed since the last look.
+    /// Records what has changed since the last comparison.
     pub(super) fn compare(&mut self, rid: Rid, now: &Scores, source: Source) {
-        let (seen, entries) = (&mut self.seen[rid], &mut self.entries[rid]);
-        for ((nid, before), &after) in seen.each_mut().zip(now.iter()) {
-            if same(*before, after) {
-                continue;
-            }
-            if source == Source::Undone {
-                let kept = |e: &Entry| e.nid == nid && same(e.after, after);
-                let from = entries.iter().rposition(kept).map_or(0, |at| at + 1);
-                let mut at = 0;
-                entries.retain(|e| {
-                    at += 1;
-                    e.nid != nid || at <= from
-                });
-            } else {
-                entries.push(Entry { nid, source, before: *before, after });
-            }
-            *before = after;
+        if self.seen[rid].is_copy_of(now) {
+            return;
+        }
+        let seen = std::mem::replace(&mut self.seen[rid], now.clone());
+        let step = self.changes(seen, now, source);
+        if source == Source::Undone {
+            step.iter().rev().for_each(|entry| self.revert(rid, entry));
+        } else if !step.is_empty() {
+            self.entries[rid].push(step);
         }
     }
+
+    fn changes(&mut self, seen: Scores, now: &Scores, source: Source) -> Step {
+        let change = |nid| {
+            let (before, after) = (seen[nid], now[nid]);
+            (!same(before, after)).then_some(Entry { nid, source, before, after })
+        };
+        if let Some(nodes) = seen.differences(now) {
+            let mut entries: Vec<Entry> = nodes.filter_map(change).collect();
+            entries.sort_by_key(|entry| entry.nid);
+            entries.dedup_by_key(|entry| entry.nid);
+            return Rc::new(entries);
+        }
+        if let Some((before, after, cause, step)) = &self.last
+            && before.is_copy_of(&seen)
+            && after.is_copy_of(now)
+            && *cause == source
+        {
+            return Rc::clone(step);
+        }
+        let step: Step = Rc::new(now.ids().filter_map(change).collect());
+        self.last = Some((seen, now.clone(), source, Rc::clone(&step)));
+        step
+    }
+
+    /// Removes the entries of a node that follow the one which produced the restored score.
+    fn revert(&mut self, rid: Rid, restored: &Entry) {
+        for step in self.entries[rid].iter_mut().rev() {
+            match position(step, restored.nid) {
+                Some(at) if same(step[at].after, restored.after) => break,
+                Some(at) => _ = Rc::make_mut(step).remove(at),
+                None => {}
+            }
+        }
+    }
+}
+
+fn position(step: &[Entry], nid: Nid) -> Option<usize> {
+    step.binary_search_by_key(&nid, |entry| entry.nid).ok()
 }
 
 fn same(a: Cand, b: Cand) -> bool {

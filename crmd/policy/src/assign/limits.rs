@@ -1,7 +1,7 @@
 //! Before the first choice: location constraints, health, stickiness, failures, locks.
 
 use crate::assign::{Assignment, Source};
-use crate::model::{Cand, Discover, Health, Kind, Nid, Rid};
+use crate::model::{BulkChange, Cand, Discover, Health, Kind, Nid, Rid};
 use crate::score::{INF, sum};
 
 /// Gives every resource its scores as far as they do not depend on other resources.
@@ -30,9 +30,9 @@ pub(crate) fn prepare(world: &mut Assignment<'_>) {
         thresholds(world, rid);
     }
     world.mark_all(Source::Threshold);
+    only_named(world);
+    world.mark_all(Source::Discovery);
     for rid in world.rscs.ids() {
-        only_named(world, rid);
-        world.mark(rid, Source::Discovery);
         if world.rscs[rid].is_primitive() && !world.rscs[rid].is_managed() {
             // What must not be touched stays, whatever else is said.
             for nid in world.rscs[rid].held_on.clone() {
@@ -45,16 +45,18 @@ pub(crate) fn prepare(world: &mut Assignment<'_>) {
     world.mark_all(Source::NotOnItself);
 }
 
-/// What is looked for on named nodes only runs on no others.
-fn only_named(world: &mut Assignment<'_>, rid: Rid) {
-    // (What is said of a member alone is about where it is looked for; the group goes where it can.)
-    let group = world.rscs[rid].parent.filter(|&p| world.rscs[p].is_group());
-    let alone = group.is_some_and(|group| !world.choice[group].exclusive_discover);
-    if world.choice[rid].exclusive_discover && !alone {
-        for cand in world.choice[rid].allowed.iter_mut() {
-            if cand.present && cand.discover != Discover::Exclusive {
-                cand.score = -INF;
-            }
+/// With `resource-discovery=exclusive`, a resource runs only on the named nodes.
+fn only_named(world: &mut Assignment<'_>) {
+    let mut ban_others = BulkChange::new(|table| {
+        let others = table.iter_mut().filter(|it| it.present && it.discover != Discover::Exclusive);
+        others.for_each(|cand| cand.score = -INF);
+    });
+    for rid in world.rscs.ids() {
+        // On a single group member it limits only the probes.
+        let group = world.rscs[rid].parent.filter(|&p| world.rscs[p].is_group());
+        let alone = group.is_some_and(|group| !world.choice[group].exclusive_discover);
+        if world.choice[rid].exclusive_discover && !alone {
+            ban_others.apply(&mut world.choice[rid].allowed);
         }
     }
 }
@@ -68,7 +70,7 @@ fn connections_anywhere(world: &mut Assignment<'_>) {
     for nid in world.nodes.ids() {
         let node = &world.nodes[nid];
         let (Some(connection), Some(_)) = (node.connection, node.container) else { continue };
-        for cand in world.choice[connection].allowed.iter_mut() {
+        for cand in world.choice[connection].allowed.all_mut().iter_mut() {
             if !cand.present {
                 *cand = Cand { discover: cand.discover, ..Cand::OPEN };
             }
@@ -114,38 +116,39 @@ pub(crate) fn apply(
     discover: Discover,
     counts: bool,
 ) {
-    for &(nid, score) in nodes {
-        let cand = &mut world.choice[rid].allowed[nid];
-        if !cand.present {
-            *cand = Cand { score: if counts { score } else { 0 }, present: true, discover };
-        } else if counts {
-            cand.score = sum(cand.score, score);
-        }
-        let cand = &mut world.choice[rid].allowed[nid];
-        if discover != Discover::Always && cand.discover != Discover::Exclusive {
-            cand.discover = discover;
-        }
-    }
-    if discover == Discover::Exclusive {
-        world.choice[rid].exclusive_discover = true;
-    }
-    let children = match &world.rscs[rid].kind {
-        Kind::Primitive => return,
-        Kind::Group { colocated: true, .. } => {
-            // The first member speaks for all; the others may go where it goes.
-            for (i, child) in world.rscs[rid].children.clone().into_iter().enumerate() {
-                apply(world, child, nodes, discover, counts && i == 0);
+    let change = |counts: bool| {
+        BulkChange::new(move |table| {
+            for &(nid, score) in nodes {
+                let cand = &mut table[nid];
+                if !cand.present {
+                    *cand = Cand { score: if counts { score } else { 0 }, present: true, discover };
+                } else if counts {
+                    cand.score = sum(cand.score, score);
+                }
+                if discover != Discover::Always && cand.discover != Discover::Exclusive {
+                    cand.discover = discover;
+                }
             }
-            return;
-        }
-        Kind::Group { .. } | Kind::Clone(_) => world.rscs[rid].children.clone(),
-        // Addresses go with their containers; connections may be anywhere.
-        Kind::Bundle(b) => {
-            b.replicas.iter().flat_map(|r| [Some(r.container), r.ip]).flatten().collect()
-        }
+        })
     };
-    for child in children {
-        apply(world, child, nodes, discover, counts);
+    let (mut changes, mut open) = ([change(false), change(true)], vec![(rid, counts)]);
+    while let Some((rid, counts)) = open.pop() {
+        changes[usize::from(counts)].apply(&mut world.choice[rid].allowed);
+        world.choice[rid].exclusive_discover |= discover == Discover::Exclusive;
+        let children = world.rscs[rid].children.iter().copied();
+        match &world.rscs[rid].kind {
+            Kind::Primitive => {}
+            // The first member takes the score; the others may go where it goes.
+            Kind::Group { colocated: true, .. } => {
+                open.extend(children.enumerate().map(|(i, child)| (child, counts && i == 0)));
+            }
+            Kind::Group { .. } | Kind::Clone(_) => open.extend(children.map(|it| (it, counts))),
+            // Addresses go with their containers; connections may be anywhere.
+            Kind::Bundle(bundle) => {
+                let parts = bundle.replicas.iter().flat_map(|r| [Some(r.container), r.ip]);
+                open.extend(parts.flatten().map(|part| (part, counts)));
+            }
+        }
     }
 }
 
@@ -217,12 +220,18 @@ pub(crate) fn is_ignored(world: &Assignment<'_>, leaf: Rid) -> bool {
 
 /// Keeps a resource and all that is in it off a node.
 fn ban_tree(world: &mut Assignment<'_>, rid: Rid, nid: Nid) {
-    if world.choice[rid].allowed[nid].present {
-        world.choice[rid].allowed[nid].score = -INF;
-    }
-    for child in world.rscs[rid].children.clone() {
-        ban_tree(world, child, nid);
-    }
+    ban(world, world.tree(rid), &[nid]);
+}
+
+fn ban(world: &mut Assignment<'_>, resources: Vec<Rid>, nodes: &[Nid]) {
+    let mut change = BulkChange::new(|table| {
+        for &nid in nodes {
+            if table[nid].present {
+                table[nid].score = -INF;
+            }
+        }
+    });
+    resources.into_iter().for_each(|rid| change.apply(&mut world.choice[rid].allowed));
 }
 
 /// What runs would rather stay; what a ticket has frozen since stays anyway.
@@ -255,23 +264,17 @@ fn stick_one(world: &mut Assignment<'_>, rid: Rid) {
 
 /// A guest cannot run what it runs in, nor a remote node its own connection.
 fn not_on_itself(world: &mut Assignment<'_>) {
-    for nid in world.nodes.ids() {
-        if !world.nodes[nid].is_remote() {
-            continue;
-        }
-        for rid in world.rscs.ids() {
-            let rsc = &world.rscs[rid];
-            if !rsc.is_primitive() {
-                continue;
-            }
-            // Connections run on full members only; fence devices too.
-            if (rsc.serves.is_some() || world.is_fencing(rid))
-                && world.choice[rid].allowed[nid].present
-            {
-                world.choice[rid].allowed[nid].score = -INF;
-            }
-        }
+    let remotes: Vec<Nid> = world.nodes.ids().filter(|&n| world.nodes[n].is_remote()).collect();
+    if remotes.is_empty() {
+        return;
     }
+    // Connections run on full members only; fence devices too.
+    let needs_member = |&rid: &Rid| {
+        world.rscs[rid].is_primitive()
+            && (world.rscs[rid].serves.is_some() || world.is_fencing(rid))
+    };
+    let resources = world.rscs.ids().filter(needs_member).collect();
+    ban(world, resources, &remotes);
     for rid in world.rscs.ids() {
         // A virtual machine that is a guest node lives on full members only; the container of a
         // replica may be in such a guest, but in no other replica.
@@ -301,7 +304,7 @@ fn locks(world: &mut Assignment<'_>) {
         let Some(nid) = world.rscs[rid].lock_node.filter(|_| world.is_lockable(rid)) else {
             continue;
         };
-        for (other, cand) in world.choice[rid].allowed.each_mut() {
+        for (other, cand) in world.choice[rid].allowed.all_mut().each_mut() {
             if other != nid && cand.present {
                 cand.score = -INF;
             }

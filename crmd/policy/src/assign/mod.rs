@@ -11,6 +11,7 @@ mod limits;
 mod primitive;
 pub(crate) mod promote;
 
+mod ranking;
 mod scratch;
 pub(crate) mod seats;
 mod sort;

@@ -105,13 +105,8 @@ fn choose(world: &Assignment<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>)
     if let Some(nid) = prefer
         && fits(nid)
     {
-        let best = world
-            .nodes
-            .ids()
-            .filter(|&n| fits(n))
-            .map(|n| world.choice[rid].allowed[n].score)
-            .max()
-            .unwrap_or(-INF);
+        let fitting = nodes(world, state).filter(|&n| fits(n));
+        let best = fitting.map(|n| world.choice[rid].allowed[n].score).max().unwrap_or(-INF);
         if world.choice[rid].allowed[nid].score >= best {
             return Some(nid);
         }
@@ -134,7 +129,7 @@ fn choose(world: &Assignment<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>)
             nodes.first().copied().filter(|&nid| fits(nid))
         }
         Placement::Default | Placement::Utilization | Placement::Minimal => {
-            world.nodes.ids().filter(|&nid| fits(nid)).min_by(compare)
+            nodes(world, state).filter(|&nid| fits(nid)).min_by(compare)
         }
     };
     match (best, current) {
@@ -149,8 +144,19 @@ fn choose(world: &Assignment<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>)
         {
             Some(here)
         }
+        // An absent guest is closed to the instances of a clone.
+        _ if state.shortlist.is_some() => best,
         _ => best.or_else(|| absent_guest(world, rid, current)),
     }
+}
+
+/// The nodes to compare.
+pub(super) fn nodes<'s>(
+    world: &Assignment<'_>,
+    state: &'s Assign,
+) -> impl Iterator<Item = Nid> + use<'s> {
+    let all = state.shortlist.is_none().then(|| world.nodes.ids());
+    all.into_iter().flatten().chain(state.shortlist.iter().flatten().copied())
 }
 
 /// Which of two nodes is better for a resource; that one is the lesser.

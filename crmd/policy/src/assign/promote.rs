@@ -245,7 +245,7 @@ fn rank(world: &Assignment<'_>, state: &mut Assign, clone: Rid) -> Vec<(i32, Rid
     // What is outside of a bundle knows the hosts, not the replicas.
     let mut outside: Scores = match bundle {
         Some(_) => {
-            let mut hosts: Scores = world.nodes.map(|_| Cand::OPEN);
+            let mut hosts: Scores = world.nodes.map(|_| Cand::OPEN).into();
             for nid in children.iter().filter_map(|&c| world.choice[c].assigned) {
                 let host = &mut hosts[world.host_of(nid)];
                 host.score = sum(host.score, worth[nid].score);

@@ -30,6 +30,8 @@ pub(crate) struct Assign {
     pub trace: Option<Vec<String>>,
     /// Instances counted per clone and node.
     pub counts: rustc_hash::FxHashMap<(Rid, Nid), usize>,
+    /// The only nodes that the instance being placed can choose; none means all.
+    pub shortlist: Option<Vec<Nid>>,
     /// Guard against circles among colocations.
     pub merging: Table<Rid, bool>,
     /// Mandatory colocations that were passed over in a circle.

@@ -161,13 +161,14 @@ impl Causes<'_, '_> {
         }
         let next = self.world.choice[rid].next_role.unwrap_or(Role::Stopped);
         let stays_down = next <= Role::Stopped && rsc.running_on.is_empty();
-        let spare = rsc.anonymous
+        let spare = stays_down
+            && rsc.anonymous
             && self.world.instance_owner(rid).is_some_and(|clone| {
-                let leaves = self.world.leaves(clone);
-                let alike = |l: &Rid| self.world.rscs[*l].conf_id == rsc.conf_id;
-                let active = |l: Rid| self.world.choice[l].assigned.is_some();
-                let mut alike = leaves.into_iter().filter(alike);
-                alike.clone().any(active) || alike.next() != Some(rid)
+                let instances = self.world.rscs[clone].children.iter();
+                let leaves = instances.flat_map(|&instance| self.world.leaves(instance));
+                let mut alike = leaves.filter(|l| self.world.rscs[*l].conf_id == rsc.conf_id);
+                alike.clone().next() != Some(rid)
+                    || alike.any(|l| self.world.choice[l].assigned.is_some())
             });
         // Spare instances of a clone that run nowhere are no news, nor is what was removed.
         if stays_down && (spare || rsc.orphan) {

@@ -207,6 +207,9 @@ impl Found<'_, '_> {
             }
         }
         let alike = match world.rscs[self.rid].anonymous {
+            _ if !world.nodes[nid].transient.iter().any(|it| it.0.starts_with("fail-count-")) => {
+                return;
+            }
             true => world.instance_owner(self.rid).map_or_else(Vec::new, |o| world.leaves(o)),
             false => world.leaves(self.rid),
         };

@@ -2,12 +2,27 @@
 
 use rota_cib::Text;
 use rota_cib::status::{NodeState, ResourceHistory};
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::model::{Nid, NodeSort, Requires, Rid, World};
 use crate::read::resources::{self, Instance, New};
 
+/// What earlier searches have shown, so that a clone on thousands of nodes is not searched for each.
+#[derive(Default)]
+pub(super) struct Searches {
+    /// By clone, how many of its first instances have a node. None loses it again.
+    placed: FxHashMap<Rid, usize>,
+    /// The clones and nodes that had a history so far.
+    seen: FxHashSet<(Rid, Nid)>,
+}
+
 /// The instance that a history on a node is about; an orphan is made where there is none.
-pub(crate) fn locate(world: &mut World<'_>, nid: Nid, history: &ResourceHistory) -> Rid {
+pub(super) fn locate(
+    world: &mut World<'_>,
+    searches: &mut Searches,
+    nid: Nid,
+    history: &ResourceHistory,
+) -> Rid {
     let id = &history.id;
     let base = match id.rsplit_once(':') {
         Some((base, n)) if !n.is_empty() && n.bytes().all(|b| b.is_ascii_digit()) => {
@@ -24,7 +39,7 @@ pub(crate) fn locate(world: &mut World<'_>, nid: Nid, history: &ResourceHistory)
     if let Some(&clone) = world.clone_of.get(&base) {
         let unique = world.rscs[clone].unique;
         if !unique {
-            return anonymous(world, clone, &base, nid);
+            return anonymous(world, searches, clone, &base, nid);
         }
     }
     // Also one of a unique clone that has no instance of this number any more, or that was
@@ -41,19 +56,21 @@ pub(super) fn find_in(world: &World<'_>, rid: Rid, base: &Text) -> Option<Rid> {
 }
 
 /// The instance of an anonymous clone that a node has, or a spare one, or one too many.
-pub(super) fn anonymous(world: &mut World<'_>, clone: Rid, base: &Text, nid: Nid) -> Rid {
+fn anonymous(
+    world: &mut World<'_>,
+    searches: &mut Searches,
+    clone: Rid,
+    base: &Text,
+    nid: Nid,
+) -> Rid {
     // What a bundle runs is told apart by the replica it is in.
     if let Some(child) = world.replica_child(clone, nid) {
         return child;
     }
-    let (mut free, mut again) = (None, false);
-    for child in world.rscs[clone].children.clone() {
-        let Some(member) = find_in(world, child, base) else { continue };
-        let places = running_places(world, child);
-        if places.is_empty() {
-            // One more that an idle history called for serves as well.
-            free = free.or(Some(member));
-        } else if places.contains(&nid) {
+    let (children, mut again) = (&world.rscs[clone].children, false);
+    if !searches.seen.insert((clone, nid)) || world.rscs[clone].running_on.contains(&nid) {
+        let here = children.iter().filter(|&&child| places(world, child).any(|it| it == nid));
+        for member in here.filter_map(|&child| find_in(world, child, base)) {
             // What runs there under another name already is another instance.
             if !world.rscs[member].running_on.contains(&nid) {
                 return member;
@@ -61,18 +78,22 @@ pub(super) fn anonymous(world: &mut World<'_>, clone: Rid, base: &Text, nid: Nid
             again = true;
         }
     }
+    let is_free = |child: &&Rid| places(world, **child).next().is_none();
+    let placed = searches.placed.entry(clone).or_default();
+    *placed += children[*placed..].iter().take_while(|child| !is_free(child)).count();
+    // One more that an idle history called for serves as well.
+    let free = children[*placed..].iter().filter(is_free).find_map(|&it| find_in(world, it, base));
     // What needs no proof of fencing may be started again before the node is off: the instance
     // that the node had is one more, so that its number is free for the new one.
     let proof = |member: Rid| {
         matches!(world.rscs[member].meta.requires, Requires::Fencing | Requires::Unfencing)
     };
     let node = &world.nodes[nid];
-    let members = world.nodes.iter().filter(|n| n.sort != NodeSort::Ping).count();
+    let members = || world.nodes.iter().filter(|n| n.sort != NodeSort::Ping).count();
     // One for every node there is: no number is wanted elsewhere.
-    let everywhere = world.rscs[clone].clone_conf().is_some_and(|c| c.max >= members);
-    let lost =
-        (node.found.unclean || !node.found.online) && node.sort != NodeSort::Guest && !everywhere;
-    if let Some(free) = free.filter(|&f| !again && (!lost || proof(f))) {
+    let everywhere = || world.rscs[clone].clone_conf().is_some_and(|c| c.max >= members());
+    let lost = (node.found.unclean || !node.found.online) && node.sort != NodeSort::Guest;
+    if let Some(free) = free.filter(|&f| !again && (!lost || proof(f) || everywhere())) {
         return free;
     }
     let number = world.rscs[clone].children.len();
@@ -81,18 +102,11 @@ pub(super) fn anonymous(world: &mut World<'_>, clone: Rid, base: &Text, nid: Nid
 }
 
 /// Where an instance (or a member of it) runs, or is just being dealt with.
-pub(super) fn running_places(world: &World<'_>, rid: Rid) -> Vec<Nid> {
-    let mut places = world.rscs[rid].running_on.clone();
-    for part in std::iter::once(rid).chain(world.rscs[rid].children.iter().copied()) {
-        let rsc = &world.rscs[part];
-        let busy = rsc.pending_task.iter().map(|(_, n)| *n);
-        for place in rsc.running_on.iter().copied().chain(busy) {
-            if !places.contains(&place) {
-                places.push(place);
-            }
-        }
-    }
-    places
+fn places(world: &World<'_>, rid: Rid) -> impl Iterator<Item = Nid> {
+    let parts = std::iter::once(rid).chain(world.rscs[rid].children.iter().copied());
+    parts.map(|part| &world.rscs[part]).flat_map(|rsc| {
+        rsc.running_on.iter().copied().chain(rsc.pending_task.iter().map(|(_, nid)| *nid))
+    })
 }
 
 /// One more instance than configured, so an orphan.

@@ -17,7 +17,7 @@ use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 
 use self::failure::FailCounts;
 pub(crate) use self::locate::known_names;
-use self::locate::{bind_containers, locate};
+use self::locate::{Searches, bind_containers, locate};
 pub(crate) use self::locks::renew as renew_locks;
 
 use self::place::{finish, place};
@@ -33,6 +33,7 @@ use crate::observed::Observed;
 pub(crate) fn unpack(world: &mut World<'_>) {
     let cib = world.cib;
     let mut done = vec![false; cib.status.nodes.len()];
+    let mut searches = Searches::default();
     // Histories of nodes that are there come first: instance numbers go by that.
     loop {
         let mut progress = false;
@@ -52,7 +53,7 @@ pub(crate) fn unpack(world: &mut World<'_>) {
             }
             done[i] = true;
             progress = true;
-            node_history(world, nid, state);
+            node_history(world, &mut searches, nid, state);
         }
         if !progress {
             break;
@@ -66,7 +67,7 @@ pub(crate) fn unpack(world: &mut World<'_>) {
         if let Some(nid) = node_of(world, state)
             && (world.opts.fencing || world.opts.shutdown_lock || world.nodes[nid].is_remote())
         {
-            node_history(world, nid, state);
+            node_history(world, &mut searches, nid, state);
         }
     }
     settle_remotes(world);
@@ -154,7 +155,12 @@ fn settle_remote(world: &mut World<'_>, nid: Nid) {
     }
 }
 
-fn node_history<'a>(world: &mut World<'a>, nid: Nid, state: &'a NodeState) {
+fn node_history<'a>(
+    world: &mut World<'a>,
+    searches: &mut Searches,
+    nid: Nid,
+    state: &'a NodeState,
+) {
     let failcounts = FailCounts::of(&world.nodes[nid].transient);
     let (table, never_probed) = (world.asked.observed.clone(), Observed::default());
     for history in &state.history {
@@ -164,7 +170,7 @@ fn node_history<'a>(world: &mut World<'a>, nid: Nid, state: &'a NodeState) {
         if history.operations.is_empty() && history.shutdown_lock.is_none() && observed.is_none() {
             continue;
         }
-        let rid = locate(world, nid, history);
+        let rid = locate(world, searches, nid, history);
         let Some(active) = resource_history(world, (nid, rid), history, observed, &failcounts)
         else {
             continue;

@@ -5,7 +5,7 @@ use rota_cib::Text;
 use rota_cib::status::NodeState;
 use rustc_hash::FxHashMap;
 
-use super::{Nid, Rid, Table};
+use super::Rid;
 use crate::score::INF;
 
 /// What a node is.
@@ -148,9 +148,6 @@ pub(crate) struct Cand {
     /// Whether the resource is looked for there.
     pub discover: Discover,
 }
-
-/// What each node is worth to a resource.
-pub(crate) type Scores = Table<Nid, Cand>;
 
 impl Cand {
     /// Not a candidate.

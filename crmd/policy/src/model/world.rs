@@ -6,7 +6,7 @@ use rustc_hash::FxHashMap;
 
 use super::{
     Condition, Constraints, Kind, Nid, NoQuorum, Node, NodeSort, Presence, PrimConf, Properties,
-    Rid, Rsc, Table,
+    Rid, Rsc, Scores, Table,
 };
 use crate::values::Values;
 
@@ -32,6 +32,8 @@ pub(crate) struct World<'a> {
     pub node_by_name: FxHashMap<Text, Nid>,
     /// The same, by its id.
     pub node_by_id: FxHashMap<Text, Nid>,
+    /// The scores that every resource begins with.
+    pub initial_scores: Scores,
     /// The node that leads.
     pub dc: Option<Nid>,
     /// Definitions of primitives; instances share theirs.
@@ -65,7 +67,7 @@ pub(crate) struct World<'a> {
     /// Histories as found, with the instance that each was given to.
     pub records: Vec<(Rid, Nid, &'a rota_cib::status::ResourceHistory)>,
     /// For members of anonymous clones: nodes whose state is known.
-    pub known_by_name: FxHashMap<(Rid, Text), Vec<Nid>>,
+    pub known_by_name: FxHashMap<(Rid, Text), rustc_hash::FxHashSet<Nid>>,
     /// Pairs that are together by nature: address and container.
     pub implied: Vec<(Rid, Rid)>,
     /// The connections of the remote nodes that connect themselves.

@@ -214,7 +214,8 @@ fn instance(world: &World<'_>, rid: Rid) -> Instance {
 /// something was heard of it, the ones that run nothing of it. One that is to be nowhere is so on
 /// all nodes there are.
 fn stopped_on(world: &World<'_>, clone: Rid) -> Vec<Nid> {
-    let mut listed = world.rscs[clone].candidates.map(|c| c.present);
+    let mut listed: crate::model::Table<Nid, bool> =
+        world.rscs[clone].candidates.iter().map(|c| c.present).collect();
     for ban in world.constraints.bans.iter().filter(|b| b.rid == clone) {
         listed[ban.nid] = true;
     }

@@ -24,7 +24,7 @@ pub(crate) fn add_node(world: &mut World<'_>, name: Text, sort: NodeSort) -> Nid
     world.node_by_name.insert(name.clone(), nid);
     world.node_by_id.insert(name, nid);
     for rsc in world.rscs.iter_mut() {
-        rsc.candidates.push(Cand::ABSENT);
+        rsc.candidates.all_mut().push(Cand::ABSENT);
     }
     nid
 }

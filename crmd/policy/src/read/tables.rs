@@ -29,6 +29,7 @@ pub(crate) fn world<'a>(cib: &'a Cib, now: i64, zone: &Zone) -> World<'a> {
         nodes,
         node_by_name,
         node_by_id,
+        initial_scores: Default::default(),
         dc,
         prims: Vec::new(),
         rscs: Table::default(),

@@ -101,6 +101,9 @@ struct Args {
     /// Measure the cost of fleets with these numbers of remote nodes.
     #[arg(long, value_delimiter = ',')]
     fleets: Vec<usize>,
+    /// Give each host of those fleets a fence device of its own.
+    #[arg(long, requires = "fleets")]
+    device_per_host: bool,
     /// Put this bug into each world.
     #[arg(long)]
     bug: Option<Bug>,
@@ -157,15 +160,22 @@ fn plan(args: &Args, seed: u64) -> Plan {
     }
 }
 
-/// Prints the time that each phase takes, for all members and remote nodes together.
-fn measure(fleets: &[usize]) -> ExitCode {
-    for &hosts in fleets {
-        let mut since = Instant::now();
-        let figures = remotes::scale::run(hosts, |phase| {
-            println!(
-                "{hosts} remote nodes, {phase}: {:.2} s",
-                std::mem::replace(&mut since, Instant::now()).elapsed().as_secs_f64()
-            );
+/// The CPU seconds that this thread has used. Other load on the machine does not count.
+fn cpu_seconds() -> f64 {
+    let statistics = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap_or_default();
+    let nanoseconds = statistics.split(' ').next().and_then(|it| it.parse::<f64>().ok());
+    nanoseconds.unwrap_or(f64::NAN) / 1e9
+}
+
+/// Prints the CPU time of each phase, for all members and remote nodes together.
+fn measure(args: &Args) -> ExitCode {
+    for &hosts in &args.fleets {
+        let fleet =
+            remotes::Fleet { hosts, device_per_host: args.device_per_host, ..Default::default() };
+        let mut since = cpu_seconds();
+        let figures = remotes::scale::run(&fleet, false, |phase| {
+            let began = std::mem::replace(&mut since, cpu_seconds());
+            println!("{hosts} remote nodes, {phase}: {:.3} s", since - began);
         });
         println!("{hosts} remote nodes: {figures:?}");
         if figures.is_err() {
@@ -178,7 +188,7 @@ fn measure(fleets: &[usize]) -> ExitCode {
 fn main() -> ExitCode {
     let args = Args::parse();
     if !args.fleets.is_empty() {
-        return measure(&args.fleets);
+        return measure(&args);
     }
     let (from, seeds) = args.seed.map_or((args.from, args.seeds), |seed| (seed, 1));
     let began = Instant::now();

@@ -17,7 +17,7 @@ impl World {
                 self.cut_for(host, other, span);
             }
             1 => {
-                self.tell(format!("* {a} and {b} are deaf to each other"));
+                self.tell(format!("* {a} and {b} cannot reach each other"));
                 self.cut_for(host, other, span);
                 self.cut_for(other, host, span);
             }

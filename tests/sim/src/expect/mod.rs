@@ -32,7 +32,7 @@ const AFTER_A_MINORITY: Time = 20 * SECOND;
 /// What the checkers of rough worlds remember.
 #[derive(Debug, Default)]
 pub struct Expect {
-    on: bool,
+    pub(crate) on: bool,
     /// When each host was last seen without quorum.
     unquorate: BTreeMap<usize, Time>,
     owed: Vec<notify::Owed>,

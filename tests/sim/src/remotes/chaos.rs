@@ -20,6 +20,7 @@ pub fn run(plan: &Plan) -> Outcome {
         guests: rng.index(3),
         services: 2,
         promotable: rng.chance(600),
+        device_per_host: plan.seed.is_multiple_of(2),
         parameters,
     };
     let short_logs = rng.chance(200).then_some((60, 10));

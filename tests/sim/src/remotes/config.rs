@@ -9,7 +9,7 @@ use crate::clock::SECOND;
 use crate::setup::{edits_of, primitive, promotable};
 use crate::world::World;
 
-/// The fence device of all remote hosts.
+/// The fence device of all remote hosts, or the prefix of their separate devices.
 pub const DEVICE: &str = "fence-remotes";
 
 /// The remote hosts `r1`…, the guests `g1`… in the resources `vm1`…, and what runs on them.
@@ -23,6 +23,8 @@ pub struct Fleet {
     pub services: usize,
     /// Whether the promotable clone `rdb` runs on the hosts.
     pub promotable: bool,
+    /// Whether each host has a fence device of its own.
+    pub device_per_host: bool,
     /// Further parameters of each connection.
     pub parameters: Vec<(&'static str, &'static str)>,
 }
@@ -32,6 +34,12 @@ fn set(element: &str, id: &str, pairs: &[(&str, &str)]) -> String {
         .iter()
         .map(|(name, value)| format!("<nvpair id='{id}-{name}' name='{name}' value='{value}'/>"));
     format!("<{element} id='{id}'>{}</{element}>", pairs.collect::<String>())
+}
+
+fn device(id: &str, hosts: &str) -> String {
+    let pairs = [("pcmk_host_list", hosts), ("pcmk_off_timeout", "8s"), ("pcmk_on_timeout", "8s")];
+    let parameters = set("instance_attributes", &format!("{id}-i"), &pairs);
+    format!("<primitive id='{id}' class='stonith' type='fence_rota_sim'>{parameters}</primitive>")
 }
 
 fn ban(id: &str, subject: &str, comparison: &str, kind: &str) -> String {
@@ -58,15 +66,11 @@ impl Fleet {
                 "<primitive id='{name}' class='ocf' provider='pacemaker' type='remote'>{parameters}</primitive>"
             );
         }
-        let pairs = [
-            ("pcmk_host_list", &*names.join(" ")),
-            ("pcmk_off_timeout", "8s"),
-            ("pcmk_on_timeout", "8s"),
-        ];
-        let parameters = set("instance_attributes", "fence-remotes-i", &pairs);
-        resources += &format!(
-            "<primitive id='{DEVICE}' class='stonith' type='fence_rota_sim'>{parameters}</primitive>"
-        );
+        if self.device_per_host {
+            resources.extend(names.iter().map(|name| device(&format!("{DEVICE}-{name}"), name)));
+        } else {
+            resources += &device(DEVICE, &names.join(" "));
+        }
         resources += &format!("<clone id='nova-clone'>{}</clone>", primitive("nova", 10_000));
         constraints += &ban("nova-at", "rsc='nova-clone'", "ne", "remote");
         let prefers = |id: &str, node: &str| {

@@ -21,15 +21,24 @@ pub struct Figures {
 }
 
 /// Runs the scenario, and calls `phase` at the end of each phase.
-pub fn run(hosts: usize, mut phase: impl FnMut(&str)) -> Result<Figures, String> {
+///
+/// The checkers that copy or compare the whole cluster state cost more than the cluster itself, so a
+/// measurement leaves them out with `is_checked = false`.
+pub fn run(
+    fleet: &Fleet,
+    is_checked: bool,
+    mut phase: impl FnMut(&str),
+) -> Result<Figures, String> {
     let mut world =
         World::new(7, Setup::of_pieces(vec![Piece::plain("vip", Kind::Single)], Vec::new()));
     (world.profile, world.planning_max) = (Profile::CALM, 10 * MS);
+    (world.checks.compares_states, world.expect.on) = (is_checked, is_checked);
     world.found();
     world.run_till(60 * SECOND, |world| world.client.configured && world.active("vip").len() == 1);
     phase("found");
-    world.add_remotes(&Fleet { hosts, ..Fleet::default() });
+    world.add_remotes(fleet);
     settle(&mut world, 600 * SECOND)?;
+    world.run_till(600 * SECOND, is_idle);
     world.run_for(20 * SECOND);
     phase("join");
     let before = applied(&world);
@@ -43,7 +52,7 @@ pub fn run(hosts: usize, mut phase: impl FnMut(&str)) -> Result<Figures, String>
     settle(&mut world, 60 * SECOND)?;
     figures.restarts = world.remotes.starts - starts;
     phase("gateway loss");
-    (0..hosts * 15 / 100).for_each(|at| world.remote_off(at));
+    (0..fleet.hosts * 15 / 100).for_each(|at| world.remote_off(at));
     world.run_for(60 * SECOND);
     phase("mass loss");
     let state = world
@@ -68,6 +77,11 @@ fn settle(world: &mut World, patience: Time) -> Result<(), String> {
         world.run_for(SECOND);
     }
     Ok(())
+}
+
+fn is_idle(world: &World) -> bool {
+    let dc = world.leaders().first().and_then(|(place, _)| world.hosts[*place].daemon.as_ref());
+    dc.is_some_and(|daemon| daemon.node.is_idle())
 }
 
 fn applied(world: &World) -> u64 {

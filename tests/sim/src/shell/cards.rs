@@ -16,7 +16,8 @@ impl World {
     /// To "start" or "monitor" a fence device is to try whether its card answers.
     pub(super) fn try_device(&mut self, place: usize, serial: u64, run: RunId, op: &ResourceOp) {
         let target = op.params.iter().find(|(name, _)| name == "pcmk_host_list");
-        let otherwise = if op.resource == crate::remotes::DEVICE { Mood::Good } else { Mood::Dead };
+        let otherwise =
+            if op.resource.starts_with(crate::remotes::DEVICE) { Mood::Good } else { Mood::Dead };
         let card = target
             .and_then(|(_, value)| self.place_named(&value.as_str().into()))
             .map_or(otherwise, |target| self.hosts[target].card);

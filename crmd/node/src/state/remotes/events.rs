@@ -160,15 +160,17 @@ impl ClusterState {
     ) -> Option<&'static str> {
         let id = remote.node.id;
         match self.node_state(id) {
-            _ if self.is_fenced(id, daemon.boot) => Some("this boot has been fenced"),
+            _ if self.is_fenced(id, daemon.boot) => {
+                Some("the remote node was fenced and has not rebooted since")
+            }
             // Only after its session has failed is a new boot taken as proof that the old one is over.
             NodeState::Member(old) if old.boot != daemon.boot => {
-                Some("another boot of this node is still connected")
+                Some("the remote node still has a session from before its reboot")
             }
             NodeState::Member(old) | NodeState::Lost(old) | NodeState::Left(old)
                 if old.boot == daemon.boot && old.start > daemon.start =>
             {
-                Some("a later daemon of this boot has connected")
+                Some("a newer rota-remoted process on this node has already connected")
             }
             _ if !self.may_have_power(remote) => {
                 Some("the cluster has not started the resource that this guest runs in")

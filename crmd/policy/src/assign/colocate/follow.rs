@@ -89,7 +89,7 @@ fn location(world: &mut Assignment<'_>, dependent: Rid, primary: Rid, coloc: &Co
         return;
     }
     let mut work = world.choice[dependent].allowed.clone();
-    for (nid, cand) in work.each_mut() {
+    for (nid, cand) in work.all_mut().each_mut() {
         if !cand.present {
             continue;
         }

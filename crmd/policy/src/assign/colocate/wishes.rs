@@ -63,9 +63,9 @@ pub(crate) fn wanted(world: &Assignment<'_>, state: &mut Assign, rid: Rid) -> Ta
     if any_usable(world, &work) {
         bounded(state, source, &mut work, |state, work| further(world, state, source, work, wish));
     } else {
-        work = work.map(|_| Cand::ABSENT);
+        work = world.nodes.map(|_| Cand::ABSENT).into();
     }
-    work.map(|cand| cand.effective())
+    work.iter().map(|cand| cand.effective()).collect()
 }
 
 fn any_usable(world: &Assignment<'_>, list: &Scores) -> bool {
@@ -87,7 +87,7 @@ pub(crate) fn merge(
     wish: Wish<'_>,
 ) {
     bounded(state, source, work, |state, work| add(world, state, source, work, wish));
-    for cand in work.iter_mut() {
+    for cand in work.all_mut().iter_mut() {
         if cand.score == SPENT {
             cand.score = 1;
         }
@@ -234,7 +234,7 @@ fn tied(world: &Assignment<'_>, state: &mut Assign, source: Rid, toward: Toward)
 fn add_matching(world: &Assignment<'_>, source: Rid, work: &mut Scores, wish: Wish<'_>) {
     // (A clone has more than one place to choose.)
     let choosy = !world.rscs[source].is_clone() && only_one(&world.choice[source].allowed);
-    for (nid, cand) in work.each_mut() {
+    for (nid, cand) in work.all_mut().each_mut() {
         if !cand.present || cand.score == SPENT {
             continue;
         }

@@ -177,7 +177,7 @@ fn replica(world: &mut World<'_>, shape: &Shape<'_>, n: usize) -> Replica {
     };
     let (nid, remote) = inside(world, shape, n, container);
     let rsc = &mut world.rscs[child];
-    rsc.candidates = world.nodes.map(|_| Cand::ABSENT);
+    rsc.candidates = world.nodes.map(|_| Cand::ABSENT).into();
     rsc.candidates[nid] = Cand { score: 500, present: true, discover: Discover::Exclusive };
     rsc.container = Some(container);
     world.rscs[container].fillers.push(child);
@@ -206,7 +206,7 @@ fn inside(world: &mut World<'_>, shape: &Shape<'_>, n: usize, container: Rid) ->
     node.connection = Some(rid);
     world.rscs[rid].serves = Some(nid);
     // Wherever the container may be there is a way to it.
-    for (cand, node) in world.rscs[rid].candidates.iter_mut().zip(world.nodes.iter()) {
+    for (cand, node) in world.rscs[rid].candidates.all_mut().iter_mut().zip(world.nodes.iter()) {
         if node.sort == NodeSort::Member && !cand.present {
             *cand = Cand::OPEN;
         }

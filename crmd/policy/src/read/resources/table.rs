@@ -6,7 +6,7 @@ use rota_cib::Text;
 use rota_cib::constraint::Role;
 use smol_str::format_smolstr;
 
-use crate::model::{Cand, Condition, Control, Kind, Meta, Node, NodeSort, Rid, Rsc, World};
+use crate::model::{Cand, Condition, Control, Kind, Meta, Node, NodeSort, Rid, Rsc, Scores, World};
 
 /// Marks a resource or an instance, and what is in it, as configured no more. `stop-orphan-resources=false`
 /// leaves alone what was deleted, and not an instance beyond `clone-max`: that limit would mean nothing.
@@ -46,8 +46,7 @@ pub(crate) fn add(world: &mut World<'_>, new: New<'_>, instance: Instance) -> Ri
     let maintenance = world.opts.maintenance
         || meta.maintenance
         || parent.is_some_and(|p| world.rscs[p].maintenance);
-    let is_open = |node: &Node| world.opts.symmetric && node.sort != NodeSort::Ping;
-    let candidates = world.nodes.map(|n| if is_open(n) { Cand::OPEN } else { Cand::ABSENT });
+    let candidates = initial_scores(world);
     world.rscs.push(Rsc {
         id: name.clone(),
         conf_id: id.clone(),
@@ -93,6 +92,16 @@ pub(crate) fn add(world: &mut World<'_>, new: New<'_>, instance: Instance) -> Ri
     });
     world.by_id.insert(name, rid);
     rid
+}
+
+/// Nodes are added while resources are read, so the shared table may have to be extended.
+fn initial_scores(world: &mut World<'_>) -> Scores {
+    if world.initial_scores.ids().next_back() != world.nodes.ids().next_back() {
+        let is_open = |node: &Node| world.opts.symmetric && node.sort != NodeSort::Ping;
+        world.initial_scores =
+            world.nodes.map(|n| if is_open(n) { Cand::OPEN } else { Cand::ABSENT }).into();
+    }
+    world.initial_scores.clone()
 }
 
 /// What instance of what clone is being made.

@@ -1,0 +1,86 @@
+//! A large clone is placed from a ranking of the nodes. Asking for the scores compares every node for
+//! every instance instead, and must give the same transition.
+
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+
+use rota_cib::Cib;
+use rota_ids::WallTime;
+use rota_policy::{Options, plan};
+
+const NODES: u32 = 24;
+
+/// A choice that depends only on the seed and the subject.
+fn pick(seed: u32, subject: (&str, u32), choices: &[&'static str]) -> &'static str {
+    let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one((seed, subject));
+    choices[hash as usize % choices.len()]
+}
+
+fn node_state(seed: u32, n: u32) -> String {
+    let history = |id: &str| {
+        let rc = pick(seed, (id, n), &["0", "0", "0", "0", "7", "7", "1"]);
+        let (operation, expected) = if rc == "7" { ("monitor", 7) } else { ("start", 0) };
+        format!(
+            "<lrm_resource id='{id}' class='lsb' type='x'><lrm_rsc_op id='{id}_last_0' operation='{operation}' \
+             operation_key='{id}_{operation}_0' call-id='1' rc-code='{rc}' op-status='0' interval='0' \
+             transition-key='1:1:{expected}:x' op-digest='f2317cad3d54cec5d7d7aa7d0bf35cf8'/></lrm_resource>"
+        )
+    };
+    let mode = pick(seed, ("mode", n), &["x", "x", "x", "x", "x", "x", "standby", "maintenance"]);
+    format!(
+        "<node_state id='{n}' uname='n{n}' in_ccm='true' crmd='online' join='member' expected='member'>\
+         <transient_attributes id='{n}'><instance_attributes id='s{n}'><nvpair id='m{n}' name='{mode}' value='true'/>\
+         </instance_attributes></transient_attributes><lrm id='{n}'><lrm_resources>{}{}</lrm_resources></lrm></node_state>",
+        history("a"),
+        history("b")
+    )
+}
+
+fn clone(seed: u32, id: &str) -> String {
+    let max = pick(seed, (id, 101), &["17", "18", "24", "30"]);
+    let stickiness = pick(seed, (id, 102), &["0", "1", "100", "-5", "INFINITY"]);
+    let on_fail = pick(seed, (id, 103), &["restart", "block"]);
+    format!(
+        "<clone id='{id}s'><meta_attributes id='{id}m'><nvpair id='{id}1' name='clone-max' value='{max}'/>\
+         <nvpair id='{id}2' name='resource-stickiness' value='{stickiness}'/></meta_attributes>\
+         <primitive id='{id}' class='lsb' type='x'><operations>\
+         <op id='{id}3' name='start' interval='0' on-fail='{on_fail}'/></operations></primitive></clone>"
+    )
+}
+
+fn cluster(seed: u32) -> Cib {
+    let each = |part: &dyn Fn(u32) -> String| (1..=NODES).map(part).collect::<String>();
+    let nodes = each(&|n| format!("<node id='{n}' uname='n{n}'/>"));
+    let locations = each(&|n| {
+        let score = pick(seed, ("score", n), &["0", "0", "10", "10", "500", "-1", "-INFINITY"]);
+        format!("<rsc_location id='l{n}' rsc='as' node='n{n}' score='{score}'/>")
+    });
+    let xml = format!(
+        "<cib validate-with='pacemaker-3.7' have-quorum='1' dc-uuid='1'><configuration><crm_config>\
+         <cluster_property_set id='o'><nvpair id='o1' name='stonith-enabled' value='false'/></cluster_property_set>\
+         </crm_config><nodes>{nodes}</nodes><resources>{}{}</resources><constraints>{locations}</constraints>\
+         </configuration><status>{}</status></cib>",
+        clone(seed, "a"),
+        clone(seed, "b"),
+        each(&|n| node_state(seed, n))
+    );
+    rota_cib::xml::read(xml.as_bytes()).unwrap()
+}
+
+#[test]
+fn the_ranking_gives_the_same_transition_as_comparing_every_node() {
+    for seed in 0..150 {
+        let cib = cluster(seed);
+        let [ranked, compared] = [false, true].map(|scores| {
+            plan(
+                &cib,
+                WallTime(1_700_000_000),
+                &Options { scores, explain: true, ..Options::default() },
+            )
+        });
+        assert!(!ranked.summary.is_empty(), "seed {seed}");
+        assert_eq!(ranked.placements, compared.placements, "seed {seed}");
+        assert_eq!(ranked.summary, compared.summary, "seed {seed}");
+        assert_eq!(ranked.explained, compared.explained, "seed {seed}");
+        assert_eq!(ranked.stuck, compared.stuck, "seed {seed}");
+    }
+}
