@@ -117,7 +117,8 @@ impl Command {
             }
             (Target::Local, Some(file)) => {
                 return Err(Error::Usage(format!(
-                    "-f does not apply to 'rota {}'; the compatibility tools take CIB_file={file}",
+                    "option -f does not apply to 'rota {}'. To run a Pacemaker-compatible tool \
+                     ('rota compat') on a file, set the environment variable CIB_file={file}",
                     name()
                 )));
             }

@@ -356,7 +356,8 @@ fn answer(status: tonic::Status) -> Error {
         tonic::Code::Unavailable => Error::NoDaemon(status.message().to_owned()),
         tonic::Code::PermissionDenied => Error::Forbidden(status.message().to_owned()),
         tonic::Code::Unimplemented if status.message().is_empty() => Error::Refused(
-            "the daemon on this host is older than this program, and does not support the request; restart it"
+            "the daemon on this host is older than this 'rota' program, and does not support the \
+             request; restart rotad so that the installed release runs"
                 .to_owned(),
         ),
         _ => Error::Refused(status.message().to_owned()),

@@ -232,7 +232,10 @@ fn mapping(
     };
     if !is_complete {
         return Err(UserError::refused(
-            format!("the bundle's {section} is incomplete or ambiguous"),
+            format!(
+                "the bundle's {section} lacks a required option, or has options that exclude \
+                 each other"
+            ),
             format!("give {needs}"),
         ));
     }

@@ -58,7 +58,10 @@ impl Forecast {
         if self.is_safe && !others.is_empty() {
             let others: Vec<&str> = others.iter().map(Text::as_str).collect();
             return Err(UserError::refused(
-                format!("the change would also affect {}", others.join(", ")),
+                format!(
+                    "--safe refuses the change, because it would also affect {}",
+                    others.join(", ")
+                ),
                 "omit --safe to do it anyway, or preview the effect with --simulate",
             ));
         }

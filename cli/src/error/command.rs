@@ -55,7 +55,10 @@ pub enum UserError {
         known: Vec<String>,
     },
     /// The id is in use.
-    #[error("'{0}' is in use already; choose another id, or delete it first")]
+    #[error(
+        "the id '{0}' is in use already; choose another id, or first delete the element that has \
+         this id"
+    )]
     Taken(String),
     /// A command that people know from elsewhere.
     #[error("'rota {name}' is not supported; {advice}")]

@@ -24,7 +24,7 @@ pub fn down() -> Result<(), Error> {
     if !dir.join("network").exists() && fs::read_dir(&dir).is_ok_and(|mut all| all.next().is_some())
     {
         return Err(Error::Refused(format!(
-            "{} is not a sandbox, and was not removed",
+            "directory {} is not a sandbox created by 'rota sandbox', so it was not removed",
             dir.display()
         )));
     }

@@ -155,7 +155,10 @@ pub fn mend(place: &Place, words: &[&str]) -> Result<(), Error> {
 pub fn crash(place: &Place, host: Host) -> Result<(), Error> {
     let daemons = daemons(place, host);
     if daemons.is_empty() {
-        return Err(Error::Refused(format!("the daemon of {} does not run", host.name())));
+        return Err(Error::Refused(format!(
+            "cannot simulate a crash: rotad is not running on host {}",
+            host.name()
+        )));
     }
     let follow = Follow::begin(place);
     out!("The daemon of {} is killed.", host.name());

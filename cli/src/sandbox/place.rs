@@ -181,7 +181,8 @@ impl Place {
         let dir = Self::directory();
         if dir.as_os_str().len() > SOCKET_PATH_MAX || !dir.is_absolute() {
             return Err(Error::Usage(format!(
-                "{} is too long for socket paths, or is not absolute: set {VARIABLE} to a short path",
+                "the sandbox directory {} is too long for socket paths, or is not absolute: set \
+                 the environment variable {VARIABLE} to a short absolute path",
                 dir.display()
             )));
         }

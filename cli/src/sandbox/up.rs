@@ -43,9 +43,10 @@ pub fn up((crew, remotes): (Crew, u8)) -> Result<(), Error> {
     {
         if !found(&sibling(program)) {
             return Err(Error::Refused(format!(
-                "{program} was not found in this program's directory: build it too (-p \
-                     rotad -p rota-remoted -p rota-fencing-devices), or run ./sandbox at the \
-                     repository's top"
+                "the sandbox needs the program {program}, which was not found in the same \
+                 directory as 'rota'. In the repository's top directory, run 'cargo build -p \
+                 rotad -p rota-remoted -p rota-fencing-devices', or run ./sandbox, which builds \
+                 the programs itself"
             )));
         }
     }

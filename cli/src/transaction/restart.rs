@@ -57,8 +57,9 @@ impl Restart {
         put.remove(client)?;
         ended.map_err(|error| {
             Error::TimedOut(format!(
-                "{error}. The restart is cancelled: instances that began to stop start again, and the others are not \
-                 restarted; allow more time with --wait=SECONDS"
+                "{error}. The restart is cancelled: resource instances that are already stopping \
+                 will be started again, and the others keep running. To allow more time, retry \
+                 with --wait=SECONDS"
             ))
         })?;
         if !self.is_there(&report?) {

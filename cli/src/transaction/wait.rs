@@ -75,8 +75,9 @@ pub fn wait_and_remove(
         Err(_) if check(client).is_ok() => return put.remove(client),
         Err(error) => {
             return Err(Error::TimedOut(format!(
-                "{error}. The move continues, and its constraint remains (for up to {} minutes, if no lifetime was \
-                 given); afterwards run: rota constraint delete {}",
+                "{error}. The move continues, and its temporary location constraint remains (for \
+                 up to {} minutes, if no lifetime was given). When the resource has moved, run: \
+                 rota constraint delete {}",
                 PASSING.as_secs() / 60,
                 constraints.join(" ")
             )));
@@ -131,8 +132,9 @@ pub fn stop_first(
         outcome.deleted.iter().find_map(|id| Some((id, report.restraint.left_running(id)?)))
     {
         return Err(Error::Refused(format!(
-            "{id} cannot be stopped: {left}; nothing has changed. Start that node first. \
-                 With --force the resource is deleted now, and stopped when the node rejoins"
+            "resource {id} was not deleted, because it cannot be stopped: {left}; nothing has \
+             changed. Start that node first. With --force the resource is deleted now, and \
+             stopped when the node rejoins"
         )));
     }
     if is_gone(&report, &outcome.deleted) {
@@ -142,9 +144,10 @@ pub fn stop_first(
     if let Some(one) = going.find(|one| !one.nodes.is_empty() && (one.blocked || !one.managed)) {
         let (id, is) = (leaf(&one.id), if one.blocked { "blocked" } else { "not managed" });
         return Err(Error::Refused(format!(
-            "{id} is {is}, and would not be stopped; nothing has changed. See 'rota status {id}'. --force \
-             deletes it anyway: outside maintenance mode the cluster then stops it, and fences its \
-             node if the stop fails"
+            "resource {id} is {is}, and would not be stopped before its deletion; nothing has \
+             changed. See 'rota status {id}'. --force deletes the resource anyway: unless \
+             maintenance mode is on, the cluster then stops the resource, and fences its node if \
+             the stop fails"
         )));
     }
 
@@ -177,9 +180,10 @@ pub fn stop_first(
     let why =
         ended.err().map_or_else(|| "the resource still runs".to_owned(), |error| error.to_string());
     Err(Error::Unsettled(format!(
-        "{why}. The resource is now disabled and has no constraints, but is still configured. \
-         Fix the cause and delete it again, or use --force (--dry-run shows whether that fences \
-         a node); 'rota history undo' restores it"
+        "{why}. The deletion is incomplete: the resource is now disabled and has no constraints, \
+         but is still configured. Fix the cause and repeat the deletion, or use --force \
+         (--dry-run shows whether that fences a node). To keep the resource instead, run 'rota \
+         history undo'"
     )))
 }
 
@@ -241,8 +245,8 @@ fn ended(ends: &Receiver<Ended>, pause: Duration) -> Option<Ended> {
     match ends.recv_timeout(pause) {
         Ok(ended) => Some(ended),
         Err(RecvTimeoutError::Disconnected) => Some(Err(Error::TimedOut(
-            "the change was committed, but waiting for its actions ended without a \
-                 result; see 'rota status'"
+            "the change was committed, but this command could not determine whether the \
+             resulting resource actions finished; see 'rota status'"
                 .to_owned(),
         ))),
         Err(RecvTimeoutError::Timeout) => None,

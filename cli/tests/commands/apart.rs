@@ -64,7 +64,7 @@ fn what_the_fencer_would_not_understand_is_refused() {
         ("pcmk_off_timeout=soon", "not a time"),
         ("pcmk_off_retries=often", "not a number"),
         ("pcmk_host_check=sometimes", "is not a valid value"),
-        ("pcmk_reboot_action=cycle", "the only other value is 'off'"),
+        ("pcmk_reboot_action=cycle", "or 'off' (the node stays off)"),
         ("pcmk_host_map=n2", "not of the form"),
     ] {
         let refused = said(&format!("{create} {parameter}")).expect_err(parameter);

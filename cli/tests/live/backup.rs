@@ -65,7 +65,7 @@ fn slow_a_backup_tells_nothing_without_its_passphrase_and_makes_another_cluster_
     let config = old.good("config --show-secrets --output-format cmd");
     assert!(config.contains(SECRET), "{config}");
     old.good("property set batch-limit=7");
-    old.bad(&format!("config restore all {words}"), "would replace");
+    old.bad(&format!("config restore all {words}"), "differs from the cluster");
     drop(old);
 
     std::fs::write(new.path("all"), file).unwrap();

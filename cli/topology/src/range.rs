@@ -12,7 +12,11 @@ pub fn expand(text: &str) -> Result<Vec<String>, String> {
     for word in text.split_whitespace() {
         names.extend(expand_word(word)?);
     }
-    if names.is_empty() { Err("the host range is empty".to_owned()) } else { Ok(names) }
+    if names.is_empty() {
+        Err("the host range is empty: give at least one host name".to_owned())
+    } else {
+        Ok(names)
+    }
 }
 
 fn expand_word(word: &str) -> Result<Vec<String>, String> {

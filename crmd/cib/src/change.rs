@@ -139,7 +139,7 @@ pub const STALE: &str = "the configuration has changed since it was read";
 pub enum Refused {
     /// The configuration has changed since the edits were made.
     #[error(
-        "{} (from {}.{} to {}.{}); read it again and repeat the change",
+        "{} (from {}.{} to {}.{}); read the current configuration and repeat the change",
         STALE, base.admin_epoch, base.epoch, current.admin_epoch, current.epoch
     )]
     Stale {
@@ -169,7 +169,7 @@ pub enum Refused {
     #[error("there is no node '{0}' in the configuration; add it first")]
     NoSuchNode(Text),
     /// The version can only be raised.
-    #[error("the admin epoch is {0} already and can only be raised")]
+    #[error("the admin epoch is {0} already; the new admin_epoch must be higher")]
     NotRaised(u64),
 }
 

@@ -16,13 +16,16 @@ pub struct Pattern(Regex);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PatternError {
     /// A group, a bracket or an interval is not closed.
-    #[error("a bracket or parenthesis is not closed")]
+    #[error("a bracket or parenthesis is not closed in the regular expression")]
     Open,
     /// `*`, `+`, `?` or an interval has nothing before it.
     #[error("nothing to repeat")]
     NothingToRepeat,
     /// An interval, a range or the name of a class means nothing.
-    #[error("an interval, range or class is invalid")]
+    #[error(
+        "the regular expression has an invalid repetition count, character range or character \
+         class"
+    )]
     Meaningless,
     /// `\1` and its like.
     #[error("backreferences are not supported")]

@@ -113,7 +113,7 @@ fn a_pattern_that_cannot_be_read_is_an_error() {
         found,
         [
             "Error 'l': '^(w' is not a valid value for 'rsc-pattern', give an extended regular expression \
-          (a bracket or parenthesis is not closed)"
+          (a bracket or parenthesis is not closed in the regular expression)"
         ]
     );
 }

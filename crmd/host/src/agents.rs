@@ -57,7 +57,8 @@ impl Agents {
         deliver: impl Fn(RunId, AgentOutcome) + Send + Sync + 'static,
     ) -> Result<Self> {
         let defaults = Config::default();
-        let own = std::env::current_exe().context("could not locate this program")?;
+        let own =
+            std::env::current_exe().context("could not find the path of the running executable")?;
         // `rota-keeper` is cheaper to start. The fallback path stays valid when the binary is
         // upgraded.
         let keeper = own.parent().and_then(Keeper::in_directory).unwrap_or_else(|| Keeper {

@@ -38,7 +38,11 @@ impl Identity {
             .with_context(|| format!("could not read {}", path.display()))?;
         // The parser's error may quote the key.
         toml::from_str(&text).map_err(|_| {
-            anyhow!("{} is damaged; join again with a new token and --force", path.display())
+            anyhow!(
+                "this remote node's identity file {} is damaged; get a new join token, and run \
+                 'rota-remoted join' again with --force",
+                path.display()
+            )
         })
     }
 

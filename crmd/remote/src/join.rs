@@ -35,7 +35,9 @@ pub fn run(settings: &Settings, token: &str, options: Options) -> Result<ExitCod
     );
     if token == "-" {
         token.clear();
-        std::io::stdin().read_to_string(&mut token).context("could not read the token")?;
+        std::io::stdin()
+            .read_to_string(&mut token)
+            .context("could not read the join token from standard input")?;
     }
     let line: JoinLine = token.parse()?;
     // The token is used up even if the result cannot be stored.
@@ -54,8 +56,9 @@ pub fn run(settings: &Settings, token: &str, options: Options) -> Result<ExitCod
         certificate: reply.certificate_pem,
         authorities: reply.authorities_pem,
         check_port: None,
-        gateways: rmp_serde::from_slice(&reply.gateways)
-            .context("the member's reply is invalid")?,
+        gateways: rmp_serde::from_slice(&reply.gateways).context(
+            "could not join: the list of cluster nodes in the cluster's reply is invalid",
+        )?,
     };
     identity.write(dir)?;
     println!("This host is the remote node {} of cluster {}.", identity.node, identity.cluster);

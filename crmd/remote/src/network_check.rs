@@ -38,7 +38,9 @@ pub async fn serve(mut identity: watch::Receiver<Identity>, address: Option<IpAd
         };
         if let Err(error) = ended {
             if std::mem::replace(&mut failed_port, port) != port {
-                tracing::error!(%error, "could not answer network checks on UDP port {}; retrying", port.unwrap_or_default());
+                tracing::error!(%error, "could not answer on UDP port {}, which the cluster nodes use to check that \
+                     this remote node is alive; they may consider this node unreachable. \
+                     Retrying", port.unwrap_or_default());
             }
             tokio::time::sleep(RETRY_DELAY).await;
         }

@@ -72,7 +72,10 @@ async fn carry(
     while let Some(frame) = incoming.message().await? {
         match rmp_serde::from_slice(&frame.message) {
             Ok(message) => report(Event::Received(message)),
-            Err(error) => tracing::warn!(%error, "ignored a message from a newer release"),
+            Err(error) => {
+                tracing::warn!(%error, "ignored a message that could not be decoded; the cluster node that sent it \
+                 probably runs a newer Rota release")
+            }
         }
     }
     Ok(())

@@ -83,7 +83,11 @@ impl<S: LogStore> Replica<S> {
     /// All errors are final; see [`Error`]. Bad bytes from a peer are counted, not an error.
     pub fn step(&mut self, input: Input) -> Result<(), Error> {
         if self.begun.is_some() {
-            return Err(Error::Raft("step between send_early and flush".to_owned()));
+            return Err(Error::Raft(
+                "internal error: a Raft event arrived before the previous Raft log write was \
+                 flushed"
+                    .to_owned(),
+            ));
         }
         match input {
             Input::Tick => self.tick(),

@@ -8,10 +8,10 @@ use crate::StoreError;
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The disk failed. What was being written may or may not be there.
-    #[error("the Raft log store failed")]
+    #[error("could not read or write the Raft log on disk")]
     Store(#[from] StoreError),
     /// The store contradicts itself. Nothing was changed; it must be set aside.
-    #[error("the Raft log store is inconsistent: {0}")]
+    #[error("the Raft log on disk is inconsistent: {0}")]
     Inconsistent(String),
     /// A leader sent another entry for a place that is committed here. Nothing was changed.
     #[error("the Raft log differs from the leader's at committed index {0}")]
@@ -20,7 +20,7 @@ pub enum Error {
     #[error("the Raft library reported an error: {0}")]
     Raft(String),
     /// `bootstrap` was called on a store that already holds a log. Nothing was changed.
-    #[error("the Raft log store is not empty")]
+    #[error("cannot create a new Raft log: the existing log is not empty")]
     NotEmpty,
 }
 
@@ -39,7 +39,7 @@ pub enum ProposeError {
     #[error(transparent)]
     NotLeader(#[from] NotLeader),
     /// Too much is waiting for commitment, or leadership is being handed over. Try again.
-    #[error("the Raft leader is busy")]
+    #[error("the Raft leader is busy with pending changes or a leadership transfer; try again")]
     Busy,
     /// Larger than [`crate::limits::PROPOSAL_BYTES_MAX`], or empty.
     #[error("the proposed Raft log entry is empty or too large")]
@@ -54,13 +54,16 @@ pub enum Refused {
     NotLeader(#[from] NotLeader),
     /// A store with this number or a newer one was seen under that node id: a node that was removed
     /// or lost its disk comes back with an empty, newer store.
-    #[error("the cluster has seen a newer Raft log of this node; restart with an empty store")]
+    #[error(
+        "the node cannot rejoin with its outdated Raft log; stop the node, run 'rota cluster \
+         resync' there, and start it again"
+    )]
     StaleStore,
     /// The leader does not remove itself: transfer leadership first.
     #[error("the Raft leader cannot remove itself; transfer leadership first")]
     LeaderItself,
     /// Without that node the voters that answer are no majority.
-    #[error("this node cannot be removed: without it the reachable voters are not a majority")]
+    #[error("the node cannot be removed: the remaining reachable nodes would not have quorum")]
     WouldLoseQuorum,
     /// See [`crate::limits::VOTERS_MAX`] and [`crate::limits::MEMBERS_MAX`].
     #[error("the cluster would have too many members")]

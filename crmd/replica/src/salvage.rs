@@ -27,7 +27,9 @@ pub struct Salvage {
 pub fn salvage<S: LogStore>(store: &S) -> Result<Salvage, Error> {
     let meta = store.snapshot_meta();
     if meta.index == 0 {
-        return Err(Error::Inconsistent("the Raft log store contains no cluster state".to_owned()));
+        return Err(Error::Inconsistent(
+            "the Raft log on disk contains no cluster state".to_owned(),
+        ));
     }
     let (_, effect) = open_snapshot(store.snapshot()?)?;
     let Effect::Restore { snapshot, .. } = effect else {

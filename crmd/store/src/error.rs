@@ -8,28 +8,29 @@ pub enum Error {
     #[error("disk I/O failed: {0}")]
     Disk(#[from] std::io::Error),
     /// Another process has it open.
-    #[error("the Raft log store is in use by another process")]
+    #[error("the Raft log is in use by another process")]
     InUse,
     /// What is there cannot be what was written.
     #[error("store is damaged: {0}")]
     Damaged(String),
     /// Another version of Rota wrote it, and this one cannot read it. It was left as it is.
     #[error(
-        "the Raft log store was written by another version of Rota ({0}) and is left as \
-             it is; install that version or a later one"
+        "the Raft log was written by another version of Rota ({0}) and is left unchanged; \
+         install that version or a later one"
     )]
     OtherFormat(String),
     /// It is whole, and sealed with another key than the one at hand. It was left as it is.
     #[error(
-        "the Raft log store is encrypted with a key that this host does not have, and is left \
-         unchanged. Restore store.key beside rotad.toml. Alternatively, if the other nodes have \
-         quorum, move the store away, and this node resynchronises"
+        "the Raft log is encrypted with a key that this host does not have, and is left \
+         unchanged. Restore the file store.key in the directory of rotad.toml. Alternatively, if \
+         the other nodes have quorum, rename the Raft log's directory; this node then copies the \
+         cluster state from the others"
     )]
     OtherKey,
     /// There are [`crate::limits::DAMAGED_MAX`] damaged stores already.
     #[error(
-        "too many damaged stores of the Raft log have been set aside; check the disk, then \
-         delete them"
+        "cannot replace the damaged Raft log: too many damaged logs are already kept in the \
+         state directory. Check the disk for faults, then delete the log.damaged-* directories"
     )]
     TooManyDamaged,
 }

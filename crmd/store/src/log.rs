@@ -90,7 +90,7 @@ impl<K: Kv> KvLog<K> {
                 value::open_piece(generation, piece, bytes)
             } else {
                 Err(Error::damaged(
-                    "the Raft log store is damaged: a snapshot chunk belongs to no snapshot",
+                    "the Raft log is damaged: a snapshot chunk belongs to no snapshot",
                 ))
             };
             match here {
@@ -108,7 +108,7 @@ impl<K: Kv> KvLog<K> {
         match wrong {
             Some(error) => Err(error),
             None if piece != pieces => {
-                Err(Error::damaged("the Raft log store is damaged: a snapshot chunk is missing"))
+                Err(Error::damaged("the Raft log is damaged: a snapshot chunk is missing"))
             }
             None => Ok(data),
         }

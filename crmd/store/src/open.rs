@@ -82,7 +82,7 @@ fn open_kv<K: Kv>(
         Ok(store) => Ok(Opened::Ready(store)),
         Err(Error::Damaged(why)) => {
             let moved_to = set_aside(dir)?;
-            tracing::error!(why, moved_to = %moved_to.display(), "the Raft log store is damaged; moved it aside");
+            tracing::error!(why, moved_to = %moved_to.display(), "the Raft log is damaged; renamed its directory");
             Ok(Opened::Damaged { store: create(dir, fresh, key)?, why, moved_to })
         }
         Err(error) => Err(error),

@@ -54,8 +54,10 @@ impl Key {
             if place == META {
                 Error::OtherKey
             } else {
-                Error::damaged("a Raft log record could not be decrypted: it is corrupt, or belongs to another \
-                 store")
+                Error::damaged(
+                    "a Raft log record could not be decrypted: the record is corrupt, or was \
+                     copied from another Raft log",
+                )
             }
         })
     }

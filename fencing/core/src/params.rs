@@ -172,13 +172,16 @@ fn take(device: &mut Device, hosts: &mut Hosts<'_>, name: &str, value: &str) -> 
             let limit: i64 = value.trim().parse().map_err(|_| NO_NUMBER)?;
             device.action_limit = u32::try_from(limit).ok().filter(|limit| *limit > 0);
         }
-        "pcmk_reboot_action" => match value {
-            "off" => device.stays_off = true,
-            "reboot" => {}
-            _ => {
-                return Err("a reboot is always a verified power-off followed by a power-on; the only other value is 'off'".into());
+        "pcmk_reboot_action" => {
+            match value {
+                "off" => device.stays_off = true,
+                "reboot" => {}
+                _ => {
+                    return Err("the value must be 'reboot' (a verified power-off followed by a power-on) or \
+                     'off' (the node stays off)".into());
+                }
             }
-        },
+        }
         "pcmk_off_timeout" => limit(&mut device.timeouts.off, value)?,
         "pcmk_on_timeout" => limit(&mut device.timeouts.on, value)?,
         "pcmk_status_timeout" => limit(&mut device.timeouts.status, value)?,

@@ -113,7 +113,7 @@ async fn a_wrong_password_is_tried_once() {
         let wrong = with(idrac.params, &[("auth", auth), ("password", "another")]);
         let reply = run(&wrong, Action::Off).await;
         assert!(
-            refused(&reply).ends_with("wrong user name or password; not tried again"),
+            refused(&reply).contains("wrong user name or password; not tried again"),
             "{reply}"
         );
         assert_eq!(idrac.bmc.log().strangers, 1, "{auth}");

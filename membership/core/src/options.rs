@@ -78,7 +78,10 @@ pub enum OptionsError {
         interval: Duration,
     },
     /// A wait is shorter than the detection time or longer than ten minutes.
-    #[error("{name} of {value:?} is not between the detection time and 600 s")]
+    #[error(
+        "the timing setting {name} is {value:?}, but must be between the failure detection time \
+         and 600 s"
+    )]
     Wait {
         /// The field of [`Timing`].
         name: &'static str,

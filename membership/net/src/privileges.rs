@@ -63,7 +63,10 @@ fn set_realtime() -> io::Result<()> {
 fn lock() -> io::Result<()> {
     // Under a finite limit a granted lock would make later allocations of the daemon fail.
     if !may_lock_without_limit()? {
-        return Err(io::Error::other("RLIMIT_MEMLOCK is finite and CAP_IPC_LOCK is missing"));
+        return Err(io::Error::other(
+            "the process has a limit on locked memory (RLIMIT_MEMLOCK) and lacks the capability \
+             CAP_IPC_LOCK; remove the limit or grant the capability",
+        ));
     }
     let on_fault = MlockAllFlags::from_bits_retain(libc::MCL_ONFAULT);
     Ok(mlockall(MlockAllFlags::MCL_CURRENT | MlockAllFlags::MCL_FUTURE | on_fault)?)

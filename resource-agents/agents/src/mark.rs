@@ -118,9 +118,9 @@ impl Mark {
     pub fn missing(&self) -> Failure {
         let (data, mark) = (self.data.display(), self.path.display());
         Failure::generic(format!(
-            "the data directory {data} has lost its contents: check that its disk is \
-                 mounted. If the data is permanently lost, remove {mark} to copy it from \
-                 another node"
+            "the data directory {data} has lost its contents: check that its disk is mounted. If \
+             the data is permanently lost, remove {mark}; the next start then copies the data \
+             from another node"
         ))
     }
 

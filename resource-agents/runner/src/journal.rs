@@ -197,8 +197,12 @@ fn note(open: &mut BTreeMap<OpId, Entry>, record: Record) {
 fn encode(record: &Record) -> io::Result<Vec<u8>> {
     let body = serde_json::to_vec(record)?;
     let length = u32::try_from(body.len()).ok().filter(|length| *length <= RECORD_BYTES);
-    let length = length
-        .ok_or_else(|| io::Error::other("a record is too large for the operation journal"))?;
+    let length = length.ok_or_else(|| {
+        io::Error::other(
+            "could not record a resource operation on disk: the record is too large for the \
+             operation journal",
+        )
+    })?;
     let mut bytes = Vec::with_capacity(body.len() + 8);
     bytes.extend(length.to_le_bytes());
     bytes.extend(crc32fast::hash(&body).to_le_bytes());

@@ -104,8 +104,9 @@ impl Stuck {
             .map_err(std::io::Error::from)
             .and_then(|text| std::fs::write(file, text));
         if let Err(error) = written {
-            tracing::warn!(%error, "could not record that an agent hangs in the kernel; after a restart of the \
-                 daemon, operations may not wait for it");
+            tracing::warn!(%error, "could not record on disk that a resource agent hangs in the kernel; if the \
+                 daemon restarts, new operations on the resource may run while that agent still \
+                 hangs");
         }
     }
 }

@@ -182,7 +182,12 @@ impl<'a> Upgrade<'a> {
         self.life.whole();
         assert_eq!(self.service(), service);
         for log in [first, second, last].map(log) {
-            assert!(!log.contains("diverged") && !log.contains("not understood"), "{log}");
+            assert!(
+                !log.contains("diverged")
+                    && !log.contains("not understood")
+                    && !log.contains("message could not be decoded"),
+                "{log}"
+            );
         }
     }
 }

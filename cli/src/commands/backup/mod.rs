@@ -183,9 +183,11 @@ pub fn restore(words: &Words<'_>) -> Result<(), Error> {
     let missing: Vec<&str> = names.filter(|name| !is_there(name)).collect();
     if !missing.is_empty() && !is_forced {
         return Err(Error::Doubted(format!(
-            "these nodes are not in this cluster: {}. Nothing was changed; join them first ('rota config restore \
-             --dry-run' prints the commands), or use --force to continue without them. A node that was renamed since \
-             cannot be fenced until you run 'rota cluster node rename-cib OLD NEW'",
+            "the backup was not restored, because these nodes are not in this cluster: {}. \
+             Nothing was changed; join those nodes first ('rota config restore --dry-run' prints \
+             the commands), or use --force to continue without them. A node that was renamed \
+             after the backup cannot be fenced until you run 'rota cluster node rename-cib OLD \
+             NEW'",
             missing.join(", ")
         )));
     }
@@ -194,8 +196,9 @@ pub fn restore(words: &Words<'_>) -> Result<(), Error> {
             return Ok((wanted.config.clone(), now));
         }
         Err(Error::Doubted(format!(
-            "{path} is from {}, and would replace the cluster's different configuration from {}. Nothing was \
-             changed; to replace it, use --force",
+            "backup {path} (configuration version {}) differs from the cluster's current \
+             configuration (version {}). Nothing was changed; to replace the current \
+             configuration with the backup, use --force",
             cib::as_of(&wanted),
             cib::as_of(now)
         )))
@@ -233,7 +236,10 @@ fn restore_the_rest(client: &mut Client, backup: &Backup, roster: &Roster) -> Re
                 )
             }
             // Other hosts may well have other addresses.
-            Err(error) => eprintln!("link {link} of the backup was skipped: {error}"),
+            Err(error) => eprintln!(
+                "link {link} of the backup was skipped, because adding it to this cluster \
+                 failed: {error}"
+            ),
         }
     }
     Ok(())

@@ -146,8 +146,9 @@ pub fn parse(path: &str, text: &[u8]) -> Result<Cib, Error> {
     let has_any = |root: Element| root.children.iter().any(|part| part.name == "configuration");
     if !root.is_ok_and(has_any) {
         return Err(Error::Document(format!(
-            "{path} contains no configuration, and would erase the cluster's. Nothing was changed; 'rota cluster cib \
-             FILE' writes a complete one"
+            "file {path} contains no configuration section, so applying it would erase the \
+             cluster's configuration. Nothing was changed; 'rota cluster cib FILE' exports a \
+             complete CIB"
         )));
     }
     Ok(cib)
@@ -191,9 +192,10 @@ pub fn push(
                 warnings.iter().for_each(|warning| eprintln!("{warning}"));
                 if let Some(names) = left_out {
                     eprintln!(
-                        "these nodes are not in this cluster: {names}. Their attributes and utilization were \
-                         skipped, which may keep resources from starting there. Join the nodes, then push the \
-                         document again with --force"
+                        "the configuration was applied, but these nodes are not in this cluster: \
+                         {names}. Their attributes and utilization were skipped, which may keep \
+                         resources from starting there. Join the nodes, then push the document \
+                         again with --force"
                     );
                 }
                 return Ok(());
@@ -236,8 +238,8 @@ fn keeps_something(wanted: &Config, now: &Config, force: bool) -> Result<(), Err
     let ids = ids.join(", ");
     if !force {
         return Err(Error::Doubted(format!(
-            "no resource would be left: {ids} would be stopped and deleted. Nothing was changed; if that is \
-             intended, use --force"
+            "the new configuration defines no resources, so no resource would be left: {ids} \
+             would be stopped and deleted. Nothing was changed; if that is intended, use --force"
         )));
     }
     eprintln!("deleting all resources: {ids}");
@@ -304,8 +306,9 @@ fn stale(path: &str, held: Option<&str>, now: &Cib, advice: &str) -> Error {
     let held =
         held.map_or_else(|| "an unknown version".to_owned(), |held| format!("version {held}"));
     Error::Stale(format!(
-        "{path} is based on {held} of the configuration, but the cluster has version {}: newer changes would be \
-         lost. Nothing was changed; {advice}. To replace everything anyway, use --force",
+        "file {path} is based on {held} of the configuration, but the cluster has version {}: \
+         newer changes would be lost. Nothing was changed; {advice}. To replace everything \
+         anyway, use --force",
         as_of(now)
     ))
 }

@@ -79,9 +79,9 @@ fn newcomers<'a>(words: &[&'a str]) -> Result<Vec<Newcomer<'a>>, Error> {
             if matches!(word, "transport" | "totem" | "quorum" | "link" | "crypto" | "compression")
             {
                 return Err(Error::Usage(format!(
-                    "'{word}' options are not supported by this command: every network with an \
-                     addr= is used (one, if none is given), and traffic is always encrypted. \
-                     Omit them; 'rota cluster timing' changes the failure detection time \
+                    "'{word}' options are not supported by this command; omit them. Rota creates \
+                     one link for each addr= of a host (a single link without addr=) and always \
+                     encrypts traffic. 'rota cluster timing' changes the failure detection time \
                      afterwards"
                 )));
             }
@@ -94,7 +94,12 @@ fn newcomers<'a>(words: &[&'a str]) -> Result<Vec<Newcomer<'a>>, Error> {
             Some(_) if option == "addr" => {
                 return Err(Error::Usage(format!("{word}: give an IP address, not a name")));
             }
-            _ => return Err(Error::Usage(format!("'{word}' is not supported here; omit it"))),
+            _ => {
+                return Err(Error::Usage(format!(
+                    "argument '{word}' is not supported here: the only host option is addr=ADDRESS, \
+                 after the host's name"
+                )));
+            }
         }
     }
     Ok(all)
@@ -125,7 +130,8 @@ pub fn setup(words: &Words<'_>) -> Result<(), Error> {
     if me.is_none() && !hosts.is_empty() {
         let names: Vec<&str> = hosts.iter().map(|host| host.name).collect();
         return Err(Error::Refused(format!(
-            "this host is '{own}', which is not among {}: run this on one of them, or give its node name with --node",
+            "this host is '{own}', which is not among the listed hosts ({}): run the command on \
+             a listed host, or give this host's node name with --node",
             names.join(", ")
         )));
     }
@@ -200,7 +206,10 @@ fn afterwards(words: &Words<'_>, names: &[String]) -> Result<(), Error> {
 pub fn trust(words: &Words<'_>) -> Result<(), Error> {
     let named = without_account(words.words());
     if named.len() < words.words().len() {
-        eprintln!("Rota has no accounts, and only needs ssh access to the hosts");
+        eprintln!(
+            "options -u and -p are ignored: Rota reaches the other hosts over ssh, and needs no \
+             hacluster user or password"
+        );
     }
     let named: Vec<Host<'_>> = newcomers(&named)?.iter().map(Newcomer::host).collect();
     let version = ["--version"];
@@ -310,8 +319,9 @@ pub(super) fn can_be_asked(report: &StatusReport, named: &[&str]) -> Result<(), 
     }
     if named.contains(&report.via.as_str()) {
         return Err(Error::Refused(format!(
-            "{} is this host: run this on another node, or delete the whole cluster with 'rota cluster stop' and \
-             'rota cluster destroy'",
+            "node {} is this host, and a node cannot remove itself: run the command on another \
+             node, or delete the whole cluster with 'rota cluster stop' and 'rota cluster \
+             destroy'",
             report.via
         )));
     }
@@ -323,16 +333,16 @@ pub(super) fn can_be_asked(report: &StatusReport, named: &[&str]) -> Result<(), 
     // It would leave with that running, and could not be taken out.
     if let Some((one, node)) = super::unmanaged::on(report, |node| named.contains(&node)).first() {
         return Err(Error::Refused(format!(
-            "{} runs on {node} and cannot be stopped, because it is unmanaged or blocked. Nothing was done; see \
-             'rota resource why {}'",
+            "resource {} runs on {node} and cannot be stopped, because the resource is unmanaged \
+             or blocked. Nothing was done; see 'rota resource why {}'",
             one.id,
             rota_ids::leaf(&one.id)
         )));
     }
     match named.iter().find(waits) {
         Some(name) => Err(Error::Refused(format!(
-            "{name} is running but has not joined the membership yet, so it cannot be \
-                 removed now: run 'rota cluster stop' there, then retry"
+            "node {name} is running but has not joined the membership yet, so it cannot be \
+             removed now: run 'rota cluster stop' on that node, then retry"
         ))),
         None => Ok(()),
     }
@@ -380,6 +390,6 @@ mod tests {
         let why = newcomers(&["n1", "transport", "knet"])
             .expect_err("options are not supported")
             .to_string();
-        assert!(why.contains("an addr= is used"), "nobody relies on a network that is not: {why}");
+        assert!(why.contains("for each addr="), "nobody relies on a network that is not: {why}");
     }
 }

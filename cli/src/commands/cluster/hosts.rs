@@ -49,7 +49,7 @@ impl Meant {
     pub(super) fn by(words: &Words<'_>, own: &str, known: &[String]) -> Result<Self, Error> {
         let named: Vec<String> = match (words.has("--all"), words.words()) {
             (true, []) => known.to_vec(),
-            (true, _) => return Err(Error::Usage("give names or --all, not both".to_owned())),
+            (true, _) => return Err(Error::Usage("give node names or --all, not both".to_owned())),
             (false, []) => vec![own.to_owned()],
             (false, names) => {
                 let nodes = || known.iter().map(String::as_str).chain([own]);
@@ -305,8 +305,9 @@ fn keeps_quorum(
         return Ok(());
     }
     Err(Error::Refused(format!(
-        "{stay} of {voters} nodes would be left, which is not a majority: they would stop all resources. Nothing was \
-         done. To stop the whole cluster use --all; to continue anyway, --force{}",
+        "after this stop only {stay} of {voters} nodes would be left, which is not a majority: \
+         the remaining nodes would lose quorum and stop all resources. Nothing was done. To stop \
+         the whole cluster use --all; to continue anyway, use --force{}",
         besides(leaving)
     )))
 }
@@ -324,9 +325,9 @@ pub(super) fn can_remove(
     }
     let names = removed.join(", ");
     Err(Error::Refused(format!(
-        "without {names}, {stay} of {voters} votes would be left, which is not a majority: no node could be removed, \
-         and all resources would stop. Nothing was done. Remove the lost nodes first, then the others one at a \
-         time{}",
+        "the removal is refused: without {names}, {stay} of {voters} votes would be left, which \
+         is not a majority: the cluster would lose quorum and stop all resources. Nothing was \
+         done. Remove the lost nodes first, then the others one at a time{}",
         besides(leaving)
     )))
 }

@@ -122,7 +122,7 @@ fn with_options<'w, 'a>(words: &'w [&'a str]) -> Result<(&'w [&'a str], Option<u
     match priority {
         Some(_) => Ok((&words[..at], priority)),
         None => Err(Error::Usage(format!(
-            "{}: a link has one option, link_priority=0…255; {NO_OPTIONS}",
+            "'{}' is not valid: a link has one option, link_priority=0…255; {NO_OPTIONS}",
             words[at..].join(" ")
         ))),
     }

@@ -61,8 +61,8 @@ impl Options {
         let client = Client::connect_to(&run_dir.join("rota.sock"));
         let agreed = client.and_then(|mut client| client.agreed()).unwrap_or_else(|_| {
             eprintln!(
-                "rotad does not answer, so link_mode, priorities and token are omitted from \
-                 this output"
+                "rotad does not answer, so link_mode, the link priorities and the token timeout \
+                 are omitted from this output"
             );
             AgreedReply::default()
         });
@@ -159,7 +159,10 @@ fn json(
 pub fn witnesses(cluster: &str) -> Vec<String> {
     let seen = Client::connect().and_then(|mut client| client.status());
     let Some(seen) = seen.ok().filter(|seen| seen.cluster.as_str() == cluster) else {
-        eprintln!("rotad is not responding, so witnesses are listed as full nodes");
+        eprintln!(
+            "rotad is not responding, so this output cannot identify witnesses (nodes that only \
+             vote) and lists them as full nodes"
+        );
         return Vec::new();
     };
     seen.nodes.iter().filter(|node| node.witness).map(|node| node.name.to_string()).collect()

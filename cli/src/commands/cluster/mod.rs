@@ -111,8 +111,8 @@ fn keep_membership(
     ];
     if let Some((what, _)) = checks.iter().find(|(_, is_same)| !is_same) {
         return Err(Error::Refused(format!(
-            "this host is already node {node} of cluster {cluster}, and the command names \
-                 another {what}; nothing was changed"
+            "this host is already node {node} of cluster {cluster}, but the command's arguments \
+             specify another {what}; nothing was changed"
         )));
     }
     out!("Unchanged: this host is already node {node} of cluster {cluster}.");
@@ -198,7 +198,11 @@ fn stop(patience: Duration) -> Result<(), Error> {
         }
         std::thread::sleep(Duration::from_millis(50));
     }
-    Err(Error::TimedOut("resources are still running on the node; see 'rota status'".to_owned()))
+    Err(Error::TimedOut(
+        "timed out waiting for this node to shut down: resources are still running on the node; \
+         see 'rota status'"
+            .to_owned(),
+    ))
 }
 
 /// The log counts as well: with it the daemon would go on in the cluster of before, and start its services.
@@ -206,7 +210,8 @@ fn refuse_second_cluster(place: &Directory) -> Result<(), Error> {
     let (settings, log) = (place.settings_path(), state_dir(place).join("log"));
     let Some(found) = [settings, log].into_iter().find(|path| path.exists()) else { return Ok(()) };
     Err(Error::Refused(format!(
-        "this host already belongs to a cluster ({}). 'rota cluster destroy' deletes it",
+        "this host already belongs to a cluster ({} exists). To create or join another cluster, \
+         first delete this host's cluster files with 'rota cluster destroy'",
         found.display()
     )))
 }
@@ -241,8 +246,8 @@ fn own_links(given: &[&str]) -> Result<Vec<SocketAddr>, Error> {
     let links = links(given)?;
     if let Some(link) = links.iter().find(|link| link.ip().is_unspecified() || link.port() == 0) {
         return Err(Error::Usage(format!(
-            "--link {link}: not a usable address, because the other nodes connect to this \
-                 address; give one of this host's addresses"
+            "--link {link}: not a usable address, because other nodes cannot connect to a \
+             wildcard address or to port 0; give one of this host's addresses"
         )));
     }
     match foreign(&links, &own_addresses()?) {

@@ -10,8 +10,9 @@ pub fn refuse_crossed(links: &[SocketAddr], theirs: &[SocketAddr]) -> Result<(),
     let theirs: Vec<IpAddr> = theirs.iter().take(own.len()).map(SocketAddr::ip).collect();
     match crossed(&own, &theirs, share_a_network) {
         Some((link, other)) => Err(Error::Usage(format!(
-            "--link {}: that is the network of the cluster's link {other}, and it was given for link {link}; \
-             give the links in the cluster's order: 'rota cluster link' on a member shows it",
+            "--link {}: this address is in the network of the cluster's link {other}, but was \
+             given for link {link}. Give the --link options in the cluster's order, which 'rota \
+             cluster link' shows on any cluster node",
             own[link]
         ))),
         None => Ok(()),

@@ -66,7 +66,8 @@ pub fn in_configuration(words: &Words<'_>) -> Result<(), Error> {
     let mut client = Client::connect()?;
     if client.status()?.nodes.iter().any(|node| node.name.as_str() == old) {
         return Err(Error::Refused(format!(
-            "{old} is still a node, and could no longer be fenced: use 'rota cluster node rename {old} {new}'"
+            "{old} is still a node of this cluster, and could no longer be fenced if it were \
+             renamed only in the CIB: use 'rota cluster node rename {old} {new}'"
         )));
     }
     let (cib, _) = client.cib_and_name(Histories::LeftOut)?;
@@ -116,7 +117,8 @@ pub fn node(words: &Words<'_>) -> Result<(), Error> {
         })
         .map_err(|why| {
             Error::Refused(format!(
-                "nothing was changed, since {old} cannot be reached over ssh to rejoin: {why}"
+                "the rename needs to run 'rota' on node {old} over ssh, which failed, so nothing \
+                 was changed: {why}"
             ))
         })?;
     let join = join_words(old, new, is_witness)?;
@@ -134,8 +136,8 @@ pub fn node(words: &Words<'_>) -> Result<(), Error> {
     if let Err(error) = client.remove_node(old) {
         remote::on(&host, &["cluster", "start"], "").map_err(Error::Refused)?;
         return Err(Error::Refused(format!(
-            "the rename failed: {old} keeps its name, and was started again. Check it for \
-                 unmanaged resources ({error})"
+            "the rename failed: {old} keeps its name, and was started again. Check that node for \
+             unmanaged resources, which prevent a rename ({error})"
         )));
     }
     come_back(words, &host, &join, entry, report.keys.number + 1).map_err(|error| {
@@ -207,8 +209,8 @@ fn renamed(words: &Words<'_>, config: &Config) -> Result<Config, Error> {
 /// The host would have the plugs and bans of another one.
 fn is_taken(new: &str) -> Error {
     Error::Refused(format!(
-        "constraints, fencing levels or fence devices already use the name {new} for another host. Nothing was \
-         changed; remove it from them first ('rota config' shows where)"
+        "constraints, fencing levels or fence devices already use the name {new} for another \
+         host. Nothing was changed; remove those references first ('rota config' shows where)"
     ))
 }
 

@@ -18,13 +18,13 @@ pub const COMMANDS: &[args::Command] = &[
     args::Command::with_code(
         "cluster resync",
         "[--config DIR]",
-        "Set this stopped node's diverged store aside, so that it copies the DC's state",
+        "Make this stopped node replace its diverged cluster state with the DC's",
         resync,
     ),
     args::Command::with_code(
         "cluster export-store",
         "STORE [--config DIR]",
-        "Print the CIB of a store that was set aside on this host",
+        "Print the CIB from an old Raft log that Rota kept on this host",
         export,
     ),
 ];
@@ -53,8 +53,9 @@ pub fn resync(words: &Words<'_>) -> Result<ExitCode, Error> {
 pub fn export(words: &Words<'_>) -> Result<ExitCode, Error> {
     let [store] = words.words() else {
         return Err(Error::Usage(
-            "give the directory of one store (a copy of the Raft log that was set aside), \
-                 as 'rota status' names it"
+            "expected exactly one argument: the directory of the old Raft log (the on-disk \
+             cluster state) to export. 'rota status' shows the path of each old Raft log that \
+             Rota has kept"
                 .into(),
         ));
     };

@@ -65,7 +65,13 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
             false => show(name, &account, target),
         }
     }
-    if missed { Err(Error::Missed("availability is below the target".to_owned())) } else { Ok(()) }
+    if missed {
+        Err(Error::Missed(
+            "the measured availability is below the target given with --target".to_owned(),
+        ))
+    } else {
+        Ok(())
+    }
 }
 
 fn is_device(resource: &rota_cib::resource::Resource) -> bool {

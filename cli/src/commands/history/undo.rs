@@ -72,7 +72,9 @@ fn rewind(
         if change.to != at {
             let ((a, b), (c, d)) = (change.to, at);
             return Err(Error::Refused(format!(
-                "this node's history has a gap between versions {a}.{b} and {c}.{d}; ask another node"
+                "this node's history has a gap between configuration versions {a}.{b} and \
+                 {c}.{d}, so the earlier configuration cannot be reconstructed here; run the \
+                 command on another node"
             )));
         }
         let after = is_selected(change).then(|| config.clone());
@@ -101,8 +103,8 @@ fn reverted(client: &mut Client, number: Place, now: &Cib) -> Result<Config, Err
         all.iter().rposition(|(place, change)| *place <= number && change.to == command.0)
     else {
         return Err(Error::Refused(format!(
-            "cannot undo the change: this node's history lacks the first step of \
-                 {number}; run this on another node"
+            "cannot undo history entry {number}: its command made several changes, and this \
+             node's history lacks the first one; run the undo on another node"
         )));
     };
     let (_, steps) = rewind(now, &all[first..], |change| command_of(change) == command)?;
@@ -127,7 +129,9 @@ fn edited(config: Config, edits: &[rota_cib::change::Edit]) -> Result<Config, Er
     let mut cib = Cib { config, ..Cib::default() };
     let asked = Configure { edits: edits.to_vec(), force: true, ..Configure::default() };
     apply(&mut cib, &Change::Configure(asked), WallTime::default()).map_err(|refused| {
-        Error::Refused(format!("could not apply the recorded change: {refused}"))
+        Error::Refused(format!(
+            "could not apply a configuration change that is recorded in the history: {refused}"
+        ))
     })?;
     Ok(cib.config)
 }
@@ -183,7 +187,8 @@ fn needs_no_hidden_password(change: &Configured, later: &[Configured]) -> Result
     }
     let devices: Vec<&str> = devices.iter().map(Text::as_str).collect();
     Err(Error::Refused(format!(
-        "the password of {} was changed, and only root can read the old one: run this as root",
+        "the password of {} was changed, and only root can read the old password from the \
+         history: run the command as root",
         devices.join(", ")
     )))
 }
@@ -208,7 +213,11 @@ fn keeps_members(now: &Config, after: &Config) -> Result<(), Error> {
 /// Asks the person in front of the terminal, if there is one.
 fn is_wanted() -> Result<bool, Error> {
     if !std::io::stdin().is_terminal() {
-        return Err(Error::Refused("nothing was changed; confirm with --yes".to_owned()));
+        return Err(Error::Refused(
+            "nothing was changed, because there is no terminal on which to ask for confirmation; \
+             confirm with --yes"
+                .to_owned(),
+        ));
     }
     out_part!("Apply this change? [y/N] ");
     let _ = std::io::stdout().flush();

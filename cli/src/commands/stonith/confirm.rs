@@ -30,8 +30,9 @@ pub fn confirm(words: &Words<'_>) -> Result<(), Error> {
         };
         if rota_node::report::awaits_powered_peer(&report, &node.into()) {
             return Err(Error::Refused(format!(
-                "{node} is powered on, and may be running resources. Start the cluster there or power it off. If \
-                 you have verified that neither Rota nor a cluster service runs there, use --force"
+                "cannot confirm fencing: {node} is powered on, and may be running resources. \
+                 Start the cluster on that node or power the node off. If you have verified that \
+                 neither Rota nor a cluster service runs there, use --force"
             )));
         }
         let looks = asked(&mut client, &report, node);
@@ -41,8 +42,9 @@ pub fn confirm(words: &Words<'_>) -> Result<(), Error> {
         }
         if let Some(look) = looks.iter().find(|look| look.reply == Reply::On) {
             return Err(Error::Refused(format!(
-                "{node} is powered on according to {}: power it off first, or correct the device. If you have \
-                 verified that it is off, use --force",
+                "cannot confirm fencing: {node} is powered on according to {}. Power the node \
+                 off first, or correct that fence device's configuration. If you have verified \
+                 that the node is off, use --force",
                 look.device
             )));
         }

@@ -172,8 +172,9 @@ fn own<'p>(plan: &'p Plan, cib: &Cib) -> Result<&'p Cluster, Error> {
         let known =
             plan.clusters.iter().map(|one| format!("{}: {}", one.name, one.members.join(" ")));
         Error::Refused(format!(
-            "this cluster has the members {}, but the spec lists {}. Let the missing hosts join \
-             ('rota cluster token'), remove retired ones ('rota cluster node remove'), or correct the spec",
+            "this cluster has the members {}, but the topology spec lists {}. Join the missing \
+             hosts ('rota cluster token'), remove retired ones ('rota cluster node remove'), or \
+             correct the spec",
             here.join(" "),
             known.collect::<Vec<_>>().join("; ")
         ))

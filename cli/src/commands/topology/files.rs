@@ -130,7 +130,11 @@ pub fn install(spec: &Spec<'_>, host: &str, options: &Words<'_>) -> Result<(), E
 fn group(file: &File) -> Result<Option<u32>, Error> {
     let Some(name) = file.private_to() else { return Ok(None) };
     let group = Group::from_name(name).ok().flatten().ok_or_else(|| {
-        Error::Refused(format!("{} needs the group '{name}'; install its package first", file.path))
+        Error::Refused(format!(
+            "file {} needs the group '{name}', which does not exist on this host; first install \
+             the package that creates the group",
+            file.path
+        ))
     })?;
     Ok(Some(group.gid.as_raw()))
 }

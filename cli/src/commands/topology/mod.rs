@@ -111,7 +111,8 @@ impl<'a> Spec<'a> {
 
     fn unknown_host(&self, name: &str) -> Error {
         Error::Refused(format!(
-            "{} configures no host named '{name}'; correct the spec, or use --node NAME",
+            "topology spec {} configures no host named '{name}'; correct the spec, or use --node \
+             NAME",
             self.path
         ))
     }
@@ -119,7 +120,8 @@ impl<'a> Spec<'a> {
 
 fn example_password() -> Error {
     Error::Doubted(format!(
-        "the spec still has the password {EXAMPLE_PASSWORD}; write the real one, or use --force"
+        "the topology spec still has the example password {EXAMPLE_PASSWORD}; replace it with \
+         the real password, or use --force"
     ))
 }
 

@@ -41,8 +41,8 @@ pub fn begin_daemon(args: &Args, words: &[String]) -> Outcome {
     let failed = |what: &str, error: std::io::Error| {
         Failure::new(ERROR, format!("crm_mon: {what}: {error}"))
     };
-    let program =
-        std::env::current_exe().map_err(|error| failed("could not locate this program", error))?;
+    let program = std::env::current_exe()
+        .map_err(|error| failed("could not find the path of the running executable", error))?;
     let mut command = Command::new(program);
     command.args(["compat", "crm_mon"]).args(without_daemonize(words)).env(DAEMON, "1");
     // A group of its own: what ends the caller's does not end it.

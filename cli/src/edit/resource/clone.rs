@@ -79,7 +79,10 @@ pub(super) fn unclone(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErr
     {
         let group = &group.id;
         return Err(UserError::refused(
-            format!("'{id}' is one of several members of '{group}', which is cloned as a whole"),
+            format!(
+                "cannot unclone resource '{id}' alone: it is one of several members of \
+                 '{group}', a group that is cloned as a whole"
+            ),
             format!("to unclone the group: rota resource unclone {group}"),
         ));
     }

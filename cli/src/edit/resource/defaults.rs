@@ -119,7 +119,8 @@ fn update(work: &mut Work<'_>, which: Which, options: &[&str]) -> Result<(), Use
     let list = which.sets(work);
     if list.len() > 1 {
         return Err(UserError::refused(
-            "there are several sets of defaults",
+            "there are several sets of defaults, and the command does not say which set to \
+             update",
             "select one: … defaults set update ID meta NAME=VALUE",
         ));
     }

@@ -194,7 +194,10 @@ pub(super) fn remove(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErro
                 (Some(only), true) => *child = CloneChild::Primitive(only),
                 _ => {
                     return Err(UserError::refused(
-                        format!("group '{id}' is cloned, and a clone has one member only"),
+                        format!(
+                            "cannot dissolve group '{id}': the group is cloned, and a clone can \
+                             contain only one resource or group"
+                        ),
                         "unclone the group first, or leave one member in the group",
                     ));
                 }

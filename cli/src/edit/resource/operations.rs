@@ -269,7 +269,7 @@ fn primitive_only<'c>(
     match found {
         Found::Primitive(primitive) => Ok(primitive),
         Found::Group(_) | Found::Clone(_) | Found::Bundle(_) => Err(UserError::refused(
-            format!("'{id}' has no operations of its own"),
+            format!("'{id}' is a group, clone or bundle, and has no operations of its own"),
             "name one of its member resources",
         )),
     }

@@ -168,7 +168,7 @@ fn check_alone(work: &Work<'_>, resource: &str) -> Result<(), UserError> {
     }
     let others: Vec<&str> = others.iter().map(Text::as_str).collect();
     Err(UserError::refused(
-        format!("the move would also affect {}", others.join(", ")),
+        format!("--strict refuses the move, because it would also affect {}", others.join(", ")),
         "omit --strict to do it anyway",
     ))
 }

@@ -22,7 +22,11 @@ pub(super) fn restart(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserErr
     let mut asked = asked(work, given)?;
     if work.config.all_primitives().any(|it| it.id == asked.resource && is_remote(it)) {
         return Err(UserError::refused(
-            format!("'{}' is the connection to a remote node", asked.resource),
+            format!(
+                "resource '{}' is the connection to a remote node, and cannot be restarted with \
+                 this command",
+                asked.resource
+            ),
             "to reconnect the node, run 'systemctl restart rota-remoted' there",
         ));
     }
@@ -145,7 +149,10 @@ fn check_managed(running: &[Running], node: Option<&str>) -> Result<(), UserErro
             format!("fix the cause, then run: rota resource cleanup {}", rota_ids::leaf(&one.id)),
         )),
         Some(one) => Err(UserError::refused(
-            format!("'{}' is unmanaged where it runs, so it would not be stopped", one.id),
+            format!(
+                "resource '{}' is unmanaged where it runs, so the cluster cannot restart it",
+                one.id
+            ),
             "end the maintenance of the cluster, the node or the resource ('rota resource manage') first",
         )),
     }

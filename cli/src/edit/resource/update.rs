@@ -88,7 +88,7 @@ fn without_agent<'w, 'a>(
     }
     if first.contains(':') && !first.contains('=') {
         return Err(UserError::refused(
-            format!("'{id}' uses {agent}, and an update cannot change that"),
+            format!("resource '{id}' uses {agent}, and an update cannot change a resource's agent"),
             "delete the resource and create it again",
         ));
     }

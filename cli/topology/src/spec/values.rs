@@ -104,7 +104,9 @@ impl TryFrom<Value> for UnitName {
         match value {
             Value::String(name) => Ok(Self(name)),
             Value::Boolean(false) => Ok(Self(String::new())),
-            _ => Err("expected a unit's name, or false to omit the service".to_owned()),
+            _ => {
+                Err("expected the name of a systemd unit, or false to omit the service".to_owned())
+            }
         }
     }
 }

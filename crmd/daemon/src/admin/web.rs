@@ -184,8 +184,10 @@ fn tls_acceptor(
     names.sort();
     names.dedup();
     let identity = directory.browser_identity(names)?;
-    let (tls, certificate) = web::seal(&identity.certificate, &identity.key)
-        .context("web.pem and web.key beside rotad.toml cannot be used")?;
+    let (tls, certificate) = web::seal(&identity.certificate, &identity.key).context(
+        "could not use the web UI's TLS certificate and key (web.pem and web.key, in the \
+             directory of rotad.toml)",
+    )?;
     let digest = Sha256::digest(certificate);
     let pairs: Vec<String> = digest.iter().map(|byte| format!("{byte:02X}")).collect();
     Ok((tls, pairs.join(":")))

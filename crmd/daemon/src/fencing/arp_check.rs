@@ -106,9 +106,16 @@ impl ArpCheck {
             match result {
                 _ if logged.replace(result) == Some(result) => {}
                 Ok(()) => {
-                    tracing::info!("the ARP reachability check is available for two-node fencing")
+                    tracing::info!(
+                        "the ARP reachability check is available for two-node fencing: if the \
+                         nodes lose contact, each tests its own network before it fences the \
+                         other"
+                    )
                 }
-                Err(why) => tracing::info!("the ARP reachability check is unavailable: {why}"),
+                Err(why) => tracing::info!(
+                    "the ARP reachability check is unavailable, so this node cannot test its own \
+                     network before it fences the other node: {why}"
+                ),
             }
             let mut targets = self.targets();
             *targets = found

@@ -60,8 +60,8 @@ impl Watchdog {
         }
         match &fed {
             Ok(actual) if *actual < timeout_s => tracing::warn!(
-                "the watchdog is armed with {actual} s because it does not support {timeout_s} \
-                 s; resources have less time to stop after a loss of quorum"
+                "the watchdog is armed with a timeout of {actual} s because the device does not \
+                 support {timeout_s} s; resources have less time to stop after a loss of quorum"
             ),
             Ok(timeout_s) => tracing::info!(timeout_s, "the watchdog is armed"),
             Err(why) => tracing::error!("the watchdog cannot be used: {why}"),
@@ -74,7 +74,9 @@ impl Watchdog {
         self.reported = None;
         match self.open.take().map(|mut open| open.file.write_all(b"V")) {
             Some(Ok(())) => tracing::info!("the watchdog is stopped"),
-            Some(Err(error)) => tracing::error!(%error, "could not stop the watchdog"),
+            Some(Err(error)) => {
+                tracing::error!(%error, "could not stop the watchdog, so it may reset this host")
+            }
             None => {}
         }
     }
@@ -102,10 +104,9 @@ impl Watchdog {
 
 fn open(path: &Path) -> Result<Open, String> {
     if cannot_be_stopped(path) {
-        return Err(
-            "the watchdog cannot be disarmed (nowayout), and 'rota cluster stop' would reset the host"
-                .into(),
-        );
+        return Err("the watchdog cannot be disarmed (nowayout), and 'rota cluster \
+             stop' would reset the host"
+            .into());
     }
     let mut file =
         OpenOptions::new().write(true).open(path).map_err(|error| match error.kind() {
@@ -125,8 +126,8 @@ fn open(path: &Path) -> Result<Open, String> {
     }
     if let Some(seconds) = clear_pretimeout(&file) {
         tracing::warn!(
-            "could not disable the watchdog's pretimeout: the host may panic {seconds} s before the timeout. Add \
-             twice that to stonith-watchdog-timeout"
+            "could not disable the watchdog's pretimeout: the host may panic {seconds} s before \
+             the watchdog expires. Add twice that many seconds to stonith-watchdog-timeout"
         );
     }
     Ok(Open { file, timeout: None })

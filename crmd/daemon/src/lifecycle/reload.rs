@@ -75,7 +75,10 @@ impl Reload {
     /// Begins to answer clients. A successor first catches up, or it would report lost quorum and stale values.
     pub async fn serve(&mut self, inputs: &Inputs) {
         if self.rejoins && timeout(REJOIN_TIMEOUT, catch_up(inputs)).await.is_err() {
-            tracing::warn!("this node has not regained quorum since the reload");
+            tracing::warn!(
+                "this node has not regained quorum since rotad was reloaded; answering clients \
+                 anyway, possibly with stale status"
+            );
         }
         let held = self.locks.take(&[Lock::Daemon], Duration::ZERO).inspect_err(|error| {
             tracing::warn!(%error, "could not lock reload.lock; client writes may fail during a reload");

@@ -90,8 +90,9 @@ fn run_and_handle_store_errors(
 pub fn check(config_dir: &Path, level: Option<u32>) -> Result<ExitCode> {
     if let Some(level) = level.filter(|level| *level > LEVEL) {
         bail!(
-            "the cluster is at feature level {level}, but version {} supports only level \
-             {LEVEL}; reinstall the previous version before this host restarts",
+            "the cluster is at feature level {level}, but the installed Rota version {} supports \
+             only level {LEVEL} and would not start; reinstall the previous version before this \
+             host restarts",
             rota_version::VERSION
         );
     }

@@ -68,7 +68,7 @@ async fn keep_alive(config: &Path) -> Result<ExitCode> {
         let mut is_stopping = false;
         let status = loop {
             tokio::select! {
-                status = daemon.wait() => break status.context("could not wait for the daemon")?,
+                status = daemon.wait() => break status.context("the supervisor could not get the exit status of rotad")?,
                 _ = terminate.recv() => {
                     is_stopping = true;
                     forward(&daemon, Signal::SIGTERM);

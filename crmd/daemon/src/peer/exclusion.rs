@@ -213,8 +213,8 @@ impl Exclusion {
             && matches!(tokio::fs::try_exists(&self.0.marker).await, Ok(false))
         {
             tracing::info!(
-                "the node {} was removed from the cluster, so this host may become the \
-                     Raft leader again",
+                "file {}, which marked this host as removed from the cluster, was deleted; this \
+                 host may become the Raft leader again",
                 self.0.marker.display()
             );
             self.update(|observed| (observed.rejected_by, observed.is_persisted) = (None, false));

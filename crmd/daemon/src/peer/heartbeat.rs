@@ -68,7 +68,10 @@ pub fn retime(handle: &Handle, lost_after: Option<Duration>, settings: &Settings
         Ok(options.timing().silence)
     });
     match result {
-        Ok(silence) => tracing::info!("a node counts as lost after {silence:?} of silence"),
+        Ok(silence) => tracing::info!(
+            "failure detection time set: a node counts as lost after {silence:?} without \
+             heartbeats"
+        ),
         Err(error) => tracing::error!("could not change the heartbeat timing: {error:#}"),
     }
 }

@@ -81,7 +81,7 @@ impl Links {
             }
             let new = new.unwrap_or(NO_LINK);
             if let Err(error) = heartbeat.relink(LinkId(link), new) {
-                return tracing::error!(%error, link, "could not move the heartbeats to the new address");
+                return tracing::error!(%error, link, "could not switch this node's heartbeats to the link's new IP address");
             }
             if current.len() <= index {
                 current.resize(index + 1, NO_LINK);
@@ -98,8 +98,9 @@ impl Links {
 pub fn log_missing_addresses(addresses: &[SocketAddr]) {
     for (_, address) in missing(addresses) {
         tracing::error!(
-            "no interface has the link address {address}. If all hosts have moved to another \
-             network, add the old address to each, then run 'rota cluster link add'"
+            "no interface has the link address {address}, so this host cannot use that cluster \
+             link. If all hosts have moved to another network, temporarily give each host its \
+             old address again, then add the new network with 'rota cluster link add'"
         );
     }
 }

@@ -74,8 +74,9 @@ pub fn record(state_dir: &Path, diverged: bool) {
     let file = verdict_file(state_dir);
     let stored = if diverged {
         tracing::error!(
-            "the state on this node has diverged from the cluster's; it will not become DC. To \
-             repair it: 'rota cluster stop', 'rota cluster resync', 'rota cluster start'"
+            "the state on this node has diverged from the other nodes' copy of the cluster \
+             state, so this node will not become DC. To repair the state, run on this node: \
+             'rota cluster stop', 'rota cluster resync', 'rota cluster start'"
         );
         files::replace_durably(&file, b"")
     } else {

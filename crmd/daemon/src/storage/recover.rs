@@ -48,7 +48,10 @@ pub fn run(config: &Path, options: Options) -> Result<ExitCode> {
         _ => error,
     });
     let Opened::Ready(store) = opened? else {
-        bail!("this host has no usable Raft log; try another surviving host");
+        bail!(
+            "cannot recover the cluster here: this host has no usable Raft log; run 'rota \
+             cluster recover' on another surviving host"
+        );
     };
     let found = rota_replica::salvage(&store).context("could not read the Raft log")?;
     drop(store);
@@ -59,7 +62,8 @@ pub fn run(config: &Path, options: Options) -> Result<ExitCode> {
     }
     if state.is_witness(me) {
         println!(
-            "{} is a witness: no service runs until another host has joined.\n",
+            "{} is a witness: it only votes and runs no resources, so all resources stay stopped \
+             until another host has joined.\n",
             settings.node
         );
     }
@@ -118,11 +122,11 @@ fn refuse_if_any_runs(gone: &[Gone]) -> Result<()> {
     });
     let Some(first) = runs.first() else { return Ok(()) };
     bail!(
-        "the cluster is still running: rotad answers on {}. A second cluster would run the same \
-         resources twice. If this host was removed or cannot rejoin: 'rota cluster destroy' \
-         here, 'rota cluster token' on {first}, then join with that token. To abandon {first}, \
-         run 'rota cluster stop' there first. If the daemon there belongs to another cluster, \
-         use --force",
+        "recovery is refused, because the cluster is still running: rotad answers on {}. A \
+         second cluster would run the same resources twice. If this host was removed or cannot \
+         rejoin, run 'rota cluster destroy' here and 'rota cluster token' on {first}, then join \
+         with that token. To recover without node {first}, run 'rota cluster stop' on that node \
+         first. If the daemon there belongs to another cluster, use --force",
         runs.join(", ")
     )
 }

@@ -65,8 +65,8 @@ pub fn open_replica(
     let is_replaced = had_a_log && matches!(opened, Opened::Fresh(_));
     if is_replaced && has_store_set_aside(&settings.state_dir) {
         tracing::warn!(
-            "this node starts with an empty Raft log, and resynchronises before it votes; an \
-             earlier Raft log was set aside in {}",
+            "this node starts with an empty Raft log, and copies the cluster state from the \
+             other nodes before it votes; its previous Raft log is kept in directory {}",
             settings.state_dir.display()
         );
     } else if is_replaced {
@@ -191,7 +191,7 @@ pub fn export(config: &Path, path: &Path) -> Result<ExitCode> {
         File::open(&file).with_context(|| format!("could not read {}", file.display()))?;
     original.try_lock_shared().map_err(|_| in_use(path))?;
     std::fs::copy(&file, copy.path().join(STORE_FILE))
-        .context("could not copy the Raft log store")?;
+        .context("could not copy the Raft log's files")?;
     let store = open_existing(&directory, copy.path());
     let log = rota_replica::salvage(&store.with_context(|| path.display().to_string())?)?;
     let state = ClusterState::of_log(&log.snapshot, &log.entries)?;
@@ -205,9 +205,12 @@ fn open_existing(directory: &Directory, path: &Path) -> Result<Store> {
     rota_store::open_existing(path, key.as_ref()).map_err(|error| match error {
         rota_store::Error::InUse => in_use(path),
         rota_store::Error::OtherKey => {
-            anyhow!("the Raft log store is encrypted with another key; run this on the node that wrote it")
+            anyhow!(
+                "the Raft log is encrypted with another key than this host's store.key; run the \
+                 command on the node that wrote the log"
+            )
         }
-        error => anyhow!(error).context("could not open the Raft log store"),
+        error => anyhow!(error).context("could not open the Raft log"),
     })
 }
 

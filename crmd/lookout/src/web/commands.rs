@@ -105,13 +105,13 @@ pub struct Wanted {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Unknown {
     /// No row has these words.
-    #[error("the web UI has no such command; 'rota help' lists those of the command line")]
+    #[error("the web UI has no such command; use the command line instead (see 'rota help')")]
     Command,
     /// Names are missing, too many, or none.
     #[error("the command needs a valid node name, resource id or change number")]
     Names,
     /// There is no plan of it.
-    #[error("this command has no preview")]
+    #[error("the web UI cannot preview the effect of this command")]
     Plan,
 }
 

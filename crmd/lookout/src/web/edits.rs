@@ -61,10 +61,12 @@ pub struct Invocation {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Invalid {
     /// No template has this name.
-    #[error("the web UI has no such edit")]
+    #[error("the web UI does not support the requested kind of configuration change")]
     Edit,
     /// The names or pairs do not fit the template.
-    #[error("the form has too many or too few fields for this edit")]
+    #[error(
+        "the submitted form has too many or too few fields for this kind of configuration change"
+    )]
     Fields,
     /// A name could be taken for an option or a pair.
     #[error("{0:?} is not a valid name: it must not be empty, begin with '-' or contain '='")]

@@ -292,18 +292,23 @@ impl<S: LogStore> Node<S> {
         };
         if self.state.remote(member.id).is_some() {
             return Err(format!(
-                "{name} is not a member; use 'rota cluster node remove-remote' or 'remove-guest'"
+                "{name} is a remote or guest node, not a full cluster node; remove it with 'rota \
+                 cluster node remove-remote' or 'rota cluster node remove-guest'"
             )
             .into());
         }
         if self.neighbours.hears(member.id) {
-            return Err(format!("{name} is running: run 'rota cluster stop' there first").into());
+            return Err(format!(
+                "cannot remove the node while {name} is running: run 'rota cluster stop' there \
+                 first"
+            )
+            .into());
         }
         let (well, rest) = self.voters_without(member.id);
         if well * 2 <= rest {
             return Err(format!(
-                "without {name} there would be no majority: only {well} of the {rest} remaining nodes are online; \
-                 start the others first"
+                "cannot remove the node: without {name} there would be no majority: only {well} \
+                 of the {rest} remaining nodes are online; start the offline nodes first"
             )
             .into());
         }

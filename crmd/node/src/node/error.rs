@@ -15,7 +15,8 @@ pub enum Error {
     Entry(#[from] crate::protocol::entry::CodecError),
     /// The cluster does what this version does not know: its state would be another one.
     #[error(
-        "the cluster is at feature level {reached}, but this release supports only level {own}"
+        "the cluster is at feature level {reached}, but this release supports only level {own}; \
+         install the Rota release that the other nodes run"
     )]
     Level {
         /// What all nodes have understood together.

@@ -32,7 +32,11 @@ impl ClusterState {
         news: &mut Vec<News>,
     ) -> Result<Option<Member>, Text> {
         if view.id <= self.view.id {
-            return Err("a newer membership has been committed meanwhile".into());
+            return Err(
+                "ignored an outdated membership change: a newer membership has been committed \
+                 meanwhile"
+                    .into(),
+            );
         }
         let change = self.view.change_to(view);
         if let Some((node, _)) =

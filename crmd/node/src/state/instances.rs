@@ -69,8 +69,8 @@ impl ClusterState {
         let table = self.table_mut()?;
         if !table.accepts(node, report.incarnation) {
             return Err(
-                "ignored an operation result: the report is from a daemon that was fenced \
-                     or replaced, or has left"
+                "ignored an operation result: the node that reported it has since been fenced, \
+                 restarted its daemon, or left the cluster"
                     .into(),
             );
         }
@@ -183,7 +183,11 @@ impl ClusterState {
         match event {
             ExecutorEvent::Registered { incarnation, reprobe, running } => {
                 if !self.is_member(node, *incarnation) || self.unregistered().all(|it| it != node) {
-                    return Err("the daemon cannot register for resource operations: it is not a new member".into());
+                    return Err(
+                        "ignored a daemon's registration to run resource operations: its node is \
+                         not a cluster member, or is already registered"
+                            .into(),
+                    );
                 }
                 self.register((node, *incarnation), *reprobe, running, at)?;
                 if reprobe.is_none() {

@@ -149,7 +149,10 @@ impl ClusterState {
             addresses.insert(member.id, *address);
         }
         if addresses.is_empty() {
-            return Err("no address was given: NODE=ADDRESS".into());
+            return Err(
+                "no address was given for the link: give the nodes' addresses as NODE=ADDRESS"
+                    .into(),
+            );
         }
         Ok(addresses)
     }

@@ -119,7 +119,8 @@ impl ClusterState {
         let may_run = self.is_lost(node) && !self.runs_nothing(node);
         if self.view.members.contains_key(&node) || may_run {
             return Err(
-                "the node is online or unclean; run 'rota cluster stop' there first, or fence it"
+                "cannot remove a node that is online or unclean; first run 'rota cluster stop' \
+                 on that node, or fence it"
                     .into(),
             );
         }

@@ -58,7 +58,10 @@ pub fn set_ticket(cib: &mut Cib, name: &str, granted: Option<bool>, standby: Opt
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InjectError {
     /// The key is not `resource_operation_interval`.
-    #[error("key is not RESOURCE_OPERATION_INTERVAL")]
+    #[error(
+        "cannot inject the operation: its key is not RESOURCE_OPERATION_INTERVAL (for example \
+         web_monitor_10000)"
+    )]
     Key,
     /// Nothing of this name is configured.
     #[error("no resource '{0}'")]

@@ -22,7 +22,8 @@ impl<S: LogStore> Replica<S> {
         if envelope.to_store > self.store_id.0 && !self.rolls.is_empty() {
             // A disk of an earlier time was put back: nobody will talk to it any more.
             return Err(Error::Inconsistent(format!(
-                "node {from} has seen a newer Raft log of this node; an old disk may have been restored"
+                "this node's Raft log is older than the one that node {from} last saw here; this \
+                 node's disk may have been restored from a backup or snapshot"
             )));
         }
         if !self.is_for_us(from, &envelope, &message) {
@@ -104,7 +105,8 @@ impl<S: LogStore> Replica<S> {
             return match message.commit <= log.last_index() {
                 true => Ok(()),
                 false => Err(Error::Inconsistent(format!(
-                    "the leader expects entry {}, but this node's Raft log ends at {}",
+                    "this node has lost Raft log entries: the leader expects entry {}, but this \
+                     node's Raft log ends at entry {}",
                     message.commit,
                     log.last_index()
                 ))),

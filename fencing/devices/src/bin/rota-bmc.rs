@@ -91,7 +91,11 @@ fn settings() -> Result<Settings, String> {
     }
     let program: Vec<String> = arguments.collect();
     if program.is_empty() {
-        return Err("a program that switches the power is needed after --".into());
+        return Err(
+            "missing argument: after --, give the program that this simulated BMC runs to switch \
+             the power"
+                .into(),
+        );
     }
     let file = accounts.ok_or("--accounts is needed")?;
     let text = std::fs::read_to_string(&file).map_err(|error| format!("{file}: {error}"))?;
@@ -103,7 +107,7 @@ fn settings() -> Result<Settings, String> {
     let suite = |name: &str| match name {
         "3" => Ok(Suite::Three),
         "17" => Ok(Suite::Seventeen),
-        other => Err(format!("cipher suite {other} is not offered")),
+        other => Err(format!("IPMI cipher suite {other} is not supported; use 3 or 17")),
     };
     Ok(Settings {
         listen: listen.ok_or("--listen is needed")?,

@@ -146,9 +146,11 @@ impl Options {
         let logins: Vec<Login> =
             found.filter(|at| !is_excluded(at)).map(|at| self.login(at)).collect();
         match logins.is_empty() {
-            true => {
-                Err(format!("{} has no address that inet4_only and inet6_only allow", self.host))
-            }
+            true => Err(format!(
+                "BMC host {} has no address of the IP version that the parameter inet4_only \
+                     or inet6_only requires",
+                self.host
+            )),
             false => Ok(logins),
         }
     }

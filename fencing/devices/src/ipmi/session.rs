@@ -133,7 +133,8 @@ impl Session {
                     if crossed > CROSSED_MAX {
                         // It is the network's doing, and no answer for good.
                         return Err(Failure::TimeUp(format!(
-                            "the BMC at {address} accepts the password but refuses the login"
+                            "the BMC at {address} accepts the password but refuses the login, \
+                             probably because the network delays or duplicates packets"
                         )));
                     }
                 }
@@ -215,7 +216,9 @@ impl Session {
                 Some(answer) if answer.is_busy() => why = "the BMC is busy",
                 Some(Answer { code, .. }) => {
                     break Failure::Refused(format!(
-                        "the user may not have this privilege level (code {code:#04x})"
+                        "the BMC refused the requested privilege level for this user (IPMI code \
+                         {code:#04x}); check the parameter privlvl and the user's role on the \
+                         BMC"
                     ));
                 }
                 None => break Failure::TimeUp(why.into()),

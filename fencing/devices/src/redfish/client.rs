@@ -216,7 +216,8 @@ impl Client {
         match uri.as_ref().and_then(Uri::path_and_query) {
             Some(path) => Ok(path.to_string()),
             None => Err(Failure::Refused(format!(
-                "{} redirects to {}, which is not followed: correct ip and ipport",
+                "the BMC at {} redirects to {}, which is not followed by this fence agent: \
+                 correct the device parameters ip and ipport",
                 self.address(),
                 for_a_line(place)
             ))),

@@ -68,7 +68,9 @@ impl Client {
     /// One try: more could lock out the user or this host, and a typing error disarm all fencing.
     pub(super) fn unknown_user(&self, answer: &Answer) -> Failure {
         let why = self.says(answer);
-        Failure::Refused(format!("{why}: wrong user name or password; not tried again"))
+        Failure::Refused(format!(
+            "{why}: wrong user name or password; not tried again, to avoid an account lockout"
+        ))
     }
 }
 

@@ -41,7 +41,8 @@ impl Client {
             Some(true) => None,
             Some(false) => {
                 return Err(Failure::Refused(format!(
-                    "the account may read the power state ({}) but not change it: give it the Operator role",
+                    "the BMC account may read the power state ({}) but not change it, so fencing \
+                     would fail: give the account the Operator role",
                     system.power
                 )));
             }

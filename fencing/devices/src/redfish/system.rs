@@ -187,14 +187,16 @@ impl Client {
         match systems.iter().find(|path| name(path) == plug) {
             Some(path) => Ok(path.clone()),
             None if systems.len() == 1 => Err(Failure::Refused(format!(
-                "{} has no system '{}', only {}: correct plug or pcmk_host_map, or use pcmk_host_list \
-                 for a BMC with one system",
+                "the BMC at {} has no system '{}', only {}: correct the device parameter plug or \
+                 pcmk_host_map, or use pcmk_host_list instead, since this BMC controls a single \
+                 system",
                 self.address(),
                 for_a_line(plug),
                 for_a_line(&systems[0])
             ))),
             None => Err(Failure::Refused(format!(
-                "{} has {} systems, {}: choose one by systems_uri, or by plug",
+                "the BMC at {} has {} systems, {}: select the one to fence with the device \
+                 parameter systems_uri or plug",
                 self.address(),
                 systems.len(),
                 for_a_line(&systems.join(", "))

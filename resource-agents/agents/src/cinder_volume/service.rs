@@ -120,7 +120,10 @@ impl<'a> Service<'a> {
             let reports = match self.reports() {
                 Ok(reports) => reports,
                 Err(failure) => {
-                    eprintln!("could not read the service list: {failure}");
+                    eprintln!(
+                        "could not read the service list from Cinder, so the check that \
+                         cinder-volume reports as up is skipped: {failure}"
+                    );
                     return Ok(());
                 }
             };

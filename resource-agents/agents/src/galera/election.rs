@@ -79,7 +79,7 @@ fn founder<'a>(nodes: &[String], waiting: &BTreeMap<&'a str, &Waiting>) -> Resul
         [one] => return check_told(one, &waiting[one].position, waiting).map(|()| one),
         _ => {
             return Err(format!(
-                "only one node can bootstrap the cluster, but several were chosen: {}",
+                "only one node can bootstrap the Galera cluster, but several were chosen: {}",
                 told.join(" and ")
             ));
         }
@@ -88,7 +88,8 @@ fn founder<'a>(nodes: &[String], waiting: &BTreeMap<&'a str, &Waiting>) -> Resul
         nodes.iter().map(String::as_str).filter(|node| !waiting.contains_key(node)).collect();
     if !missing.is_empty() {
         return Err(format!(
-            "{} may have newer data and has not reported its Galera sequence number",
+            "{} may have newer data and has not reported its Galera sequence number yet, so the \
+             bootstrap has to wait",
             missing.join(", ")
         ));
     }
@@ -104,16 +105,18 @@ fn check_told(
 ) -> Result<(), String> {
     match waiting.iter().find(|(_, other)| has_more(&other.position, own)) {
         Some((node, other)) if is_torn(&other.position) => Err(format!(
-            "{node} may have newer data than {told}, which was chosen to bootstrap: the \
-                 data was restored or its state transfer was interrupted. Choose {node} \
-                 instead, or stop the resource there if its data is not needed"
+            "{node} may have newer data than {told}, which was chosen to bootstrap Galera. The \
+             data on {node} comes from a restored backup or an interrupted state transfer. \
+             Choose {node} instead, or stop the resource on {node} if its data is not needed"
         )),
-        Some((node, _)) => {
-            Err(format!("{node} has newer data than {told}, which was chosen to bootstrap"))
-        }
-        None if *own == Position::Nothing => {
-            Err(format!("{told} has no database to bootstrap from"))
-        }
+        Some((node, _)) => Err(format!(
+            "{node} has newer data than {told}, which was chosen to bootstrap Galera; choose \
+                 {node} instead, or the newer transactions would be lost"
+        )),
+        None if *own == Position::Nothing => Err(format!(
+            "{told} has no database to bootstrap from; choose another node to bootstrap \
+                 Galera"
+        )),
         None => Ok(()),
     }
 }
@@ -149,8 +152,9 @@ fn newest<'a>(waiting: &BTreeMap<&'a str, &Waiting>) -> Result<&'a str, String> 
     };
     match all().find(|(_, position)| is_ahead(position)) {
         Some((node, _)) => Err(format!(
-            "{node} may have newer but incomplete data than {best}: it was restored, or \
-                 its state transfer was interrupted"
+            "{node} may have newer data than {best}, but the data on {node} may be incomplete \
+             (restored backup or interrupted state transfer); choose the Galera bootstrap node \
+             manually"
         )),
         None if *whole == Position::Nothing => {
             Err("no node has a database: create one with mariadb-install-db, or set \
@@ -160,8 +164,6 @@ fn newest<'a>(waiting: &BTreeMap<&'a str, &Waiting>) -> Result<&'a str, String> 
         None => Ok(best),
     }
 }
-
-const LOST: &str = "but that data is damaged";
 
 /// Of nodes with the same data the first by name: the choice has to be everybody's.
 fn best<'a, 'p>(
@@ -175,22 +177,30 @@ fn best<'a, 'p>(
         };
         let is_newer = match (position, newest) {
             (Position::Damaged, _) => {
-                return Err(format!("{node} may have had the newest data, {LOST}"));
+                return Err(format!(
+                    "cannot choose a Galera bootstrap node automatically: the database on {node} \
+                     is damaged, and may have had the newest data"
+                ));
             }
             (_, Position::Damaged) => {
-                return Err(format!("{first} may have had the newest data, {LOST}"));
+                return Err(format!(
+                    "cannot choose a Galera bootstrap node automatically: the database on \
+                     {first} is damaged, and may have had the newest data"
+                ));
             }
             (Position::Alone, Position::Alone) => {
                 return Err(format!(
-                    "{first} and {node} both have data that never belonged to a Galera \
-                         cluster, so the newer one cannot be determined; choose the node that \
-                         bootstraps"
+                    "{first} and {node} both have data that never belonged to a Galera cluster, \
+                     so the agent cannot tell whose data is newer; choose the bootstrap node \
+                     manually"
                 ));
             }
             _ => match (position.place(), newest.place()) {
                 (Some((a, _)), Some((b, _))) if a != b => {
                     return Err(format!(
-                        "{first} and {node} have data from different Galera clusters"
+                        "{first} and {node} have data from different Galera clusters, so the \
+                         agent cannot tell whose data is newer; choose the bootstrap node \
+                         manually"
                     ));
                 }
                 (Some((_, change)), Some((_, has))) if change != has => change > has,

@@ -67,7 +67,8 @@ fn evict_stopped(call: &Call, server: &Server<'_>, provider: &Provider) -> Resul
     let evictions: String = stopped.iter().map(|id| provider.evict(id)).collect();
     server.query(&(provider.shorten_join_period() + &evictions))?;
     eprintln!(
-        "evicted {names} from the Galera cluster, because the cluster has stopped or fenced them"
+        "evicted {names} from the Galera cluster, because Rota has stopped the database on those \
+         nodes or fenced them"
     );
     let begun = Instant::now();
     let are_members = |members: String| stopped.iter().any(|id| members.contains(id));
@@ -97,12 +98,18 @@ fn check_majority(
     let number = |name| value(component, name).and_then(|text| text.parse::<usize>().ok());
     let is_primary = value(component, "wsrep_cluster_status") == Some("Primary");
     let Some(size) = number("wsrep_cluster_size").filter(|_| is_primary) else {
-        return Err("this server is not in the Primary component".to_owned());
+        return Err(
+            "this database server is not in the Primary component (the Galera partition that has \
+             quorum)"
+                .to_owned(),
+        );
     };
     // Galera does not show the weights of other members.
     if !has_one_vote || number("wsrep_cluster_weight").is_some_and(|weight| weight != size) {
         return Err(
-            "the Galera members have different weights (pc.weight), so none is evicted".to_owned()
+            "the Galera members have different weights (pc.weight), so the agent cannot tell \
+             whether Galera would keep quorum after an eviction"
+                .to_owned(),
         );
     }
     let listed = value(component, "wsrep_evs_evict_list").unwrap_or_default().split(',');

@@ -42,7 +42,8 @@ impl Agent for Galera {
         let binary = call.needed("binary")?;
         if binary.ends_with("_safe") {
             return Err(Failure::configured(format!(
-                "'binary' must be the server program, not {binary}"
+                "parameter 'binary' must be the server program (mariadbd or mysqld), not the \
+                 wrapper script {binary}"
             )));
         }
         Ok(())

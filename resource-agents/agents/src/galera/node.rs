@@ -98,7 +98,11 @@ impl<'a> Node<'a> {
         let position = match self.server.position() {
             Ok(position) => position,
             Err(unread) if unread.is_damage && self.has_cluster()? => {
-                eprintln!("{}; a state transfer from another node will replace it", unread.why);
+                eprintln!(
+                    "{}; a state transfer from another node will replace this node's damaged \
+                     database",
+                    unread.why
+                );
                 Position::Damaged
             }
             Err(unread) => return Err(unread.why),

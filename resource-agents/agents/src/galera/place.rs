@@ -29,7 +29,11 @@ pub fn check(call: &Call, datadir: &Path, mark: &Mark) -> Result<(), Failure> {
     let said = match done(tool.arg("--mysqld"), PATIENCE) {
         Ok(said) => said,
         Err(failure) => {
-            eprintln!("assuming that the data directory is {}: {failure}", datadir.display());
+            eprintln!(
+                "could not read the database's options with my_print_defaults; assuming that the \
+                 data directory is {}: {failure}",
+                datadir.display()
+            );
             return Ok(());
         }
     };

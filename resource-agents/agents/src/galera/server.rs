@@ -150,7 +150,10 @@ impl<'a> Server<'a> {
         if !ended.status.success() || !said.contains("Recovered position:") {
             let why = first_error(&said).unwrap_or_else(|| last_line(&said).to_owned());
             if !was_whole && Position::is_unknown(&self.datadir) {
-                eprintln!("the data is incomplete because a state transfer was interrupted: {why}");
+                eprintln!(
+                    "this node's Galera data is incomplete because a state transfer was \
+                     interrupted: {why}"
+                );
                 return Ok(Position::Nothing);
             }
             return Err(Unread::by(&said, &why));
@@ -292,7 +295,10 @@ impl<'a> Server<'a> {
         // All connections are taken, or the password is another one: it lives all the same. Errors
         // from 2000 to 2999 are the client's own.
         if why.strip_prefix("ERROR ").is_some_and(|code| !code.starts_with('2')) {
-            eprintln!("check_user was refused, so the check uses Galera's status file: {why}");
+            eprintln!(
+                "the database refused the login or query of check_user, so the monitor reads \
+                 Galera's status file instead: {why}"
+            );
             let text = fs::read_to_string(self.progress_file()).unwrap_or_default();
             return Ok(noted(&text).unwrap_or_else(|| Status::Refuses(why.to_owned())));
         }

@@ -78,7 +78,8 @@ impl Agent for GaleraHealth {
         let listener = listener.and_then(|listener| listener.local_addr().map(|_| listener));
         let listener = listener.map_err(|_| {
             Failure::generic(
-                "this action is internal: the agent's start runs it, with a listening socket",
+                "this action is internal and cannot be run manually; use the agent's start \
+                 action instead",
             )
         })?;
         let options = call.text("options").unwrap_or_default();

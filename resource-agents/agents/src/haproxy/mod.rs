@@ -188,8 +188,9 @@ fn check_is_alone(call: &Call) -> Result<(), Failure> {
         let mut those = those.iter().filter_map(|pid| Process::read(pid.as_raw()));
         if let Some(other) = those.find(serves) {
             return Err(Failure::generic(format!(
-                "an HAProxy with {path} is running that the cluster did not start, \
-                     process {}: disable whatever starts it (systemctl disable --now haproxy)",
+                "an HAProxy that the cluster did not start is already running with configuration \
+                 {path} (process {}): stop that HAProxy and disable its autostart (systemctl \
+                 disable --now haproxy)",
                 other.pid
             )));
         }
@@ -238,5 +239,5 @@ fn await_worker(socket: &Path, before: Option<u32>, limit: Duration) -> Result<(
         }
         sleep(LOOK);
     }
-    Err(Failure::generic("no new HAProxy worker responded"))
+    Err(Failure::generic("no new HAProxy worker responded, so the configuration may not be loaded"))
 }

@@ -34,7 +34,10 @@ pub fn begin(call: &Call) -> Result<(), Failure> {
     if !instance(call).processes().is_empty() {
         return Ok(());
     }
-    eprintln!("some quorum queues may have no replica on this node yet; retrying");
+    eprintln!(
+        "some RabbitMQ quorum queues may have no replica on this node yet; adding the replicas \
+         in the background"
+    );
     program::begin(META.name, GROW, &[call.resource()], Stdio::null())
 }
 

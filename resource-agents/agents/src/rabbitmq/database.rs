@@ -113,7 +113,10 @@ impl Database {
         let all: Vec<String> = read_members(&copy).iter().map(|one| format!("'{one}'")).collect();
         for (name, text) in [(MEMBERS, copy), (RUNNING, format!("[{}].\n", all.join(",")))] {
             if self.read(name).is_none() {
-                eprintln!("{name} is damaged and is being rewritten");
+                eprintln!(
+                    "RabbitMQ's membership file {name} is damaged and is being rewritten from \
+                     the agent's saved copy"
+                );
                 self.write(name, &text)?;
                 chown(self.0.join(name), Some(user.uid.as_raw()), Some(user.gid.as_raw()))?;
             }

@@ -95,8 +95,8 @@ impl<'a> Server<'a> {
         match place.try_exists() {
             Ok(true) => Ok(()),
             Ok(false) => Err(Failure::generic(format!(
-                "the server is running but {} does not exist: if rabbitmq-env.conf sets \
-                     MNESIA_BASE, make {home}/mnesia a link to that directory",
+                "RabbitMQ is running but its database {} does not \
+                 exist: if rabbitmq-env.conf sets MNESIA_BASE, make {home}/mnesia a link to MNESIA_BASE",
                 place.display()
             ))),
             Err(error) => Err(Failure::generic(format!("{}: {error}", place.display()))),

@@ -162,7 +162,8 @@ impl Host {
             if let Some((ip, mac)) = holder {
                 let mac = mac.map(|byte| format!("{byte:02x}")).join(":");
                 return Err(Failure::generic(format!(
-                    "the virtual IP {ip} is in use by {mac} on {}",
+                    "the virtual IP {ip} is in use by another host (MAC address {mac}, seen on \
+                     interface {})",
                     link.name
                 )));
             }
@@ -188,7 +189,7 @@ impl Host {
     /// Removes these addresses wherever they are, and looks that they are gone.
     pub fn remove_all(&self, ips: &[IpAddr], nic: Option<&str>) -> Result<(), Failure> {
         let mut reason = Failure::generic(
-            "another process keeps adding the addresses again after they are removed",
+            "could not remove the virtual IP: another process keeps adding the address again",
         );
         for _ in 0..REMOVALS_MAX {
             let held = self.held(ips, nic)?;

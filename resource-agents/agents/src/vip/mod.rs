@@ -103,7 +103,10 @@ impl Agent for Vip {
         let (nic, _) = settings::nic(call);
         let (host, ips) = (Host::look()?, settings::to_remove(call));
         let _filter = drain(call, &host, &ips, nic).unwrap_or_else(|failure| {
-            eprintln!("could not drain the connections: {failure}");
+            eprintln!(
+                "could not drain the connections to the virtual IP; removing the address anyway: \
+                 {failure}"
+            );
             None
         });
         host.remove_all(&ips, nic)

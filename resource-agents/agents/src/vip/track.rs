@@ -86,7 +86,8 @@ pub fn check(call: &Call, own: &[IpAddr]) -> Result<(), Failure> {
     for word in list("track_peer") {
         if own.contains(&peer::read(word)?.0) {
             return Err(Failure::configured(format!(
-                "the tracked peer '{word}' is the virtual IP itself"
+                "'{word}' in parameter track_peer is the virtual IP itself; give the address of \
+                 another host"
             )));
         }
     }

@@ -94,7 +94,12 @@ impl State {
                 self.metadata.shortdesc = attribute(element, "shortdesc")?.unwrap_or_default();
                 self.metadata.standard = "1.0".into();
             }
-            ("", other) => return Err(format!("<{other}> where <resource-agent> should be")),
+            ("", other) => {
+                return Err(format!(
+                    "the root element of the agent's metadata is <{other}>, but must be \
+                 <resource-agent>"
+                ));
+            }
             ("parameters", "parameter") => {
                 let parameter = Parameter {
                     name: attribute(element, "name")?.unwrap_or_default(),
@@ -258,7 +263,7 @@ mod tests {
         for (xml, what) in [
             ("", "truncated"),
             ("plain text", "truncated"),
-            ("<html/>", "where <resource-agent> should be"),
+            ("<html/>", "but must be <resource-agent>"),
             ("<resource-agent><parameters>", "truncated"),
             ("<resource-agent><parameters></resource-agent>", ""),
             ("<resource-agent>&bomb;</resource-agent>", "unknown entity 'bomb'"),

@@ -55,7 +55,8 @@ impl Host {
                 tokio::spawn(async move { host.reload(&config, &request).await });
             }
             Err(error) => {
-                tracing::warn!(%error, unit, "could not install the drop-in for the unit, so systemd may start or stop it by itself")
+                tracing::warn!(%error, unit, "could not install Rota's systemd drop-in file for the unit, so systemd may \
+                     start or stop the unit outside the cluster's control")
             }
         }
     }

@@ -83,7 +83,8 @@ impl Signals {
             if let Err(error) = self.until_hung_up().await
                 && !std::mem::replace(&mut is_told, true)
             {
-                tracing::warn!(%error, "D-Bus is unavailable: a stopped unit is detected only by its next monitor");
+                tracing::warn!(%error, "D-Bus is unavailable, so Rota notices a stopped systemd unit only at the \
+                     resource's next monitor operation, not immediately");
             }
             sleep(RETRY).await;
         }

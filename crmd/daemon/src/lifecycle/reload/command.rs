@@ -97,7 +97,13 @@ async fn connect(socket: &Path) -> Result<(UnixStream, Pid)> {
     let connection = UnixStream::connect(socket).await?;
     // Zero would signal our own process group.
     let pid = connection.peer_cred()?.pid().filter(|pid| *pid > 0);
-    Ok((connection, Pid::from_raw(pid.context("the daemon is in another PID namespace")?)))
+    Ok((
+        connection,
+        Pid::from_raw(pid.context(
+            "cannot signal rotad to reload: the daemon is in another PID namespace (such as a \
+         container); run the command there",
+        )?),
+    ))
 }
 
 async fn wait_for_file(path: &Path) -> String {

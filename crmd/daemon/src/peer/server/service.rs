@@ -108,7 +108,8 @@ impl Peer for PeerService {
                             Event::Peer { from, message }
                         }
                         Err(error) => {
-                            tracing::warn!(%from, %error, "a message from another node was not understood");
+                            tracing::warn!(%from, %error, "ignored a message from another node, because the message could \
+                                 not be decoded");
                             continue;
                         }
                     }

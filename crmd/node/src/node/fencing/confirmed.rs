@@ -37,13 +37,15 @@ impl<S: LogStore> Node<S> {
         let is_itself = |heard| !self.state.is_copy(member.id, heard) && displaced != Some(life);
         if heard.is_some_and(is_itself) {
             return Err(format!(
-                "{target} is not off: it is sending heartbeats. Power it off first"
+                "cannot confirm fencing: {target} is not off: it is sending heartbeats. Power \
+                 the node off first"
             )
             .into());
         }
         if self.is_remote_alive(target) {
             return Err(format!(
-                "{target} is not off: it answers network checks. Power it off first"
+                "cannot confirm fencing: {target} is not off: its rota-remoted daemon still \
+                 answers over UDP, so resources may be running there. Power the node off first"
             )
             .into());
         }

@@ -31,7 +31,9 @@ impl ClusterState {
     ) -> Result<(), Text> {
         if self.reached < REMOTES {
             return Err(
-                "remote nodes need a newer feature level: run 'rota upgrade finalize'".into()
+                "remote nodes need a newer feature level than the cluster has: upgrade Rota on \
+                 all nodes, then run 'rota upgrade finalize'"
+                    .into(),
             );
         }
         let (mut changes, mut result) = (Changes::new(), Ok(()));

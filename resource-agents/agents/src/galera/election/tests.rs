@@ -61,7 +61,7 @@ fn who_has_voted_begins_a_new_wait_before_it_founds() {
 fn nobody_founds_without_the_word_of_every_node_unless_told() {
     let mut words = words(&[("a", at(5), ""), ("b", at(4), "a")]);
     let missing = Course::Wait(
-        "node3 may have newer data and has not reported its Galera sequence number".to_owned(),
+        "node3 may have newer data and has not reported its Galera sequence number yet, so the bootstrap has to wait".to_owned(),
     );
     assert_eq!(course("node1", &nodes(), &words), missing);
     if let Some(Word::Waits(waiting)) = words.get_mut("node1") {
@@ -88,12 +88,11 @@ fn data_that_cannot_be_compared_is_for_the_administrator() {
     let other = Position::At { history: "0b".to_owned(), change: 1 };
     refuses(
         &[("a", at(5), ""), ("b", other, ""), ("c", at(5), "")],
-        "node1 and node2 have data from different Galera clusters",
+        "node1 and node2 have data from different Galera clusters, so the agent cannot tell whose data is newer; choose the bootstrap node manually",
     );
     refuses(
         &[("a", Position::Alone, ""), ("b", Position::Empty, ""), ("c", Position::Alone, "")],
-        "node1 and node3 both have data that never belonged to a Galera cluster, so the newer one \
-         cannot be determined; choose the node that bootstraps",
+        "node1 and node3 both have data that never belonged to a Galera cluster, so the agent cannot tell whose data is newer; choose the bootstrap node manually",
     );
 }
 
@@ -122,7 +121,7 @@ fn half_a_copy_founds_only_where_nothing_is_whole() {
     let old = Position::Torn { history: "0b".to_owned(), change: 20 };
     assert_eq!(founder([old, at(8), at(9)]).unwrap(), "node3");
     let why = founder([torn(10), at(9), at(9)]).unwrap_err();
-    assert!(why.starts_with("node1 may have newer but incomplete data than node2"), "{why}");
+    assert!(why.starts_with("node1 may have newer data than node2"), "{why}");
     assert!(founder([torn(1), Position::Empty, Position::Nothing]).is_err());
     let why = founder([(); 3].map(|()| Position::Nothing)).unwrap_err();
     assert!(why.starts_with("no node has a database"), "{why}");
@@ -146,7 +145,7 @@ fn an_administrator_is_warned_of_newer_data() {
     if let Some(Word::Waits(waiting)) = words.get_mut("node1") {
         waiting.is_told = true;
     }
-    let why = "node2 has newer data than node1, which was chosen to bootstrap";
+    let why = "node2 has newer data than node1, which was chosen to bootstrap Galera; choose node2 instead, or the newer transactions would be lost";
     assert_eq!(course("node1", &nodes(), &words), Course::Wait(why.to_owned()));
     // Between two histories only a person can choose.
     if let Some(Word::Waits(waiting)) = words.get_mut("node2") {
@@ -169,7 +168,7 @@ fn an_administrator_is_warned_of_restored_data() {
     for (own, other) in [(Position::Empty, torn(9)), (at(8), torn(9)), (torn(8), torn(9))] {
         let course = told(own, other);
         let Course::Wait(why) = &course else { panic!("{course:?}") };
-        assert!(why.contains("state transfer was interrupted"), "{why}");
+        assert!(why.contains("interrupted state transfer"), "{why}");
     }
     // The one that was restored is told, or has no more than the others.
     for (own, other) in [(torn(9), Position::Empty), (at(9), torn(9))] {

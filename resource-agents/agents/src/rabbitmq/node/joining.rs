@@ -32,9 +32,16 @@ impl Node<'_> {
         }
         let moved = self.server.database().move_aside();
         let aside = moved.map_err(|error| {
-            Failure::generic(format!("could not move this broker's database aside: {error}"))
+            Failure::generic(format!(
+                "this RabbitMQ broker cannot join the others, because its standalone database \
+                 directory could not be renamed: {error}"
+            ))
         })?;
-        eprintln!("this broker's standalone database was moved to {}", aside.display());
+        eprintln!(
+            "this broker's standalone database was moved to {}, so that the broker can join the \
+             RabbitMQ cluster with an empty database",
+            aside.display()
+        );
         Ok(())
     }
 
@@ -44,7 +51,10 @@ impl Node<'_> {
         let words = peers::words(&self.attribute)?;
         let member = words.iter().find(|(_, word)| word.split(',').any(|member| member == me));
         let Some((peer, _)) = member else { return Ok(()) };
-        eprintln!("{peer} still lists {me} as a member, but that broker's data is gone");
+        eprintln!(
+            "RabbitMQ on node {peer} still lists {me} as a member, but this broker has lost its \
+             data; removing the old membership so that this broker can rejoin"
+        );
         let mut tool = Command::new("rabbitmqctl");
         tool.args(["-n", &Server::name_on(peer), "forget_cluster_node", &me]);
         done(&mut tool, self.call.time_left()).map(drop)
@@ -65,9 +75,8 @@ impl Node<'_> {
         match serves {
             Some((other, _)) if members.len() == 1 && !self.is_member_for(other)? => {
                 Err(Failure::generic(format!(
-                    "{me} and {other} belong to separate RabbitMQ clusters: on the one \
-                         whose queues you do not need, move aside the contents of mnesia/ in \
-                         RabbitMQ's home, so that it joins the other"
+                    "{me} and {other} belong to separate RabbitMQ clusters. On the node whose \
+                     queues you do not need, move everything out of mnesia/ in RabbitMQ's home; that node then joins the other"
                 )))
             }
             _ => Ok(()),
