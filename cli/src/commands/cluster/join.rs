@@ -42,11 +42,7 @@ pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
         refuse_second_cluster(place)?;
     }
     let word = options.words().last().copied().ok_or_else(|| {
-        Error::Usage(
-            "the join token is missing: run 'rota cluster token' on a cluster node, and give the \
-             token that it prints"
-                .to_owned(),
-        )
+        Error::Usage("the join token is missing: get one with 'rota cluster token'".to_owned())
     })?;
     if word != "-" {
         return Err(take_by_standard_input(word));
@@ -80,9 +76,7 @@ pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
     let reply = ask_to_join(&line, &request)?;
     let link_key: [u8; 32] = reply.link_key.as_slice().try_into().map_err(|_| {
         Error::Refused(
-            "could not join: the cluster sent an invalid reply, in which the heartbeat \
-             encryption key has the wrong length"
-                .to_owned(),
+            "could not join: the cluster sent a heartbeat key of the wrong length".to_owned(),
         )
     })?;
     let me = (NodeId(reply.node_id), node);
@@ -101,10 +95,7 @@ pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
     out!("This host is node {} of cluster {}.", settings.node, settings.cluster);
     if request.witness && !reply.witness {
         return Err(Error::Refused(format!(
-            "this host joined as a full node, not as a witness, because the cluster runs an \
-             older Rota without witness support. The daemon was not started. Before you start \
-             it, run 'rota node standby {}' on another node; or remove this node, upgrade the \
-             cluster, and join again",
+            "this host joined as a full node, not as a witness, because the cluster runs an older Rota without witness support. The daemon was not started. Before you start it, run 'rota node standby {}' on another node; or remove this node, upgrade the cluster, and join again",
             settings.node
         )));
     }

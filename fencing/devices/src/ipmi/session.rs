@@ -133,8 +133,7 @@ impl Session {
                     if crossed > CROSSED_MAX {
                         // It is the network's doing, and no answer for good.
                         return Err(Failure::TimeUp(format!(
-                            "the BMC at {address} accepts the password but refuses the login, \
-                             probably because the network delays or duplicates packets"
+                            "the BMC at {address} accepts the password but refuses the login, probably because the network delays or duplicates packets"
                         )));
                     }
                 }
