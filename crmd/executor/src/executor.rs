@@ -261,12 +261,8 @@ impl Executor {
         if is_busy || self.permit == Permit::Nothing {
             return;
         }
-        let running = (slot.row.presumed > Role::Stopped).then_some(&slot.row.definitions);
-        if self.memory.running.get(instance) != running {
-            self.memory.running.remove(instance);
-            self.memory.running.extend(running.map(|it| (instance.clone(), it.clone())));
-            self.is_unsaved = true;
-        }
+        let running = (slot.row.presumed > Role::Stopped).then_some(&*slot.row.definitions);
+        self.is_unsaved |= self.memory.set_running(instance, running);
         slot.schedule.follow(now.moment, &slot.row);
         let next = match slot.row.next_intent() {
             None => slot.schedule.take_due(now.moment).and_then(|id| slot.row.intent(id)),
@@ -297,7 +293,7 @@ impl Executor {
             return;
         }
         if op == Op::Start {
-            self.memory.running.insert(instance.clone(), definition.iter().cloned().collect());
+            self.memory.set_running(instance, Some(definition.as_slice()));
         }
         let job = Job::new(order, op, definition, &slot.row, run);
         if matches!(op, Op::Monitor { .. }) {
@@ -382,7 +378,7 @@ impl Executor {
         {
             self.memory.running.remove(instance);
         } else if !end.definitions.is_empty() {
-            self.memory.running.insert(instance.clone(), end.definitions.clone());
+            self.memory.set_running(instance, Some(&end.definitions));
         }
         if let Some(slot) = self.slots.get_mut(instance).filter(|_| op != Op::Notify) {
             slot.schedule.restart(now.moment);

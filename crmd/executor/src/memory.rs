@@ -17,9 +17,29 @@ pub struct Memory {
     /// The number of the latest report.
     pub sequence: i64,
     /// The instances that may be running, so that they can be stopped even without a Raft log.
+    /// Fence devices run nothing, and are left out.
     pub running: BTreeMap<Text, Vec<Arc<Definition>>>,
     /// The operations of each instance other than monitors. The first one is running.
     pub(crate) jobs: BTreeMap<Text, VecDeque<Job>>,
     /// Reports that are not known to be committed.
     pub(crate) reports: VecDeque<Report>,
+}
+
+impl Memory {
+    /// Records the definitions that an instance may run with. Returns whether that is a change.
+    pub(crate) fn set_running(
+        &mut self,
+        instance: &Text,
+        definitions: Option<&[Arc<Definition>]>,
+    ) -> bool {
+        let is_service =
+            |all: &&[Arc<Definition>]| all.is_empty() || all.iter().any(|it| !it.is_fence_device());
+        let definitions = definitions.filter(is_service);
+        let is_change = self.running.get(instance).map(Vec::as_slice) != definitions;
+        if is_change {
+            self.running.remove(instance);
+            self.running.extend(definitions.map(|all| (instance.clone(), all.to_vec())));
+        }
+        is_change
+    }
 }

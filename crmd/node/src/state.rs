@@ -8,7 +8,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rota_cib::{Cib, Version};
-use rota_fencing::lifecycle::NodeRecord;
 use rota_fencing::{History, Proof};
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 use rota_membership::{View, ViewChange};
@@ -26,6 +25,7 @@ mod keys;
 mod level;
 mod links;
 mod listed;
+mod node_records;
 mod nodes;
 mod notifications;
 mod private;
@@ -84,7 +84,7 @@ pub struct ClusterState {
     pub view: View,
     /// Node and power state, from feature level 31 on. The next six fields are then its projection.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    nodes: BTreeMap<NodeId, NodeRecord>,
+    nodes: node_records::NodeRecords,
     /// See [`Self::lost_nodes`].
     pub unclean: BTreeMap<NodeId, Incarnation>,
     /// See [`Self::last_ended`].

@@ -131,7 +131,10 @@ fn without_any_fence_device_a_frozen_host_is_reset_and_then_its_address_moves() 
         println!("{holder} -> {new} after {waited:?}");
         assert!(!frozen.is_on() && waited >= WAIT, "{waited:?}");
         let history = rota(&cluster, via, "stonith history");
-        assert!(history.contains("watchdog (6 s)") && !history.contains("no device"), "{history}");
+        assert!(
+            history.contains("watchdog (6 s)") && !history.contains("all fence devices failed"),
+            "{history}"
+        );
 
         frozen.power_on().unwrap();
         cluster.wait_online(via, 3).unwrap();

@@ -25,13 +25,14 @@ impl Controller {
     /// Whether all members leave and nothing else is left to do: what was to be stopped is, and the log holds it.
     pub fn may_end_together(&self) -> bool {
         // One that will not come, for a stop has failed, waits no more.
-        let only_leave = self.executor.as_ref().is_some_and(|executor| {
-            let leaves = |action: &&Action| action.task == Task::Shutdown;
-            executor.in_flight().next().is_none()
-                && executor.waiting().all(|action| leaves(&action))
-                && executor.waiting().count()
-                    == executor.graph().actions.iter().filter(leaves).count()
-        });
-        self.all_leave && only_leave && self.is_settled()
+        let only_leave =
+            self.executor.as_ref().filter(|_| self.all_leave).is_some_and(|executor| {
+                let leaves = |action: &&Action| action.task == Task::Shutdown;
+                executor.in_flight().next().is_none()
+                    && executor.waiting().all(|action| leaves(&action))
+                    && executor.waiting().count()
+                        == executor.graph().actions.iter().filter(leaves).count()
+            });
+        only_leave && self.is_settled()
     }
 }

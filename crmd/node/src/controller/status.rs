@@ -74,7 +74,7 @@ impl Controller {
         let key = cib::action_key(action)?;
         let missed = missed.map(|node| {
             format!(
-                "waiting: a resource that it is ordered after ran on {node}, which is unreachable"
+                "waiting: this action is ordered after a resource that ran on {node}, which is unreachable"
             )
         });
         let what = match missed.or_else(|| self.throttle.why_held(action)) {

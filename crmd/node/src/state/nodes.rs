@@ -26,8 +26,10 @@ impl ClusterState {
     pub fn fence_requests(&self) -> impl Iterator<Item = (&NodeName, &FenceAsked)> {
         let members =
             self.roster.values().filter_map(|it| Some((&it.name, self.fence_request(&it.name)?)));
-        let remotes =
-            self.remote_records().filter_map(|(id, it)| Some((*id, it.request.as_ref()?)));
+        let remotes = self
+            .nodes
+            .in_fencing(FIRST_REMOTE)
+            .filter_map(|(id, it)| Some((*id, it.request.as_ref()?)));
         members.chain(remotes.filter_map(|(id, request)| Some((self.name_of(id)?, request))))
     }
 
@@ -37,7 +39,10 @@ impl ClusterState {
             let record = self.nodes.get(&node.id);
             (&node.name, record.map_or_else(|| self.legacy_power(&node.name), |it| it.power))
         });
-        let remotes = self.remote_records().filter(|(_, record)| record.power != PowerState::On);
+        let remotes = self
+            .nodes
+            .in_fencing(FIRST_REMOTE)
+            .filter(|(_, record)| record.power != PowerState::On);
         let remotes = remotes.filter_map(|(id, record)| Some((self.name_of(*id)?, record.power)));
         all.filter(|(_, power)| *power != PowerState::On).chain(remotes)
     }
@@ -103,10 +108,11 @@ impl ClusterState {
     /// Forgets which incarnations of members were lost or have ended, and makes the view's members the live ones.
     pub(super) fn forget_incarnations(&mut self) {
         self.legacy_forget_incarnations();
-        for (node, record) in self.nodes.range_mut(..FIRST_REMOTE) {
-            let member = self.view.members.get(node).copied();
-            (record.state, record.previous) =
-                (member.map_or(NodeState::Unknown, NodeState::Member), None);
+        let members = self.nodes.range(..FIRST_REMOTE).map(|(node, it)| (*node, it.clone()));
+        for (node, record) in members.collect::<Vec<_>>() {
+            let member = self.view.members.get(&node).copied();
+            let state = member.map_or(NodeState::Unknown, NodeState::Member);
+            self.nodes.insert(node, NodeRecord { state, previous: None, ..record });
         }
     }
 }

@@ -1,0 +1,60 @@
+//! The node records, with an index for the questions that the event loop asks in every round.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Deref;
+
+use rota_fencing::lifecycle::{NodeRecord, PowerState};
+use rota_ids::NodeId;
+use serde::{Deserialize, Serialize, Serializer};
+
+type ById = BTreeMap<NodeId, NodeRecord>;
+
+/// Encoded as the map alone.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
+#[serde(from = "ById")]
+pub(super) struct NodeRecords {
+    by_id: ById,
+    in_fencing: BTreeSet<NodeId>,
+}
+
+impl NodeRecords {
+    pub fn insert(&mut self, node: NodeId, record: NodeRecord) {
+        self.remove(&node);
+        if record.request.is_some() || record.power != PowerState::On {
+            self.in_fencing.insert(node);
+        }
+        self.by_id.insert(node, record);
+    }
+
+    pub fn remove(&mut self, node: &NodeId) -> Option<NodeRecord> {
+        self.in_fencing.remove(node);
+        self.by_id.remove(node)
+    }
+
+    /// The nodes from this id on that have a manual fencing request, or whose power was changed.
+    pub fn in_fencing(&self, from: NodeId) -> impl Iterator<Item = (&NodeId, &NodeRecord)> {
+        self.in_fencing.range(from..).filter_map(|node| self.by_id.get_key_value(node))
+    }
+}
+
+impl Deref for NodeRecords {
+    type Target = ById;
+
+    fn deref(&self) -> &ById {
+        &self.by_id
+    }
+}
+
+impl From<ById> for NodeRecords {
+    fn from(by_id: ById) -> Self {
+        let mut records = Self::default();
+        by_id.into_iter().for_each(|(node, record)| records.insert(node, record));
+        records
+    }
+}
+
+impl Serialize for NodeRecords {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.by_id.serialize(serializer)
+    }
+}
