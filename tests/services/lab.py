@@ -74,9 +74,13 @@ class Lab:
     def power_on(self, host):
         self._ask(host, "set power 1")
 
+    def init_pid(self, host):
+        """The pid of a host's init process, as seen from outside. It changes at each boot."""
+        return self._ask(host, "get pid")
+
     def start(self, host, line, **options):
         """Begins a shell line inside a host."""
-        words = ["nsenter", "-t", self._ask(host, "get pid"), "-n", "-p", "-m", "-u", "-i", "--wd=/", "--"]
+        words = ["nsenter", "-t", self.init_pid(host), "-n", "-p", "-m", "-u", "-i", "--wd=/", "--"]
         words += ["env", "-i", f"PATH={PATH}", "HOME=/root", "LANG=C.UTF-8", "sh", "-c", line]
         return subprocess.Popen(words, **options)
 

@@ -92,6 +92,8 @@ class Pacemaker(Stack):
     in_lab = []
     tools = ""
     fence_agent = "fence_ipmilan lanplus=1"
+    #: Additional lines for the totem section of corosync.conf.
+    totem = ""
 
     def words(self, line):
         return line.replace("rota ", "pcs ", 1)
@@ -100,7 +102,7 @@ class Pacemaker(Stack):
         key = secrets.token_hex(64)
         for node in NODES:
             self.lab.write(node, "/etc/corosync/authkey", key)
-            self.lab.write(node, "/etc/corosync/corosync.conf", COROSYNC)
+            self.lab.write(node, "/etc/corosync/corosync.conf", COROSYNC.replace("}", self.totem + "}", 1))
             self.lab.write(node, "/etc/rota-lab/boot", BOOT)
             self.lab.run(node, "chmod 755 /etc/rota-lab/boot; setsid /etc/rota-lab/boot </dev/null >/dev/null 2>&1 &")
         self.make_ready()
