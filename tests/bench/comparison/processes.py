@@ -1,0 +1,47 @@
+"""Memory and CPU time of a stack's daemons, read from outside their host."""
+
+import contextlib
+import ctypes
+import os
+import re
+import time
+from pathlib import Path
+
+
+def daemons(cluster, host):
+    """The pids of the stack's long-running processes on a host."""
+    # Two samples exclude the children that exist only while an agent runs.
+    pids = _matching_pids(cluster, host)
+    time.sleep(1)
+    pids &= _matching_pids(cluster, host)
+    if not pids:
+        raise RuntimeError(f"no cluster daemon is running on {host}")
+    return pids
+
+
+def _matching_pids(cluster, host):
+    namespace = Path(f"/proc/{cluster.lab.init_pid(host)}/ns/pid").readlink()
+    pids = set()
+    for process in Path("/proc").glob("[0-9]*"):
+        # The process may have exited.
+        with contextlib.suppress(OSError):
+            on_host = (process / "ns/pid").readlink() == namespace
+            if on_host and (process / "exe").readlink().name.startswith(cluster.daemon_prefixes):
+                pids.add(int(process.name))
+    return pids
+
+
+def memory_mib(pids, field):
+    """The sum of `Pss` or `Rss`. PSS divides shared pages among all hosts of the lab, because they share a kernel."""
+    rollups = [Path(f"/proc/{pid}/smaps_rollup").read_text() for pid in pids]
+    return sum(int(re.search(rf"^{field}: +(\d+)", rollup, re.MULTILINE)[1]) for rollup in rollups) / 1024
+
+
+def cpu_seconds(pids):
+    """The CPU time so far, without child processes. The 10 ms ticks in /proc are too coarse for an idle daemon."""
+    libc, clock, total = ctypes.CDLL(None), ctypes.c_int(), 0
+    for pid in pids:
+        if error := libc.clock_getcpuclockid(pid, ctypes.byref(clock)):
+            raise OSError(error, f"could not read the CPU time of process {pid}: {os.strerror(error)}")
+        total += time.clock_gettime(clock.value)
+    return total
