@@ -238,8 +238,8 @@ fn slow_a_node_and_the_cluster_get_other_names_and_lose_nothing() {
         ("cluster node rename n1 m1", "another node"),
         ("cluster node rename n3 n2", "a node already"),
         ("cluster node rename n3 m3", "peer"),
-        ("cluster node rename n3 n4 --force", "another host"),
-        ("cluster node rename-cib n3 m3 --force", "could no longer be fenced"),
+        ("cluster node rename n3 n4 --force", "already use the name"),
+        ("cluster node rename-cib n3 m3 --force", "fencing would stop working"),
         ("cluster node rename-cib nn3 m3", "does not refer to nn3"),
         ("cluster rename a/b", "not a valid"),
     ] {

@@ -502,7 +502,7 @@ fn a_host_with_an_old_disk_learns_anew() {
     copy(&old, &log);
     sandbox.say(&["power", "n3", "on"]);
     n3_is("online");
-    assert!(log.with_file_name("log.damaged-1").exists(), "the old log is kept");
+    assert!(log.with_file_name("log.damaged-1").exists(), "the old Raft log is kept");
 }
 
 /// Two of three hosts burn. What the third one's disk holds is the cluster.

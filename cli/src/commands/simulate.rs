@@ -90,7 +90,8 @@ fn plan_id(text: &str) -> Result<PlanId, Error> {
     let numbers = text.split_once('/').map(|(term, number)| (term.parse(), number.parse()));
     let Some((Ok(term), Ok(number))) = numbers else {
         return Err(Error::Usage(format!(
-            "'{text}' is not a valid transition; write --plan 3/17, as listed by 'rota history transition'"
+            "'{text}' is not a valid transition id for --plan; 'rota history transition' lists the ids, for \
+             example 3/17"
         )));
     };
     Ok(PlanId { term, number })

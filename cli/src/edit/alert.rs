@@ -247,7 +247,7 @@ fn update_recipient(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError
     match value {
         Some("") => {
             return Err(UserError::refused(
-                format!("the alert recipient '{id}' would have no address"),
+                format!("the value of the alert recipient '{id}' must not be empty"),
                 format!("delete it: rota alert recipient delete {id}"),
             ));
         }

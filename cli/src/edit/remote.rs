@@ -172,7 +172,7 @@ fn add_guest(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
     };
     if let Some(guest) = sets::value(&parent.meta, "remote-node") {
         return Err(UserError::refused(
-            format!("'{id}' is already the guest node {guest}"),
+            format!("resource '{id}' already provides the guest node {guest}"),
             "remove that node first",
         ));
     }

@@ -24,7 +24,7 @@ pub fn down() -> Result<(), Error> {
     if !dir.join("network").exists() && fs::read_dir(&dir).is_ok_and(|mut all| all.next().is_some())
     {
         return Err(Error::Refused(format!(
-            "directory {} is not a sandbox created by 'rota sandbox', so it was not removed",
+            "directory {} was not removed, because it is not a sandbox directory",
             dir.display()
         )));
     }

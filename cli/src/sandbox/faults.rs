@@ -193,7 +193,7 @@ pub fn fail(place: &Place, name: &str) -> Result<(), Error> {
     });
     let Some((host, pid)) = running else {
         return Err(Error::Refused(format!(
-            "'{name}' is not running; the services are address, web and cache"
+            "no sandbox service named '{name}' is running; the service names are 'address', 'web' and 'cache'"
         )));
     };
     let follow = Follow::begin(place);

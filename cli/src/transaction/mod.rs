@@ -167,7 +167,7 @@ fn finish(
     crate::output::say(&outcome.text);
     if let Some(node) = &outcome.new_node {
         let token = client.remote_token(node, crate::client::TOKEN_VALID)?;
-        eprintln!("Run this on {node} (the token is valid once, for a day):");
+        eprintln!("Run this on {node} (the token can be used once, and expires after a day):");
         out!("rota-remoted join {token}");
     }
     let asked = timeout(outcome);

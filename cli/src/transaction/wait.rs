@@ -75,9 +75,9 @@ pub fn wait_and_remove(
         Err(_) if check(client).is_ok() => return put.remove(client),
         Err(error) => {
             return Err(Error::TimedOut(format!(
-                "{error}. The move continues, and its temporary location constraint remains (for \
-                 up to {} minutes, if no lifetime was given). When the resource has moved, run: \
-                 rota constraint delete {}",
+                "{error}. The move continues, and its temporary location constraint remains. Unless you gave a \
+                 lifetime, the constraint expires within {} minutes. When the resource has moved, run: rota \
+                 constraint delete {}",
                 PASSING.as_secs() / 60,
                 constraints.join(" ")
             )));
@@ -97,9 +97,8 @@ fn give_up_a_failed_role(client: &mut Client, put: &Temporary) -> Result<(), Err
     let nodes = nodes.join(", ");
     put.take_back(client)?;
     Err(Error::Unsettled(format!(
-        "promoting {id} failed on {nodes}, so the move is cancelled. The cluster chooses \
-             the promoted instance by its scores again, unless the failure blocks the \
-             resource   -> rota status {id}"
+        "promoting {id} failed on {nodes}, so the move is cancelled. The cluster now handles the failure as \
+         configured   -> rota status {id}"
     )))
 }
 
@@ -132,9 +131,9 @@ pub fn stop_first(
         outcome.deleted.iter().find_map(|id| Some((id, report.restraint.left_running(id)?)))
     {
         return Err(Error::Refused(format!(
-            "resource {id} was not deleted, because it cannot be stopped: {left}; nothing has \
-             changed. Start that node first. With --force the resource is deleted now, and \
-             stopped when the node rejoins"
+            "resource {id} was not deleted, because it cannot be stopped: {left}; nothing has changed. First \
+             start the node that the resource runs on. With --force the resource is deleted now, and stopped when \
+             the node rejoins"
         )));
     }
     if is_gone(&report, &outcome.deleted) {
@@ -144,10 +143,9 @@ pub fn stop_first(
     if let Some(one) = going.find(|one| !one.nodes.is_empty() && (one.blocked || !one.managed)) {
         let (id, is) = (leaf(&one.id), if one.blocked { "blocked" } else { "not managed" });
         return Err(Error::Refused(format!(
-            "resource {id} is {is}, and would not be stopped before its deletion; nothing has \
-             changed. See 'rota status {id}'. --force deletes the resource anyway: unless \
-             maintenance mode is on, the cluster then stops the resource, and fences its node if \
-             the stop fails"
+            "cannot delete the resource: {id} is {is}, so the cluster cannot stop it first; nothing has changed. \
+             See 'rota status {id}'. With --force it is deleted anyway, and then stopped as an orphan (except in \
+             maintenance mode). If that stop fails, the node is fenced"
         )));
     }
 
@@ -180,10 +178,9 @@ pub fn stop_first(
     let why =
         ended.err().map_or_else(|| "the resource still runs".to_owned(), |error| error.to_string());
     Err(Error::Unsettled(format!(
-        "{why}. The deletion is incomplete: the resource is now disabled and has no constraints, \
-         but is still configured. Fix the cause and repeat the deletion, or use --force \
-         (--dry-run shows whether that fences a node). To keep the resource instead, run 'rota \
-         history undo'"
+        "{why}. The deletion is incomplete: the resource is now disabled and has no constraints, but is still \
+         configured. Fix the cause and repeat the deletion, or run 'rota history undo' to keep the resource. With \
+         --force, a failed stop can get the node fenced; preview that with --dry-run"
     )))
 }
 

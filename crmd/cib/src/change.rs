@@ -169,7 +169,7 @@ pub enum Refused {
     #[error("there is no node '{0}' in the configuration; add it first")]
     NoSuchNode(Text),
     /// The version can only be raised.
-    #[error("the admin epoch is {0} already; the new admin_epoch must be higher")]
+    #[error("cannot set admin_epoch: the new value must be higher than the current value {0}")]
     NotRaised(u64),
 }
 

@@ -21,8 +21,8 @@ pub fn at_start(directory: &Directory) -> Result<Settings> {
     read(directory).or_else(|error| {
         let Some(last) = fallback(directory) else { return Err(error) };
         tracing::error!(
-            "{} is invalid; using the last valid settings because resources may be running. Fix \
-             it, verify with 'rotad check', then run 'systemctl reload rotad': {error:#}",
+            "{} is invalid; using the last valid settings, so that running resources stay managed. Fix the file, \
+             verify with 'rotad check', then run 'systemctl reload rotad': {error:#}",
             invalid_file(directory, &error).display()
         );
         Ok(last)
@@ -83,8 +83,8 @@ pub fn is_invalid(error: &anyhow::Error) -> bool {
 /// Saves the settings of a successful start.
 pub fn save_fallback(directory: &Directory, settings: &Settings) {
     if let Err(error) = directory.keep_settings(settings) {
-        tracing::warn!(%error, "could not save the settings; there is no fallback if rotad.toml is invalid at the next \
-         start");
+        tracing::warn!(%error, "could not save a copy of the valid settings; rotad will not be able to start from that copy if \
+         rotad.toml becomes invalid");
     }
 }
 

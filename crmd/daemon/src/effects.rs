@@ -190,7 +190,7 @@ impl Effects {
         }
         let roster = config::roster(members);
         if let Err(error) = self.heartbeat.configure(heartbeat::peers(&roster, me)) {
-            tracing::error!(%error, "could not update the heartbeat peers");
+            tracing::error!(%error, "could not update the list of nodes that heartbeats are sent to");
         }
         self.peers.set_members(members);
         self.listener.set_members(state);

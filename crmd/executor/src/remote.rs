@@ -65,6 +65,8 @@ pub enum Notice {
     GatewayLost(NodeId),
     /// A gateway has refused the node.
     Refused(Text),
+    /// The cluster has stopped the node's resources, and shut it down.
+    Left,
     /// The cluster considers this boot fenced.
     Fenced,
 }
@@ -174,7 +176,7 @@ impl RemoteNode {
             }
             Downstream::Left => {
                 self.is_registered = false;
-                self.refused(now, Notice::Refused("the node has been shut down".into()));
+                self.refused(now, Notice::Left);
             }
             Downstream::Fenced => {
                 (self.is_registered, self.is_fenced) = (false, true);

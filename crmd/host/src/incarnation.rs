@@ -64,7 +64,7 @@ impl Start {
     pub fn persist_or_log(&mut self) {
         if let Err(error) = self.persist() {
             tracing::error!(
-                "could not record this start of the daemon in the state directory: {error:#}"
+                "could not save the daemon's boot id and start counter in the state directory: {error:#}"
             );
         }
     }
@@ -139,7 +139,7 @@ fn begin_in(
         Err(error) if !is_same_boot => return Err(error),
         Err(error) => {
             tracing::error!(
-                "could not record this start of the daemon in the run directory: {error:#}"
+                "could not save the daemon's boot id and start counter in its runtime directory: {error:#}"
             )
         }
         Ok(()) => {}
@@ -186,8 +186,8 @@ fn read(path: &Path) -> Result<Option<String>> {
 
 fn damaged<T>(path: &Path) -> Result<T> {
     bail!(
-        "{} is damaged, so rotad cannot tell whether this host has rebooted. Reboot it, or \
-         remove the file if it has rebooted",
+        "{} is damaged, so rotad cannot tell whether this host has rebooted since the daemon last ran. Reboot the \
+         host, or remove the file if you know that the host has rebooted",
         path.display()
     )
 }

@@ -11,7 +11,9 @@ use crate::files;
 /// Records a graceful shutdown.
 pub fn record_shutdown(run_dir: &Path) {
     if let Err(error) = files::replace(&run_dir.join(LEFT), b"") {
-        tracing::warn!("could not record the shutdown: {error:#}");
+        tracing::warn!(
+            "could not write the file that marks this shutdown of rotad as graceful: {error:#}"
+        );
     }
 }
 

@@ -284,6 +284,7 @@ impl Daemon {
             }
             Notice::GatewayLost(gateway) => tracing::warn!(%gateway, "lost the connection to the cluster; resources keep running"),
             Notice::Refused(why) => self.warn_once(format!("the cluster refuses this node: {why}")),
+            Notice::Left => tracing::info!("this remote node has left the cluster gracefully"),
             Notice::Fenced => self.warn_once("the cluster considers this node fenced: stopping its resources. Reboot the host to rejoin".to_owned()),
         }
     }

@@ -22,7 +22,9 @@ pub(crate) fn decode(
         Envelope::decode(bytes).map_err(|_| "a Raft message has a malformed envelope")?;
     let message = envelope.message.take().ok_or("a Raft envelope contains no message")?;
     if message.from != from || message.to != me || from == me {
-        return Err("a Raft message names the wrong sender or receiver");
+        return Err(
+            "a Raft message from a peer is invalid: it has the wrong sender or receiver id",
+        );
     }
     check_message(&message)?;
     Ok((envelope, message))
@@ -33,7 +35,7 @@ fn check_message(message: &Message) -> Result<(), &'static str> {
         .map_err(|_| "a Raft message has an unknown type")?;
     // raft takes a message of term 0 for one of its own.
     if kind == MessageType::Hup || message.term == 0 {
-        return Err("a peer sent a Raft message that is only valid locally");
+        return Err("a Raft message from a peer is invalid: its type is never sent between nodes");
     }
     if message.request_snapshot != 0 || message.priority != 0 {
         return Err("a Raft message uses a feature that Rota does not support");
@@ -51,7 +53,9 @@ fn check_message(message: &Message) -> Result<(), &'static str> {
         | MessageType::RequestPreVote
         | MessageType::RequestPreVoteResponse => match message.entries.is_empty() {
             true => Ok(()),
-            false => Err("a Raft message has log entries, but its type allows none"),
+            false => {
+                Err("a Raft message from a peer is malformed: its type must not carry log entries")
+            }
         },
     }
 }
@@ -60,7 +64,9 @@ fn check_entries(message: &Message) -> Result<(), &'static str> {
     let (mut index, mut term) = (message.index, message.log_term);
     // raft finds term 0 wherever its log holds nothing, and would take these for a match.
     if (index == 0) != (term == 0) {
-        return Err("a Raft message has log entries without the index that precedes them");
+        return Err(
+            "a Raft message from a peer is malformed: it does not say where its entries belong in the log",
+        );
     }
     for entry in &message.entries {
         if Some(entry.index) != index.checked_add(1) || entry.term < term {
@@ -71,7 +77,9 @@ fn check_entries(message: &Message) -> Result<(), &'static str> {
     }
     match term <= message.term {
         true => Ok(()),
-        false => Err("a Raft log entry has a later term than its message"),
+        false => Err(
+            "a Raft message from a peer is malformed: its election term numbers are inconsistent",
+        ),
     }
 }
 
@@ -135,11 +143,15 @@ pub(crate) fn check_conf(conf: &ConfState) -> Result<(), &'static str> {
     let joint = !conf.voters_outgoing.is_empty();
     let voters = |id: &u64| conf.voters.contains(id) || conf.voters_outgoing.contains(id);
     if conf.voters.is_empty() || conf.learners.iter().any(voters) {
-        return Err("the Raft membership has no voters, or lists a node as both voter and learner");
+        return Err(
+            "the Raft member list is invalid: it has no voting node, or lists a node as both voting and non-voting",
+        );
     }
     let next = |id: &u64| conf.voters_outgoing.contains(id) && !conf.voters.contains(id);
     if !conf.learners_next.iter().all(next) || (conf.auto_leave && !joint) {
-        return Err("the Raft membership has an invalid joint configuration");
+        return Err(
+            "the Raft member list is invalid: it contains an inconsistent, unfinished membership change",
+        );
     }
     Ok(())
 }

@@ -84,8 +84,7 @@ impl<S: LogStore> Replica<S> {
     pub fn step(&mut self, input: Input) -> Result<(), Error> {
         if self.begun.is_some() {
             return Err(Error::Raft(
-                "internal error: a Raft event arrived before the previous Raft log write was \
-                 flushed"
+                "internal error in Rota: Raft was used before its log was written to disk; please report this bug"
                     .to_owned(),
             ));
         }

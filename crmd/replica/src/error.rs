@@ -14,7 +14,9 @@ pub enum Error {
     #[error("the Raft log on disk is inconsistent: {0}")]
     Inconsistent(String),
     /// A leader sent another entry for a place that is committed here. Nothing was changed.
-    #[error("the Raft log differs from the leader's at committed index {0}")]
+    #[error(
+        "this node's copy of the cluster state conflicts with the DC's: their Raft logs differ at entry {0}"
+    )]
     Diverged(u64),
     /// raft refused its own state. Nothing can be said about memory; the disk is as last synced.
     #[error("the Raft library reported an error: {0}")]
@@ -42,7 +44,9 @@ pub enum ProposeError {
     #[error("the Raft leader is busy with pending changes or a leadership transfer; try again")]
     Busy,
     /// Larger than [`crate::limits::PROPOSAL_BYTES_MAX`], or empty.
-    #[error("the proposed Raft log entry is empty or too large")]
+    #[error(
+        "the change cannot be written to the Raft log, because it is empty or exceeds the size limit"
+    )]
     Size,
 }
 
@@ -60,7 +64,9 @@ pub enum Refused {
     )]
     StaleStore,
     /// The leader does not remove itself: transfer leadership first.
-    #[error("the Raft leader cannot remove itself; transfer leadership first")]
+    #[error(
+        "the node cannot be removed from the cluster while it is the DC; stop the cluster on that node first"
+    )]
     LeaderItself,
     /// Without that node the voters that answer are no majority.
     #[error("the node cannot be removed: the remaining reachable nodes would not have quorum")]

@@ -602,7 +602,7 @@ fn a_log_in_the_place_of_another_one_counts_on() {
 /// A disk of an earlier time is put back: the others talk to its successor only, and it would be deaf for
 /// ever. The daemon sets it aside for this error.
 #[test]
-#[should_panic(expected = "Raft log is older than the one that node")]
+#[should_panic(expected = "previously had a newer Raft log")]
 fn an_older_store_than_the_one_that_the_others_know_says_so() {
     let mut world = World::cluster(26, 3);
     let old = world.replica(CAROL).store().clone();

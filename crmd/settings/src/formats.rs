@@ -27,8 +27,8 @@ pub const RUN: Formats = Formats(&[("memory", 1), ("journal", 1), ("markers", 1)
 /// A directory holds data of a later release.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "file {} records that Rota's '{format}' data has format version {found}, but this release \
-     reads only up to version {supported}; install the newer Rota release that wrote the data",
+    "according to file {}, the '{format}' data was written by a newer Rota release (format version {found}; this \
+     release reads up to version {supported}); install the newer release",
     file.display()
 )]
 pub struct TooNew {
@@ -92,7 +92,10 @@ mod tests {
         STATE.record(directory).unwrap();
         assert_eq!(listed(directory)["store"], 2);
         let error = STATE.check(directory).unwrap_err().to_string();
-        assert!(error.contains("'history' data has format version 2"), "{error}");
+        assert!(
+            error.contains("'history' data was written by a newer Rota release (format version 2"),
+            "{error}"
+        );
         RUN.check(directory).unwrap();
     }
 }

@@ -60,7 +60,7 @@ impl<K: Kv> KvLog<K> {
                 }
                 Ok((entry, _)) => {
                     wrong = Some(Error::damaged(format!(
-                        "the Raft term decreases at log entry {}",
+                        "the Raft log is damaged: entry {} has a lower election term than the entry before it",
                         entry.index
                     )));
                     ControlFlow::Break(())
@@ -73,9 +73,12 @@ impl<K: Kv> KvLog<K> {
         })?;
         match wrong {
             Some(error) => Err(error),
-            None if (at, link) != (self.meta.last_index, self.meta.last_link) => Err(
-                Error::damaged(format!("the Raft log ends at {at}, not {}", self.meta.last_index)),
-            ),
+            None if (at, link) != (self.meta.last_index, self.meta.last_link) => {
+                Err(Error::damaged(format!(
+                    "the Raft log is damaged: it ends at entry {at}, but should end at entry {}",
+                    self.meta.last_index
+                )))
+            }
             None => Ok(()),
         }
     }

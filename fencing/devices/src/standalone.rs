@@ -137,7 +137,10 @@ fn options(arguments: &[String]) -> Result<Params, String> {
                 let value = rest.next().ok_or(format!("{argument} needs a value"))?;
                 ("action".to_owned(), value.as_str())
             }
-            None => return Err("give the parameters on standard input".into()),
+            None => return Err(
+                "this fence agent takes no such arguments; give the parameters on standard input"
+                    .into(),
+            ),
         };
         if name.starts_with("passw") {
             return Err(

@@ -68,8 +68,8 @@ pub enum OptionsError {
     Interval(Duration),
     /// The detection time is too short or too long for the interval.
     #[error(
-        "the failure detection time {silence:?} must be between 4 heartbeat intervals of \
-         {interval:?} and 60 s"
+        "the failure detection time {silence:?} is out of range: the minimum is 4 times the heartbeat interval \
+         ({interval:?}), and the maximum is 60 s"
     )]
     Silence {
         /// The refused detection time.

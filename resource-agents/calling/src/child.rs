@@ -121,8 +121,8 @@ pub async fn run_with_input(
     let mut doomed = KilledWhenDropped(Some(group));
     // Before it is told what to do. Where there can be none, a host must be fenced all the same.
     let _guard = Guard::post(group, deadline).await.inspect_err(|error| {
-        tracing::warn!(%error, "could not start an agent's guard process: the agent would keep running if this \
-             process were killed");
+        tracing::warn!(%error, "could not start the helper process that kills a running agent if Rota dies, so the agent could be left \
+         running");
     });
     let mut feeding = pin!(feed(child.stdin.take(), input.as_bytes()));
     let end = loop {

@@ -91,7 +91,7 @@ impl Default for Config {
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The journal's directory or file.
-    #[error("could not open the operation journal in {0}")]
+    #[error("could not open the directory {0}, where running resource operations are recorded")]
     Journal(PathBuf, #[source] io::Error),
 }
 
@@ -307,7 +307,7 @@ impl Runner {
         match write(&mut journal) {
             Ok(()) => true,
             Err(error) => {
-                tracing::error!(%error, "could not write the operation journal");
+                tracing::error!(%error, "could not record a running resource operation on disk");
                 false
             }
         }

@@ -104,9 +104,8 @@ impl Stuck {
             .map_err(std::io::Error::from)
             .and_then(|text| std::fs::write(file, text));
         if let Err(error) = written {
-            tracing::warn!(%error, "could not record on disk that a resource agent hangs in the kernel; if the \
-                 daemon restarts, new operations on the resource may run while that agent still \
-                 hangs");
+            tracing::warn!(%error, "a resource agent hangs in the kernel, and Rota could not record that on disk. After a restart of the \
+             daemon, another operation on that resource could run at the same time");
         }
     }
 }

@@ -69,9 +69,8 @@ impl Unlisted {
     /// Keeps the turn until the agent has ended. When it began is not known: it has its whole time once more.
     pub(crate) async fn outlast(self, turn: Turn, stuck: &Stuck) {
         let Self { keeper, result, resource, timeout } = self;
-        tracing::warn!(%resource, %keeper, "a resource agent from before the daemon's restart is still running, and its \
-             operation is unknown; new operations on the resource wait until that agent exits or \
-             times out");
+        tracing::warn!(%resource, %keeper, "a resource agent that was started before the daemon restarted is still running; new operations on the \
+         resource wait until that agent exits or times out");
         // Its file says nothing: a new operation may have got its number.
         let ended = pin!(async {
             while is_keeper_of(keeper, &result) {

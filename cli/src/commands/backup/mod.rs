@@ -183,11 +183,10 @@ pub fn restore(words: &Words<'_>) -> Result<(), Error> {
     let missing: Vec<&str> = names.filter(|name| !is_there(name)).collect();
     if !missing.is_empty() && !is_forced {
         return Err(Error::Doubted(format!(
-            "the backup was not restored, because these nodes are not in this cluster: {}. \
-             Nothing was changed; join those nodes first ('rota config restore --dry-run' prints \
-             the commands), or use --force to continue without them. A node that was renamed \
-             after the backup cannot be fenced until you run 'rota cluster node rename-cib OLD \
-             NEW'",
+            "the backup was not restored, because these nodes are not in this cluster: {}. Nothing was changed; \
+             join those nodes first ('rota config restore --dry-run' prints the commands), or use --force to \
+             continue without them. If one of them has only been renamed, run 'rota cluster node rename-cib OLD \
+             NEW' after the restore, or it cannot be fenced",
             missing.join(", ")
         )));
     }

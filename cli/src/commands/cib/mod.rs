@@ -306,9 +306,8 @@ fn stale(path: &str, held: Option<&str>, now: &Cib, advice: &str) -> Error {
     let held =
         held.map_or_else(|| "an unknown version".to_owned(), |held| format!("version {held}"));
     Error::Stale(format!(
-        "file {path} is based on {held} of the configuration, but the cluster has version {}: \
-         newer changes would be lost. Nothing was changed; {advice}. To replace everything \
-         anyway, use --force",
+        "file {path} is out of date: it is based on {held} of the configuration, but the cluster has version {}: \
+         newer changes would be lost. Nothing was changed; {advice}. To replace everything anyway, use --force",
         as_of(now)
     ))
 }

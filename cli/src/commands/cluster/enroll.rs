@@ -79,10 +79,9 @@ fn newcomers<'a>(words: &[&'a str]) -> Result<Vec<Newcomer<'a>>, Error> {
             if matches!(word, "transport" | "totem" | "quorum" | "link" | "crypto" | "compression")
             {
                 return Err(Error::Usage(format!(
-                    "'{word}' options are not supported by this command; omit them. Rota creates \
-                     one link for each addr= of a host (a single link without addr=) and always \
-                     encrypts traffic. 'rota cluster timing' changes the failure detection time \
-                     afterwards"
+                    "'{word}' options are not supported by this command; omit them. Transport and encryption need \
+                     no options in Rota. To add links, give each host several addr= arguments; to change the \
+                     token timeout, run 'rota cluster timing' afterwards"
                 )));
             }
             all.push(Newcomer { name: word, links: Vec::new() });
@@ -175,7 +174,7 @@ fn check_reach(newcomers: &[&Newcomer<'_>]) -> Result<(), Error> {
     }
     Err(Error::Refused(format!(
         "the cluster was not created, because running 'rota' over ssh failed:{failed}\nWithout ssh, run 'rota \
-         cluster init' here, and the command that it prints on the other hosts"
+         cluster init' here, then run the printed join command on the other hosts"
     )))
 }
 
@@ -256,8 +255,9 @@ fn bring_in(host: &Newcomer<'_>, is_witness: bool) -> Result<(), Error> {
     join.extend(is_witness.then_some("--witness"));
     let said = remote::on(&host.host(), &join, &line).map_err(|why| {
         Error::Refused(format!(
-            "{} has not joined: {why}\nRota reaches hosts over ssh. Without ssh, run 'rota cluster token' here, and \
-             the command that it prints on that host. TCP and UDP port {DEFAULT_PORT} must be open between the hosts",
+            "{} has not joined: {why}\nRota reaches hosts over ssh. Without ssh, run 'rota cluster token' here, \
+             then run the printed join command on that host. TCP and UDP port {DEFAULT_PORT} must be open between \
+             the hosts",
             host.name
         ))
     })?;
@@ -341,8 +341,8 @@ pub(super) fn can_be_asked(report: &StatusReport, named: &[&str]) -> Result<(), 
     }
     match named.iter().find(waits) {
         Some(name) => Err(Error::Refused(format!(
-            "node {name} is running but has not joined the membership yet, so it cannot be \
-             removed now: run 'rota cluster stop' on that node, then retry"
+            "cannot remove node {name} while its daemon is running and trying to join the cluster: run 'rota \
+             cluster stop' on that node, then retry"
         ))),
         None => Ok(()),
     }
@@ -390,6 +390,6 @@ mod tests {
         let why = newcomers(&["n1", "transport", "knet"])
             .expect_err("options are not supported")
             .to_string();
-        assert!(why.contains("for each addr="), "nobody relies on a network that is not: {why}");
+        assert!(why.contains("several addr="), "nobody relies on a network that is not: {why}");
     }
 }

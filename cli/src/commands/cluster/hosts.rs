@@ -101,7 +101,7 @@ fn request_timeout(words: &Words<'_>) -> Result<Option<Duration>, Error> {
 
 fn time(text: &str) -> Result<Duration, Error> {
     rota_cib::value::parse_duration(text)
-        .ok_or_else(|| Error::Usage(format!("'{text}' is not a valid time; give seconds, or 5min")))
+        .ok_or_else(|| Error::Usage(format!("'{text}' is not a valid time; give a number of seconds, or a number with a unit such as 5min")))
 }
 
 /// Waits until nodes are members, if `--wait` asks for it.
@@ -258,8 +258,8 @@ fn wait_for_others(
     match deaf.first() {
         None => Ok(()),
         Some(Member { name, .. }) => Err(Error::Refused(format!(
-            "{name} may still be running: it was not a cluster member, so it could not be \
-                 told to stop. Run 'rota cluster stop' there"
+            "{name} may still be running: the cluster has no contact with that node, so it could not be told to \
+             stop. Run 'rota cluster stop' there"
         ))),
     }
 }
@@ -325,9 +325,9 @@ pub(super) fn can_remove(
     }
     let names = removed.join(", ");
     Err(Error::Refused(format!(
-        "the removal is refused: without {names}, {stay} of {voters} votes would be left, which \
-         is not a majority: the cluster would lose quorum and stop all resources. Nothing was \
-         done. Remove the lost nodes first, then the others one at a time{}",
+        "the removal is refused: without {names}, {stay} of {voters} votes would be left, which is not a \
+         majority: the cluster would lose quorum and stop all resources. Nothing was done. Remove any offline \
+         nodes first, then the online nodes one at a time{}",
         besides(leaving)
     )))
 }
@@ -388,7 +388,7 @@ mod tests {
         assert_eq!(asked(&[Online, Online], &["n2"]), Ok(()), "the other one goes on");
         let why =
             asked(&[Online, Online, Offline], &["n2"]).expect_err("one of three is no majority");
-        assert!(why.contains("the lost nodes first"), "{why}");
+        assert!(why.contains("any offline nodes first"), "{why}");
     }
 
     #[test]

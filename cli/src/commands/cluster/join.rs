@@ -95,7 +95,10 @@ pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
     out!("This host is node {} of cluster {}.", settings.node, settings.cluster);
     if request.witness && !reply.witness {
         return Err(Error::Refused(format!(
-            "this host joined as a full node, not as a witness, because the cluster runs an older Rota without witness support. The daemon was not started. Before you start it, run 'rota node standby {}' on another node; or remove this node, upgrade the cluster, and join again",
+            "this host joined as a full node, not as a witness, because the cluster runs an older Rota without \
+             witness support. The daemon was not started. To keep resources off this host, run 'rota node standby \
+             {}' on an existing node before you start the cluster here. For a real witness, remove this host, \
+             upgrade the cluster, and join again",
             settings.node
         )));
     }

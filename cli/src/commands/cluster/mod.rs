@@ -111,8 +111,8 @@ fn keep_membership(
     ];
     if let Some((what, _)) = checks.iter().find(|(_, is_same)| !is_same) {
         return Err(Error::Refused(format!(
-            "this host is already node {node} of cluster {cluster}, but the command's arguments \
-             specify another {what}; nothing was changed"
+            "this host is already node {node} of cluster {cluster}, and the {what} given on the command line does \
+             not match; nothing was changed"
         )));
     }
     out!("Unchanged: this host is already node {node} of cluster {cluster}.");
@@ -170,7 +170,8 @@ fn token(options: &Words<'_>) -> Result<(), Error> {
     let valid = match options.value("--valid") {
         None => TOKEN_VALID,
         Some(word) => rota_cib::value::parse_duration(word)
-            .ok_or_else(|| Error::Usage(format!("--valid {word}: give seconds, 30min or 2h")))?,
+            .ok_or_else(|| Error::Usage(format!("--valid {word} is not a valid duration; give a number of seconds, or a number with a unit such as \
+             30min or 2h")))?,
     };
     let mut client = Client::connect()?;
     match options.value("--remote") {

@@ -10,9 +10,8 @@ pub fn refuse_crossed(links: &[SocketAddr], theirs: &[SocketAddr]) -> Result<(),
     let theirs: Vec<IpAddr> = theirs.iter().take(own.len()).map(SocketAddr::ip).collect();
     match crossed(&own, &theirs, share_a_network) {
         Some((link, other)) => Err(Error::Usage(format!(
-            "--link {}: this address is in the network of the cluster's link {other}, but was \
-             given for link {link}. Give the --link options in the cluster's order, which 'rota \
-             cluster link' shows on any cluster node",
+            "the --link options are in the wrong order: address {} is in the network of the cluster's link \
+             {other}, but was given for link {link}. Run 'rota cluster link' on any cluster node to see the order",
             own[link]
         ))),
         None => Ok(()),

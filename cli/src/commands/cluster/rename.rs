@@ -66,8 +66,8 @@ pub fn in_configuration(words: &Words<'_>) -> Result<(), Error> {
     let mut client = Client::connect()?;
     if client.status()?.nodes.iter().any(|node| node.name.as_str() == old) {
         return Err(Error::Refused(format!(
-            "{old} is still a node of this cluster, and could no longer be fenced if it were \
-             renamed only in the CIB: use 'rota cluster node rename {old} {new}'"
+            "cannot rename the node only in the CIB: {old} is still a node of this cluster, and fencing would \
+             stop working for it. Instead use 'rota cluster node rename {old} {new}'"
         )));
     }
     let (cib, _) = client.cib_and_name(Histories::LeftOut)?;
@@ -209,8 +209,8 @@ fn renamed(words: &Words<'_>, config: &Config) -> Result<Config, Error> {
 /// The host would have the plugs and bans of another one.
 fn is_taken(new: &str) -> Error {
     Error::Refused(format!(
-        "constraints, fencing levels or fence devices already use the name {new} for another \
-         host. Nothing was changed; remove those references first ('rota config' shows where)"
+        "cannot rename the node: constraints, fencing levels or fence devices already use the name {new}. Nothing \
+         was changed; remove those references first ('rota config' shows where)"
     ))
 }
 

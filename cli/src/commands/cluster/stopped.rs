@@ -33,8 +33,8 @@ pub(super) fn say(words: &Words<'_>) -> Result<(), Error> {
     let mut others_known = members.iter().filter(|member| others.contains(&member.name));
     if let Some(up) = others_known.find(|member| member.look() != Seen::Ended) {
         return Err(Error::NoDaemon(format!(
-            "this host has already left the cluster, and cannot stop node {}: run the command on \
-             that node, or on another running node",
+            "cannot stop node {} from here, because the cluster has already been stopped on this host: run the \
+             command on that node, or on another running node",
             up.name
         )));
     }

@@ -53,9 +53,8 @@ pub fn resync(words: &Words<'_>) -> Result<ExitCode, Error> {
 pub fn export(words: &Words<'_>) -> Result<ExitCode, Error> {
     let [store] = words.words() else {
         return Err(Error::Usage(
-            "expected exactly one argument: the directory of the old Raft log (the on-disk \
-             cluster state) to export. 'rota status' shows the path of each old Raft log that \
-             Rota has kept"
+            "expected exactly one argument: the directory of the Raft log to export. If Rota has kept an old log, \
+             'rota status' shows its directory"
                 .into(),
         ));
     };

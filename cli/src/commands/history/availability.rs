@@ -104,7 +104,9 @@ fn percent(text: &str) -> Result<f64, Error> {
     let number = text.trim_end_matches('%').parse::<f64>().ok();
     let number = number.filter(|number| (0.0..=100.0).contains(number));
     number.map(|number| number / 100.0).ok_or_else(|| {
-        Error::Usage(format!("'{text}' is not a valid percentage; write --target 99.95"))
+        Error::Usage(format!(
+            "'{text}' is not a valid percentage; give a number, for example --target 99.95"
+        ))
     })
 }
 

@@ -84,8 +84,11 @@ fn names(text: &str, word: &str) -> bool {
 
 fn limit(words: &Words<'_>) -> Result<usize, Error> {
     let Some(text) = words.value("--limit") else { return Ok(SHOWN) };
-    text.parse()
-        .map_err(|_| Error::Usage(format!("'{text}' is not a valid number; write --limit 20")))
+    text.parse().map_err(|_| {
+        Error::Usage(format!(
+            "'{text}' is not a valid number; give a whole number, for example --limit 20"
+        ))
+    })
 }
 
 /// Writes one record; programs get a JSON object a line.
@@ -230,7 +233,7 @@ pub fn diff(words: &Words<'_>) -> Result<(), Error> {
     let (first, second) = match words.words() {
         [first] => (*first, None),
         [first, second] => (*first, Some(*second)),
-        _ => return Err(Error::Usage("rota history diff NUMBER [NUMBER]".to_owned())),
+        _ => return Err(Error::Usage("rota history diff FROM_ENTRY [TO_ENTRY]".to_owned())),
     };
     let mut client = Client::connect()?;
     let (now, _) = client.cib_and_name(Histories::LeftOut)?;

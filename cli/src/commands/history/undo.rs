@@ -93,9 +93,8 @@ fn reverted(client: &mut Client, number: Place, now: &Cib) -> Result<Config, Err
     let all = changes(client, Place::default(), number)?;
     let Some((_, named)) = all.iter().find(|(place, _)| *place == number) else {
         return Err(Error::Refused(format!(
-            "history entry {number} is not a change of the CIB configuration; 'rota history \
-             --changes' lists those. To revert a change of timing, links or names, use 'rota \
-             cluster'"
+            "history entry {number} is not a change of the CIB configuration; 'rota history --changes' lists the \
+             entries that are. To revert cluster timing, links or a rename, use the 'rota cluster' commands"
         )));
     };
     let command = command_of(named);
@@ -103,8 +102,8 @@ fn reverted(client: &mut Client, number: Place, now: &Cib) -> Result<Config, Err
         all.iter().rposition(|(place, change)| *place <= number && change.to == command.0)
     else {
         return Err(Error::Refused(format!(
-            "cannot undo history entry {number}: its command made several changes, and this \
-             node's history lacks the first one; run the undo on another node"
+            "cannot undo history entry {number}: part of that change is missing from this node's history; run the \
+             undo on another node"
         )));
     };
     let (_, steps) = rewind(now, &all[first..], |change| command_of(change) == command)?;

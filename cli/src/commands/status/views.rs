@@ -66,11 +66,12 @@ fn web() -> Result<(), Error> {
     let (link, fingerprint) = Client::connect()?.web_link()?;
     out!("{link}");
     eprintln!(
-        "The link works once, within five minutes. Keep it private: it gives the browser all of your permissions."
+        "This sign-in URL works once, within five minutes. Keep it private: it gives the browser all of your \
+         permissions."
     );
     if !fingerprint.is_empty() {
         eprintln!(
-            "If the browser does not know the certificate, its SHA-256 fingerprint must be\n{fingerprint}"
+            "If the browser warns about the certificate, check that its SHA-256 fingerprint is\n{fingerprint}"
         );
     }
     Ok(())

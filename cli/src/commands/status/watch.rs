@@ -18,7 +18,7 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
         None => EVERY,
         Some(text) => {
             rota_cib::value::parse_duration(text).filter(|every| !every.is_zero()).ok_or_else(
-                || Error::Usage(format!("'{text}' is not a valid time; write 5, or 1min")),
+                || Error::Usage(format!("'{text}' is not a valid time; give a number of seconds, or a number with a unit such as 1min")),
             )?
         }
     };

@@ -30,9 +30,9 @@ pub fn confirm(words: &Words<'_>) -> Result<(), Error> {
         };
         if rota_node::report::awaits_powered_peer(&report, &node.into()) {
             return Err(Error::Refused(format!(
-                "cannot confirm fencing: {node} is powered on, and may be running resources. \
-                 Start the cluster on that node or power the node off. If you have verified that \
-                 neither Rota nor a cluster service runs there, use --force"
+                "cannot confirm fencing: {node} is powered on, and may be running resources. Either power the \
+                 node off and confirm again, or let it rejoin with 'rota cluster start'. If you have verified \
+                 that neither rotad nor any resource runs there, use --force"
             )));
         }
         let looks = asked(&mut client, &report, node);

@@ -81,7 +81,7 @@ pub fn fence(words: &Words<'_>) -> Result<(), Error> {
     let patience = match words.value("--timeout") {
         None => PATIENCE,
         Some(text) => rota_cib::value::parse_duration(text).ok_or_else(|| {
-            Error::Usage(format!("'{text}' is not a valid time; give seconds, or 5min"))
+            Error::Usage(format!("'{text}' is not a valid time; give a number of seconds, or a number with a unit such as 5min"))
         })?,
     };
     let done = Client::connect()?.fence(node, action, patience)?;

@@ -55,7 +55,7 @@ fn run(words: &Words<'_>) -> Result<(), Error> {
 
 fn usage(wrong: &str) -> Error {
     Error::Usage(format!(
-        "{wrong}\n\n{}\nTOPOLOGY: collapsed, segregated or mixed",
+        "{wrong}\n\n{}\nTOPOLOGY must be collapsed, segregated or mixed",
         COMMANDS[0].syntax.forms()
     ))
 }

@@ -20,7 +20,7 @@ pub(super) fn wish(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError>
         }
         [resource, "rule", rest @ ..] if !rest.is_empty() => with_rule(work, resource, rest),
         [by @ ("resources" | "nodes"), ..] => Err(UserError::refused(
-            format!("the subcommand 'config' is missing before '{by}'"),
+            format!("unexpected argument '{by}': write the subcommand 'config' before it"),
             format!("write: rota constraint location config {}", given.join(" ")),
         )),
         _ => Err(UserError::Form),

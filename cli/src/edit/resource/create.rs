@@ -96,7 +96,7 @@ pub(super) fn create(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserErro
     ];
     if homes.into_iter().filter(|home| *home).count() > 1 {
         return Err(UserError::refused(
-            "a resource cannot be in a clone, a group and a bundle at once",
+            "the clone, group and bundle options are mutually exclusive",
             "choose one of them; a group can be cloned as a whole",
         ));
     }

@@ -35,7 +35,7 @@ pub(super) fn collect<'a>(into: &mut Vec<Given<'a>>, word: &'a str) -> Result<()
     }
     let Some(operation) = into.last_mut() else {
         return Err(UserError::refused(
-            format!("'{word}' must follow the name of an operation"),
+            format!("the operation's name (such as monitor) is missing before '{word}'"),
             "write op ACTION NAME=VALUE…, such as op monitor interval=10s",
         ));
     };

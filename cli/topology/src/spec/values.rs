@@ -105,7 +105,8 @@ impl TryFrom<Value> for UnitName {
             Value::String(name) => Ok(Self(name)),
             Value::Boolean(false) => Ok(Self(String::new())),
             _ => {
-                Err("expected the name of a systemd unit, or false to omit the service".to_owned())
+                Err("invalid service in the topology spec: expected the name of a systemd unit, or false to omit the \
+                 service".to_owned())
             }
         }
     }

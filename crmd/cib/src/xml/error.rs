@@ -35,7 +35,8 @@ impl fmt::Display for Error {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Problem {
     /// Larger than [`DOCUMENT_BYTES_MAX`].
-    #[error("the document has {0} bytes, and the limit is {max}; remove old operation records from its status", max = DOCUMENT_BYTES_MAX)]
+    #[error("the CIB document has {0} bytes, and the limit is {max}; remove old operation records from its <status> \
+     section", max = DOCUMENT_BYTES_MAX)]
     TooLarge(usize),
     /// More elements within elements than [`DEPTH_MAX`].
     #[error("elements are nested more than {max} deep; no CIB needs that", max = DEPTH_MAX)]
@@ -61,7 +62,7 @@ pub enum Problem {
     #[error("the document ends inside an element; it may be truncated")]
     Truncated,
     /// A document type definition.
-    #[error("document types are refused, since they can define entities; remove <!DOCTYPE …>")]
+    #[error("DOCTYPE declarations are not allowed in a CIB; remove <!DOCTYPE …>")]
     Doctype,
     /// An entity that is not one of XML's own five.
     #[error("unknown entity '&{0};'; write the character itself")]
@@ -92,7 +93,9 @@ pub enum Problem {
     #[error("the element '{0}' may occur only once here; merge them")]
     Twice(Text),
     /// An attribute that the element does not have.
-    #[error("element '{element}' has no attribute '{name}'; remove it or correct its name")]
+    #[error(
+        "element '{element}' does not allow an attribute '{name}'; remove the attribute or correct its name"
+    )]
     UnknownAttribute {
         /// The element.
         element: Text,

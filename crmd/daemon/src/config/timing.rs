@@ -24,15 +24,15 @@ pub fn options(local: &rota_settings::Timing) -> Result<Options> {
     {
         bail!(
             "[timing] in rotad.toml or rotad.toml.d: 'heartbeat_ms' must be at most {}, and 'lost_after_ms' \
-             between {} and {}, to stay compatible with the other nodes. Set other values \
-             cluster-wide with 'rota cluster timing'",
+             between {} and {}, to stay compatible with the other nodes. To go beyond this range, change all \
+             nodes at once with 'rota cluster timing'",
             INTERVAL_MAX.as_millis(),
             LOST_AFTER_LOCAL_MIN.as_millis(),
             LOST_AFTER_LOCAL_MAX.as_millis()
         );
     }
     Options::new(Timing { interval, silence, ..defaults })
-        .context("[timing] in rotad.toml or rotad.toml.d")
+        .context("invalid value in the section [timing] in rotad.toml or rotad.toml.d")
 }
 
 /// Like [`options`], but a cluster-wide detection time takes precedence.

@@ -104,8 +104,8 @@ impl Watchdog {
 
 fn open(path: &Path) -> Result<Open, String> {
     if cannot_be_stopped(path) {
-        return Err("the watchdog cannot be disarmed (nowayout), and 'rota cluster \
-             stop' would reset the host"
+        return Err("the watchdog driver has nowayout set, so it cannot be disarmed and would reset the host after 'rota \
+         cluster stop'"
             .into());
     }
     let mut file =
@@ -126,8 +126,8 @@ fn open(path: &Path) -> Result<Open, String> {
     }
     if let Some(seconds) = clear_pretimeout(&file) {
         tracing::warn!(
-            "could not disable the watchdog's pretimeout: the host may panic {seconds} s before \
-             the watchdog expires. Add twice that many seconds to stonith-watchdog-timeout"
+            "could not disable the watchdog's pretimeout: the host may panic {seconds} s before the watchdog \
+             expires. Increase stonith-watchdog-timeout by 2 x {seconds} s"
         );
     }
     Ok(Open { file, timeout: None })
@@ -150,7 +150,7 @@ fn check_driver(info: &Info, ipmi_parameters: &Path) -> Result<(), String> {
     }
     if info.options & HAS_MAGIC_CLOSE == 0 {
         return Err(
-            "the driver disarms the watchdog when rotad crashes (no magic close support)".into()
+            "the watchdog driver would not reset the host if rotad crashed, because it lacks magic close support".into()
         );
     }
     Ok(())

@@ -28,7 +28,9 @@ pub fn after_failure(run_dir: &Path, uptime: Duration, was_idle: bool) -> Durati
     let before = std::fs::read_to_string(&path).ok().and_then(|count| count.parse().ok());
     let before: u32 = before.unwrap_or(0);
     if let Err(error) = files::replace(&path, before.saturating_add(1).to_string().as_bytes()) {
-        tracing::warn!("could not record the failed start of rotad: {error:#}");
+        tracing::warn!(
+            "could not save the count of failed starts, so rotad uses the longest restart delay: {error:#}"
+        );
         return DELAY_MAX;
     }
     if was_idle {

@@ -76,12 +76,13 @@ impl Reload {
     pub async fn serve(&mut self, inputs: &Inputs) {
         if self.rejoins && timeout(REJOIN_TIMEOUT, catch_up(inputs)).await.is_err() {
             tracing::warn!(
-                "this node has not regained quorum since rotad was reloaded; answering clients \
-                 anyway, possibly with stale status"
+                "rotad was reloaded and has not reconnected to a quorum of nodes yet; it answers commands anyway, \
+                 so the status may be stale"
             );
         }
         let held = self.locks.take(&[Lock::Daemon], Duration::ZERO).inspect_err(|error| {
-            tracing::warn!(%error, "could not lock reload.lock; client writes may fail during a reload");
+            tracing::warn!(%error, "could not lock the file reload.lock; commands that change the configuration may fail while rotad \
+             reloads");
         });
         self.held = held.ok();
         self.gate.open();

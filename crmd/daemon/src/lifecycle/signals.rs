@@ -88,8 +88,7 @@ pub fn listen(run_dir: &Path) -> Result<Signals> {
     };
     // A full /run must not prevent a restart.
     if let Err(error) = carry_across_exec(&run_dir.join(PENDING_SIGNALS)) {
-        tracing::warn!(%error, "could not keep pending signals across the reload; a SIGTERM during a reload may \
-             be lost");
+        tracing::warn!(%error, "could not set up signal handling for reloads; a SIGTERM that arrives while rotad reloads may be lost");
     }
     handled().thread_unblock().context("could not unblock signals")?;
     Ok(signals)
@@ -136,7 +135,7 @@ pub fn handle(signals: Signals, daemon: Daemon) {
         let first_at = Instant::now();
         systemd::stopping();
         tracing::info!(
-            "shutting down after resources have moved away. A second signal exits immediately, \
+            "shutting down: waiting for the resources to move away. A second signal makes rotad exit immediately, \
              and the node may then be fenced"
         );
         let again = async {

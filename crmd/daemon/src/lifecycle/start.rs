@@ -90,9 +90,9 @@ fn run_and_handle_store_errors(
 pub fn check(config_dir: &Path, level: Option<u32>) -> Result<ExitCode> {
     if let Some(level) = level.filter(|level| *level > LEVEL) {
         bail!(
-            "the cluster is at feature level {level}, but the installed Rota version {} supports \
-             only level {LEVEL} and would not start; reinstall the previous version before this \
-             host restarts",
+            "the installed Rota version {} is too old and would not start: the cluster is at feature level \
+             {level}, and this version supports only level {LEVEL}. Reinstall the newer version before this host \
+             restarts",
             rota_version::VERSION
         );
     }

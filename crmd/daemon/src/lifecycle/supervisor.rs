@@ -24,7 +24,10 @@ pub fn run(config: &Path) -> Result<ExitCode> {
     let _held = match supervisor::lock(config, supervisor::ENDS_WITHIN) {
         Ok(Some(held)) => Some(held),
         Ok(None) => {
-            tracing::error!("another supervisor is already running for {}", config.display());
+            tracing::error!(
+                "another 'rotad supervise' process is already running for {}",
+                config.display()
+            );
             return Ok(ExitCode::from(NEEDS_OPERATOR));
         }
         Err(error) if config.is_dir() => {

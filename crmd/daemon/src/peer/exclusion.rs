@@ -142,7 +142,9 @@ impl Exclusion {
         tracing::warn!("{name} reports that this host was removed from the cluster");
         let written = files::replace(&self.0.marker, name.as_bytes());
         if let Err(error) = &written {
-            tracing::error!("could not persist the removal of this host: {error:#}");
+            tracing::error!(
+                "this host was removed from the cluster, but rotad could not record that on disk: {error:#}"
+            );
         }
         self.update(|observed| {
             (observed.rejected_by, observed.is_persisted) = (Some(name), written.is_ok())
@@ -213,8 +215,8 @@ impl Exclusion {
             && matches!(tokio::fs::try_exists(&self.0.marker).await, Ok(false))
         {
             tracing::info!(
-                "file {}, which marked this host as removed from the cluster, was deleted; this \
-                 host may become the Raft leader again",
+                "file {}, which marked this host as removed from the cluster, was deleted; this host takes part \
+                 in DC elections again",
                 self.0.marker.display()
             );
             self.update(|observed| (observed.rejected_by, observed.is_persisted) = (None, false));

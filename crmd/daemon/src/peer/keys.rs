@@ -72,7 +72,8 @@ impl Keys {
             }
         }
         let ring = match directory.ring()? {
-            Some(bytes) => rmp_serde::from_slice(&bytes).context("this host's keys are damaged")?,
+            Some(bytes) => rmp_serde::from_slice(&bytes)
+                .context("this host's cluster keys (for TLS and heartbeats) are damaged")?,
             None => Ring::of(settings.key_number, initial_keys(directory)?),
         };
         let tls = Tls::of(&ring)?;
@@ -233,7 +234,7 @@ impl Tls {
         let others = ring.others.iter().map(|one| one.number);
         Ok(Self {
             credentials: Credentials::new(&trusted, certificate, key)
-                .context("could not load this host's keys")?,
+                .context("could not load this host's cluster keys (for TLS and heartbeats)")?,
             server: ServerTlsConfig::new()
                 .identity(server_identity)
                 .client_ca_root(Certificate::from_pem(trusted))

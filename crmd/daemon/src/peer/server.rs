@@ -192,7 +192,7 @@ impl Listener {
                         Err(_) => return,
                     },
                     ended = &mut serving => {
-                        return tracing::warn!(?ended, "the peer server failed; restarting it");
+                        return tracing::warn!(?ended, "the listener for connections from other nodes failed; restarting it");
                     }
                     connection = connections.next() => match connection {
                         Some(connection) => if sender.send(connection).await.is_err() { break },

@@ -100,7 +100,10 @@ impl Replicas {
         match self.serve(name) {
             Ok(()) => drop(listening.insert(name.clone())),
             Err(error) => {
-                tracing::error!("could not listen for the bundle replica {name}: {error:#}")
+                tracing::error!(
+                    "could not create the socket through which the bundle container {name} connects to the cluster: \
+                 {error:#}"
+                )
             }
         }
     }

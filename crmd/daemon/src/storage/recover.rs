@@ -77,8 +77,8 @@ pub fn run(config: &Path, options: Options) -> Result<ExitCode> {
     directory.write_roster(&config::roster(state.roster.values()))?;
     exclusion::clear(&settings.state_dir)?;
     println!(
-        "{} is the cluster's only node now. The old log is kept in {}.\nStart it with 'rota \
-         cluster start', and add nodes with 'rota cluster token'.",
+        "{} is the cluster's only node now. The old Raft log is kept in {}.\nStart the cluster with 'rota cluster \
+         start', and add nodes with 'rota cluster token'.",
         settings.node,
         kept.display()
     );
@@ -122,11 +122,10 @@ fn refuse_if_any_runs(gone: &[Gone]) -> Result<()> {
     });
     let Some(first) = runs.first() else { return Ok(()) };
     bail!(
-        "recovery is refused, because the cluster is still running: rotad answers on {}. A \
-         second cluster would run the same resources twice. If this host was removed or cannot \
-         rejoin, run 'rota cluster destroy' here and 'rota cluster token' on {first}, then join \
-         with that token. To recover without node {first}, run 'rota cluster stop' on that node \
-         first. If the daemon there belongs to another cluster, use --force",
+        "recovery is refused, because the cluster is still running: rotad answers on {}. A second cluster would \
+         run the same resources twice.\n- To rejoin the running cluster: run 'rota cluster destroy' here and \
+         'rota cluster token' on {first}, then join with that token.\n- To recover anyway: first run 'rota \
+         cluster stop' on {first}.\n- If that daemon belongs to another cluster: use --force",
         runs.join(", ")
     )
 }

@@ -42,8 +42,8 @@ pub fn open(directory: &Directory, settings: &Settings) -> Result<Opened<Store>>
         .with_context(|| format!("could not open the Raft log in {}", dir.display()))?;
     if let Opened::Damaged { why, moved_to, .. } = &opened {
         tracing::error!(
-            "the Raft log was damaged ({why}) and was moved to {}; this node copies the \
-                 state from the other nodes before it votes",
+            "the Raft log was damaged ({why}) and was moved to {}; this node does not count towards quorum until \
+             it has copied the state from the other nodes",
             moved_to.display()
         );
     }
@@ -65,15 +65,15 @@ pub fn open_replica(
     let is_replaced = had_a_log && matches!(opened, Opened::Fresh(_));
     if is_replaced && has_store_set_aside(&settings.state_dir) {
         tracing::warn!(
-            "this node starts with an empty Raft log, and copies the cluster state from the \
-             other nodes before it votes; its previous Raft log is kept in directory {}",
+            "this node starts with an empty Raft log, and does not count towards quorum until it has copied the \
+             state from the other nodes; its previous Raft log is kept in directory {}",
             settings.state_dir.display()
         );
     } else if is_replaced {
         tracing::error!(
-            "the Raft log in {0} is missing. If a disk is not mounted ('findmnt -T {0}'), mount \
-             it and restart rotad. Until then this node uses an empty log, and resynchronises \
-             before it votes",
+            "the Raft log in {0} is missing. If a disk is not mounted ('findmnt -T {0}'), mount it and restart \
+             rotad. Otherwise this node copies the cluster state from the other nodes, and only then counts \
+             towards quorum",
             settings.state_dir.display()
         );
     }
@@ -135,8 +135,8 @@ pub fn set_aside_after(error: &anyhow::Error, state_dir: &Path) -> Result<()> {
     };
     let kept = rota_store::set_aside_as(&active(state_dir), suffix)?;
     tracing::error!(
-        "{problem}. The Raft log was moved to {}; this node copies the state from the \
-             other nodes before it votes",
+        "{problem}. The Raft log was moved to {}; this node does not count towards quorum until it has copied the \
+         state from the other nodes",
         kept.display()
     );
     Ok(())

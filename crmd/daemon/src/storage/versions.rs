@@ -34,7 +34,7 @@ pub fn check_formats(directory: &Directory, settings: &Settings) -> Result<()> {
 pub fn record_formats(directory: &Directory, settings: &Settings) {
     for (formats, path) in directories(directory, settings) {
         if let Err(error) = formats.record(path) {
-            tracing::warn!(%error, "could not record the format versions in {}", path.display());
+            tracing::warn!(%error, "could not write the version numbers of Rota's on-disk formats to {}", path.display());
         }
     }
 }
@@ -81,7 +81,8 @@ pub fn verify(state_dir: &Path, opened: &Opened<Store>) -> Result<()> {
 pub fn record_level(state_dir: &Path, level: u32) {
     if let Err(error) = files::replace(&state_dir.join(LEVEL_FILE), level.to_string().as_bytes()) {
         tracing::error!(
-            "could not record the feature level; a downgrade will not be detected: {error:#}"
+            "could not save the cluster's feature level on disk, so 'rotad check' cannot warn if a release that \
+             is too old is installed: {error:#}"
         );
     }
 }

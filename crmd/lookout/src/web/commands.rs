@@ -108,7 +108,10 @@ pub enum Unknown {
     #[error("the web UI has no such command; use the command line instead (see 'rota help')")]
     Command,
     /// Names are missing, too many, or none.
-    #[error("the command needs a valid node name, resource id or change number")]
+    #[error(
+        "the web UI sent a command whose argument (a node, resource or history entry) is missing or invalid; reload \
+     the page and try again"
+    )]
     Names,
     /// There is no plan of it.
     #[error("the web UI cannot preview the effect of this command")]

@@ -65,7 +65,7 @@ pub enum Invalid {
     Edit,
     /// The names or pairs do not fit the template.
     #[error(
-        "the submitted form has too many or too few fields for this kind of configuration change"
+        "the submitted form does not have the expected number of fields; reload the page and try again"
     )]
     Fields,
     /// A name could be taken for an option or a pair.

@@ -89,9 +89,8 @@ fn validate(state: &ClusterState, change: &change::Change, at: WallTime) -> Resu
             let mut similar = after.all_primitives().filter(|new| new.agent == old.agent);
             if let Some(new) = similar.find(|new| before.resource_holding(&new.id).is_none()) {
                 return Err(format!(
-                    "cannot replace {} with {}: both resources use the same agent, and the old \
-                     one was left running on {node}, so the service could run twice. Start or \
-                     fence {node} first",
+                    "cannot delete resource {} and create {} with the same agent: the old resource was left \
+                     running on {node}, so the same service could run twice. Start or fence {node} first",
                     old.id, new.id
                 ));
             }

@@ -307,8 +307,8 @@ impl<S: LogStore> Node<S> {
         let (well, rest) = self.voters_without(member.id);
         if well * 2 <= rest {
             return Err(format!(
-                "cannot remove the node: without {name} there would be no majority: only {well} \
-                 of the {rest} remaining nodes are online; start the offline nodes first"
+                "cannot remove node {name}, because there would be no majority: only {well} of the {rest} \
+                 remaining nodes are online; start the offline nodes first"
             )
             .into());
         }

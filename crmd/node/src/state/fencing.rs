@@ -52,7 +52,7 @@ impl ClusterState {
     ) -> Result<(), Text> {
         if self.watchdog_of(target).is_some_and(|armed| armed.is_doomed) {
             return Err(format!(
-                "cannot cancel the fencing: the watchdog of {target} is already about to reset it"
+                "it is too late to cancel the fencing: the watchdog of {target} will reset that node shortly"
             )
             .into());
         }

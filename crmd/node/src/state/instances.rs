@@ -184,8 +184,8 @@ impl ClusterState {
             ExecutorEvent::Registered { incarnation, reprobe, running } => {
                 if !self.is_member(node, *incarnation) || self.unregistered().all(|it| it != node) {
                     return Err(
-                        "ignored a daemon's registration to run resource operations: its node is \
-                         not a cluster member, or is already registered"
+                        "ignored a node's request to begin running resources: the node is not a cluster member, \
+                         or has already made that request"
                             .into(),
                     );
                 }

@@ -91,7 +91,8 @@ impl ClusterState {
         let armed = lost.and_then(|life| self.watchdogs.of(node, life.boot));
         match armed.and_then(|armed| armed.starves_since) == Some(since) {
             true => Ok(()),
-            false => Err("the node rejoined during the wait, and has fed its watchdog".into()),
+            false => Err("watchdog fencing is not confirmed: the node rejoined before stonith-watchdog-timeout had passed, so \
+             it may not have been reset".into()),
         }
     }
 }

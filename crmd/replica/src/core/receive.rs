@@ -22,8 +22,8 @@ impl<S: LogStore> Replica<S> {
         if envelope.to_store > self.store_id.0 && !self.rolls.is_empty() {
             // A disk of an earlier time was put back: nobody will talk to it any more.
             return Err(Error::Inconsistent(format!(
-                "this node's Raft log is older than the one that node {from} last saw here; this \
-                 node's disk may have been restored from a backup or snapshot"
+                "this node's disk may have been restored from a backup or snapshot: node {from} reports that this \
+                 node previously had a newer Raft log"
             )));
         }
         if !self.is_for_us(from, &envelope, &message) {

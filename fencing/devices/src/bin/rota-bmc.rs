@@ -92,9 +92,7 @@ fn settings() -> Result<Settings, String> {
     let program: Vec<String> = arguments.collect();
     if program.is_empty() {
         return Err(
-            "missing argument: after --, give the program that this simulated BMC runs to switch \
-             the power"
-                .into(),
+            "missing argument: give the simulated BMC's power control program after --".into()
         );
     }
     let file = accounts.ok_or("--accounts is needed")?;

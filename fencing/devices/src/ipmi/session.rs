@@ -133,7 +133,8 @@ impl Session {
                     if crossed > CROSSED_MAX {
                         // It is the network's doing, and no answer for good.
                         return Err(Failure::TimeUp(format!(
-                            "the BMC at {address} accepts the password but refuses the login, probably because the network delays or duplicates packets"
+                            "the login to the BMC at {address} failed although the password is correct; the \
+                             likely cause is delayed or duplicated network packets"
                         )));
                     }
                 }

@@ -173,7 +173,8 @@ impl Client {
         }
         let (address, collection) = (self.address(), for_a_line(collection));
         Err(Failure::Refused(format!(
-            "{address} lists more than {PAGES_MAX} pages of {collection}"
+            "gave up reading the Redfish list {collection} from the BMC at {address}: it has more than \
+             {PAGES_MAX} pages"
         )))
     }
 
@@ -187,9 +188,8 @@ impl Client {
         match systems.iter().find(|path| name(path) == plug) {
             Some(path) => Ok(path.clone()),
             None if systems.len() == 1 => Err(Failure::Refused(format!(
-                "the BMC at {} has no system '{}', only {}: correct the device parameter plug or \
-                 pcmk_host_map, or use pcmk_host_list instead, since this BMC controls a single \
-                 system",
+                "the BMC at {} has no system '{}', only {}. Correct the Redfish system id in the device parameter \
+                 plug or pcmk_host_map, or omit the id and use pcmk_host_list",
                 self.address(),
                 for_a_line(plug),
                 for_a_line(&systems[0])

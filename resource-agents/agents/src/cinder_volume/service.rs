@@ -121,8 +121,8 @@ impl<'a> Service<'a> {
                 Ok(reports) => reports,
                 Err(failure) => {
                     eprintln!(
-                        "could not read the service list from Cinder, so the check that \
-                         cinder-volume reports as up is skipped: {failure}"
+                        "could not read the service list from Cinder, so the agent cannot verify that \
+                         cinder-volume is up; skipping that check: {failure}"
                     );
                     return Ok(());
                 }

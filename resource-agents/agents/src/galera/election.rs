@@ -105,9 +105,9 @@ fn check_told(
 ) -> Result<(), String> {
     match waiting.iter().find(|(_, other)| has_more(&other.position, own)) {
         Some((node, other)) if is_torn(&other.position) => Err(format!(
-            "{node} may have newer data than {told}, which was chosen to bootstrap Galera. The \
-             data on {node} comes from a restored backup or an interrupted state transfer. \
-             Choose {node} instead, or stop the resource on {node} if its data is not needed"
+            "{node} may have newer data than {told}, which was chosen to bootstrap Galera, but that data is from \
+             a backup or an interrupted state transfer. To use it, choose {node}; to discard it, stop the \
+             resource on {node}"
         )),
         Some((node, _)) => Err(format!(
             "{node} has newer data than {told}, which was chosen to bootstrap Galera; choose \

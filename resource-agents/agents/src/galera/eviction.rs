@@ -118,7 +118,8 @@ fn check_majority(
     match size.saturating_sub(evicted.len()) {
         remaining if remaining * 2 > size => Ok(()),
         remaining => Err(format!(
-            "the remaining {remaining} of {size} Galera members would not be a majority"
+            "cannot evict the lost Galera members: the remaining {remaining} of {size} Galera members would not \
+             be a majority"
         )),
     }
 }

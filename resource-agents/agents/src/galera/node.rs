@@ -326,7 +326,9 @@ impl<'a> Node<'a> {
     fn own_wait(&self) -> Result<Waiting, Failure> {
         match self.word() {
             Some(Word::Waits(own)) => Ok(own),
-            _ => Err(Failure::generic("the resource is not started on this node")),
+            _ => Err(Failure::generic(
+                "the Galera resource must be started on this node before it can join or bootstrap",
+            )),
         }
     }
 

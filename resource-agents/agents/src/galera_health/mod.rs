@@ -78,8 +78,7 @@ impl Agent for GaleraHealth {
         let listener = listener.and_then(|listener| listener.local_addr().map(|_| listener));
         let listener = listener.map_err(|_| {
             Failure::generic(
-                "this action is internal and cannot be run manually; use the agent's start \
-                 action instead",
+                "the galera-health responder cannot be run manually; use the agent's start action instead",
             )
         })?;
         let options = call.text("options").unwrap_or_default();

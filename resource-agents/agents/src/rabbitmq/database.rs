@@ -114,8 +114,8 @@ impl Database {
         for (name, text) in [(MEMBERS, copy), (RUNNING, format!("[{}].\n", all.join(",")))] {
             if self.read(name).is_none() {
                 eprintln!(
-                    "RabbitMQ's membership file {name} is damaged and is being rewritten from \
-                     the agent's saved copy"
+                    "RabbitMQ's list of cluster nodes in file {name} is damaged; restoring it from the backup \
+                     that this agent made"
                 );
                 self.write(name, &text)?;
                 chown(self.0.join(name), Some(user.uid.as_raw()), Some(user.gid.as_raw()))?;

@@ -95,8 +95,8 @@ impl<'a> Server<'a> {
         match place.try_exists() {
             Ok(true) => Ok(()),
             Ok(false) => Err(Failure::generic(format!(
-                "RabbitMQ is running but its database {} does not \
-                 exist: if rabbitmq-env.conf sets MNESIA_BASE, make {home}/mnesia a link to MNESIA_BASE",
+                "RabbitMQ is running, but the agent cannot find its data directory at {}. If rabbitmq-env.conf \
+                 sets MNESIA_BASE, make {home}/mnesia a symbolic link to that directory",
                 place.display()
             ))),
             Err(error) => Err(Failure::generic(format!("{}: {error}", place.display()))),

@@ -38,9 +38,9 @@ pub(super) fn keep(before: &Config, after: &mut Config, old: &str, new: &str) ->
     };
     match then.iter().find(|(id, then)| !now.get(*id).is_some_and(|now| is_kept(then, now))) {
         Some((id, _)) => Err(Error::Refused(format!(
-            "after the rename, the fence device {id} would control a different plug than it does \
-             now. Nothing was changed; first set {MAP} on that device, with an entry for node \
-             {old}"
+            "cannot rename the node: the fence device {id} selects the plug by node name, so it would switch a \
+             different plug afterwards. Nothing was changed; first set {MAP} on that device to map node {old} to \
+             its plug"
         ))),
         None => Ok(()),
     }

@@ -56,8 +56,9 @@ async fn reload(config: &Path) -> Result<()> {
     let not_running = || format!("rotad is not running at {}", socket.display());
     ensure!(socket.exists(), not_running());
     let locks = Locks::beside(&socket);
-    let _command =
-        locks.take(&[Lock::Command], EXEC_TIMEOUT).context("could not lock reload.lock")?;
+    let _command = locks
+        .take(&[Lock::Command], EXEC_TIMEOUT)
+        .context("cannot reload rotad: could not lock the file reload.lock")?;
     while locks.is_held(Lock::Starting) {
         sleep(POLL_INTERVAL).await;
     }

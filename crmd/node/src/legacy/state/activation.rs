@@ -80,7 +80,7 @@ impl ClusterState {
                 .or(self.unclean.get(&node))
                 .is_some_and(|it| it.boot == result.life.boot);
         if !is_current || result.record.interval_ms > 0 {
-            return Err("the result is superseded by a probe".into());
+            return Err("ignored an operation result, because a later probe of the resource has superseded it".into());
         }
         let key = Key { node, name: result.resource.clone() };
         let (op, role) = match result.record.operation.as_str() {

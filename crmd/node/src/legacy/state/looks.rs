@@ -96,6 +96,6 @@ impl ClusterState {
             }
         }
         self.legacy.early_looks.insert(place, Some(order));
-        Err("the probe may have run before the refresh".into())
+        Err("ignored a probe result, because the probe may have run before the resource was refreshed".into())
     }
 }

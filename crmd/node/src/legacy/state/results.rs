@@ -37,7 +37,7 @@ impl ClusterState {
             .map(|member| member.id)
             .ok_or_else(|| Text::from("the result names a node that is not in the cluster"))?;
         if self.ended.get(&node).is_some_and(|life| life.boot == result.life.boot) {
-            return Err("the result is of a life that was proven over".into());
+            return Err("ignored an operation result, because the node that reported it has since been fenced".into());
         }
         self.refuse_overtaken_probe(node, result, at)?;
         let result = &*self.as_it_was_sent(result);

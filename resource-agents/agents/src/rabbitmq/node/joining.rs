@@ -33,8 +33,8 @@ impl Node<'_> {
         let moved = self.server.database().move_aside();
         let aside = moved.map_err(|error| {
             Failure::generic(format!(
-                "this RabbitMQ broker cannot join the others, because its standalone database \
-                 directory could not be renamed: {error}"
+                "this RabbitMQ broker needs an empty database to join the others, but its current database \
+                 directory could not be moved aside: {error}"
             ))
         })?;
         eprintln!(

@@ -56,7 +56,7 @@ pub(super) fn apply(
             return step.add_node(digest, name, links).map(Some);
         }
         Entry::Removed { node, .. } => step.remove_node(*node)?,
-        _ => return Err("this entry does not apply to an existing cluster at level 0".into()),
+        _ => return Err("ignored a Raft log entry that is not valid for a cluster which still runs the first release of Rota".into()),
     }
     Ok(None)
 }
@@ -96,7 +96,7 @@ impl Step<'_> {
     fn result(&mut self, result: &OperationResult) -> Result<(), Text> {
         let (node, record) = (self.id_of(&result.node)?, &result.record);
         if same_boot(self.state.ended.get(&node), result.life) {
-            return Err("the result comes from a fenced incarnation".into());
+            return Err("ignored an operation result, because the node that reported it has since been fenced".into());
         }
         if result.recorded {
             self.record(node, result)?;
@@ -171,7 +171,10 @@ impl Step<'_> {
 
     fn membership(&mut self, view: &View) -> Result<(), Text> {
         if view.id <= self.state.view.id {
-            return Err("a newer membership is already committed".into());
+            return Err(
+                "ignored an outdated membership change: a newer membership is already committed"
+                    .into(),
+            );
         }
         let change = self.state.view.change_to(view);
         self.state.view = view.clone();
