@@ -1,12 +1,18 @@
-# Used by packaging/rpm, which defines rota_version and rota_top.
+# Used by packaging/rpm, which defines rota_package, rota_version and rota_top.
 %global debug_package %{nil}
 %global __os_install_post %{nil}
 %global _build_id_links none
 
-Name: rota
+Name: %{rota_package}
 Version: %{rota_version}
 Release: 1
+%if "%{name}" == "rota"
 Summary: High-availability cluster resource manager
+Conflicts: rota-remote
+%else
+Summary: Remote node of a Rota high-availability cluster
+Conflicts: rota
+%endif
 License: Apache-2.0
 Requires: iproute
 Requires(pre): shadow-utils
@@ -18,8 +24,8 @@ node fails. One daemon replaces Pacemaker and Corosync. It uses the command
 syntax of pcs, and runs existing resource agents and fence agents.
 
 %install
-"%{rota_top}/packaging/stage" "%{buildroot}" /usr/lib/systemd/system
-install -D -m 644 "%{rota_top}/LICENSE" "%{buildroot}/usr/share/licenses/rota/LICENSE"
+ROTA_PACKAGE=%{name} "%{rota_top}/packaging/stage" "%{buildroot}" /usr/lib/systemd/system
+install -D -m 644 "%{rota_top}/LICENSE" "%{buildroot}/usr/share/licenses/%{name}/LICENSE"
 
 %pre
 getent group haclient >/dev/null || groupadd --system haclient
@@ -45,7 +51,12 @@ fi
 %preun
 # An upgrade leaves the daemon running. A removal moves the resources away first.
 if [ "$1" = 0 ]; then
-    [ ! -d /run/systemd/system ] || systemctl disable --now rotad.service rota-remoted.service || true
+    # One unit at a time: systemctl does nothing if any is missing, and rota-remote has no rotad.service.
+    for unit in rotad.service rota-remoted.service; do
+        if [ -d /run/systemd/system ] && [ -e "/usr/lib/systemd/system/$unit" ]; then
+            systemctl disable --now "$unit" || true
+        fi
+    done
     for tool in /usr/lib/rota/tools/*; do
         link=/usr/sbin/$(basename "$tool")
         case "$(readlink "$link")" in ../lib/rota/tools/*) rm -f "$link" ;; esac
@@ -64,4 +75,4 @@ fi
 /usr/share/bash-completion/completions/rota
 /usr/share/man/man8/*
 %doc /usr/share/doc/rota
-%license /usr/share/licenses/rota
+%license /usr/share/licenses/%{name}
