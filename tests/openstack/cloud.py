@@ -2,7 +2,6 @@
 
 import csv
 import json
-import os
 import re
 import shlex
 import subprocess
@@ -70,8 +69,7 @@ class Cloud:
         request = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=cloud".split()
         request += ["-addext", f"subjectAltName=IP:{PUBLIC}", "-out", str(self.certificate)]
         subprocess.run([*request, "-keyout", shared / "public.key"], check=True, capture_output=True)
-        variables = os.environ | {"ROTA_BIN_DIR": self.hosts.programs, "ROTA_DEB_COMPRESSION": "none"}
-        subprocess.run([ROOT / "packaging/deb", shared], env=variables, check=True, stdout=subprocess.DEVNULL)
+        self.hosts.build_package("rota")
         self.write_spec()
 
     def prepare(self, hosts: list[str]) -> None:

@@ -1,6 +1,7 @@
 """Lab hosts with systemd, through the driver of tests/services."""
 
 import importlib
+import os
 import subprocess
 import sys
 import time
@@ -48,6 +49,11 @@ class Hosts:
         #: A directory that all hosts see.
         self.shared = Path(self._lab.files)
 
+    def build_package(self, name: str) -> None:
+        """Builds one of Rota's Debian packages into the shared directory."""
+        variables = os.environ | {"ROTA_BIN_DIR": self.programs, "ROTA_PACKAGE": name, "ROTA_DEB_COMPRESSION": "none"}
+        subprocess.run([ROOT / "packaging/deb", self.shared], env=variables, check=True, stdout=subprocess.DEVNULL)
+
     def run(self, host: str, script: str, given: bytes = b"") -> str:
         """The output of a shell script; raises RuntimeError if a command fails."""
         return str(self._lab.run(host, f"set -e\n{script}", given, 900).decode())
@@ -60,6 +66,13 @@ class Hosts:
 
     def power_on(self, host: str) -> None:
         self._lab.power_on(host)
+
+    def has_power(self, host: str) -> bool:
+        return bool(self._lab.has_power(host))
+
+    def isolate(self, host: str) -> None:
+        """Takes down both cluster links until the next boot. The host keeps running."""
+        self._lab.isolate(host)
 
     def save_logs(self) -> Path:
         """Copies the hosts' /var/log out of the lab."""

@@ -65,6 +65,14 @@ user_domain_name = Default
 project_domain_name = Default
 """
 
+# One scheduler thread, without busy waiting.
+RABBITMQ = {
+    "/etc/rabbitmq/rabbitmq-env.conf": """\
+SERVER_ADDITIONAL_ERL_ARGS="+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none"
+CTL_ERL_ARGS="+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none"
+""",
+}
+
 
 def configuration(images: Path) -> dict[str, str]:
     """Files by path. All hosts share a few cores, so each service gets one worker."""
@@ -99,10 +107,7 @@ flavor = keystone
 [glance_store]
 filesystem_store_datadir = {images}
 {AUTHTOKEN}""",
-        "/etc/rabbitmq/rabbitmq-env.conf": """\
-SERVER_ADDITIONAL_ERL_ARGS="+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none"
-CTL_ERL_ARGS="+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none"
-""",
+        **RABBITMQ,
     }
 
 

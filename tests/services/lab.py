@@ -74,6 +74,9 @@ class Lab:
     def power_on(self, host):
         self._ask(host, "set power 1")
 
+    def has_power(self, host):
+        return {"power:0": False, "power:1": True}[self._ask(host, "get power")]
+
     def start(self, host, line, **options):
         """Begins a shell line inside a host."""
         words = ["nsenter", "-t", self._ask(host, "get pid"), "-n", "-p", "-m", "-u", "-i", "--wd=/", "--"]
