@@ -32,7 +32,7 @@ topologies        full           each documented topology, applied to a running 
 services          full           real databases and queues under faults
 services-smoke    full           the collapsed topology with all its services under faults
 vm                full           QEMU guests: MariaDB on DRBD, watchdog drivers and shared LVM
-openstack         full           Debian's Keystone, Glance and Cinder in each topology, under faults and changes
+openstack         full           Debian's OpenStack in each topology, under faults and changes; instance evacuation
 differential      full           every option of Pacemaker's tools, and pcs, compared with Rota on CIB files
 clients           full           pcs, crmsh, crm_mon, and a takeover from Pacemaker
 client-programs   full           exporters, Ansible, alert agents and Masakari
@@ -260,8 +260,10 @@ suite_openstack() {
     require_service_packages
     require_packages mariadb-backup socat keystone glance-api cinder-api cinder-scheduler \
         python3-{memcache,openstackclient}
+    # nova-compute depends on one of its driver packages. Ironic's installs no hypervisor.
+    require_packages nova-{api,conductor,scheduler,compute-ironic} placement-api masakari-{api,engine,host-monitor}
     build_release
-    run_all "tests/openstack/run "{collapsed,mixed,segregated}
+    run_all "tests/openstack/run "{collapsed,mixed,segregated} tests/openstack/evacuation
 }
 
 suite_differential() {
