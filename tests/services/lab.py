@@ -78,6 +78,9 @@ class Lab:
         """The pid of a host's init process, as seen from outside. It changes at each boot."""
         return self._ask(host, "get pid")
 
+    def has_power(self, host):
+        return {"power:0": False, "power:1": True}[self._ask(host, "get power")]
+
     def start(self, host, line, **options):
         """Begins a shell line inside a host."""
         words = ["nsenter", "-t", self.init_pid(host), "-n", "-p", "-m", "-u", "-i", "--wd=/", "--"]
