@@ -100,7 +100,7 @@ impl Client {
         let (socket, path) = (path.to_owned(), path.to_owned());
         let shown = path.display().to_string();
         let runtime = crate::host::runtime::here().map_err(|error| {
-            Error::File(format!("could not start the client's I/O runtime: {error}"))
+            Error::File(format!("could not initialise networking for this command: {error}"))
         })?;
         let connector = service_fn(move |_: Uri| {
             let path = path.clone();

@@ -22,7 +22,7 @@ pub fn run(words: &[String]) -> Outcome {
 }
 
 fn usage() -> Failure {
-    Failure::new(USAGE, "rota compat install DIR [pcs]")
+    Failure::new(USAGE, "rota compat install TARGET_DIRECTORY [pcs]")
 }
 
 /// The same without a word; how many links were missing.

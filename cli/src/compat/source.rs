@@ -233,7 +233,10 @@ impl Source {
     pub fn save(&mut self, text: &str) -> Result<(), Failure> {
         let Self::File { path } = self else { return Ok(()) };
         if path == Path::new("-") {
-            return Err(Failure::new(74, "a CIB from standard input cannot be changed"));
+            return Err(Failure::new(
+                74,
+                "this command changes the CIB, so it needs a CIB file or a running cluster instead of standard input",
+            ));
         }
         let text = acl::writable(&stored(path)?, text.to_owned())?;
         std::fs::write(&*path, text)

@@ -233,8 +233,8 @@ fn mapping(
     if !is_complete {
         return Err(UserError::refused(
             format!(
-                "the bundle's {section} lacks a required option, or has options that exclude \
-                 each other"
+                "the bundle's {section} options are invalid: a required option is missing, or two options \
+                 conflict"
             ),
             format!("give {needs}"),
         ));

@@ -83,7 +83,8 @@ pub fn passphrase(file: Option<&str>) -> Result<Secret, Error> {
 
 fn no_passphrase() -> Error {
     Error::Usage(
-        "no passphrase was given: type one, or name a file with --passphrase-file".to_owned(),
+        "no backup passphrase was given: type one, or name a file with --passphrase-file"
+            .to_owned(),
     )
 }
 

@@ -33,7 +33,7 @@ pub fn run(words: &[&str]) -> Result<(), Error> {
             let to: SocketAddr = parse(to)?;
             say(serve(Path::new(pid_file), address, move |stream| hand_on(stream, to)))
         }
-        _ => Err(Error::Usage("serve [--detach] PIDFILE web|address …".to_owned())),
+        _ => Err(Error::Usage("rota sandbox serve [--detach] PIDFILE web|address …".to_owned())),
     }
 }
 

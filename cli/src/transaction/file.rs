@@ -33,7 +33,7 @@ impl<'p> CibFile<'p> {
             return Ok(());
         }
         if self.path == "-" {
-            return Err(Error::File("a CIB from standard input cannot be changed".to_owned()));
+            return Err(Error::File("this command changes the CIB, so it needs a CIB file or a running cluster instead of standard input".to_owned()));
         }
         // `cib-push` needs the version that the file was exported from.
         let (header, before) = (self.cib.header.clone(), self.cib.clone());

@@ -105,7 +105,7 @@ pub fn commit(client: &mut Client, request: &Request) -> Result<(Outcome, Cib), 
             Some(error) => return Err(error),
         }
     }
-    Err(Error::Refused("other clients keep changing the configuration; try again".to_owned()))
+    Err(Error::Refused("the change was not applied, because other clients keep changing the configuration; try again".to_owned()))
 }
 
 /// A change of nothing, which is refused as stale if the configuration is another by now. That something is so

@@ -56,7 +56,7 @@ fn slow_a_backup_tells_nothing_without_its_passphrase_and_makes_another_cluster_
     ));
     let words = "--passphrase-file words --config etc";
     std::fs::write(old.path("words"), "right horse\n").unwrap();
-    old.bad("config backup all --config etc", "no passphrase");
+    old.bad("config backup all --config etc", "no backup passphrase");
     old.good(&format!("config backup all {words}"));
     old.bad(&format!("config backup all {words}"), "--force");
     let file = std::fs::read(old.path("all")).unwrap();

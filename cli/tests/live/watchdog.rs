@@ -8,7 +8,7 @@ const TEST: &str = "--config-dir etc stonith watchdog test";
 fn the_watchdog_test_needs_a_device_and_a_confirmation() {
     let Some(cluster) = Cluster::start() else { return };
     std::fs::write(cluster.path("file"), "content").unwrap();
-    cluster.bad(&format!("{TEST} --force"), "name the device");
+    cluster.bad(&format!("{TEST} --force"), "name the watchdog device");
     cluster.bad(&format!("{TEST} file"), "with --force");
     cluster.bad("--config-dir etc stonith sbd watchdog test file --force", "not a watchdog device");
     assert_eq!(std::fs::read_to_string(cluster.path("file")).unwrap(), "content");

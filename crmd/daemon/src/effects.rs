@@ -195,7 +195,7 @@ impl Effects {
         self.peers.set_members(members);
         self.listener.set_members(state);
         if let Err(error) = self.directory.write_roster(&roster) {
-            tracing::error!(%error, "could not save the node list");
+            tracing::error!(%error, "could not save the list of cluster nodes on disk");
         }
     }
 }

@@ -75,8 +75,8 @@ impl Start {
                 // Not synced: it is only read within this boot.
                 if let Err(error) = replace(&config_marker, line.as_bytes()) {
                     tracing::warn!(
-                        "could not record this host's boot id in the configuration \
-                             directory: {error:#}"
+                        "could not save this host's boot id, which rotad uses to detect reboots, in the \
+                         configuration directory: {error:#}"
                     );
                 }
                 replace_durably(&state, line.as_bytes())
@@ -225,7 +225,9 @@ fn parse(path: &Path, text: &str) -> Result<Record> {
 
 fn new_boot() -> Result<BootId> {
     let mut bytes = [0; 8];
-    getrandom::fill(&mut bytes).context("could not generate a boot id")?;
+    getrandom::fill(&mut bytes).context(
+        "could not generate the random id by which other nodes recognise a reboot of this host",
+    )?;
     Ok(BootId::of(machine(Path::new("/sys")), u64::from_be_bytes(bytes)))
 }
 

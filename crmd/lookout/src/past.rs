@@ -216,7 +216,9 @@ impl Writer {
             let compacted =
                 compact::rewrite(archive, &self.dir, self.key.clone(), HISTORY_BYTES_MAX);
             *shared = compacted
-                .inspect_err(|error| tracing::warn!(%error, "could not compact the history"))
+                .inspect_err(
+                    |error| tracing::warn!(%error, "could not compact the event history on disk"),
+                )
                 .ok();
         }
     }

@@ -16,7 +16,7 @@ pub(crate) fn decode(
     bytes: &[u8],
 ) -> Result<(Envelope, Message), &'static str> {
     if bytes.len() > limits::MESSAGE_BYTES_MAX {
-        return Err("a Raft message exceeds the size limit");
+        return Err("a Raft message from a peer was dropped: it exceeds the size limit");
     }
     let mut envelope =
         Envelope::decode(bytes).map_err(|_| "a Raft message has a malformed envelope")?;
@@ -38,7 +38,9 @@ fn check_message(message: &Message) -> Result<(), &'static str> {
         return Err("a Raft message from a peer is invalid: its type is never sent between nodes");
     }
     if message.request_snapshot != 0 || message.priority != 0 {
-        return Err("a Raft message uses a feature that Rota does not support");
+        return Err(
+            "a Raft message from a peer was dropped: it uses a feature that Rota does not support",
+        );
     }
     match kind {
         MessageType::Append => check_entries(message),
@@ -70,7 +72,9 @@ fn check_entries(message: &Message) -> Result<(), &'static str> {
     }
     for entry in &message.entries {
         if Some(entry.index) != index.checked_add(1) || entry.term < term {
-            return Err("a Raft message has log entries out of order");
+            return Err(
+                "a Raft message from a peer was dropped as malformed: its log entries are out of order",
+            );
         }
         (index, term) = (entry.index, entry.term);
         check_entry(entry)?;
@@ -87,7 +91,9 @@ fn check_entry(entry: &Entry) -> Result<(), &'static str> {
     match EntryType::try_from(entry.entry_type) {
         Ok(EntryType::Normal) => Ok(()),
         Ok(EntryType::ConfChangeV2) => conf_change(&entry.data).map(|_| ()),
-        Ok(EntryType::ConfChange) | Err(_) => Err("a Raft log entry has an unknown type"),
+        Ok(EntryType::ConfChange) | Err(_) => {
+            Err("a Raft log entry from a peer was rejected: it has an unknown type")
+        }
     }
 }
 
@@ -98,11 +104,13 @@ pub(crate) fn conf_change(data: &[u8]) -> Result<(ConfChange, ChangeContext), &'
     let context = ChangeContext::decode(change.context.as_slice())
         .map_err(|_| "could not decode the context of a Raft membership change")?;
     if change.transition != 0 || change.changes.len() > limits::MEMBERS_MAX {
-        return Err("a Raft membership change is unsupported or too large");
+        return Err("a membership change from a peer was rejected: it is unsupported or too large");
     }
     for single in &change.changes {
         if ChangeType::try_from(single.change_type).is_err() || !is_node(single.node) {
-            return Err("a Raft log entry has an invalid membership change");
+            return Err(
+                "a Raft log entry from a peer was rejected: it contains an invalid membership change",
+            );
         }
     }
     Ok((change, context))
@@ -114,7 +122,7 @@ fn check_snapshot(message: &Message) -> Result<(), &'static str> {
     let meta = snapshot.metadata.as_ref().ok_or("the Raft snapshot has no metadata")?;
     let conf = meta.conf_state.as_ref().ok_or("the Raft snapshot has no membership")?;
     if meta.index == 0 || meta.term == 0 || meta.term > message.term {
-        return Err("the Raft snapshot is empty");
+        return Err("the Raft snapshot (a copy of the cluster state) cannot be used: it is empty");
     }
     check_conf(conf)?;
     body(&snapshot.data).map(|_| ())
@@ -125,7 +133,9 @@ pub(crate) fn body(data: &[u8]) -> Result<SnapshotBody, &'static str> {
     let body = SnapshotBody::decode(data).map_err(|_| "the Raft snapshot has a malformed body")?;
     match crc32fast::hash(&body.payload) == body.crc {
         true => Ok(body),
-        false => Err("the Raft snapshot has a wrong checksum"),
+        false => Err(
+            "the Raft snapshot (a copy of the cluster state) is corrupt: it has a wrong checksum",
+        ),
     }
 }
 
@@ -137,7 +147,9 @@ pub(crate) fn check_conf(conf: &ConfState) -> Result<(), &'static str> {
         sorted.sort_unstable();
         sorted.dedup();
         if sorted.len() != set.len() || !set.iter().all(|id| is_node(*id)) {
-            return Err("the Raft membership has an invalid member");
+            return Err(
+                "the Raft member list is invalid: it contains an invalid or duplicate node id",
+            );
         }
     }
     let joint = !conf.voters_outgoing.is_empty();

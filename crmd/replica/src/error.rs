@@ -28,7 +28,7 @@ pub enum Error {
 
 /// The one to ask instead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("this node is not the Raft leader")]
+#[error("this node cannot handle the request, because it is not the DC (the Raft leader)")]
 pub struct NotLeader {
     /// Who leads, if known.
     pub leader: Option<NodeId>,
@@ -72,6 +72,6 @@ pub enum Refused {
     #[error("the node cannot be removed: the remaining reachable nodes would not have quorum")]
     WouldLoseQuorum,
     /// See [`crate::limits::VOTERS_MAX`] and [`crate::limits::MEMBERS_MAX`].
-    #[error("the cluster would have too many members")]
+    #[error("the node cannot be added: the cluster would have too many members")]
     TooMany,
 }

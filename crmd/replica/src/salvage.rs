@@ -28,12 +28,14 @@ pub fn salvage<S: LogStore>(store: &S) -> Result<Salvage, Error> {
     let meta = store.snapshot_meta();
     if meta.index == 0 {
         return Err(Error::Inconsistent(
-            "the Raft log on disk contains no cluster state".to_owned(),
+            "the Raft log on disk cannot be used: it contains no cluster state".to_owned(),
         ));
     }
     let (_, effect) = open_snapshot(store.snapshot()?)?;
     let Effect::Restore { snapshot, .. } = effect else {
-        return Err(Error::Inconsistent("the Raft snapshot contains no cluster state".to_owned()));
+        return Err(Error::Inconsistent(
+            "the Raft snapshot cannot be used: it contains no cluster state".to_owned(),
+        ));
     };
     let mut entries = Vec::new();
     let (mut next, last) = ((meta.index + 1).max(store.bounds().first), store.bounds().last);

@@ -33,8 +33,9 @@ impl<K: Kv> KvLog<K> {
     /// Opens and verifies: every record, the chain of the entries, and that nothing else is there.
     pub(crate) fn open(dir: &Path, key: Option<&Key>) -> Result<Self, Error> {
         let kv = Sealed::as_found(K::open(dir)?, key)?;
-        let meta =
-            kv.get(value::META)?.ok_or_else(|| Error::damaged("the Raft log header is missing"))?;
+        let meta = kv
+            .get(value::META)?
+            .ok_or_else(|| Error::damaged("the Raft log is damaged: its header is missing"))?;
         let meta = value::open_meta(&meta)?;
         let mut log = KvLog { kv, meta, held: VecDeque::new() };
         log.verify_entries()?;
@@ -50,7 +51,7 @@ impl<K: Kv> KvLog<K> {
         self.kv.scan(b"e", b"f", &mut |key, bytes| {
             let next = value::index_of(key)
                 .filter(|index| *index == at + 1)
-                .ok_or_else(|| Error::damaged(format!("the Raft log has a gap after entry {at}")))
+                .ok_or_else(|| Error::damaged(format!("the Raft log is damaged: entries are missing after entry {at}")))
                 .and_then(|index| value::open_entry(link, index, bytes));
             match next {
                 Ok((entry, own)) if entry.term >= term => {
@@ -93,7 +94,7 @@ impl<K: Kv> KvLog<K> {
                 value::open_piece(generation, piece, bytes)
             } else {
                 Err(Error::damaged(
-                    "the Raft log is damaged: a snapshot chunk belongs to no snapshot",
+                    "the Raft log is damaged: it contains part of a snapshot that does not exist",
                 ))
             };
             match here {

@@ -88,7 +88,7 @@ pub(crate) fn open_entry(link: u32, index: u64, value: &[u8]) -> Result<(Entry, 
     match entry.index == index {
         true => Ok((entry, own)),
         false => Err(Error::damaged(format!(
-            "the Raft log has entry {} where entry {index} was expected",
+            "the Raft log is damaged: it has entry {} where entry {index} was expected",
             entry.index
         ))),
     }
@@ -101,7 +101,7 @@ pub(crate) fn read_entry(index: u64, value: &[u8]) -> Result<Entry, Error> {
     match entry.index == index {
         true => Ok(entry),
         false => Err(Error::damaged(format!(
-            "the Raft log has entry {} where entry {index} was expected",
+            "the Raft log is damaged: it has entry {} where entry {index} was expected",
             entry.index
         ))),
     }

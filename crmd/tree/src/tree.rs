@@ -35,7 +35,9 @@ impl Element {
             let done = match reader.read_event().map_err(|error| error.to_string())? {
                 Event::Start(start) => {
                     if open.len() >= DEPTH_MAX {
-                        return Err(format!("elements are nested deeper than {DEPTH_MAX}"));
+                        return Err(format!(
+                            "the XML document is rejected: its elements are nested deeper than {DEPTH_MAX} levels"
+                        ));
                     }
                     open.push(Self::started(&start)?);
                     None
@@ -57,7 +59,7 @@ impl Element {
             match open.last_mut() {
                 Some(parent) => parent.children.push(done),
                 None if root.is_none() => root = Some(done),
-                None => return Err("the document has more than one root element".to_owned()),
+                None => return Err("the XML document has more than one root element".to_owned()),
             }
         }
         if !open.is_empty() {

@@ -150,7 +150,8 @@ fn options(arguments: &[String]) -> Result<Params, String> {
         params.set(&name, value);
     }
     if !matches!(params.get("action"), Some("metadata" | "meta-data")) {
-        return Err("give the parameters on standard input, one name=value per line".into());
+        return Err("only the metadata action works with arguments; give the parameters on standard input, one name=value per \
+         line".into());
     }
     Ok(params)
 }

@@ -183,7 +183,7 @@ async fn the_last_blade_is_not_switched_off_in_place_of_one_that_was_pulled() {
         let params = with(chassis.params.clone(), &[("pcmk_host_check", how)]);
         let of = |plug: &str| with(params.clone(), &[("plug", plug)]);
         let reply = run(&of("Blade1"), Action::Off).await;
-        assert!(refused(&reply).contains("has no system 'Blade1', only "), "{reply}");
+        assert!(refused(&reply).contains("has no Redfish system 'Blade1', only "), "{reply}");
         assert_eq!(run(&params, Action::Monitor).await, Reply::Works);
     }
     assert_eq!(chassis.bmc.log().resets, [""; 0]);

@@ -69,7 +69,7 @@ pub enum Error {
     #[error("the heartbeat thread could not be started")]
     Thread(#[source] io::Error),
     /// The thread is gone.
-    #[error("the heartbeat thread does not answer")]
+    #[error("the daemon's heartbeat thread is unresponsive")]
     Gone,
 }
 

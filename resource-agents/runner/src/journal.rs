@@ -199,8 +199,7 @@ fn encode(record: &Record) -> io::Result<Vec<u8>> {
     let length = u32::try_from(body.len()).ok().filter(|length| *length <= RECORD_BYTES);
     let length = length.ok_or_else(|| {
         io::Error::other(
-            "could not record a resource operation on disk: the record is too large for the \
-             operation journal",
+            "could not record a resource operation on disk: the record exceeds the size limit",
         )
     })?;
     let mut bytes = Vec::with_capacity(body.len() + 8);

@@ -192,17 +192,17 @@ pub fn push(
                 warnings.iter().for_each(|warning| eprintln!("{warning}"));
                 if let Some(names) = left_out {
                     eprintln!(
-                        "the configuration was applied, but these nodes are not in this cluster: \
-                         {names}. Their attributes and utilization were skipped, which may keep \
-                         resources from starting there. Join the nodes, then push the document \
-                         again with --force"
+                        "the configuration was applied, but these nodes are not in this cluster: {names}. Their \
+                         attributes and utilization were skipped. To set those too, join the nodes and push the \
+                         file again (with --force, because the file is then older than the cluster's \
+                         configuration)"
                     );
                 }
                 return Ok(());
             }
         }
     }
-    Err(Error::Refused("other clients keep changing the configuration; try again".to_owned()))
+    Err(Error::Refused("the change was not applied, because other clients keep changing the configuration; try again".to_owned()))
 }
 
 /// Nodes of which a document says something, and that are none here.

@@ -47,7 +47,7 @@ impl Scope {
         let known = NAMES.into_iter().find(|known| name == Some(known));
         known.map(|known| Some(Self(known))).ok_or_else(|| {
             Error::Usage(format!(
-                "'{word}' is not a valid scope: give scope= one of {}",
+                "'{word}' is not a valid scope; the valid scopes are {}",
                 NAMES.join(", ")
             ))
         })

@@ -76,7 +76,7 @@ pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
     let reply = ask_to_join(&line, &request)?;
     let link_key: [u8; 32] = reply.link_key.as_slice().try_into().map_err(|_| {
         Error::Refused(
-            "could not join: the cluster sent a heartbeat key of the wrong length".to_owned(),
+            "could not join: the cluster's reply is invalid (its heartbeat encryption key has the wrong length)".to_owned(),
         )
     })?;
     let me = (NodeId(reply.node_id), node);
@@ -123,7 +123,9 @@ fn take_by_standard_input(line: &str) -> Error {
         Err(anew.arg0(name).args(words).stdin(read).exec())
     };
     match begin() {
-        Err(error) => Error::File(format!("could not run 'rota cluster join -': {error}")),
+        Err(error) => Error::File(format!(
+            "could not run 'rota cluster join' with the token on standard input: {error}"
+        )),
         Ok(never) => match never {},
     }
 }
@@ -148,8 +150,9 @@ fn roster(reply: &JoinReply) -> Result<Roster, Error> {
 
 /// Asks one member after the other. The line names the only authority that is believed.
 fn ask_to_join(line: &JoinLine, request: &JoinRequest) -> Result<JoinReply, Error> {
-    let runtime = crate::host::runtime::here()
-        .map_err(|error| Error::File(format!("could not start the I/O runtime: {error}")))?;
+    let runtime = crate::host::runtime::here().map_err(|error| {
+        Error::File(format!("could not initialise networking for this command: {error}"))
+    })?;
     let mut failures = Vec::new();
     for address in &line.addresses {
         match runtime.block_on(knock(*address, line, request)) {

@@ -47,7 +47,11 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
         [] => return advise(&mut Client::connect()?),
         ["default"] => None,
         [word] => Some(time(word)?),
-        _ => return Err(Error::Usage("rota cluster timing [TIME | default]".to_owned())),
+        _ => {
+            return Err(Error::Usage(
+                "rota cluster timing [FAILURE_DETECTION_TIME | default]".to_owned(),
+            ));
+        }
     };
     change(wanted)
 }

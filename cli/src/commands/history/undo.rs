@@ -50,7 +50,9 @@ fn changes(
 ) -> Result<Vec<(Place, Configured)>, Error> {
     let records = read(client, from)?;
     if records.last().is_none_or(|(last, _)| *last < wanted) {
-        return Err(Error::Refused(format!("this node's history has no entry {wanted} yet")));
+        return Err(Error::Refused(format!(
+            "this node's history has no entry {wanted} yet; 'rota history' lists the entries"
+        )));
     }
     let changes = records.into_iter().filter_map(|(place, record)| match record.what {
         What::Configured(change) => Some((place, *change)),

@@ -61,9 +61,9 @@ pub fn page(words: &Words<'_>) -> Result<String, Error> {
             let links = if words.has("--full") { links(&report) } else { String::new() };
             Ok(part_of(&whole, &report) + &links)
         }
-        "json" => {
-            Err(Error::Usage("JSON output always has the whole status: omit the name".to_owned()))
-        }
+        "json" => Err(Error::Usage(
+            "JSON output always has the whole status: omit the node or resource name".to_owned(),
+        )),
         other => Err(Error::Usage(format!("--output-format {other}: give text or json"))),
     }
 }

@@ -58,7 +58,9 @@ pub fn node_named<'a>(
 fn one_node<'a>(words: &Words<'a>) -> Result<&'a str, Error> {
     match words.words() {
         [node] => Ok(node),
-        _ => Err(Error::Usage("name one node; 'rota status nodes' lists them".to_owned())),
+        _ => Err(Error::Usage(
+            "name one node in this command; 'rota status nodes' lists them".to_owned(),
+        )),
     }
 }
 

@@ -53,7 +53,9 @@ fn test(words: &Words<'_>) -> Result<ExitCode, Error> {
     let settings = place.is_provisioned().then(|| place.settings()).transpose()?;
     let named = words.words().first().map(PathBuf::from);
     let device = named.or_else(|| settings.as_ref()?.watchdog_device()).ok_or_else(|| {
-        Error::Usage("name the device to test; 'rota stonith watchdog list' shows them".to_owned())
+        Error::Usage(
+            "name the watchdog device to test; 'rota stonith watchdog list' shows them".to_owned(),
+        )
     })?;
     let check = || settings.as_ref().map_or(Ok(()), refuse_if_in_use);
     check()?;

@@ -107,9 +107,8 @@ impl ArpCheck {
                 _ if logged.replace(result) == Some(result) => {}
                 Ok(()) => {
                     tracing::info!(
-                        "the ARP reachability check is available for two-node fencing: if the \
-                         nodes lose contact, each tests its own network before it fences the \
-                         other"
+                        "the ARP reachability check is available for two-node fencing: after losing contact, a \
+                         node can test its own network with ARP before it fences the other"
                     )
                 }
                 Err(why) => tracing::info!(

@@ -121,7 +121,7 @@ fn run_with_runtime(directory: Directory, settings: Settings) -> Result<ExitCode
         .thread_name("io")
         .enable_all()
         .build()
-        .context("could not start the I/O runtime")?;
+        .context("could not initialise rotad's networking and timers")?;
     priority::raise("event loop");
     // This runs on the only worker, which carries the peer messages. The blocking threads keep normal priority.
     runtime.spawn(async { priority::raise("peer I/O thread") });

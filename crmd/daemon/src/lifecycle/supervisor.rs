@@ -43,7 +43,7 @@ pub fn run(config: &Path) -> Result<ExitCode> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
-        .context("could not start the I/O runtime")?;
+        .context("could not initialise rotad's networking and timers")?;
     runtime.block_on(keep_alive(config))
 }
 

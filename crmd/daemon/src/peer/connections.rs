@@ -207,7 +207,9 @@ impl Peers {
         match message.encode() {
             Ok(bytes) if message.is_optional() => self.enqueue(to, Body::OptionalNode(bytes)),
             Ok(bytes) => self.enqueue(to, Body::Node(bytes)),
-            Err(error) => tracing::error!(%error, "could not encode a peer message"),
+            Err(error) => {
+                tracing::error!(%error, "could not encode a message to another node, so it was not sent")
+            }
         }
     }
 

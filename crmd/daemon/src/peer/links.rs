@@ -81,7 +81,7 @@ impl Links {
             }
             let new = new.unwrap_or(NO_LINK);
             if let Err(error) = heartbeat.relink(LinkId(link), new) {
-                return tracing::error!(%error, link, "could not switch this node's heartbeats to the link's new IP address");
+                return tracing::error!(%error, link, "could not switch this node's heartbeats to its new IP address on the cluster link");
             }
             if current.len() <= index {
                 current.resize(index + 1, NO_LINK);

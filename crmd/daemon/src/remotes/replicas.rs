@@ -113,7 +113,7 @@ impl Replicas {
         rota_settings::private::state_dir(&dir)?;
         // A socket's path is limited to 108 bytes.
         let opened = std::fs::File::open(&dir)
-            .context("could not open the bundle replica's socket directory")?;
+            .context("could not open the directory of the socket through which a bundle container connects to the cluster")?;
         let short = format!("/proc/self/fd/{}/{SOCKET}", std::os::fd::AsRawFd::as_raw_fd(&opened));
         let connections =
             UnixListenerStream::new(rota_host::socket::listen(Path::new(&short), None)?);

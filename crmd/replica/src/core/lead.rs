@@ -164,7 +164,7 @@ impl<S: LogStore> Replica<S> {
         let roll = self.rolls.range(..=index).next_back().map(|(_, roll)| roll);
         let (Some(roll), true) = (roll, index > old && index <= self.applied) else {
             return Err(Error::Inconsistent(format!(
-                "cannot take a snapshot of the Raft log at index {index}"
+                "could not compact the Raft log: no snapshot of the cluster state can be taken at entry {index}"
             )));
         };
         let term = self.store().term(index)?;

@@ -188,8 +188,8 @@ impl Client {
         match systems.iter().find(|path| name(path) == plug) {
             Some(path) => Ok(path.clone()),
             None if systems.len() == 1 => Err(Failure::Refused(format!(
-                "the BMC at {} has no system '{}', only {}. Correct the Redfish system id in the device parameter \
-                 plug or pcmk_host_map, or omit the id and use pcmk_host_list",
+                "the BMC at {} has no Redfish system '{}', only {}. Correct that id in the device's 'plug' or \
+                 'pcmk_host_map' parameter. For a BMC with one system, 'pcmk_host_list' is enough",
                 self.address(),
                 for_a_line(plug),
                 for_a_line(&systems[0])

@@ -108,7 +108,10 @@ impl<'a> Node<'a> {
             Err(unread) => return Err(unread.why),
         };
         let waiting = Waiting::new(position);
-        eprintln!("this node's data is at Galera position {}", waiting.position);
+        eprintln!(
+            "this node reports its last Galera transaction (cluster UUID and sequence number) as {}",
+            waiting.position
+        );
         let word = Word::Waits(waiting).to_string();
         self.note.write(&word)?;
         // What the others have not heard is said at the next look.

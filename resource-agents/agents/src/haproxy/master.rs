@@ -39,8 +39,9 @@ pub fn dead_backends(socket: &Path, limit: Duration) -> io::Result<Vec<String>> 
     let table = ask(socket, "@1 show stat -1 2 -1", limit)?;
     let mut rows = table.lines().map(|line| line.split(',').collect::<Vec<_>>());
     let status = rows.next().and_then(|header| header.iter().position(|name| *name == "status"));
-    let status =
-        status.ok_or_else(|| io::Error::other("HAProxy's statistics have no status column"))?;
+    let status = status.ok_or_else(|| {
+        io::Error::other("cannot check the backends: HAProxy's statistics have no status column")
+    })?;
     let dead = rows.filter(|row| row.get(status).is_some_and(|state| state.starts_with("DOWN")));
     Ok(dead.map(|row| row[0].to_owned()).collect())
 }

@@ -76,7 +76,9 @@ pub fn held() -> io::Result<Vec<Held>> {
             answers => return Ok(answers?.into_iter().filter_map(Held::read).collect()),
         }
     }
-    Err(io::Error::other("could not read the host's addresses: the list keeps changing"))
+    Err(io::Error::other(
+        "could not read the host's IP addresses: another process changed them during every attempt",
+    ))
 }
 
 /// Takes an address. That it is there already is no error.

@@ -92,7 +92,9 @@ pub fn check(call: &Call, own: &[IpAddr]) -> Result<(), Failure> {
         }
     }
     if call.integer("track_peer_wait")? == Some(0) {
-        return Err(Failure::configured("'track_peer_wait' is too short to receive a reply"));
+        return Err(Failure::configured(
+            "parameter 'track_peer_wait' is too short for the tracked host to reply; increase it",
+        ));
     }
     Ok(())
 }

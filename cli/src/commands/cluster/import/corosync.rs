@@ -130,7 +130,8 @@ impl Conf {
             if let Some(section) = line.strip_suffix('{') {
                 if open.len() >= 16 || section.len() > 255 {
                     return Err(format!(
-                        "line {number} exceeds the limit of 16 nested sections or 255 bytes per name"
+                        "corosync.conf cannot be read at line {number}: the limit is 16 nested sections, and 255 \
+                         bytes per name"
                     ));
                 }
                 open.push(section.trim());

@@ -37,7 +37,7 @@ const LEGACY_GRACE: Duration = Duration::from_millis(500);
 pub fn run(config: &Path) -> ExitCode {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     match runtime
-        .context("could not start the I/O runtime")
+        .context("could not initialise rotad's networking and timers")
         .and_then(|it| it.block_on(reload(config)))
     {
         Ok(()) => ExitCode::SUCCESS,
@@ -90,7 +90,7 @@ async fn reload(config: &Path) -> Result<()> {
     }
     wait_until_serving(&next.join("rota.sock"), pid)
         .await
-        .context("could not query the new daemon")
+        .context("could not get the status of the reloaded daemon")
         .map(drop)
 }
 

@@ -302,7 +302,9 @@ impl Step<'_> {
     fn remove_node(&mut self, node: NodeId) -> Result<(), Text> {
         let state = &mut *self.state;
         if state.view.members.contains_key(&node) || state.unclean.contains_key(&node) {
-            return Err("the node is online or unclean; stop or fence it first".into());
+            return Err(
+                "cannot remove a node that is online or unclean; stop or fence it first".into()
+            );
         }
         let member = state.roster.remove(&node).ok_or("there is no such node")?;
         state.ended.remove(&node);
