@@ -38,9 +38,10 @@ clients           full           pcs, crmsh, crm_mon, and a takeover from Pacema
 client-programs   full           exporters, Ansible, alert agents and Masakari
 browser-power-cut full           how soon the web UI and 'rota monitor' show a power cut
 bench             full           the benchmarks in tests/bench, and the planner's
-model             full           the instance model with three faults
+side-by-side      full           failover, latency, memory and CPU, compared with Pacemaker
+model             full           the models of instances and of remote nodes, with three faults
 seeds             full           the longer simulator runs of tests/sim/tests/seeds.rs
-sweep             full           7,000 simulator seeds
+sweep             full           7,000 simulator seeds, and 1,000 with remote nodes
 advisories        -              RustSec advisories (downloads the database)"
 
 # suites_in MODE: the names of the suites that a mode runs, in order.
@@ -132,6 +133,7 @@ suite_clippy() {
 
 suite_model() {
     ROTA_MODEL_FAULTS=3 cargo test --release --package rota-instance ::a_ -- --nocapture
+    ROTA_MODEL_FAULTS=3 cargo test --release --package rota-node remote_model:: -- --nocapture
 }
 
 suite_quick() { nextest --profile quick; }
@@ -305,7 +307,15 @@ suite_bench() {
         "cargo bench --workspace --bench plan"
 }
 
+suite_side_by_side() {
+    require_root
+    require_packages pacemaker corosync
+    require_pacemaker_remote
+    build_release
+    tests/bench/side-by-side rota pacemaker pacemaker-tuned
+}
+
 suite_sweep() {
     build_release
-    tests/sim/sweep
+    run_all tests/sim/sweep "${ROTA_BIN_DIR@Q}/rota-sim --remotes --minutes 3 --seeds 1000 --failures 100 --tail 0"
 }

@@ -155,3 +155,12 @@ require_pcp() {
     env -C "$scratch" apt-get download -qq pcp
     dpkg -x "$scratch"/pcp_*.deb "$ROTA_PCP"
 }
+
+# This package conflicts with pacemaker, so it is unpacked instead.
+require_pacemaker_remote() {
+    [ -z "${ROTA_PACEMAKER_REMOTE:-}" ] || return 0
+    export ROTA_PACEMAKER_REMOTE=$scratch/pacemaker-remote
+    apt_update
+    env -C "$scratch" apt-get download -qq pacemaker-remote
+    dpkg -x "$scratch"/pacemaker-remote_*.deb "$ROTA_PACEMAKER_REMOTE"
+}
