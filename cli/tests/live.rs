@@ -154,7 +154,7 @@ fn what_is_not_understood_is_not_done() {
         ("status query resource a is-state started", "resource 'a'"),
         ("cluster cib scope=resource", "not a valid scope"),
         ("cluster cib-push F scope=tags words", "cib-push FILE"),
-        ("cluster setup c n1 n2", "not among n1, n2"),
+        ("cluster setup c n1 n2", "not among the listed hosts (n1, n2)"),
         ("-f F stonith fence n1", "not a file"),
     ] {
         cluster.bad(words, why);

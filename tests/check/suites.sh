@@ -39,7 +39,7 @@ client-programs   full           exporters, Ansible, alert agents and Masakari
 browser-power-cut full           how soon the web UI and 'rota monitor' show a power cut
 bench             full           the benchmarks in tests/bench, and the planner's
 side-by-side      full           failover, latency, memory and CPU, compared with Pacemaker
-model             full           the models of instances and of remote nodes, with three faults
+model             full           the models of instances and of remote nodes, with up to three faults
 seeds             full           the longer simulator runs of tests/sim/tests/seeds.rs
 sweep             full           7,000 simulator seeds, and 1,000 with remote nodes
 advisories        -              RustSec advisories (downloads the database)"

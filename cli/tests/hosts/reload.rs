@@ -147,6 +147,6 @@ fn the_reload_command_fails_with_the_reason() {
     };
     fails("echo too old; exit 1", "too old");
     hosts.good("n1", "property set batch-limit=7");
-    fails("exit 0", "the new daemon: rotad exited");
+    fails("exit 0", "the reloaded daemon: rotad exited");
     fails("exit 0", "not running");
 }

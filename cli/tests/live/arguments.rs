@@ -54,7 +54,8 @@ fn init_and_join_can_be_repeated_with_if_needed() {
                 .good(&format!("{command} --node n1 --config etc --if-needed"))
                 .contains("Unchanged")
         );
-        cluster.bad(&format!("{command} --node n2 --config etc --if-needed"), "another node name");
+        cluster
+            .bad(&format!("{command} --node n2 --config etc --if-needed"), "the node name given");
     }
-    cluster.bad("cluster init shop --node n1 --config etc --if-needed", "another cluster");
+    cluster.bad("cluster init shop --node n1 --config etc --if-needed", "and the cluster");
 }

@@ -185,6 +185,7 @@ impl<'a> Upgrade<'a> {
             assert!(
                 !log.contains("diverged")
                     && !log.contains("not understood")
+                    && !log.contains("could not be decoded")
                     && !log.contains("message could not be decoded"),
                 "{log}"
             );

@@ -12,9 +12,9 @@ use stateright::{Checker, HasDiscoveries, Model};
 use fleet::{Fleet, Weakening};
 use log::{GUEST, HOST};
 
-fn check(service_on: usize) {
+fn check(service_on: usize, faults_max: u8) {
     let faults = std::env::var("ROTA_MODEL_FAULTS").map_or(1, |it| it.parse().expect("a number"));
-    let model = Fleet { service_on, faults, weakening: None };
+    let model = Fleet { service_on, faults: faults_max.min(faults), weakening: None };
     let checker = model.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
     checker.assert_properties();
     println!("{} states, depth {}", checker.unique_state_count(), checker.max_depth());
@@ -22,12 +22,13 @@ fn check(service_on: usize) {
 
 #[test]
 fn a_service_on_a_remote_host_is_never_active_twice() {
-    check(HOST);
+    check(HOST, u8::MAX);
 }
 
 #[test]
 fn slow_a_service_in_a_guest_of_a_remote_host_is_never_active_twice() {
-    check(GUEST);
+    // Two faults already give millions of states.
+    check(GUEST, 2);
 }
 
 #[test]
@@ -39,7 +40,7 @@ fn slow_weakening_any_rule_gives_a_counterexample() {
         (Weakening::RowsBeforeSession, HOST),
         (Weakening::FailedStopEndsGuest, GUEST),
     ] {
-        let model = Fleet { service_on, faults: 1, weakening: Some(weakening) };
+        let model = Fleet { service_on, faults: 2, weakening: Some(weakening) };
         let checker = model.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
         let found = checker.discoveries().into_iter().next();
         let (property, path) = found.unwrap_or_else(|| panic!("{weakening:?} is harmless"));
