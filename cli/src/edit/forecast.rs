@@ -70,7 +70,9 @@ impl Forecast {
         }
         let text = match self.is_brief {
             true => others.iter().map(|id| format!("{id}\n")).collect(),
-            false => shown(&plan, &context.cib.config, &after.config),
+            false => {
+                shown(&plan, &context.cib.config, &after.config) + &withheld_fencing(context.cib)
+            }
         };
         Ok(Outcome { text: outcome.text + &text, messages: outcome.messages, ..Outcome::default() })
     }
@@ -80,7 +82,19 @@ impl Forecast {
 pub fn consequences(cib: &Cib, config: &Config, now: WallTime) -> String {
     let options = Restraint::default().into_options(rota_settings::system_zone());
     let plan = rota_policy::plan(&Cib { config: config.clone(), ..cib.clone() }, now, &options);
-    shown(&plan, &cib.config, config)
+    shown(&plan, &cib.config, config) + &withheld_fencing(cib)
+}
+
+/// The DC decides from its network checks whether to fence a lost remote node, which no transition shows.
+fn withheld_fencing(cib: &Cib) -> String {
+    let remotes = cib.status.nodes.iter().filter(|state| state.is_enrolled_remote());
+    match remotes.filter(|state| state.join.as_deref() == Some("pending")).count() {
+        0 => String::new(),
+        lost => format!(
+            "Warning: this preview leaves out {lost} lost remote node(s) whose fencing is withheld. If the change \
+             lifts the reason that 'rota status' gives, they are fenced and their resources move.\n"
+        ),
+    }
 }
 
 /// When a Cib is looked at: a stored one as of the time when it was stored.

@@ -13,9 +13,11 @@ fn refusals(properties: &str, resources: &str) -> Vec<String> {
 
 #[test]
 fn limits_outside_their_range_are_refused() {
-    for (name, valid, invalid) in
-        [("remote-timeout", "3s", "0"), ("remote-max-lost", "100%", "150%")]
-    {
+    for (name, valid, invalid) in [
+        ("remote-timeout", "3s", "0"),
+        ("remote-fencing-rate", "0", "-1"),
+        ("remote-max-lost", "100%", "150%"),
+    ] {
         let with = |value| refusals(&format!("<nvpair id='p' name='{name}' value='{value}'/>"), "");
         assert_eq!((with(valid).len(), with(invalid).len()), (0, 1), "{name}");
     }
@@ -32,5 +34,5 @@ fn two_hosts_cannot_share_an_address_and_port() {
     };
     assert!(refusals("", &(host("r1", 3121) + &host("r2", 3122))).is_empty());
     let found = refusals("", &(host("r1", 3121) + &host("r2", 3121)));
-    assert!(found[0].contains("10.0.0.1, which r1 has too"), "{found:?}");
+    assert!(found[0].contains("10.0.0.1 with node r1"), "{found:?}");
 }

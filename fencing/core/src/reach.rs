@@ -3,6 +3,7 @@
 
 mod agenda;
 mod flaws;
+mod index;
 mod words;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 pub use agenda::{Turn, next_turn};
 pub use flaws::why_unused;
+use index::Index;
 
 use crate::device::{Device, DeviceId};
 use crate::executors::Executor;
@@ -70,8 +72,8 @@ pub fn judged(reply: Reply, target: &NodeName, heard: [Option<BootId>; 2]) -> Re
 /// Takes in what was found. A node tries a device for all nodes at once, so that what it found before
 /// at the same device is forgotten.
 pub fn learn(known: &mut Vec<Look>, news: Vec<Look>) {
-    known
-        .retain(|old| !news.iter().any(|new| (&old.node, &old.device) == (&new.node, &new.device)));
+    let replaced: BTreeSet<_> = news.iter().map(|new| (&new.node, &new.device)).collect();
+    known.retain(|old| !replaced.contains(&(&old.node, &old.device)));
     known.extend(news);
 }
 
@@ -137,16 +139,28 @@ impl Reach {
     }
 
     /// Like [`Reach::new`]. A witness can fence other nodes, but is a target only if fencing is configured for it.
-    pub fn with_witnesses(world: World<'_>, mut looks: Vec<Look>, witnesses: &[NodeName]) -> Self {
+    pub fn with_witnesses(world: World<'_>, looks: Vec<Look>, witnesses: &[NodeName]) -> Self {
+        Self::with_remotes(world, looks, witnesses, &[])
+    }
+
+    /// Like [`Reach::with_witnesses`]. Remote hosts are targets, and fence no other node.
+    pub fn with_remotes(
+        world: World<'_>,
+        mut looks: Vec<Look>,
+        witnesses: &[NodeName],
+        remotes: &[NodeName],
+    ) -> Self {
+        let targets: Vec<_> = world.nodes.iter().map(|node| &node.name).chain(remotes).collect();
+        let index = Index::new(world.devices, &targets);
         looks.retain(|look| {
             world.nodes.iter().any(|node| node.name == look.node)
-                && world.devices.iter().any(|device| device.id == look.device)
+                && index.get(&look.device).is_some()
         });
         let found = Found::new(&looks);
         let mut covers: Vec<Cover> =
-            world.nodes.iter().map(|node| cover(world, &found, &node.name)).collect();
+            targets.iter().map(|target| cover(world, &index, &found, target)).collect();
         covers.retain(|cover| cover.is_configured() || !witnesses.contains(&cover.target));
-        let subject = match covers.len() == world.nodes.len() {
+        let subject = match covers.len() == targets.len() {
             true => "every node",
             false => "every node that runs resources",
         };
@@ -243,8 +257,8 @@ impl<'a> Found<'a> {
 }
 
 /// Each entry is one way to fence the node: devices that all have to do it.
-fn ways(world: World<'_>, target: &NodeName) -> Vec<Vec<DeviceId>> {
-    let device = |id: &DeviceId| world.devices.iter().find(|device| device.id == *id);
+fn ways(world: World<'_>, index: &Index<'_>, target: &NodeName) -> Vec<Vec<DeviceId>> {
+    let device = |id: &DeviceId| index.get(id);
     let covers =
         |id: &DeviceId| device(id).is_some_and(|device| device.targets.plug(target).is_some());
     let fences = |id: &DeviceId| device(id).is_some_and(|device| device.fences(target));
@@ -253,15 +267,12 @@ fn ways(world: World<'_>, target: &NodeName) -> Vec<Vec<DeviceId>> {
             levels.retain(|level| level.iter().all(covers) && level.iter().any(fences));
             levels
         }
-        None => {
-            let ids = world.devices.iter().map(|device| device.id.clone());
-            ids.filter(fences).map(|id| vec![id]).collect()
-        }
+        None => index.fencing(target).iter().map(|device| vec![device.id.clone()]).collect(),
     }
 }
 
-fn cover(world: World<'_>, found: &Found<'_>, target: &NodeName) -> Cover {
-    let ways = ways(world, target);
+fn cover(world: World<'_>, index: &Index<'_>, found: &Found<'_>, target: &NodeName) -> Cover {
+    let ways = ways(world, index, target);
     let others = || world.nodes.iter().filter(|node| node.name != *target);
     let is_good =
         |node: &Executor, id: &DeviceId| matches!(found.of(node, id, target), Known::Good);
@@ -289,6 +300,6 @@ fn cover(world: World<'_>, found: &Found<'_>, target: &NodeName) -> Cover {
     }
     let reached = |id: &DeviceId| others().any(|node| is_good(node, id));
     let together = by.is_empty() && ways.iter().any(|way| way.iter().all(reached));
-    let flaws = flaws::of(world, target);
+    let flaws = flaws::of(world, index, target);
     Cover { target: target.clone(), devices, by, unasked, together, failures, flaws }
 }

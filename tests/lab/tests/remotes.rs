@@ -339,3 +339,32 @@ fn a_guest_is_recovered_with_its_parent() {
     runs_on("node1");
     wait_until("g1 is removed", SOON, || Ok(cluster.status(host)?["remotes"].is_null())).unwrap();
 }
+
+#[test]
+fn the_device_check_and_the_previews_cover_remote_nodes() {
+    if skipped() {
+        return;
+    }
+    let lab = Lab::up(5).unwrap();
+    let site = Site::new(&lab);
+    let check = |subject| site.cluster.run(site.host("node1"), &format!("stonith check {subject}"));
+    let found = check("node4").unwrap();
+    assert!(found.contains("node4 can be fenced by 3 others"), "{found}");
+    let refused = site.cluster.run(site.host("node1"), "property set remote-timeout=1s --dry-run");
+    assert!(refused.unwrap_err().to_string().contains("at least 3s"));
+
+    site.run("property set remote-fencing-rate=0");
+    site.host("node4").power_off().unwrap();
+    // Its BMC is right to report it as off, although the loss is not noticed yet.
+    let found = check("fence-node4").unwrap();
+    assert!(!found.contains("another host"), "{found}");
+    site.until("node4 is lost", || site.remote("node4")["state"] == "unclean");
+    let preview = site.run("property set remote-fencing-rate=30 --dry-run");
+    assert!(preview.contains("1 lost remote node"), "{preview}");
+    let why = site.run("resource why vip");
+    assert!(why.contains("node4 has no connection") && !why.contains("in maintenance"), "{why}");
+
+    site.run("stonith update fence-node5 ip=10.10.9.14 --force");
+    let found = check("node5").unwrap_err().to_string();
+    assert!(found.contains("controls another host") && found.contains("exit status: 2"), "{found}");
+}

@@ -94,18 +94,21 @@ pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
     place.provision(&settings, &authority, &identity, &LinkKey(link_key), &roster)?;
     out!("This host is node {} of cluster {}.", settings.node, settings.cluster);
     if request.witness && !reply.witness {
-        return Err(Error::Refused(format!(
-            "this host joined as a full node, not as a witness, because the cluster runs an older Rota without \
-             witness support. The daemon was not started. To keep resources off this host, run 'rota node standby \
-             {}' on an existing node before you start the cluster here. For a real witness, remove this host, \
-             upgrade the cluster, and join again",
-            settings.node
-        )));
+        return Err(joined_as_full_node(&settings.node));
     }
     if let Some(hint) = votes::even(votes::voters(roster.members.len())) {
         out!("{hint}");
     }
     if options.has("--no-start") { Ok(()) } else { start(place) }
+}
+
+fn joined_as_full_node(node: &impl std::fmt::Display) -> Error {
+    Error::Refused(format!(
+        "this host joined as a full node, not as a witness, because the cluster runs an older Rota without \
+             witness support. The daemon was not started. To keep resources off this host, run 'rota node standby \
+             {node}' on an existing node before you start the cluster here. For a real witness, remove this host, \
+             upgrade the cluster, and join again"
+    ))
 }
 
 /// Begins anew with the line on standard input: while a member is looked for, everybody on this host could

@@ -1,6 +1,6 @@
 //! `rota stonith check [DEVICE|NODE]`: whether each node could be fenced now, tried from each node.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
@@ -166,16 +166,17 @@ fn table(looks: &[Look]) -> String {
     let target =
         |look: &Look| look.target.as_ref().map_or("no node", |name| name.as_str()).to_owned();
     let nodes = ordered(looks.iter().map(|look| look.node.as_str()));
-    let rows = ordered(looks.iter().map(|look| (look.device.0.to_string(), target(look))));
+    let mut rows: BTreeMap<_, Vec<&Look>> = BTreeMap::new();
+    for look in looks {
+        rows.entry((look.device.0.to_string(), target(look))).or_default().push(look);
+    }
     let mut lines = vec![["device", "for"].map(str::to_owned).to_vec()];
     lines[0].extend(nodes.iter().map(|node| format!("from {node}")));
-    for (device, for_whom) in rows {
-        let mut line = vec![device.clone(), for_whom.clone()];
+    for ((device, host), results) in rows {
+        let mut line = vec![device, host];
         for node in &nodes {
-            let is_meant = |look: &&Look| {
-                look.node.as_str() == *node && look.device.0 == device && target(look) == for_whom
-            };
-            line.push(looks.iter().find(is_meant).map_or_else(|| "not tried".to_owned(), cell));
+            let result = results.iter().copied().find(|look| look.node.as_str() == *node);
+            line.push(result.map_or_else(|| "not tried".to_owned(), cell));
         }
         lines.push(line);
     }

@@ -37,7 +37,7 @@ pub(super) fn check(config: &Config, findings: &mut Findings) {
             if *owner != node.name {
                 not_built(
                     node.name.as_str(),
-                    &format!("the address {address}, which {owner} has too,"),
+                    &format!("sharing the address {address} with node {owner}"),
                 );
             }
         }
@@ -75,6 +75,9 @@ fn remote_limits(config: &Config, findings: &mut Findings) {
         };
         refuse("remote-timeout", &format!("at least {}s", remote::TIMEOUT_MIN_S), |value| {
             parse_duration(value).is_some_and(|it| it.as_secs() < remote::TIMEOUT_MIN_S)
+        });
+        refuse("remote-fencing-rate", "0 or more", |value| {
+            lenient_integer(value).is_some_and(|it| it < 0)
         });
         refuse("remote-max-lost", "a share from 0% to 100%", |value| {
             lenient_integer(value).is_some_and(|it| !(0..=100).contains(&it))

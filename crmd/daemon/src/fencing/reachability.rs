@@ -5,7 +5,7 @@
 //! ([`rota_fencing::reach::next_turn`]). Results are sent to all members outside the Raft log. The
 //! DC stops using a device that reports a running node as off.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -46,6 +46,12 @@ const LOSS_DETECTION_TIME: Duration = Duration::from_secs(2);
 /// How long to skip a node that could not run a check. It may run an older release.
 const SKIP_NODE_SECONDS: i64 = 600;
 
+/// How many devices are checked at once. Each check may be a process.
+const CONCURRENT_CHECKS: usize = 64;
+
+/// An outage of the BMC network must not fill the status with a warning for each remote node.
+const REMOTE_WARNINGS_MAX: usize = 5;
+
 /// Runs device checks and holds their results. Clones share state.
 #[derive(Clone)]
 pub struct DeviceChecker {
@@ -62,12 +68,18 @@ struct Setup {
     topology: Topology,
     nodes: Vec<Executor>,
     witnesses: Vec<NodeName>,
+    remotes: Vec<NodeName>,
 }
 
 impl Setup {
     fn of(sight: &Sight, now: WallTime) -> Self {
         let witnesses = sight.state.roster.values().filter(|it| sight.state.is_witness(it.id));
+        let remotes = sight
+            .state
+            .remotes()
+            .filter(|it| it.kind.parent().is_none() && sight.state.is_online(it.node.id));
         Self {
+            remotes: remotes.map(|it| it.node.name.clone()).collect(),
             devices: fences::devices(&sight.state, now, &sight.zone),
             topology: fences::topology(&sight.state),
             nodes: fences::executors(&sight.state),
@@ -76,7 +88,7 @@ impl Setup {
     }
 
     fn coverage(&self, results: Vec<Look>) -> reach::Reach {
-        reach::Reach::with_witnesses(self.world(), results, &self.witnesses)
+        reach::Reach::with_remotes(self.world(), results, &self.witnesses, &self.remotes)
     }
 
     fn world(&self) -> World<'_> {
@@ -90,7 +102,16 @@ pub fn warnings(sight: &Sight, looks: Vec<Look>, now: WallTime) -> Vec<Text> {
     let others = fences.nodes.len().saturating_sub(1);
     let reach = fences.coverage(looks);
     let covers = reach.covers.iter().filter(|cover| cover.is_configured());
-    covers.filter_map(|cover| cover.trouble(others)).collect()
+    let mut all = covers.filter_map(|cover| cover.trouble(others));
+    let mut warnings: Vec<Text> =
+        all.by_ref().take(fences.nodes.len() + REMOTE_WARNINGS_MAX).collect();
+    if let more @ 1.. = all.count() {
+        warnings.push(
+            format!("{more} more nodes have a fencing problem; 'rota stonith check' lists all")
+                .into(),
+        );
+    }
+    warnings
 }
 
 /// Encodes results for a peer.
@@ -225,19 +246,24 @@ impl DeviceChecker {
 
     /// Checks the devices concurrently, and the targets of each sequentially.
     async fn check_locally(&self, wanted: &[String]) -> Result<Vec<Look>, Status> {
-        let sight = self.sight().await?;
-        let mut tasks = JoinSet::new();
+        let sight = Arc::new(self.sight().await?);
+        let wanted: BTreeSet<&str> = wanted.iter().map(String::as_str).collect();
+        let (mut tasks, mut results) = (JoinSet::new(), Vec::new());
         for device in fences::devices(&sight.state, now().wall, &sight.zone) {
-            let is_wanted = wanted.is_empty() || wanted.iter().any(|id| *id == *device.id.0);
-            if is_wanted {
-                tasks.spawn(self.clone().check_device(sight.clone(), device));
+            if wanted.is_empty() || wanted.contains(&*device.id.0) {
+                tasks.spawn(self.clone().check_device(Arc::clone(&sight), device));
+            }
+            if tasks.len() == CONCURRENT_CHECKS
+                && let Some(ended) = tasks.join_next().await
+            {
+                results.push(ended.map_err(|error| Status::internal(error.to_string()))?);
             }
         }
-        Ok(tasks.join_all().await.into_iter().flatten().collect())
+        Ok(results.into_iter().chain(tasks.join_all().await).flatten().collect())
     }
 
-    async fn check_device(self, sight: Sight, device: Device) -> Vec<Look> {
-        let names = sight.state.roster.values().map(|member| &member.name);
+    async fn check_device(self, sight: Arc<Sight>, device: Device) -> Vec<Look> {
+        let names = sight.state.hosts().map(|host| &host.name);
         let mut targets: Vec<(Option<NodeName>, Text)> = names
             .filter_map(|name| Some((Some(name.clone()), device.targets.plug(name)?)))
             .collect();
@@ -281,13 +307,16 @@ impl DeviceChecker {
             let name = target.clone();
             self.inputs.query(move |node| {
                 let id = node.state().node_named(&name)?.id;
+                if node.state().remote(id).is_some() {
+                    return node.remote_boot(id);
+                }
                 let row = node.hearing().rows.get(&id).filter(|_| !node.is_quiet(id))?;
-                Some(row.incarnation.boot)
+                Some((row.incarnation.boot, LOSS_DETECTION_TIME))
             })
         };
-        let then = boot().await.flatten();
-        sleep(LOSS_DETECTION_TIME).await;
-        reach::judged(reply, target, [then, boot().await.flatten()])
+        let Some((then, detection_time)) = boot().await.flatten() else { return reply };
+        sleep(detection_time).await;
+        reach::judged(reply, target, [Some(then), boot().await.flatten().map(|(later, _)| later)])
     }
 
     /// Schedules checks while this node is the DC.
@@ -342,7 +371,8 @@ impl DeviceChecker {
         now: WallTime,
     ) {
         let looks = self.results();
-        since.retain(|id, _| devices.iter().any(|device| device.id == *id));
+        let ids: BTreeSet<_> = devices.iter().map(|device| &device.id).collect();
+        since.retain(|id, _| ids.contains(id));
         for device in devices {
             let is_tried = || looks.iter().any(|look| look.device == device.id);
             let when = match since.get(&device.id) {

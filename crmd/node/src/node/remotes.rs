@@ -1,10 +1,12 @@
 //! Connects the components for remote nodes to the log, the controller and the fencer.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
-use rota_executor::remote::{Downstream, PING_INTERVAL};
+use rota_cib::remote::MANAGEMENT;
+use rota_executor::remote::{Downstream, PING_INTERVAL, SILENCE};
 use rota_fencing::Event as FencerEvent;
-use rota_ids::{Moment, NodeId, NodeName};
+use rota_ids::{BootId, Moment, NodeId, NodeName};
 use rota_replica::LogStore;
 use rota_transition::AbortReason;
 
@@ -109,6 +111,14 @@ impl<S: LogStore> Node<S> {
         self.state
             .remote_named(name)
             .is_some_and(|it| supervisor.is_alive(it, &self.state, configured))
+    }
+
+    /// The boot of a remote node that has a session and answers this member, and how long the cluster
+    /// would need to notice its end.
+    pub fn remote_boot(&self, node: NodeId) -> Option<(BootId, Duration)> {
+        let answers = self.can_be_gateway() && !self.remotes.checks.is_failing(node, MANAGEMENT);
+        let session = self.state.incarnation_of(node).filter(|_| answers)?;
+        Some((session.boot, 2 * SILENCE + PING_INTERVAL * self.remotes.configured.timeout))
     }
 
     fn read_remote_configuration(&mut self, now: Now) {

@@ -30,7 +30,7 @@ pub(super) fn states(world: &Assignment<'_>, nid: Nid) -> Vec<Reason> {
             why: None,
         }];
     }
-    let mut states = Vec::new();
+    let (mut states, is_unreachable) = (Vec::new(), node.connects_itself() && node.pending);
     if world.presence[nid].unclean {
         states.push(NodeState::Unclean);
     } else if world.presence[nid].shutdown && world.presence[nid].online && !node.is_remote() {
@@ -38,14 +38,14 @@ pub(super) fn states(world: &Assignment<'_>, nid: Nid) -> Vec<Reason> {
     } else if !world.presence[nid].online && !node.pending {
         states.push(if node.is_remote() { NodeState::Unconnected } else { NodeState::Offline });
     } else if node.pending {
-        states.push(NodeState::Joining);
+        states.push(if is_unreachable { NodeState::Unconnected } else { NodeState::Joining });
     }
     if node.standby_by_failure {
         states.push(NodeState::StandbyByFailure);
     } else if node.standby {
         states.push(NodeState::Standby);
     }
-    if node.maintenance {
+    if node.maintenance && !is_unreachable {
         states.push(NodeState::Maintenance);
     }
     if states.is_empty() && !usable(world, nid) {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use rota_ids::{NodeName, WallTime};
 
 use super::{Look, World};
-use crate::device::{Device, DeviceId};
+use crate::device::DeviceId;
 use crate::limits::{CHECK_AFTER_CHANGE, CHECK_GOOD, CHECK_REFUSED, CHECK_SILENT};
 use crate::proof::Reply;
 
@@ -27,26 +27,21 @@ pub fn next_turn(
     since: &BTreeMap<DeviceId, WallTime>,
     now: WallTime,
 ) -> Option<Turn> {
+    let mut results: BTreeMap<_, Vec<&Look>> = BTreeMap::new();
+    looks.iter().for_each(|it| results.entry((&it.node, &it.device)).or_default().push(it));
     world.nodes.iter().find_map(|node| {
         let may = world.devices.iter().filter(|device| !node.barred.contains(&device.id));
         let due = may.filter(|device| {
             let since = since.get(&device.id).copied().unwrap_or(now);
-            is_due(device, &node.name, looks, since, now)
+            is_due(results.get(&(&node.name, &device.id)).map_or(&[], Vec::as_slice), since, now)
         });
         let devices: Vec<DeviceId> = due.map(|device| device.id.clone()).collect();
         (!devices.is_empty()).then(|| Turn { node: node.name.clone(), devices })
     })
 }
 
-fn is_due(
-    device: &Device,
-    node: &NodeName,
-    looks: &[Look],
-    since: WallTime,
-    now: WallTime,
-) -> bool {
-    let looks = looks.iter().filter(|look| look.node == *node && look.device == device.id);
-    let next = looks.map(|look| match look.at < since {
+fn is_due(looks: &[&Look], since: WallTime, now: WallTime) -> bool {
+    let next = looks.iter().map(|look| match look.at < since {
         true => since.0 + CHECK_AFTER_CHANGE,
         false => look.at.0 + pause(look),
     });

@@ -6,6 +6,7 @@ use crate::device::{Device, DeviceId, Targets};
 use crate::several::has_one_host;
 
 use super::World;
+use super::index::Index;
 
 /// Upstream agents of which it is known without their meta-data that an address is one host to them.
 const ARE_BOARDS: [&str; 2] = ["fence_ipmilan", "fence_idrac"];
@@ -16,7 +17,14 @@ const ADDRESS: [&str; 8] =
 
 /// Why a level of a node is never used, if it is not; `devices` are those that are enabled.
 pub fn why_unused(devices: &[Device], target: &NodeName, level: &[DeviceId]) -> Option<Text> {
-    let device = |id: &DeviceId| devices.iter().find(|device| device.id == *id);
+    unused(|id| devices.iter().find(|device| device.id == *id), target, level)
+}
+
+fn unused<'a>(
+    device: impl Fn(&DeviceId) -> Option<&'a Device>,
+    target: &NodeName,
+    level: &[DeviceId],
+) -> Option<Text> {
     let why = level.iter().find_map(|id| match device(id).map(|device| &device.targets) {
         None => Some(format!("{id} is disabled, or is not a fence device")),
         Some(Targets::Listed(None)) => None,
@@ -33,15 +41,11 @@ pub fn why_unused(devices: &[Device], target: &NodeName, level: &[DeviceId]) -> 
     )
 }
 
-pub(super) fn of(world: World<'_>, target: &NodeName) -> Vec<Text> {
+pub(super) fn of(world: World<'_>, index: &Index<'_>, target: &NodeName) -> Vec<Text> {
     let levels = world.topology.levels_of(target).unwrap_or_default();
-    let unused = levels.iter().filter_map(|level| why_unused(world.devices, target, level));
-    let boards = || world.devices.iter().filter_map(|device| Some((device, board(device)?)));
-    let twins = boards().filter(|(own, _)| own.fences(target)).filter_map(|(own, address)| {
-        let is_for_another = |other: &Device| {
-            !other.fences(target) && world.nodes.iter().any(|node| other.fences(&node.name))
-        };
-        let (twin, _) = boards().find(|(other, at)| *at == address && is_for_another(other))?;
+    let unused = levels.iter().filter_map(|level| unused(|id| index.get(id), target, level));
+    let twins = index.fencing(target).into_iter().filter_map(|own| {
+        let twin = index.twin(own, target)?;
         Some(Text::from(format!(
             "{} is configured for {target} but has the address of {}: one of them would power off the wrong host",
             own.id, twin.id
@@ -50,8 +54,11 @@ pub(super) fn of(world: World<'_>, target: &NodeName) -> Vec<Text> {
     unused.chain(twins).collect()
 }
 
+/// The values of [`ADDRESS`].
+pub(super) type Address<'a> = Vec<Option<&'a str>>;
+
 /// The address of a device that has one host.
-fn board(device: &Device) -> Option<Vec<Option<&str>>> {
+pub(super) fn board(device: &Device) -> Option<Address<'_>> {
     let given = |name: &str| {
         device.params.iter().find(|(known, _)| *known == name).map(|(_, value)| value.as_str())
     };
