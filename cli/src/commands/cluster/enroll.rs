@@ -390,6 +390,6 @@ mod tests {
         let why = newcomers(&["n1", "transport", "knet"])
             .expect_err("options are not supported")
             .to_string();
-        assert!(why.contains("several addr="), "nobody relies on a network that is not: {why}");
+        assert!(why.contains("several addr="), "the error must say how to add links: {why}");
     }
 }

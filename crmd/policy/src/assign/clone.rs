@@ -223,8 +223,8 @@ fn one(
     chosen
 }
 
-/// The places that instances take up which are blocked where they failed: whoever started another
-/// one there would touch what waits for an administrator. (`crm_simulate` starts it.)
+/// The failed and blocked instances, with their nodes. Starting another instance on such a node would
+/// disturb the one that waits for an administrator. (`crm_simulate` starts it.)
 fn stuck_places(world: &Assignment<'_>, owner: Rid) -> Vec<(Rid, Nid)> {
     let mut all = Vec::new();
     for &other in &world.rscs[owner].children {
