@@ -279,6 +279,7 @@ impl Executor {
     }
 
     fn begin(&mut self, now: Now, instance: &Text, intent: Intent) {
+        let is_withdrawn = intent.is_withdrawn();
         let Intent { op, definition, payload: order, .. } = intent;
         let run = self.next_run();
         let Some(slot) = self.slots.get_mut(instance) else { return };
@@ -286,7 +287,7 @@ impl Executor {
         // The node has stopped the instance without quorum since this was logged.
         let is_obsolete = slot.row.presumed == Role::Stopped
             && matches!(op, Op::Promote | Op::Demote | Op::Reload | Op::MigrateTo(_));
-        if is_obsolete || activates && self.permit == Permit::DeclineActivations {
+        if is_withdrawn || is_obsolete || activates && self.permit == Permit::DeclineActivations {
             return self.report(instance, &order, None, true);
         }
         if activates && self.permit == Permit::DeferActivations {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use rota_ids::{NodeId, Text};
 use serde::{Deserialize, Serialize};
 
-use crate::instance::{Event, Instance, Migration};
+use crate::instance::{Event, Instance, Migration, ProbeCause};
 use crate::operation::Op;
 
 /// Identifies an instance.
@@ -56,11 +56,22 @@ impl<D: Clone + PartialEq, P> Instances<D, P> {
     }
 
     /// Removes an instance whose host is known to have been powered off, or that an administrator
-    /// has released. Returns the target of its migration if that changed too.
+    /// has released. Returns the other end of its migration if that changed too.
     pub fn remove(&mut self, key: &Key) -> Option<Key> {
-        let outbound = self.outbound(key);
+        let (source, outbound) = (self.withdraw_delivery(key), self.outbound(key));
         self.rows.remove(key);
-        self.release_target(key, outbound?.0, false)
+        source.or_else(|| self.release_target(key, outbound?.0, false))
+    }
+
+    /// Keeps a pending migration to this instance from beginning, because its node is lost or off.
+    /// The host may boot and accept the instance without ever joining. Returns the source.
+    pub fn withdraw_delivery(&mut self, target: &Key) -> Option<Key> {
+        let Some(Migration::Receiving(node)) = self.rows.get(target)?.migration else {
+            return None;
+        };
+        let source = target.on(node);
+        self.rows.get_mut(&source)?.step(Event::Invalidated(ProbeCause::Unknown));
+        Some(source)
     }
 
     /// A host has joined after a reboot. A migration that is still pending can reach its new boot.

@@ -166,6 +166,14 @@ pub struct Intent<D, P> {
     pub payload: P,
 }
 
+impl<D, P> Intent<D, P> {
+    /// Whether the executor must decline it, unless it has already begun. The table may no longer
+    /// track the target of a stale migration.
+    pub const fn is_withdrawn(&self) -> bool {
+        self.is_stale && matches!(self.op, Op::MigrateTo(_))
+    }
+}
+
 /// How an operation ended.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Outcome<D> {

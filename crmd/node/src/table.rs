@@ -294,6 +294,15 @@ impl Table {
         }
     }
 
+    /// The node has become unreachable, so no migration to it may begin.
+    pub(crate) fn lost(&mut self, node: NodeId) {
+        let receiving = self.rows_on(node).filter(|(_, row)| row.is_receiving());
+        for key in receiving.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
+            let source = self.resource_mut(&key).instances.withdraw_delivery(&key);
+            self.changed.extend(source);
+        }
+    }
+
     pub(crate) fn powered_off(&mut self, node: NodeId) {
         self.hosts.remove(&node);
         self.keys_on(node).iter().for_each(|key| self.remove(key));

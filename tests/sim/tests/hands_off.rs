@@ -90,7 +90,7 @@ fn what_is_edited_while_nobody_may_restart_it_is_watched_as_it_runs() {
     manage(&mut world, false);
     world.administer(Deed::Edit(0));
     world.run_for(10 * SECOND);
-    assert_eq!(told(&world, since, "FAILS db_monitor"), 0, "{}", tail(&world));
+    assert_eq!(told(&world, since, "had an unexpected result"), 0, "{}", tail(&world));
     manage(&mut world, true);
     let is_anew = |w: &World| w.hosts[host].run.services.editions.get("db") == Some(&"2".into());
     until(&mut world, 10 * SECOND, "it is not restarted", is_anew);

@@ -41,11 +41,15 @@ struct Run {
     op: Op,
     definitions: Vec<Definition>,
     probe: Option<Probe<Definition>>,
+    is_declined: bool,
+    /// A migration that began after the target was fenced. The target may have booted without joining.
+    began_after_fencing: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Hash)]
 enum Report {
     Of(IntentId, Outcome<Definition>),
+    Declined(IntentId),
     StoppedAlone,
 }
 
@@ -174,6 +178,7 @@ impl Cluster {
     }
 
     fn begin(&self, state: &mut State, host: usize) -> Option<()> {
+        let is_peer_fenced = state.hosts[1 - host].presence == Presence::Off;
         let (own, row) = (&mut state.hosts[host], state.table.rows.get(&key(host))?);
         (own.presence == Presence::Member && own.run.is_none() && own.reports.is_empty())
             .then_some(())?;
@@ -194,7 +199,15 @@ impl Cluster {
             Op::Start => intent.definition.into_iter().collect(),
             _ => row.definitions,
         };
-        own.run = Some(Run { id: intent.id, op: intent.op, definitions, probe });
+        own.run = Some(Run {
+            id: intent.id,
+            op: intent.op,
+            definitions,
+            probe,
+            is_declined: intent.is_withdrawn()
+                && self.weakening != Some(Weakening::LateMigrationRuns),
+            began_after_fencing: is_peer_fenced && matches!(intent.op, Op::MigrateTo(_)),
+        });
         Some(())
     }
 
@@ -202,6 +215,7 @@ impl Cluster {
         (state.hosts[host].presence == Presence::Member).then_some(())?;
         let event = match report {
             Report::Of(id, outcome) => Event::Reported(id, outcome),
+            Report::Declined(id) => Event::Abandoned(id),
             Report::StoppedAlone => Event::RanAlone(Op::Stop, OcfCode::Success),
         };
         self.step(state, host, event);
@@ -333,7 +347,13 @@ impl Cluster {
 impl State {
     /// The agent runs. With `failure` it returns an error, after its effect if that is true.
     fn finish(&mut self, host: usize, failure: Option<bool>) -> Option<()> {
-        let Run { id, op, definitions, probe } = self.hosts[host].run.take()?;
+        let Run { id, op, definitions, probe, is_declined, began_after_fencing } =
+            self.hosts[host].run.take()?;
+        if is_declined {
+            self.hosts[host].reports.push(Report::Declined(id));
+            return Some(());
+        }
+        let is_peer_up = began_after_fencing || self.hosts[1 - host].presence != Presence::Off;
         let or_error = |code| if failure.is_some() { OcfCode::Error } else { code };
         let outcome = match probe {
             Some(mut probe) => loop {
@@ -346,14 +366,19 @@ impl State {
                 }
             },
             None if failure == Some(false) => OcfCode::Error.into(),
-            None => or_error(self.take_effect(host, op, &definitions)).into(),
+            None => or_error(self.take_effect(host, op, &definitions, is_peer_up)).into(),
         };
         self.hosts[host].reports.push(Report::Of(id, outcome));
         Some(())
     }
 
-    fn take_effect(&mut self, host: usize, op: Op, definitions: &[Definition]) -> OcfCode {
-        let is_peer_up = self.hosts[1 - host].presence != Presence::Off;
+    fn take_effect(
+        &mut self,
+        host: usize,
+        op: Op,
+        definitions: &[Definition],
+        is_peer_up: bool,
+    ) -> OcfCode {
         let copies = &mut self.hosts[host].copies;
         let first = definitions.first().copied().map(usize::from);
         match (op, first) {
@@ -380,7 +405,7 @@ impl State {
                 row.pending.iter_mut().chain(row.monitors.iter_mut().map(|it| &mut it.intent))
             });
             let reported = host.reports.iter_mut().filter_map(|report| match report {
-                Report::Of(id, _) => Some(id),
+                Report::Of(id, _) | Report::Declined(id) => Some(id),
                 Report::StoppedAlone => None,
             });
             let running = host.run.iter_mut().map(|run| &mut run.id);
@@ -464,12 +489,14 @@ impl Model for Cluster {
         if state.faults > 0 {
             actions.extend([Fault::Refresh, Fault::Edit, Fault::Delete].map(Action::Fault));
         }
+        let is_target = |host| state.table.rows.get(&key(host)).is_some_and(Instance::is_receiving);
         for action in actions {
             let early: &[[bool; 2]] = match action {
                 Action::Fault(Fault::Refresh | Fault::SwitchByHand(_)) => {
                     &[[true, false], [false, true], [true; 2]]
                 }
                 Action::Dispatch(host, Op::MigrateTo(_)) => &[[host == 1, host == 0]],
+                Action::Fault(Fault::Fence(host)) if is_target(host) => &[[host == 1, host == 0]],
                 _ => &[],
             };
             steps.extend(early.iter().chain([&[false; 2]]).map(|early| Step(*early, action)));

@@ -28,12 +28,13 @@ pub enum Weakening {
     TargetIsNotMarked,
     RunDuringDelivery,
     RebootEndsDelivery,
+    LateMigrationRuns,
     StopConfiguredOnly,
     ProbeConfiguredOnly,
 }
 
 impl Weakening {
-    pub const ALL: [(Self, Kind); 24] = [
+    pub const ALL: [(Self, Kind); 25] = [
         (Self::NoActiveLimit, Kind::Migratable),
         (Self::NoPromotedLimit, Kind::Promotable),
         (Self::NoProbeBeforeActivation, Kind::Migratable),
@@ -56,6 +57,7 @@ impl Weakening {
         (Self::TargetIsNotMarked, Kind::Migratable),
         (Self::RunDuringDelivery, Kind::Migratable),
         (Self::RebootEndsDelivery, Kind::Migratable),
+        (Self::LateMigrationRuns, Kind::Migratable),
         (Self::StopConfiguredOnly, Kind::Migratable),
         (Self::ProbeConfiguredOnly, Kind::Migratable),
     ];

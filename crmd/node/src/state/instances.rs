@@ -34,9 +34,10 @@ impl ClusterState {
         let Request { key, intent, limits } = request;
         // A daemon that has not registered may be about to ask for probes.
         let unregistered = self.unregistered().find(|node| limits.probed_on.contains(node));
-        let verdict = match unregistered.filter(|_| intent.op.activates()) {
-            Some(node) => Err(Refusal::NotProbed(node)),
-            None => self.table().ok_or(INACTIVE)?.admit(key, intent.op, limits),
+        let verdict = match (unregistered.filter(|_| intent.op.activates()), intent.op) {
+            (Some(node), _) => Err(Refusal::NotProbed(node)),
+            (_, Op::MigrateTo(target)) if self.is_lost(target) => Err(Refusal::WrongState(target)),
+            _ => self.table().ok_or(INACTIVE)?.admit(key, intent.op, limits),
         };
         verdict.map_err(|refusal| self.describe(refusal))?;
         self.table_mut()?.enqueue(key, intent.clone());

@@ -82,6 +82,9 @@ impl ClusterState {
         }
         let mut record = self.nodes.remove(&node).unwrap_or_else(|| self.legacy_record(node));
         record.step(event, at);
+        if matches!(event, NodeEvent::Lost(_)) {
+            self.update_table(|table| table.lost(node));
+        }
         self.set_record(node, record);
     }
 

@@ -212,3 +212,25 @@ fn the_target_is_probed_when_a_failed_stop_on_the_source_expires() {
         s.until_ended(N1, "vm", if s.is_legacy() { "stop" } else { "probe" })
     });
 }
+
+#[test]
+fn a_delayed_migration_does_not_begin_after_its_target_was_fenced() {
+    check_at(rota_node::level::LEVEL, &Setup { hosts: 5, ..with(vm()) }, |s| {
+        s.net.migrates_apart = true;
+        s.place("vm", N2)?;
+        s.hosts[N2].card = Mood::Refusing;
+        s.pause(N2, 50 * SECOND);
+        s.prefer("vm", N3);
+        s.until_requested("vm_migrate_to_0")?;
+        s.run_for(100 * MS);
+        s.isolate(N3);
+        s.until(|s| !s.is_on(N3))?;
+        // The target has booted and accepts migrations, but cannot join.
+        s.until(|s| s.hosts[N3].daemon.is_some())?;
+        require(s.now < s.hosts[N2].paused_until && s.active("vm") == [N2])?;
+        s.until(|s| s.is_member(N2))?;
+        s.run_for(20 * SECOND);
+        s.assert_soon(|s| s.active("vm").len() == 1 && s.active("vm") != [N3]);
+        Ok(())
+    });
+}
