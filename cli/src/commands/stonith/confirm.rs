@@ -39,6 +39,9 @@ pub fn confirm(words: &Words<'_>) -> Result<(), Error> {
         looks.iter().for_each(|look| out!("{}", line(look)));
         if let Some(now) = report.fencing_now.iter().find(|now| now.target.as_str() == node) {
             out!("fencing status: {}", now.phase);
+            if looks.is_empty() {
+                out!("warning: no fence device was queried, so {node} may still be powered on");
+            }
         }
         if let Some(look) = looks.iter().find(|look| look.reply == Reply::On) {
             return Err(Error::Refused(format!(
