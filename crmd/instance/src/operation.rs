@@ -167,8 +167,8 @@ pub struct Intent<D, P> {
 }
 
 impl<D, P> Intent<D, P> {
-    /// Whether the executor must decline it, unless it has already begun. The table may no longer
-    /// track the target of a stale migration.
+    /// Whether the executor must not begin this operation. A stale `migrate_to` could deliver the
+    /// instance to a fenced node, which the table considers off.
     pub const fn is_withdrawn(&self) -> bool {
         self.is_stale && matches!(self.op, Op::MigrateTo(_))
     }
