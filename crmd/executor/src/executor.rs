@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use rota_ids::{Incarnation, Moment, NodeName, Text, WallTime};
+use rota_ids::{Incarnation, Moment, NodeName, Term, Text, ViewId, WallTime};
 use rota_instance::{OcfCode, Op, Role};
 use rota_transition::ResourceOp;
 
@@ -76,6 +76,8 @@ pub struct Executor {
     calls: BTreeMap<RunId, Call>,
     last_run: RunId,
     permit: Permit,
+    /// Activations with an older token have expired.
+    current: Token,
     /// Instances that may be able to proceed.
     changed: BTreeSet<Text>,
     wakeups: BTreeSet<(Moment, Text)>,
@@ -94,6 +96,7 @@ impl Executor {
             calls: BTreeMap::new(),
             last_run,
             permit: Permit::Nothing,
+            current: Token::default(),
             changed: BTreeSet::new(),
             wakeups: BTreeSet::new(),
             outputs: Vec::new(),
@@ -131,6 +134,12 @@ impl Executor {
         self.slots.values_mut().for_each(|slot| slot.row = Instance::default());
         self.changed.extend(self.slots.keys().cloned());
         rows.for_each(|(instance, row)| self.follow(instance, Some(row)));
+    }
+
+    /// Declines the activations that were requested in an earlier Raft term or membership and have not
+    /// begun. What they are ordered after may have been stopped since, so the DC schedules them again.
+    pub fn expire_before(&mut self, term: Term, view: ViewId) {
+        self.current = Token { term, view, transition: 0 };
     }
 
     /// Numbers later reports above this one.
@@ -287,7 +296,10 @@ impl Executor {
         // The node has stopped the instance without quorum since this was logged.
         let is_obsolete = slot.row.presumed == Role::Stopped
             && matches!(op, Op::Promote | Op::Demote | Op::Reload | Op::MigrateTo(_));
-        if is_withdrawn || is_obsolete || activates && self.permit == Permit::DeclineActivations {
+        // A migration that has delivered its instance is completed.
+        let has_expired = order.token < self.current && !matches!(op, Op::MigrateFrom(_));
+        let is_declined = activates && (has_expired || self.permit == Permit::DeclineActivations);
+        if is_withdrawn || is_obsolete || is_declined {
             return self.report(instance, &order, None, true);
         }
         if activates && self.permit == Permit::DeferActivations {

@@ -152,7 +152,8 @@ impl RemoteNode {
                 self.epoch = epoch;
                 self.greet();
             }
-            Downstream::Accepted { epoch, sequence, rows } => {
+            Downstream::Accepted { epoch, current: (term, view), sequence, rows } => {
+                self.executor.expire_before(term, view);
                 self.executor.follow_all(rows.iter().map(|(name, row)| (name, row)));
                 self.executor.continue_after(sequence);
                 self.attach(epoch);

@@ -1,14 +1,17 @@
 //! Remote and guest nodes.
 
+use rota_cib::change::{Change, Configure, Edit, List};
 use rota_node::remotes::Response;
+use rota_sim::agents::Trick;
+use rota_sim::client::Step;
 use rota_sim::clock::{MS, SECOND};
 use rota_sim::pieces::{Kind, Piece};
 use rota_sim::remotes::{self, Fleet};
 use rota_sim::run::Plan;
 use rota_sim::setup::Setup;
-use rota_sim::world::World;
+use rota_sim::world::{What, World};
 
-use crate::common::{cut_off, fine, stands, tail, until};
+use crate::common::{constrain, cut_off, fine, stands, tail, until};
 
 fn cluster_with(fleet: Fleet, fences: bool) -> World {
     let mut world = stands(Setup {
@@ -73,6 +76,45 @@ fn an_outage_of_all_members_resets_no_remote_node() {
     is_harmless(&mut world, |w| (0..3).for_each(|place| cut_off(w, place, true)));
     is_harmless(&mut world, |w| (0..3).for_each(|place| cut_off(w, place, false)));
     assert_eq!(world.remotes_unsettled(), None);
+}
+
+#[test]
+fn a_start_that_waited_for_quorum_follows_its_order_constraint() {
+    let mut world = cluster_with(two_hosts(), true);
+    constrain(
+        &mut world,
+        "<rsc_order id='order' first='vip' then='svc1'/>\
+         <rsc_location id='ban' rsc='svc1'><rule id='ban-rule' score='-INFINITY'>\
+         <expression id='ban-all' attribute='#uname' operation='defined'/></rule></rsc_location>",
+    );
+    let dc = world.leaders()[0].0;
+    let (stays, leaves) = ((dc + 1) % 3, (dc + 2) % 3);
+    world.later(0, What::Client(Step::Leave(leaves)));
+    world.run_for(20 * SECOND);
+    assert!(world.holders("svc1").is_empty() && world.hosts[leaves].departed);
+
+    let edits = vec![Edit::Remove { list: List::Constraints, id: "ban".into() }];
+    world.change(Change::Configure(Configure { edits, ..Configure::default() }));
+    while !world.scheduled().any(|what| matches!(what, What::Planned(..))) {
+        world.run_for(MS / 10);
+    }
+    cut_off(&mut world, stays, true);
+    world.run_for(15 * SECOND);
+    assert!(world.active("vip").is_empty() && world.holders("svc1").is_empty());
+
+    (0..3).for_each(|place| world.trick(place, "vip", "start", Trick::Slow));
+    cut_off(&mut world, stays, false);
+    until(&mut world, 15 * SECOND, "vip did not start", |w| !w.active("vip").is_empty());
+    let starts = |w: &World| {
+        w.hosts.iter().any(|host| {
+            host.run.services.runs.values().any(|run| run.op.key.to_string() == "vip_start_0")
+        })
+    };
+    while starts(&world) {
+        assert!(world.holders("svc1").is_empty(), "{}", tail(&world));
+        world.run_for(10 * MS);
+    }
+    until(&mut world, 15 * SECOND, "svc1 did not start", |w| !w.holders("svc1").is_empty());
 }
 
 #[test]

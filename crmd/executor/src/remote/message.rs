@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rota_ids::{Incarnation, NodeId, Text};
+use rota_ids::{Incarnation, NodeId, Term, Text, ViewId};
 use rota_instance::ProbeCause;
 use serde::{Deserialize, Serialize};
 
@@ -62,6 +62,9 @@ pub enum Downstream {
     Accepted {
         /// The session's epoch.
         epoch: u64,
+        /// The gateway's Raft term and membership; see [`crate::Executor::expire_before`].
+        #[serde(default)]
+        current: (Term, ViewId),
         /// The highest report number in the table.
         sequence: i64,
         /// All rows of the node.

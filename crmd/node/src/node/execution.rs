@@ -86,6 +86,7 @@ impl<S: LogStore> Node<S> {
     pub(super) fn run_executor(&mut self, now: Now) {
         let permit = self.permit(now);
         let Some(executor) = self.execution.executor_mut() else { return };
+        executor.expire_before(self.replica.term(), self.state.view.id);
         let connections = &mut self.remotes.connections;
         for (run, outcome) in connections.take_ended(now, &self.state) {
             executor.call_ended(now, run, outcome);

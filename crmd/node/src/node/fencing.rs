@@ -138,17 +138,24 @@ impl<S: LogStore> Node<S> {
         self.fence_with(now, request);
     }
 
-    /// Whoever is heard under another boot than the one that was to end is not shot for it: the
-    /// old life is over.
-    pub(super) fn is_reborn(&self, request: &Request) -> Option<Verdict> {
+    /// The incarnation that proves that the boot which a request names has ended.
+    ///
+    /// Boot IDs have no order, and this node's last heartbeat from the target may be older than the
+    /// request. Heartbeats therefore count only against the latest boot in the log.
+    fn later_boot(&self, request: &Request) -> Option<Incarnation> {
         let node = self.state.node_named(&request.target)?.id;
-        let own = (node == self.config.me).then_some(self.config.life);
-        // Also while it has yet to prove that it stays: its heartbeats are of now.
-        let seen = own.or_else(|| self.neighbours.audible_life_of(node))?;
-        if request.incarnation.is_some_and(|old| !seen.boot.ends(old.boot)) {
-            return None;
-        }
-        let proof = rota_fencing::Proof::NewBoot { seen };
+        let is_own = node == self.config.me;
+        let seen = if is_own { self.config.life } else { self.neighbours.audible_life_of(node)? };
+        let Some(meant) = request.incarnation else { return Some(seen) };
+        let is_logged = self.life_of(&request.target).is_some_and(|it| it.boot == meant.boot);
+        let is_later = !self.state.has_ended(node, seen.boot)
+            && (is_logged || self.state.has_ended(node, meant.boot));
+        (seen.boot.ends(meant.boot) && (is_own || is_later)).then_some(seen)
+    }
+
+    /// The verdict on a target that has rebooted, and so needs no fencing.
+    fn reboot_verdict(&self, request: &Request) -> Option<Verdict> {
+        let proof = rota_fencing::Proof::NewBoot { seen: self.later_boot(request)? };
         let (target, incarnation) = (request.target.clone(), request.incarnation);
         request.wish.needs_off().then_some(Verdict::new(target, incarnation, proof))
     }
@@ -157,7 +164,7 @@ impl<S: LogStore> Node<S> {
         if self.controller.is_none() {
             return;
         }
-        if let Some(verdict) = self.is_reborn(&request) {
+        if let Some(verdict) = self.reboot_verdict(&request) {
             return self.proposals.submit(now, Entry::Verdict(verdict), Purpose::Plain);
         }
         // Whoever reads "is to be fenced" thinks of something else than of switching a host on.
@@ -235,14 +242,18 @@ impl<S: LogStore> Node<S> {
         self.fencer_step(now, rota_fencing::Event::Heard { nodes, copies });
     }
 
-    /// Whoever has booted meanwhile is not shot for its old life. (It was, while it was on probation: its delay had ended,
-    /// or its device was tried again.)
+    /// Ends the jobs whose targets have rebooted, without waiting for them to rejoin.
     fn tell_fencer_of_new_boots(&mut self, now: Now) {
         let back = self.fencing.fencer.jobs().filter_map(|job| {
             let (target, meant) = (job.target.clone(), self.life_of(job.target)?);
-            let incarnation =
-                self.neighbours.audible_life_of(self.state.node_named(&target)?.id)?;
-            incarnation.boot.ends(meant.boot).then_some((target, incarnation))
+            let seen = self.neighbours.audible_life_of(self.state.node_named(&target)?.id)?;
+            // The fencer completes every request for another boot.
+            let is_proven = |request: &&Request| {
+                request.incarnation.is_none_or(|it| it.boot == seen.boot)
+                    || self.later_boot(request).is_some()
+            };
+            (seen.boot.ends(meant.boot) && job.requests.iter().all(is_proven))
+                .then_some((target, seen))
         });
         for (target, incarnation) in back.collect::<Vec<_>>() {
             self.fencer_step(now, rota_fencing::Event::Reborn { target, incarnation });

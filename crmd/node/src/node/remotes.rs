@@ -220,7 +220,8 @@ impl<S: LogStore> Node<S> {
     }
 
     pub(super) fn sessions_committed(&mut self, now: Now) {
-        self.with_gateway(now, Gateway::settle);
+        let term = self.replica.term();
+        self.with_gateway(now, |gateway, context| gateway.settle(term, context));
     }
 
     pub(super) fn review_session(&mut self, now: Now, node: NodeId) {

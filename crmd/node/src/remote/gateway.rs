@@ -10,7 +10,7 @@ use rota_cib::remote::{Kind, MANAGEMENT};
 use rota_executor::Report;
 use rota_executor::remote::{Directory, Downstream, Hello, SILENCE, Upstream};
 use rota_fencing::lifecycle::NodeState;
-use rota_ids::{Incarnation, Moment, NodeId, Text};
+use rota_ids::{Incarnation, Moment, NodeId, Term, Text};
 
 use super::checks::Checks;
 use super::configured::Configured;
@@ -138,7 +138,8 @@ impl Gateway {
     }
 
     /// Answers the nodes of the committed batch.
-    pub fn settle(&mut self, context: &mut Context<'_>) {
+    pub fn settle(&mut self, term: Term, context: &mut Context<'_>) {
+        let current = (term, context.state.view.id);
         for (node, stream) in &mut self.streams {
             let Stage::Proposed(daemon, epoch) = stream.stage else { continue };
             stream.stage = Stage::Greeting;
@@ -154,7 +155,7 @@ impl Gateway {
                 table.map(|table| table.records(&Key { node: *node, name: name.clone() }).sequence)
             };
             let sequence = rows.iter().filter_map(|(name, _)| sequence(name)).max().unwrap_or(0);
-            send(stream.id, Downstream::Accepted { epoch, sequence, rows }, context);
+            send(stream.id, Downstream::Accepted { epoch, current, sequence, rows }, context);
             let directory = Directory::default();
             let mut session =
                 Session { daemon, epoch, directory, uncommitted: 0, is_leaving: false };

@@ -281,3 +281,23 @@ fn a_node_is_powered_on_although_it_shut_down_before_its_bmc_acted() {
         Ok(())
     });
 }
+
+#[test]
+fn a_heartbeat_of_an_earlier_boot_does_not_confirm_the_fencing_of_a_later_one() {
+    check(&with(db()), |s| {
+        s.shut_down(N3)?;
+        s.until_idle()?;
+        s.command(Step::Fence(N2));
+        s.until_power_off_sent(N2)?;
+        s.pause(N1, 12 * SECOND);
+        s.until(|s| !s.is_on(N2))?;
+        s.power_on(N2, 3 * SECOND);
+        s.run_for(8 * SECOND);
+        require(s.hosts[N2].daemon.is_some())?;
+        // Only n2 can take the request, and names its own boot in it.
+        s.command(Step::SwitchOff(N2));
+        s.until(|s| s.client.done.contains(&Step::SwitchOff(N2)))?;
+        s.assert_soon(|s| !s.is_on(N2));
+        Ok(())
+    });
+}

@@ -190,3 +190,53 @@ fn a_node_that_was_given_up_ignores_the_requests_queued_during_its_hang() {
         Ok(())
     });
 }
+
+/// Fails unless the next start of `app` on this host follows a start of `db`.
+fn assert_app_starts_after_db(s: &mut Scenario, host: usize) {
+    s.assert_soon(|s| s.is_running(host, "app", "start"));
+    if s.active("db").is_empty() || s.is_running(host, "db", "start") {
+        s.violated("app starts before db");
+    }
+}
+
+#[test]
+fn a_start_that_is_committed_only_when_quorum_returns_is_scheduled_again() {
+    check(&db_and_app(), |s| {
+        s.shut_down(N3)?;
+        s.place("db", N1)?;
+        s.place("app", N1)?;
+        s.administer(Deed::Disable(1, true));
+        s.until(|s| s.active("app").is_empty())?;
+        s.until_idle()?;
+        s.administer(Deed::Disable(1, false));
+        s.until(Scenario::is_planning)?;
+        s.isolate(N2);
+        s.until_requested("app_start_0")?;
+        s.until(|s| s.active("db").is_empty())?;
+        s.run_for(10 * SECOND);
+        require(s.active("app").is_empty())?;
+        s.reconnect(N2);
+        assert_app_starts_after_db(s, N1);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_node_that_rejoins_does_not_run_a_start_that_it_missed() {
+    check_at(rota_node::level::LEVEL, &db_and_app(), |s| {
+        s.place("db", N2)?;
+        s.place("app", N3)?;
+        s.break_fencing();
+        s.trick(N3, "app", "stop", Trick::Slow);
+        s.prefer("app", N2);
+        s.until_ended(N3, "app", "stop")?;
+        s.isolate(N2);
+        s.until_requested("app_start_0")?;
+        s.until(|s| s.active("db").is_empty())?;
+        s.run_for(10 * SECOND);
+        require(s.active("app").is_empty() && s.dc() == Some(N1))?;
+        s.reconnect(N2);
+        assert_app_starts_after_db(s, N2);
+        Ok(())
+    });
+}
