@@ -239,6 +239,26 @@ fn a_host_that_boots_by_itself_meanwhile_is_not_shot_for_its_past() {
     fenced_once(&lab, &cluster, lost, &boots);
 }
 
+#[test]
+fn a_running_node_cannot_be_confirmed_while_its_fencing_is_delayed() {
+    if skipped() {
+        return;
+    }
+    let lab = Lab::up(3).unwrap();
+    let (cluster, _, holder) = ready(&lab);
+    rota(&cluster, &format!("stonith update fence-{holder} pcmk_delay_base=120"));
+    rota(&cluster, "wait --timeout 60");
+    let lost = lab.host(&holder).unwrap();
+    let via = lab.hosts().iter().find(|host| host.name() != holder).unwrap();
+    lab.isolate(lost).unwrap();
+    let is_delayed = || Ok(cluster.status(via)?["fencing_now"][0]["target"] == holder.as_str());
+    wait_until("the fencing waits for its delay", SOON, is_delayed).unwrap();
+
+    let confirm = cluster.run(via, &format!("stonith confirm {holder} --i-verified-it-is-off"));
+    let refusal = format!("{:#}", confirm.unwrap_err());
+    assert!(refusal.contains(&format!("{holder} is powered on")), "{refusal}");
+}
+
 /// In the configuration of this test, and nowhere else on this machine.
 const SECRET: &[u8] = b"only-the-strip-knows-7f3a";
 

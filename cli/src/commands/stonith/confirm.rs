@@ -67,8 +67,13 @@ pub fn confirm(words: &Words<'_>) -> Result<(), Error> {
 fn asked(client: &mut Client, report: &StatusReport, node: &str) -> Vec<Look> {
     let is_about = |look: &Look| look.target.as_ref().is_some_and(|name| name.as_str() == node);
     let known = client.try_devices("", &[]).map(|reach| reach.looks).unwrap_or_default();
-    let devices: BTreeSet<String> =
+    let mut devices: BTreeSet<String> =
         known.iter().filter(|look| is_about(look)).map(|look| look.device.to_string()).collect();
+    // The daemon queries devices during fencing only if they are named.
+    if devices.is_empty() {
+        let all = report.resources.iter().filter(|it| it.agent.starts_with("stonith:"));
+        devices.extend(all.map(|it| it.id.to_string()));
+    }
     let devices: Vec<String> = devices.into_iter().collect();
     let mut found = Vec::new();
     for via in report.nodes.iter().filter(|node| node.state == NodeCondition::Online) {

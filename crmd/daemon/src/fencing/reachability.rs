@@ -165,7 +165,12 @@ impl DeviceChecker {
     /// Runs a check from the requested node, if any, and returns all results.
     pub async fn reply(&self, request: TryDevicesRequest) -> Result<TryDevicesReply, Status> {
         if !request.node.is_empty() {
-            self.check_from(&NodeName::from(request.node.as_str()), request.devices).await?;
+            let node = NodeName::from(request.node.as_str());
+            // A manual confirmation needs the power status of a node that is being fenced.
+            match request.devices.is_empty() {
+                true => self.unless_fencing(self.check_from(&node, request.devices)).await?,
+                false => self.check_from(&node, request.devices).await?,
+            }
         }
         let sight = self.sight().await?;
         let reach = Setup::of(&sight, now().wall).coverage(self.results());
@@ -196,12 +201,7 @@ impl DeviceChecker {
                 ),
             }
         };
-        let found = tokio::select! {
-            found = timeout(NODE_TIMEOUT, request) => found,
-            () = self.fencing_begins() => {
-                return Err(Status::aborted("the device check was skipped because a node is being fenced; try again"));
-            }
-        };
+        let found = timeout(NODE_TIMEOUT, request).await;
         let found = found.map_err(|_| Status::deadline_exceeded("the device check timed out"))?;
         let found = found.map_err(|status| match status.code() {
             tonic::Code::Unimplemented => {
@@ -219,6 +219,18 @@ impl DeviceChecker {
             self.inputs.ask(Ask::Change(change)).await;
         }
         Ok(())
+    }
+
+    /// Aborts a check when fencing needs the devices, because BMCs have few sessions.
+    async fn unless_fencing(
+        &self,
+        check: impl Future<Output = Result<(), Status>>,
+    ) -> Result<(), Status> {
+        let why = "the device check was skipped because a node is being fenced; try again";
+        tokio::select! {
+            result = check => result,
+            () = self.fencing_begins() => Err(Status::aborted(why)),
+        }
     }
 
     /// Returns when a fencing is under way that still may succeed.
@@ -352,7 +364,7 @@ impl DeviceChecker {
             let turn = next_turn(fences.world(), &self.results(), &since, now);
             let Some(Turn { node, devices }) = turn else { continue };
             let devices = devices.iter().map(|id| id.0.to_string()).collect();
-            let tried = self.check_from(&node, devices).await;
+            let tried = self.unless_fencing(self.check_from(&node, devices)).await;
             if let Err(status) = tried
                 && status.code() != tonic::Code::Aborted
             {
