@@ -95,7 +95,9 @@ fn a_start_that_waited_for_quorum_follows_its_order_constraint() {
 
     let edits = vec![Edit::Remove { list: List::Constraints, id: "ban".into() }];
     world.change(Change::Configure(Configure { edits, ..Configure::default() }));
+    let deadline = world.now + SECOND;
     while !world.scheduled().any(|what| matches!(what, What::Planned(..))) {
+        assert!(world.now < deadline, "the scheduler did not run");
         world.run_for(MS / 10);
     }
     cut_off(&mut world, stays, true);
@@ -110,6 +112,7 @@ fn a_start_that_waited_for_quorum_follows_its_order_constraint() {
             host.run.services.runs.values().any(|run| run.op.key.to_string() == "vip_start_0")
         })
     };
+    assert!(starts(&world));
     while starts(&world) {
         assert!(world.holders("svc1").is_empty(), "{}", tail(&world));
         world.run_for(10 * MS);

@@ -2,6 +2,7 @@
 
 mod confirmed;
 mod power_on;
+mod reboots;
 mod restart;
 mod turns;
 mod two_node;
@@ -12,7 +13,7 @@ pub(super) use two_node::Races;
 use std::collections::BTreeSet;
 
 use rota_fencing::lifecycle::PowerState;
-use rota_fencing::{AttemptId, Chance, HistoryEntry, Outcome, Request, RequestDelay, Verdict};
+use rota_fencing::{AttemptId, Chance, HistoryEntry, Outcome, Request, RequestDelay};
 use rota_ids::{Incarnation, NodeId, NodeName, Text};
 use rota_replica::LogStore;
 use rota_transition::FenceAction;
@@ -138,28 +139,6 @@ impl<S: LogStore> Node<S> {
         self.fence_with(now, request);
     }
 
-    /// The incarnation that proves that the boot which a request names has ended.
-    ///
-    /// Boot IDs have no order, and this node's last heartbeat from the target may be older than the
-    /// request. Heartbeats therefore count only against the latest boot in the log.
-    fn later_boot(&self, request: &Request) -> Option<Incarnation> {
-        let node = self.state.node_named(&request.target)?.id;
-        let is_own = node == self.config.me;
-        let seen = if is_own { self.config.life } else { self.neighbours.audible_life_of(node)? };
-        let Some(meant) = request.incarnation else { return Some(seen) };
-        let is_logged = self.life_of(&request.target).is_some_and(|it| it.boot == meant.boot);
-        let is_later = !self.state.has_ended(node, seen.boot)
-            && (is_logged || self.state.has_ended(node, meant.boot));
-        (seen.boot.ends(meant.boot) && (is_own || is_later)).then_some(seen)
-    }
-
-    /// The verdict on a target that has rebooted, and so needs no fencing.
-    fn reboot_verdict(&self, request: &Request) -> Option<Verdict> {
-        let proof = rota_fencing::Proof::NewBoot { seen: self.later_boot(request)? };
-        let (target, incarnation) = (request.target.clone(), request.incarnation);
-        request.wish.needs_off().then_some(Verdict::new(target, incarnation, proof))
-    }
-
     pub(super) fn fence_with(&mut self, now: Now, request: Request) {
         if self.controller.is_none() {
             return;
@@ -231,7 +210,7 @@ impl<S: LogStore> Node<S> {
     }
 
     fn tell_fencer_who_is_heard(&mut self, now: Now) {
-        self.tell_fencer_of_new_boots(now);
+        self.end_jobs_of_rebooted_nodes(now);
         let mut nodes = self.heard_in_their_lives();
         let fencer = &self.fencing.fencer;
         let targets = fencer.jobs().map(|job| job.target).chain(fencer.suspected());
@@ -240,24 +219,6 @@ impl<S: LogStore> Node<S> {
         let copies = self.neighbours.audible().filter(|(id, life)| state.is_copy(*id, *life));
         let copies = copies.filter_map(|(id, _)| state.name_of(id).cloned()).collect();
         self.fencer_step(now, rota_fencing::Event::Heard { nodes, copies });
-    }
-
-    /// Ends the jobs whose targets have rebooted, without waiting for them to rejoin.
-    fn tell_fencer_of_new_boots(&mut self, now: Now) {
-        let back = self.fencing.fencer.jobs().filter_map(|job| {
-            let (target, meant) = (job.target.clone(), self.life_of(job.target)?);
-            let seen = self.neighbours.audible_life_of(self.state.node_named(&target)?.id)?;
-            // The fencer completes every request for another boot.
-            let is_proven = |request: &&Request| {
-                request.incarnation.is_none_or(|it| it.boot == seen.boot)
-                    || self.later_boot(request).is_some()
-            };
-            (seen.boot.ends(meant.boot) && job.requests.iter().all(is_proven))
-                .then_some((target, seen))
-        });
-        for (target, incarnation) in back.collect::<Vec<_>>() {
-            self.fencer_step(now, rota_fencing::Event::Reborn { target, incarnation });
-        }
     }
 
     /// Nodes that are heard in the life that would be ended, this one among them.
