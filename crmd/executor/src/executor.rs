@@ -296,7 +296,7 @@ impl Executor {
         // The node has stopped the instance without quorum since this was logged.
         let is_obsolete = slot.row.presumed == Role::Stopped
             && matches!(op, Op::Promote | Op::Demote | Op::Reload | Op::MigrateTo(_));
-        // A migration that has delivered its instance is completed.
+        // `migrate_from` never expires: the instance has already arrived on this node.
         let has_expired = order.token < self.current && !matches!(op, Op::MigrateFrom(_));
         let is_declined = activates && (has_expired || self.permit == Permit::DeclineActivations);
         if is_withdrawn || is_obsolete || is_declined {
