@@ -105,14 +105,15 @@ fn recovery_record(
 ) -> Option<OperationRecord> {
     let failure = records.failure.as_ref()?;
     let FailureState::Recovered(call) = failure.state else { return None };
+    let like = records.established.as_deref().filter(|_| call > failure.record.call_id)?;
     let shows_it = |record: &OperationRecord| {
         let restarts =
             matches!(record.operation.as_str(), "start" | "stop" | "promote" | "migrate_from");
-        record.call_id == call
-            || record.call_id > call
-                && (restarts || record.interval_ms > 0 && record.key == failure.record.key)
+        // A monitor stands in only for an earlier monitor: it does not end every failure that an action does.
+        let repeats =
+            like.call_id < call && record.interval_ms > 0 && record.key == failure.record.key;
+        record.call_id == call || record.call_id > call && (restarts || repeats)
     };
-    let like = records.established.as_deref().filter(|_| call > failure.record.call_id)?;
     let operation = (leading_to(instance.presumed), OcfCode::Success);
     (!shown.iter().any(shows_it)).then(|| synthetic(name, operation, call, like))
 }

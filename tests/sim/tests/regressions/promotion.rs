@@ -214,3 +214,24 @@ fn the_post_stop_notification_waits_for_the_stop_beside_a_blocked_group_member()
         Ok(())
     });
 }
+
+/// The demotion replaces the record of the restart, which alone ends a failure with `on-fail=fence`.
+#[test]
+fn the_history_still_shows_a_recovery_after_a_demotion() {
+    let pg = Piece { on_fail: vec![("monitor", "fence")], ..pg() };
+    check_at(rota_node::level::LEVEL, &with(pg), |s| {
+        s.place_primary(N1)?;
+        // Quorum now depends on n2, so its instance is restarted without fencing.
+        s.shut_down(N3)?;
+        s.kill_service(N2, "pg");
+        s.until_ended(N2, "pg", "start")?;
+        s.until_idle()?;
+        s.place_primary(N2)?;
+        s.place_primary(N1)?;
+        s.power_off(N3);
+        s.power_on(N3, SECOND);
+        s.until(|s| s.is_member(N3))?;
+        s.assert_not_fenced(&[N1, N2]);
+        Ok(())
+    });
+}
