@@ -339,6 +339,18 @@ impl Table {
         changed
     }
 
+    /// Whether the instance may have taken the service of another one for its own: they share their
+    /// node and agent, and a probe has found it running or is in flight.
+    pub(crate) fn may_be_alias(&self, key: &Key, of: &Key) -> bool {
+        let Some(row) = self.get(key).filter(|_| key.node == of.node) else { return false };
+        let is_adopted = self.records(key).established.as_ref().is_some_and(|it| it.is_probe());
+        let adopted = row.definitions.iter().filter(|_| is_adopted && row.was_running);
+        let probes = row.pending.iter().filter(|it| matches!(it.op, Op::Probe { .. }));
+        let mut definitions = adopted.chain(probes.filter_map(|it| it.definition.as_ref()));
+        definitions.any(|it| self.identity(of).agent.as_ref() == Some(&it.agent))
+            && self.may_serve(of)
+    }
+
     fn may_serve(&self, key: &Key) -> bool {
         let is_service = |it: ResourceHistory| {
             it.class.as_deref() != Some("stonith")

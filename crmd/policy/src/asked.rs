@@ -25,7 +25,7 @@ pub enum Semantics {
     ///    do not expire first; a failed demotion is never ignored; an instance that may be promoted
     ///    counts against `promoted-max`; a resource that needs a restart is not migrated.
     /// 4. Dependents are not stopped for a move that is blocked.
-    /// 5. A witness is not probed. Probes follow the stops of orphans that have the same agent.
+    /// 5. A witness is not probed. Probes follow the probes and stops of orphans that have the same agent.
     Live,
 }
 

@@ -1,6 +1,7 @@
 //! Applies log entries to the instance table, and projects it into the CIB.
 
 mod cleanup;
+mod orphans;
 mod queries;
 
 use std::collections::BTreeMap;
@@ -41,6 +42,9 @@ impl ClusterState {
         };
         verdict.map_err(|refusal| self.describe(refusal))?;
         self.table_mut()?.enqueue(key, intent.clone());
+        for alias in self.aliases_affected_by(request) {
+            self.table_mut()?.step(&alias, Event::Invalidated(ProbeCause::Unknown));
+        }
         Ok(())
     }
 

@@ -38,22 +38,19 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions) {
 }
 
 /// A new resource may be an orphan under another name. Probed before the orphan's stop, it would
-/// count as running afterwards.
+/// count as running afterwards. An orphan of unknown state is probed first, to see if it needs a stop.
 pub(crate) fn order_after_orphans(world: &Assignment<'_>, acts: &mut Actions) {
     if world.asked.semantics != Semantics::Live {
         return;
     }
     let agent = |rid| world.conf(rid).map(|conf| &conf.agent);
-    let is_deleted = |rid: &Rid| {
-        let rsc = &world.rscs[*rid];
-        rsc.orphan && rsc.parent.is_none() && !rsc.running_on.is_empty()
-    };
+    let is_deleted = |rid: &Rid| world.rscs[*rid].orphan && world.rscs[*rid].parent.is_none();
     for orphan in world.rscs.ids().filter(is_deleted) {
         let is_similar = |rid: &Rid| !world.rscs[*rid].orphan && agent(*rid) == agent(orphan);
-        for stop in acts.all(orphan, Verb::Stop) {
+        for first in [Verb::Monitor, Verb::Stop].map(|verb| acts.all(orphan, verb)).concat() {
             for rid in world.rscs.ids().filter(is_similar) {
-                if let Some(probe) = acts.find(rid, Verb::Monitor, acts.acts[stop].node) {
-                    acts.order(stop, probe, edge::ORDER);
+                if let Some(probe) = acts.find(rid, Verb::Monitor, acts.acts[first].node) {
+                    acts.order(first, probe, edge::ORDER);
                 }
             }
         }
