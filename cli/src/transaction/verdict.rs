@@ -114,6 +114,13 @@ fn lost(before: &View, now: &View) -> Vec<String> {
     stopped.chain(demoted.into_iter().map(|id| said(id, "is not promoted anywhere"))).collect()
 }
 
+/// The line for a resource that is active on no online node.
+fn inactive(view: &View, id: &str, instances: &[&Instance]) -> String {
+    let left =
+        instances.iter().find_map(|one| view.report.as_ref()?.restraint.left_running(&one.id));
+    left.map_or_else(|| format!("{id} is stopped."), |left| format!("{id}: {left}"))
+}
+
 /// A line for each member of a group that runs nowhere while others do: it is disabled, or nobody manages it.
 fn stopped_members(all: &[&Instance]) -> Vec<String> {
     let running: BTreeSet<&Text> =
@@ -173,7 +180,7 @@ impl Asked<'_> {
             let places: BTreeSet<&str> =
                 instances.iter().flat_map(|one| &one.nodes).map(Text::as_str).collect();
             lines.push(match places.is_empty() {
-                true => format!("{id} is stopped."),
+                true => inactive(view, id, &instances),
                 false => format!("{id} runs on {}.", Vec::from_iter(places).join(", ")),
             });
             lines.extend(stopped_members(&instances));

@@ -21,7 +21,7 @@ use crate::fencing::arp_check::ArpCheck;
 use crate::fencing::devices::Devices;
 use crate::fencing::watchdog;
 use crate::inputs::{Input, Inputs};
-use crate::logging::events;
+use crate::logging::events::EventLog;
 use crate::peer::connections::Peers;
 use crate::peer::heartbeat;
 use crate::peer::keys::Keys;
@@ -70,6 +70,8 @@ pub struct Effects {
     pub heartbeat: Arc<Handle>,
     /// History, alerts and metrics.
     pub observer: Arc<Lookout>,
+    /// The daemon log's cluster events.
+    pub event_log: EventLog,
     /// For acknowledging effects.
     pub inputs: Inputs,
     /// The configuration directory.
@@ -81,7 +83,7 @@ pub struct Effects {
 impl Effects {
     /// Logs a report of the heartbeat thread, and reroutes peer streams accordingly.
     pub fn on_membership(&self, report: &Report, state: &ClusterState) {
-        events::membership(report, state);
+        self.event_log.membership(report, state);
         match *report {
             Report::BestLinkChanged { peer, link } => self.peers.set_best_link(peer, link),
             Report::LinkChanged { peer, link, state } => {
@@ -152,7 +154,7 @@ impl Effects {
                 tracing::error!("{why}");
                 return Some(ExitCode::from(FATAL));
             }
-            Effect::Tale(story) => events::story(&story, state),
+            Effect::Tale(story) => self.event_log.event(&story, state),
             Effect::Log(logged) => {
                 if let Logged::Planned { plan, .. } = &logged {
                     self.planner.told(plan);

@@ -254,6 +254,13 @@ impl Controller {
         self.walk(StepInput::Drain, desk);
     }
 
+    /// The status has changed so that even a transition that is still being computed must not run.
+    pub(crate) fn invalidate(&mut self, desk: &mut Desk<'_>) {
+        self.planning.iter_mut().for_each(|planning| planning.discard());
+        self.stale.get_or_insert(AbortReason::Status);
+        self.walk(StepInput::Drain, desk);
+    }
+
     /// Somebody wants to know when there is nothing left to do.
     pub fn tell_when_idle(&mut self, asker: NodeId, question: u64) {
         if !self.idle_askers.contains(&(asker, question)) {

@@ -259,6 +259,24 @@ fn a_running_node_cannot_be_confirmed_while_its_fencing_is_delayed() {
     assert!(refusal.contains(&format!("{holder} is powered on")), "{refusal}");
 }
 
+#[test]
+fn the_log_names_nodes_after_a_join_a_fencing_and_a_reboot() {
+    if skipped() {
+        return;
+    }
+    let lab = Lab::up(3).unwrap();
+    let (cluster, _, _) = ready(&lab);
+    let boots = lab.boots();
+    rota(&cluster, "stonith fence node3");
+    fenced_once(&lab, &cluster, lab.host("node3").unwrap(), &boots);
+
+    for host in lab.hosts() {
+        let events = host.sh("grep logging::events /var/log/rota/rotad.log").unwrap();
+        assert!(events.contains("node1 is the Raft leader"), "{events}");
+        assert!((1..=3).all(|id| !events.contains(&format!(" node {id} "))), "{events}");
+    }
+}
+
 /// In the configuration of this test, and nowhere else on this machine.
 const SECRET: &[u8] = b"only-the-strip-knows-7f3a";
 

@@ -133,6 +133,48 @@ fn a_renamed_resource_is_probed_after_its_orphan_has_stopped() {
 }
 
 #[test]
+fn a_renamed_resource_waits_for_an_orphan_that_has_to_be_probed() {
+    let cluster = cluster(&["n1"]);
+    cluster.sh("touch services/slow");
+    cluster.rota("n1", "resource create db ocf:t:parameters name=a");
+    until("the start has begun", || cluster.path("services/actions").exists());
+    rename_db(&cluster).unwrap();
+    cluster.rota("n1", "resource refresh db");
+    cluster.sh("rm services/slow");
+    cluster.rota("n1", "wait");
+    assert_eq!(take_actions(&cluster), "start n1 a\nstop n1 a\nstart n1 a\n");
+    assert_eq!(failures(&cluster), "[]");
+    let history = cluster.rota("n1", "history renamed");
+    assert!(!history.contains("a probe found renamed"), "{history}");
+    assert!(!history.contains("the membership changed"), "{history}");
+}
+
+/// `db` after a rename in maintenance mode, when both names have been seen running.
+fn renamed_in_maintenance() -> Cluster {
+    let cluster = running();
+    cluster.settled("property set maintenance-mode=true");
+    rename_db(&cluster).unwrap();
+    cluster.rota("n1", "wait");
+    cluster
+}
+
+#[test]
+fn stopping_an_orphan_is_no_failure_of_the_renamed_resource() {
+    let cluster = renamed_in_maintenance();
+    cluster.settled("property set maintenance-mode=false");
+    assert_eq!(take_actions(&cluster), "stop n1 a\nstart n1 a\n");
+    assert_eq!(failures(&cluster), "[]");
+}
+
+#[test]
+fn a_rename_and_a_refresh_in_maintenance_mode_cause_no_action() {
+    let cluster = renamed_in_maintenance();
+    cluster.settled("resource refresh db");
+    cluster.settled("property set maintenance-mode=false");
+    assert_eq!((take_actions(&cluster), failures(&cluster)), ("".into(), "[]".into()));
+}
+
+#[test]
 fn a_resource_that_was_left_running_on_a_stopped_node_cannot_be_renamed() {
     let mut cluster = cluster(&["n1", "n2", "n3"]);
     cluster.settled("node standby n1 n2");
@@ -142,6 +184,8 @@ fn a_resource_that_was_left_running_on_a_stopped_node_cannot_be_renamed() {
     until("n3 has left", || {
         cluster.warns("n1", "n3 left the cluster with unmanaged resources running: db")
     });
+    let result = cluster.rota("n1", "resource refresh db --wait");
+    assert!(result.contains("db: n3 left the cluster without stopping it"), "{result}");
     let refusal = rename_db(&cluster).unwrap_err();
     assert!(refusal.contains("left running on n3"), "{refusal}");
 }

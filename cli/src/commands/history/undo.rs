@@ -151,7 +151,9 @@ pub fn undo(words: &Words<'_>) -> Result<(), Error> {
     client.set_write_timeout(words.wait()?);
     let config = reverted(&mut client, wanted, &now)?;
     if config == now.config {
-        out!("Change {number} has already been reverted.");
+        out!(
+            "Nothing to undo: later changes have reverted change {number}, or have deleted or renamed what it created."
+        );
         return Ok(());
     }
     keeps_members(&now.config, &config)?;

@@ -18,6 +18,7 @@ use crate::fencing::devices::Devices;
 use crate::fencing::reachability::DeviceChecker;
 use crate::fencing::{session_pool, watchdog};
 use crate::inputs::Inputs;
+use crate::logging::events::EventLog;
 use crate::peer::connections::Peers;
 use crate::peer::exclusion::Exclusion;
 use crate::peer::keys::Keys;
@@ -84,6 +85,7 @@ pub fn start(base: Base, gate: Arc<RequestGate>) -> Result<Effects> {
     tokio::spawn(session_pool::maintain(inputs.clone(), me));
     tokio::spawn(exclusion.clone().hold_back_elections(inputs.clone()));
     let effects = Effects {
+        event_log: EventLog::new(directory.roster()?),
         agents,
         streams,
         replicas,

@@ -3,14 +3,49 @@
 use std::collections::BTreeSet;
 
 use rota_eyes::with_node_names;
-use rota_ids::NodeId;
+use rota_ids::{NodeId, Term};
 use rota_membership::{LinkState, LostReason, Report};
 use rota_node::Story;
 use rota_node::state::{ClusterState, RemoteChange};
+use rota_settings::Roster;
 
-/// Logs a report of the heartbeat thread.
-pub fn membership(report: &Report, cluster: &ClusterState) {
-    let name = |node: &NodeId| name_of(*node, cluster);
+/// Writes cluster events to the daemon log.
+pub struct EventLog {
+    /// The saved node list. It supplies the names until the Raft log has been applied.
+    saved: Roster,
+    leader: Option<(Option<NodeId>, Term)>,
+}
+
+impl EventLog {
+    /// A log that starts with the names in the saved node list.
+    pub const fn new(saved: Roster) -> Self {
+        Self { saved, leader: None }
+    }
+
+    /// Logs a report of the heartbeat thread.
+    pub fn membership(&self, report: &Report, cluster: &ClusterState) {
+        log_membership(report, |node| self.name_of(*node, cluster));
+    }
+
+    /// Logs an event that the node reports.
+    pub fn event(&mut self, story: &Story, cluster: &ClusterState) {
+        // The node reports the leader at every step of an election, even if it has not changed.
+        if let Story::Leader { leader, term } = *story
+            && self.leader.replace((leader, term)) == Some((leader, term))
+        {
+            return;
+        }
+        log_event(story, cluster, |node| self.name_of(*node, cluster));
+    }
+
+    fn name_of(&self, node: NodeId, cluster: &ClusterState) -> String {
+        let saved = || Some(self.saved.members.iter().find(|it| it.node_id == node)?.name.clone());
+        let name = cluster.name_of(node).map(ToString::to_string).or_else(saved);
+        name.unwrap_or_else(|| format!("node {node}"))
+    }
+}
+
+fn log_membership(report: &Report, name: impl Fn(&NodeId) -> String) {
     match report {
         Report::PeerHeard { peer, incarnation, birth } => {
             tracing::info!(%incarnation, ?birth, "{} is reachable", name(peer));
@@ -42,11 +77,18 @@ pub fn membership(report: &Report, cluster: &ClusterState) {
     }
 }
 
-/// Logs an event that the node reports.
-pub fn story(story: &Story, cluster: &ClusterState) {
+fn log_event(story: &Story, cluster: &ClusterState, name: impl Fn(&NodeId) -> String) {
     match story {
         Story::Leader { leader: Some(leader), term } => {
-            tracing::info!("{} is the Raft leader (term {term})", name_of(*leader, cluster));
+            tracing::info!("{} is the Raft leader (term {term})", name(leader));
+        }
+        Story::Planned { why, .. } => {
+            let cause = cluster.describe_cause(why);
+            tracing::info!("{}", story.to_string().replacen(&why.to_string(), &cause, 1));
+        }
+        // Normal after a refresh. The node that ran a failed probe logs a warning with its exit code.
+        Story::Ended { node, key, unexpected: true } if key.ends_with("_monitor_0") => {
+            tracing::info!("{key} on {node}: the probe found the resource active, or failed");
         }
         Story::Proven { target, proof } => {
             tracing::warn!("{target} is off: {}", cluster.proof_in_words(proof));
@@ -79,7 +121,6 @@ pub fn story(story: &Story, cluster: &ClusterState) {
         Story::Leader { .. }
         | Story::InCharge { .. }
         | Story::View { .. }
-        | Story::Planned { .. }
         | Story::Finished { .. }
         | Story::Ordered { .. }
         | Story::Ended { unexpected: false, .. }
@@ -101,8 +142,4 @@ fn resources_on(nodes: impl IntoIterator<Item = NodeId>, cluster: &ClusterState)
         1..=SHOWN => Some(shown),
         count => Some(format!("{shown} and {} more", count - SHOWN)),
     }
-}
-
-fn name_of(node: NodeId, cluster: &ClusterState) -> String {
-    cluster.name_of(node).map_or_else(|| format!("node {node}"), ToString::to_string)
 }

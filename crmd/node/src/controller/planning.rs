@@ -47,6 +47,11 @@ impl Planning {
         self.reported
     }
 
+    /// Its result will not be used.
+    pub fn discard(&mut self) {
+        self.outdated = Outdated::Wrong;
+    }
+
     pub fn outdated_by(&mut self, why: &AbortReason) {
         let now = match why {
             AbortReason::Configuration | AbortReason::Status | AbortReason::Time => {

@@ -78,7 +78,7 @@ impl Controller {
     /// yet, or never. What became of it only another look can say; for a notification nobody looks.
     pub fn end_is_void(&mut self, order: OrderId, desk: &mut Desk<'_>) {
         let Some(given) = self.given.remove(&order) else { return };
-        self.stale(AbortReason::Membership, desk);
+        self.invalidate(desk);
         let is_notification =
             matches!(&given.order.task, OrderTask::Run(op) if op.is_notification());
         let end = if is_notification { StepInput::Confirmed } else { StepInput::WriteOff };

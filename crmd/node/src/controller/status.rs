@@ -50,7 +50,7 @@ impl Controller {
         let plan = PlanTold {
             term: self.term,
             number: self.transition,
-            why: why.to_string().into(),
+            why: desk.state.describe_cause(why).into(),
             by_people: *why == AbortReason::Configuration,
             actions: actions.collect(),
         };

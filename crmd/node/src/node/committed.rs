@@ -97,7 +97,9 @@ impl<S: LogStore> Node<S> {
                 }
                 self.stale(now, AbortReason::Status);
             }
-            News::Doubt | News::FenceTakenBack => self.stale(now, AbortReason::Membership),
+            News::Doubt | News::FenceTakenBack => {
+                self.with_controller(now, |controller, desk| controller.invalidate(desk));
+            }
             News::Roster => {
                 self.replica.keep_commit();
                 self.owe_by_the_devices_of_now(now);

@@ -5,6 +5,7 @@ use crate::limits::TOKENS_MAX;
 use crate::protocol::entry::Member;
 use crate::protocol::keys::KeySet;
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
+use rota_transition::AbortReason;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -24,6 +25,12 @@ impl ClusterState {
     /// The name of the member, remote node or guest with this id.
     pub fn name_of(&self, node: NodeId) -> Option<&NodeName> {
         self.roster.get(&node).or_else(|| Some(&self.remote(node)?.node)).map(|it| &it.name)
+    }
+
+    /// The cause of a transition, with a node's name in place of its ID.
+    pub fn describe_cause(&self, cause: &AbortReason) -> String {
+        let AbortReason::Fenced(node) = cause else { return cause.to_string() };
+        self.name_of(*node).map_or_else(|| cause.to_string(), |name| format!("{name} was fenced"))
     }
 
     /// Whether the node is a member of the present view with this very life.
