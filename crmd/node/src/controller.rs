@@ -254,7 +254,7 @@ impl Controller {
         self.walk(StepInput::Drain, desk);
     }
 
-    /// The status has changed so that even a transition that is still being computed must not run.
+    /// Aborts the transition after a status change, and discards any that is still being computed.
     pub(crate) fn invalidate(&mut self, desk: &mut Desk<'_>) {
         self.planning.iter_mut().for_each(|planning| planning.discard());
         self.stale.get_or_insert(AbortReason::Status);

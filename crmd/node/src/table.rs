@@ -339,8 +339,8 @@ impl Table {
         changed
     }
 
-    /// Whether the instance may have taken the service of another one for its own: they share their
-    /// node and agent, and a probe has found it running or is in flight.
+    /// Whether the instance `key` may be the same service as `of`: both have the same node and agent,
+    /// and a probe of `key` is in flight or has found it running.
     pub(crate) fn may_be_alias(&self, key: &Key, of: &Key) -> bool {
         let Some(row) = self.get(key).filter(|_| key.node == of.node) else { return false };
         let is_adopted = self.records(key).established.as_ref().is_some_and(|it| it.is_probe());

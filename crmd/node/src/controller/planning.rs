@@ -47,7 +47,7 @@ impl Planning {
         self.reported
     }
 
-    /// Its result will not be used.
+    /// Discards the result of this scheduler run.
     pub fn discard(&mut self) {
         self.outdated = Outdated::Wrong;
     }

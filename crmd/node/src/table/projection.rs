@@ -109,7 +109,7 @@ fn recovery_record(
     let shows_it = |record: &OperationRecord| {
         let restarts =
             matches!(record.operation.as_str(), "start" | "stop" | "promote" | "migrate_from");
-        // A monitor stands in only for an earlier monitor: it does not end every failure that an action does.
+        // A successful monitor cannot replace the record of a restart, which on-fail=fence requires.
         let repeats =
             like.call_id < call && record.interval_ms > 0 && record.key == failure.record.key;
         record.call_id == call || record.call_id > call && (restarts || repeats)

@@ -8,10 +8,10 @@ use crate::state::ClusterState;
 use crate::table::Key;
 
 impl ClusterState {
-    /// The instances whose service a request for an orphan may stop or demote.
+    /// If the request stops or demotes an orphan, the configured instances that may be the same service.
     pub(super) fn aliases_affected_by(&self, request: &Request) -> Vec<Key> {
         let (Request { key: orphan, intent, limits }, config) = (request, &self.cib.config);
-        // The limits rule out nearly all configured resources without a search.
+        // An orphan has the default limits. Testing them first avoids most searches of the configuration.
         let ends_orphan = matches!(intent.op, Op::Stop | Op::Demote)
             && *limits == Limits::default()
             && config.resource_holding(leaf(&orphan.name)).is_none();
