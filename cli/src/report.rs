@@ -103,7 +103,7 @@ fn pack(folder: &Path, archive: &str) -> Result<(), Error> {
 }
 
 fn write_parts(folder: &Path, place: &Directory, span: &[String]) -> std::io::Result<()> {
-    std::fs::write(folder.join("version.txt"), rota_version::VERSION)?;
+    std::fs::write(folder.join("version.txt"), rota_version::current())?;
     let asked = asked();
     let secrets = asked.as_ref().map(|(_, cib)| secrets_of(cib)).unwrap_or_default();
     let put = |name: &str, text: &[u8]| std::fs::write(folder.join(name), veiled(text, &secrets));

@@ -91,7 +91,7 @@ fn run() -> Result<ExitCode, Error> {
     }
     match args.first().map(String::as_str) {
         Some("--version") if name == PCS => pcs::version(args.iter().any(|arg| arg == "--full")),
-        Some("--version" | "-V") => out!("rota {}", rota_version::VERSION),
+        Some("--version" | "-V") => out!("rota {}", rota_version::current()),
         Some(word) if Tool::by_name(word).is_some() => {
             return Err(Error::Usage(format!("write: rota compat {}", args.join(" "))));
         }

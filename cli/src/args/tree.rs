@@ -22,7 +22,7 @@ Options may appear anywhere before '--'. Every 'cluster' command also takes --co
 pub fn tree(commands: &[&Syntax], groups: &Groups) -> Command {
     let root = Command::new("rota")
         .about("Configure and operate a Rota high-availability cluster")
-        .version(rota_version::VERSION)
+        .version(rota_version::current())
         .after_help(NOTES)
         .disable_help_subcommand(true)
         .max_term_width(100)

@@ -36,7 +36,7 @@ use rota_host::agents::KEEPER;
 
 /// The daemon of a Rota cluster node.
 #[derive(Parser)]
-#[command(name = "rotad", version = rota_version::VERSION)]
+#[command(name = "rotad", version = rota_version::current())]
 struct Args {
     /// Directory of this host's files, written by 'rota cluster init' or 'rota cluster join'.
     #[arg(long, default_value = "/etc/rota", global = true)]

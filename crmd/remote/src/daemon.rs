@@ -174,7 +174,7 @@ impl Daemon {
             (name, start.incarnation),
             saved,
             gateways,
-            rota_version::VERSION.into(),
+            rota_version::current().into(),
         );
         node.resume(now(), &agents.known_runs());
         agents.adopt_recovered();

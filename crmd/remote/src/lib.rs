@@ -25,7 +25,7 @@ use crate::settings::Settings;
 
 /// The daemon of a remote or guest node of a Rota cluster.
 #[derive(Parser)]
-#[command(name = "rota-remoted", version = rota_version::VERSION)]
+#[command(name = "rota-remoted", version = rota_version::current())]
 struct Args {
     /// Directory of this host's files.
     #[arg(long, default_value = settings::CONFIG_DIR, global = true)]

@@ -93,7 +93,7 @@ pub fn check(config_dir: &Path, level: Option<u32>) -> Result<ExitCode> {
             "the installed Rota version {} is too old and would not start: the cluster is at feature level \
              {level}, and this version supports only level {LEVEL}. Reinstall the newer version before this host \
              restarts",
-            rota_version::VERSION
+            rota_version::current()
         );
     }
     let directory = Directory::at(config_dir);
@@ -191,7 +191,7 @@ fn node(
         cluster: directory.cluster_id()?.into(),
     };
     let mut node = Node::new(config, replica, now());
-    node.set_version(rota_version::VERSION.into());
+    node.set_version(rota_version::current().into());
     node.set_diverged(consistency::is_diverged(&settings.state_dir));
     if settings.run_dir.join(rota_settings::marks::LEFT).exists() {
         node.started_after_shutdown();
