@@ -1,6 +1,7 @@
 //! The CIB, whole or in part.
 
 use rota_cib::change::{Change, Configure};
+use rota_cib::status::Status;
 use rota_cib::{Cib, xml};
 use rota_eyes::history::PlanId;
 use rota_node::report::{Restraint, StatusReport};
@@ -110,7 +111,7 @@ fn read(reply: &CibReply) -> Result<Cib, Error> {
     std::thread::scope(|both| {
         // Agents ask as well, also on a host that has no thread left.
         let aside = std::thread::Builder::new().spawn_scoped(both, document);
-        let status = rmp_serde::from_slice(&reply.status).map_err(|error| unreadable(&error))?;
+        let status = Status::decode(&reply.status).map_err(|error| unreadable(&error))?;
         let cib = aside.ok().and_then(|aside| aside.join().ok()).unwrap_or_else(document)?;
         Ok(Cib { status, ..cib })
     })

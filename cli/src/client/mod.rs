@@ -165,7 +165,7 @@ impl Client {
     /// # Errors
     /// When it is refused, or the cluster has no quorum.
     pub fn change(&mut self, change: &Change) -> Result<Version, Error> {
-        let change = rmp_serde::to_vec_named(change).map_err(unwritten)?;
+        let change = change.encode().map_err(unwritten)?;
         let mut request = tonic::Request::new(ChangeRequest { change });
         if self.awaits_fencing {
             request.metadata_mut().insert(AWAIT_FENCING_KEY, MetadataValue::from_static("1"));
@@ -184,7 +184,7 @@ impl Client {
         name: &str,
         value: &NewValue,
     ) -> Result<Version, Error> {
-        let value = rmp_serde::to_vec_named(value).map_err(unwritten)?;
+        let value = value.encode().map_err(unwritten)?;
         let request = SetPrivateRequest { node: node.to_owned(), name: name.to_owned(), value };
         let reply = self.write(async |mut admin| admin.set_private(request).await)?;
         version(reply)
@@ -201,7 +201,7 @@ impl Client {
         sets_delay: bool,
         write: Option<(&str, &NewValue)>,
     ) -> Result<Version, Error> {
-        let value = write.map(|(_, value)| rmp_serde::to_vec_named(value)).transpose();
+        let value = write.map(|(_, value)| value.encode()).transpose();
         let request = SetDelayedRequest {
             name: name.to_owned(),
             delay_ms: millis(delay),
@@ -307,7 +307,7 @@ fn version(reply: ChangeReply) -> Result<Version, Error> {
     })
 }
 
-fn unwritten(error: rmp_serde::encode::Error) -> Error {
+fn unwritten(error: rota_cib::codec::EncodeError) -> Error {
     Error::Refused(format!("could not encode the change: {error}"))
 }
 

@@ -16,6 +16,7 @@
 pub mod acl;
 pub mod change;
 mod clones;
+pub mod codec;
 pub mod constraint;
 pub mod date;
 pub mod evaluate;

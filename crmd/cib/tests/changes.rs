@@ -115,8 +115,8 @@ fn changes_and_cibs_survive_messagepack_with_names() {
         assert_eq!(rmp_serde::from_slice::<Cib>(&bytes).unwrap(), cib, "{}", path.display());
         let edits = diff(&Config::default(), &cib.config);
         let change = Change::Configure(Configure { edits, ..Configure::default() });
-        let bytes = rmp_serde::to_vec_named(&change).unwrap();
-        assert_eq!(rmp_serde::from_slice::<Change>(&bytes).unwrap(), change);
+        let bytes = change.encode().unwrap();
+        assert_eq!(Change::decode(&bytes).unwrap(), change);
     }
 }
 

@@ -3,6 +3,7 @@
 //! The node holds no lease and never resets itself. It runs only committed intents, which the table
 //! keeps pending until it reports or is fenced, so any delay of its messages is safe.
 
+mod codec;
 mod dialer;
 mod message;
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow};
 use nix::sys::resource::{Resource, setrlimit};
 use nix::sys::signal::SigSet;
-use rota_executor::remote::{Action, Directory, Gateway, Notice, RemoteNode};
+use rota_executor::remote::{Action, Directory, Gateway, Notice, RemoteNode, Saved};
 use rota_executor::{AgentOutcome, RunId};
 use rota_host::agents::{Agents, Options};
 use rota_host::clock::now;
@@ -168,8 +168,7 @@ impl Daemon {
             drop(results.send(Input::CallEnded(run, outcome)))
         })?;
         // State that cannot be read causes probes.
-        let saved =
-            runtime::load_executor(run_dir)?.and_then(|bytes| rmp_serde::from_slice(&bytes).ok());
+        let saved = runtime::load_executor(run_dir)?.and_then(|bytes| Saved::decode(&bytes).ok());
         let mut node = RemoteNode::new(
             (name, start.incarnation),
             saved,
@@ -237,10 +236,9 @@ impl Daemon {
         }
         for action in self.node.advance(now) {
             match action {
-                Action::Save(saved) => runtime::save_executor(
-                    &self.run_dir,
-                    &rmp_serde::to_vec_named(&saved).unwrap_or_default(),
-                ),
+                Action::Save(saved) => {
+                    runtime::save_executor(&self.run_dir, &saved.encode().unwrap_or_default())
+                }
                 Action::Call(run, op) => self.agents.run(run, *op),
                 Action::Cancel(run) => self.agents.cancel(run),
                 Action::Forget(run) => self.agents.forget(run),

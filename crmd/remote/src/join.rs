@@ -6,6 +6,7 @@ use std::process::{Command, ExitCode};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
+use rota_executor::remote::Gateway;
 use rota_ids::NodeId;
 use rota_settings::{ANY_MEMBER, Directory, JoinLine};
 use rota_wire::remote::{CertifyReply, CertifyRequest};
@@ -56,7 +57,7 @@ pub fn run(settings: &Settings, token: &str, options: Options) -> Result<ExitCod
         certificate: reply.certificate_pem,
         authorities: reply.authorities_pem,
         check_port: None,
-        gateways: rmp_serde::from_slice(&reply.gateways).context(
+        gateways: Gateway::decode_list(&reply.gateways).context(
             "could not join: the list of cluster nodes in the cluster's reply is invalid",
         )?,
     };

@@ -50,7 +50,7 @@ impl Session {
 
     /// A message that is lost is repeated in the next session.
     pub fn send(&self, message: &Upstream) {
-        if let Ok(message) = rmp_serde::to_vec_named(message) {
+        if let Ok(message) = message.encode() {
             let _ = self.outgoing.send(Frame { message });
         }
     }
@@ -70,7 +70,7 @@ async fn carry(
     let mut incoming = client.session(UnboundedReceiverStream::new(frames)).await?.into_inner();
     report(Event::Connected);
     while let Some(frame) = incoming.message().await? {
-        match rmp_serde::from_slice(&frame.message) {
+        match Downstream::decode(&frame.message) {
             Ok(message) => report(Event::Received(message)),
             Err(error) => {
                 tracing::warn!(%error, "ignored a message that could not be decoded; the cluster node that sent it \

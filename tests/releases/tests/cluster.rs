@@ -187,7 +187,7 @@ impl Cluster {
     /// Proposes a change without the checks of the command line.
     pub fn propose(&self, node: &str, change: &Change) -> Result<(), String> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        let request = ChangeRequest { change: rmp_serde::to_vec_named(change).unwrap() };
+        let request = ChangeRequest { change: change.encode().unwrap() };
         let reply = runtime.block_on(async {
             let socket = format!("unix://{}", self.socket(node).display());
             let channel = tonic::transport::Endpoint::try_from(socket).unwrap().connect().await;

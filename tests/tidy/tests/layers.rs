@@ -72,3 +72,26 @@ fn history_markers_and_side_tables_are_used_only_by_legacy_code() {
     }
     assert_eq!(found, Vec::<String>::new());
 }
+
+/// A crate that calls `rmp_serde` on another crate's type compiles that type's codec again.
+#[test]
+fn message_pack_is_used_only_where_a_format_is_defined() {
+    const OWNERS: [&str; 9] = [
+        "cli/src/commands/cluster/orphans.rs",
+        "crmd/cib/src/codec.rs",
+        "crmd/daemon/src/fencing/reachability.rs",
+        "crmd/daemon/src/peer/keys.rs",
+        "crmd/daemon/src/plan_inputs.rs",
+        "crmd/executor/src/remote/codec.rs",
+        "crmd/eyes/src/history/record.rs",
+        "crmd/node/src/",
+        "crmd/settings/src/join_line.rs",
+    ];
+    let found: Vec<String> = sources(&top())
+        .into_iter()
+        .filter(|source| source.paths.iter().any(|path| path.starts_with("rmp_serde")))
+        .map(|source| source.name)
+        .filter(|name| name.contains("/src/") && !OWNERS.iter().any(|it| name.starts_with(it)))
+        .collect();
+    assert!(found.is_empty(), "use rota_cib::impl_codec! in the type's crate: {found:#?}");
+}

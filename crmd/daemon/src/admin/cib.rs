@@ -30,7 +30,8 @@ pub fn reply(
         visible.config = excerpt;
     }
     let status = match request.packed_status {
-        true => rmp_serde::to_vec_named(&std::mem::take(&mut visible.status))
+        true => std::mem::take(&mut visible.status)
+            .encode()
             .map_err(|error| Status::internal(error.to_string()))?,
         false => Vec::new(),
     };

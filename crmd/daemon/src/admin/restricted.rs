@@ -5,7 +5,7 @@ mod scope;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rota_cib::change::Change;
+use rota_cib::change::{Change, NewValue};
 use rota_host::clock::now;
 use rota_node::Ask;
 use rota_node::entry::Dampening;
@@ -109,7 +109,7 @@ impl Admin for RestrictedAdmin {
 
     async fn change(&self, request: Request<wire::ChangeRequest>) -> Reply<wire::ChangeReply> {
         let (scope, sight, request) = self.open(request).await?;
-        let mut change: Change = rmp_serde::from_slice(&request.change).map_err(decode_error)?;
+        let mut change = Change::decode(&request.change).map_err(decode_error)?;
         if !scope.may_change(&mut change, &sight.state) {
             return denied();
         }
@@ -123,8 +123,7 @@ impl Admin for RestrictedAdmin {
     ) -> Reply<wire::ChangeReply> {
         let (scope, sight, wire::SetPrivateRequest { node, name, value }) =
             self.open(request).await?;
-        let (node, value) =
-            (node.as_str().into(), rmp_serde::from_slice(&value).map_err(decode_error)?);
+        let (node, value) = (node.as_str().into(), NewValue::decode(&value).map_err(decode_error)?);
         if !scope.may_set(&node, &name, &sight.state) {
             return denied();
         }
@@ -145,7 +144,7 @@ impl Admin for RestrictedAdmin {
         {
             return denied();
         }
-        let write = Some((node, rmp_serde::from_slice(&request.value).map_err(decode_error)?));
+        let write = Some((node, NewValue::decode(&request.value).map_err(decode_error)?));
         self.submit(Ask::Dampened(Dampening {
             name: request.name.into(),
             delay,

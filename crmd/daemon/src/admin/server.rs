@@ -4,6 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
+use rota_cib::change::{Change, NewValue};
+use rota_cib::codec::DecodeError;
 use rota_fencing::Wish;
 use rota_ids::{NodeName, WallTime};
 use rota_node::entry::Dampening;
@@ -155,7 +157,7 @@ pub(super) fn change_reply(reply: Told) -> ChangeReply {
     }
 }
 
-pub(super) fn decode_error(error: rmp_serde::decode::Error) -> Status {
+pub(super) fn decode_error(error: DecodeError) -> Status {
     Status::invalid_argument(format!(
         "could not decode the change ({error}); are rota and rotad the same version?"
     ))
@@ -186,8 +188,7 @@ impl Admin for AdminService {
     ) -> Result<Response<ChangeReply>, Status> {
         let (user, access) = self.authorize(&request, Need::Part).await?;
         let wait = Wait::of(&request);
-        let mut change =
-            rmp_serde::from_slice(&request.into_inner().change).map_err(decode_error)?;
+        let mut change = Change::decode(&request.into_inner().change).map_err(decode_error)?;
         user.sign(&mut change, &self.settings.node);
         access.change(self.inputs(), &mut change).await?;
         Ok(Response::new(change_reply(self.submit(Ask::Change(change), wait).await?)))
@@ -199,7 +200,7 @@ impl Admin for AdminService {
     ) -> Result<Response<ChangeReply>, Status> {
         self.authorize(&request, Need::Administer).await?;
         let SetPrivateRequest { node, name, value } = request.into_inner();
-        let value = rmp_serde::from_slice(&value).map_err(decode_error)?;
+        let value = NewValue::decode(&value).map_err(decode_error)?;
         let node = NodeName::from(node.as_str());
         let ask = Ask::Private { node, name: name.into(), value };
         Ok(Response::new(change_reply(self.ask(ask).await?)))
@@ -213,9 +214,7 @@ impl Admin for AdminService {
         let request = request.into_inner();
         let write = match request.node.as_str() {
             "" => None,
-            node => {
-                Some((node.into(), rmp_serde::from_slice(&request.value).map_err(decode_error)?))
-            }
+            node => Some((node.into(), NewValue::decode(&request.value).map_err(decode_error)?)),
         };
         let ask = Ask::Dampened(Dampening {
             name: request.name.into(),

@@ -205,7 +205,7 @@ impl Gateway for Endpoint {
                 certificate_pem: request
                     .sign(&authority, remote.node.id)
                     .map_err(|it| internal(&it))?,
-                gateways: rmp_serde::to_vec_named(&gateways).map_err(|it| internal(&it))?,
+                gateways: Address::encode_list(&gateways).map_err(|it| internal(&it))?,
             })
         });
         reply.await.map(Response::new)

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use rota_executor::remote::Downstream;
+use rota_executor::remote::{Downstream, Upstream};
 use rota_ids::NodeId;
 use rota_node::{Event, StreamEvent, StreamId};
 use rota_wire::remote::Frame;
@@ -80,7 +80,8 @@ impl Streams {
     pub fn send(&self, stream: StreamId, message: &Downstream) {
         let mut open = self.lock();
         let Some(ends) = open.streams.get(&stream) else { return };
-        let queued = rmp_serde::to_vec_named(message)
+        let queued = message
+            .encode()
             .is_ok_and(|message| ends.queue.try_send(Ok(Frame { message })).is_ok());
         if !queued || message.is_final() {
             open.streams.remove(&stream);
@@ -90,7 +91,7 @@ impl Streams {
     async fn read(&self, stream: StreamId, mut incoming: Streaming<Frame>) {
         while let Some(Ok(frame)) = incoming.next().await {
             // A newer release may have further messages.
-            if let Ok(message) = rmp_serde::from_slice(&frame.message) {
+            if let Ok(message) = Upstream::decode(&frame.message) {
                 self.deliver(stream, StreamEvent::Received(message)).await;
             }
         }
