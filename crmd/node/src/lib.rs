@@ -6,6 +6,7 @@
 //! report, which is a proposal again. `docs/architecture.md` has the layers.
 
 mod cib;
+mod compat;
 mod consensus;
 pub mod controller;
 pub mod drive;

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+pub use crate::compat::RECHECK;
+
 /// A proposal that the log has not shown for this long is sent again; duplicates are harmless
 /// (see [`crate::state::ClusterState`]), silence is not.
 pub const RESEND_PROPOSAL: Duration = Duration::from_millis(400);

@@ -5,6 +5,7 @@
 //! power-cut test (`tests/power_cut.rs`) is the evidence.
 
 mod archive;
+mod compat;
 mod error;
 mod kv;
 pub mod limits;

@@ -1,5 +1,7 @@
 //! Every bound of this crate, with its reason.
 
+pub use crate::compat::{ARCHIVE_EVENT_BYTES_MAX, ARCHIVE_EVENTS_MAX};
+
 /// Memory for the database's cache. The log is written far more than read, and the whole daemon
 /// has 40 MB.
 pub const CACHE_BYTES: usize = 4 << 20;

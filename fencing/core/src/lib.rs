@@ -12,6 +12,7 @@
 //! carries out [`Effect`]s and feeds [`Event`]s back into [`Fencer::step`].
 
 pub mod agents;
+mod compat;
 mod device;
 mod executors;
 mod fencer;
@@ -33,6 +34,7 @@ mod strangers;
 mod topology;
 pub mod two_node;
 
+pub use compat::duration;
 pub use device::{Attempts, Delay, Device, DeviceId, Targets, Timeouts};
 pub use executors::{Executor, keeps_session};
 pub use fencer::{Effect, Event, Fencer, JobView};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-pub use rota_calling::limits::{KILL_POLL, KILL_WAIT, SPAWN_AGAIN, TERM_GRACE};
+pub use rota_calling::limits::{KILL_POLL, KILL_WAIT, METADATA_DEPTH, SPAWN_AGAIN, TERM_GRACE};
 
 /// How long another action waits for a recurring monitor before it kills it. Most monitors end
 /// within this time; one that hangs must not keep a stop from running.

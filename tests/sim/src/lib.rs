@@ -12,6 +12,7 @@ pub mod chaos;
 pub mod checks;
 pub mod client;
 pub mod clock;
+mod compat;
 pub mod disk;
 pub mod expect;
 pub mod fence;

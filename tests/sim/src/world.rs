@@ -21,6 +21,8 @@ use crate::net::Net;
 use crate::rng::Rng;
 use crate::setup::Setup;
 
+pub use crate::compat::Bugs;
+
 /// How much of the story is kept.
 const STORY_MAX: usize = 20_000;
 

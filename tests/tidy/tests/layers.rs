@@ -5,8 +5,8 @@ use std::fs;
 
 use crate::source::{sources, top};
 
-/// For each top-level module of a crate, the others that it names. `legacy` extends the types of all
-/// layers, and is left out.
+/// For each top-level module of a crate, the others that it names. `legacy` and `compat` extend the
+/// types of all layers, and are left out.
 fn dependencies(crate_dir: &str) -> BTreeMap<String, BTreeSet<String>> {
     let mut all: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for source in sources(&top().join(crate_dir).join("src")) {
@@ -16,7 +16,7 @@ fn dependencies(crate_dir: &str) -> BTreeMap<String, BTreeSet<String>> {
         let named = source.paths.iter().filter_map(|path| {
             path.strip_prefix("crate::").or(path.strip_prefix(&to_root))?.split("::").next()
         });
-        let others = named.filter(|module| *module != place[0] && *module != "legacy");
+        let others = named.filter(|module| ![place[0], "legacy", "compat"].contains(module));
         all.entry(place[0].to_owned()).or_default().extend(others.map(str::to_owned));
     }
     all

@@ -1,0 +1,28 @@
+//! Items that only earlier releases used. New code must not use them.
+
+use std::time::Duration;
+
+use rota_ids::Text;
+use rota_replica::LogStore;
+
+use crate::controller::Controller;
+use crate::node::Node;
+use crate::state::ClusterState;
+
+/// The default of `cluster-recheck-interval`. [`rota_policy::recheck_interval`] gives the
+/// configured value.
+pub const RECHECK: Duration = Duration::from_secs(15 * 60);
+
+impl<S: LogStore> Node<S> {
+    /// Why a resource is stopped or blocked: its entry in [`Self::stuck`].
+    pub fn why_stuck(&self, resource: &Text) -> Option<Text> {
+        self.stuck().remove(resource)
+    }
+}
+
+impl Controller {
+    /// The pending actions of [`Self::doings`], as text.
+    pub fn pending(&self, state: &ClusterState) -> Vec<Text> {
+        self.doings(state).in_words()
+    }
+}
