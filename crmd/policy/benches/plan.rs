@@ -1,4 +1,4 @@
-//! How long planning takes, and reading apart from it. `tests/bench/policy` compares with Pacemaker.
+//! Benchmarks of scheduling and of CIB parsing. `tests/bench/policy` compares them with Pacemaker.
 
 #![allow(missing_docs, reason = "criterion's macros")]
 

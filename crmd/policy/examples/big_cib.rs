@@ -1,5 +1,5 @@
-//! For `tests/bench/policy`: `big_cib NODES INSTANCES start|failed` writes a big cluster as a document,
-//! `big_cib plan FILE` says how many seconds reading and planning one take.
+//! Helper for `tests/bench/policy`. `big_cib NODES INSTANCES start|failed` prints a large CIB. `big_cib plan FILE`
+//! prints the seconds spent parsing and scheduling one.
 
 #[path = "../benches/big/mod.rs"]
 mod big;

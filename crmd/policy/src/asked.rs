@@ -1,4 +1,4 @@
-//! What the caller wants and knows beside the state.
+//! Scheduler inputs other than the CIB.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use rota_ids::NodeName;
 use crate::cancel::Cancellation;
 use crate::observed::Observations;
 
-/// Whose decisions the scheduler makes.
+/// The set of rules that the scheduler applies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Semantics {
     /// Pacemaker's, as `crm_simulate` shows them.
@@ -29,10 +29,10 @@ pub enum Semantics {
     Live,
 }
 
-/// What to plan, beside the state.
+/// Options for one scheduler run.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// Whose decisions to make.
+    /// The set of rules to apply.
     pub semantics: Semantics,
     /// The instance table. Without it, the state is inferred from the operation history.
     pub observed: Option<Arc<Observations>>,
@@ -42,16 +42,16 @@ pub struct Options {
     pub scores: bool,
     /// Whether a ledger of scores is wanted, for [`crate::explain`].
     pub explain: bool,
-    /// Quorum, if it is to be other than the Cib says.
+    /// Overrides the quorum state in the CIB.
     pub quorum: Option<bool>,
-    /// Whether the only member has nobody else and can fence nobody, itself included: whatever
-    /// failed there is stopped (again), whatever `on-fail` says.
+    /// Whether this is a single-node cluster that cannot fence, not even itself. Failed resources are then stopped,
+    /// again if necessary, regardless of `on-fail`.
     pub alone: bool,
-    /// Resources that have cost a node its life already, and other nodes: a stop of theirs that failed there blocks
-    /// them, as `on-fail=block` does, and fences nobody. By the id of the primitive or instance.
+    /// Primitive or instance ids that have already caused a node to be fenced, paired with other nodes. A failed stop
+    /// there blocks the resource, like `on-fail=block`, instead of fencing.
     pub spared: BTreeSet<(Text, NodeName)>,
-    /// Nodes that are there and cannot be spared: without one of them there would be no quorum. What fails on them
-    /// fences nobody for now: what did not stop is blocked, all else is recovered.
+    /// Online nodes that quorum depends on. Failures on them cause no fencing for now: a failed stop blocks the
+    /// resource, and other failures are recovered.
     pub needed: BTreeSet<Text>,
     /// Rule 1 of [`Semantics::Live`] alone. Kept for existing callers.
     pub forgives: bool,
@@ -59,21 +59,22 @@ pub struct Options {
     pub serves_on: bool,
     /// Rule 3 of [`Semantics::Live`] alone. Kept for existing callers.
     pub awaits_recovery: bool,
-    /// Resources that may run on a node, having migrated there or lost their history: they are looked for there, whatever `resource-discovery` says.
+    /// Resources that may be active on a node after a migration or loss of history. They are probed there regardless of
+    /// `resource-discovery`.
     pub doubted: BTreeSet<(Text, NodeName)>,
-    /// Primaries that the plan before this one was about to bring up again where they had failed, with their nodes:
-    /// agents are told that it is a recovery, though the first half of it is done.
+    /// Failed promoted instances, with their nodes, that the previous transition was recovering in place. Notifications
+    /// still describe a recovery, although its first half is complete.
     pub recovering: BTreeSet<(Text, NodeName)>,
-    /// Resources that are stopped only while something else moves, with their nodes: they stick there as if they ran.
+    /// Resources that are stopped only while another one moves, with their nodes. Stickiness applies as if they were
+    /// running.
     pub returning: BTreeSet<(Text, NodeName)>,
     /// Rule 4 of [`Semantics::Live`] alone. Kept for existing callers.
     pub stays_if_held: bool,
-    /// Resources that stick to their nodes whatever would rather have them elsewhere, short of a ban.
+    /// Resources that stay on their current nodes unless they are banned there.
     pub held: BTreeSet<Text>,
-    /// Whether all resources are left alone where fencing is on and nothing could fence, as Pacemaker
-    /// does it. (It makes people switch fencing off. Here they start; nothing is recovered from a
-    /// lost node, and nothing stopped because of it.)
+    /// Whether all resources are unmanaged if fencing is enabled without a device, as in Pacemaker. That leads users to
+    /// disable fencing, so by default resources start, but a lost node causes no recovery and no stops.
     pub needs_device: bool,
-    /// What hours, weekdays and dates without a zone mean in rules: the system's zone.
+    /// The system time zone, for hours, weekdays and dates without a zone in rules.
     pub zone: Zone,
 }

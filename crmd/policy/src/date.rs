@@ -1,6 +1,6 @@
-//! Moments and lengths of time for people.
+//! Formatting of timestamps and durations.
 
-/// A moment as `2016-10-05 07:32:34Z`.
+/// Formats a Unix time as `2016-10-05 07:32:34Z`.
 pub fn date_text(at: i64) -> String {
     let (days, clock) = (at.div_euclid(86_400), at.rem_euclid(86_400));
     // Civil date from the day count, eras of 400 years from 0000-03-01.
@@ -17,7 +17,7 @@ pub fn date_text(at: i64) -> String {
     format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}Z")
 }
 
-/// A length of time as people say it.
+/// Formats a duration in the largest unit that divides it, such as `5 min`.
 pub(crate) fn span(seconds: i64) -> String {
     match seconds {
         s if s % 3600 == 0 && s > 0 => format!("{} h", s / 3600),

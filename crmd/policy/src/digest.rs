@@ -3,7 +3,7 @@
 use md5::{Digest, Md5};
 use rota_cib::Text;
 
-/// MD5 of the parameters as an element, names in order.
+/// The MD5 of the parameters, serialized as an XML element with sorted attributes.
 pub fn of(pairs: &[(Text, Text)]) -> Text {
     let mut sorted: Vec<&(Text, Text)> = pairs.iter().collect();
     sorted.sort_by(|a, b| a.0.cmp(&b.0));

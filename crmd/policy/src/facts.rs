@@ -1,4 +1,4 @@
-//! What is: the configuration and the history, read.
+//! The current cluster state, unpacked from the configuration and the history.
 
 use std::ops::Deref;
 
@@ -10,11 +10,11 @@ use crate::history;
 use crate::model::World;
 use crate::read::constraints;
 
-/// All that a plan goes by. Nobody can change it: the later stages keep what they find beside it.
+/// The read-only input of placement and action creation, which store their results separately.
 pub(crate) struct Facts<'a>(World<'a>);
 
 impl<'a> Facts<'a> {
-    /// Adds the constraints to a [`state`]: they may speak of what the history brought along.
+    /// Adds the constraints to a [`state`]. They come last because they may refer to resources found in the history.
     pub fn gather(mut world: World<'a>, options: &Options) -> Self {
         if options.needs_device && world.opts.fencing && !world.has_fencer {
             for rsc in world.rscs.iter_mut() {
@@ -38,7 +38,7 @@ impl<'a> Deref for Facts<'a> {
     }
 }
 
-/// The tables as far as they say what is: nodes, resources, what runs where.
+/// Unpacks the nodes, the resources and their current state.
 pub(crate) fn state<'a>(cib: &'a Cib, now: WallTime, options: &Options) -> World<'a> {
     let mut world = crate::read::world(cib, now.0, &options.zone);
     world.asked.clone_from(options);
@@ -55,7 +55,7 @@ pub(crate) fn state<'a>(cib: &'a Cib, now: WallTime, options: &Options) -> World
     }
     history::quorum_policy(&mut world);
     history::unpack(&mut world);
-    // The more important comes first, here and in all lists.
+    // Sort by priority. All output follows this order.
     let mut top = std::mem::take(&mut world.top);
     top.sort_by_key(|&rid| -world.rscs[rid].meta.priority);
     world.top = top;

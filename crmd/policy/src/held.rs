@@ -1,5 +1,5 @@
-//! What is to move and cannot be stopped, because something after it is blocked, stays: else all that depends on it
-//! would stop, or not start, for a move that does not come.
+//! Keeps a resource in place if a blocked dependent prevents its move. Otherwise its other dependents would stop, or
+//! stay stopped, for a move that never happens.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,8 @@ use crate::asked::Options;
 use crate::facts::state;
 use crate::plan::{Plan, of};
 
-/// A plan that leaves such resources where they are, with its options, if more runs by it than by the first one.
+/// Schedules again with such resources pinned. Returns that plan and its options if it leaves more resources active
+/// than `first`.
 pub(crate) fn better(
     first: &Plan,
     before: Option<&Config>,
@@ -28,14 +29,14 @@ pub(crate) fn better(
     (gain(&staying) > gain(first)).then_some((staying, options))
 }
 
-/// The options of the plan that counts, for whoever looks into its making.
+/// The options of the plan that is finally chosen, for explaining it.
 pub(crate) fn heeded(cib: &Cib, now: WallTime, options: Options) -> Options {
     let first = options.stays_if_held().then(|| of(state(cib, now, &options), None, &options));
     let found = first.and_then(|first| better(&first, None, cib, now, &options));
     found.map_or(options, |(_, options)| options)
 }
 
-/// Primitives and instances that have another place, and no action that takes them there.
+/// The primitives that are assigned to another node but have no action that moves them.
 fn held(plan: &Plan) -> BTreeSet<Text> {
     let places_of = |names: [&'static str; 2]| -> BTreeSet<(&str, &NodeName)> {
         steps(plan).filter(|(step, ..)| names.contains(step)).map(|(_, id, at)| (id, at)).collect()
@@ -50,7 +51,7 @@ fn held(plan: &Plan) -> BTreeSet<Text> {
     held.map(|one| one.resource.clone()).collect()
 }
 
-/// How much more is up after a plan than before.
+/// The number of starts and promotions in a plan, minus its stops and demotions.
 fn gain(plan: &Plan) -> i64 {
     let gains = steps(plan).map(|(step, ..)| match step {
         // The source of a migration is stopped, too.
@@ -61,7 +62,7 @@ fn gain(plan: &Plan) -> i64 {
     gains.sum()
 }
 
-/// Operation, resource and node of all that agents are to do.
+/// The operation, resource and node of each resource action.
 fn steps(plan: &Plan) -> impl Iterator<Item = (&str, &str, &NodeName)> {
     plan.graph.actions.iter().filter_map(|action| match &action.task {
         Task::Resource(op) => Some((op.operation.as_str(), op.leaf(), action.node.as_ref()?)),

@@ -1,10 +1,9 @@
-//! Decides what should run where: one pure function from state and time to a plan.
+//! The scheduler: a pure function from cluster state and time to a plan.
 //!
-//! The rooms, in the order in which data flows through them: `read` (the Cib becomes dense tables),
-//! `history` (what runs where, what failed), `assign` (scores become nodes and roles), `act`
-//! (actions, orderings and their consequences), `graph` (what the executor and people get).
-//! `plan` walks through them; each makes a type of its own and changes none before it: `Facts`,
-//! `Assignment`, `Actions`, the graph. Plans are checked by `rota-check`, which shares no code with any.
+//! Data flows through `read` (CIB to dense tables), `history` (current state and failures), `assign` (scores, nodes and
+//! roles), `act` (actions and orderings) and `graph` (transition graph and summary). `plan` runs these stages. Each
+//! produces its own type and leaves the earlier ones unchanged: `Facts`, `Assignment`, `Actions`, the graph.
+//! `rota-check` verifies plans and shares no code with the stages.
 
 mod act;
 mod asked;

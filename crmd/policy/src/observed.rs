@@ -18,7 +18,7 @@ pub struct Observed {
     pub probe: ProbeNeed,
     /// The call ids of the failures that no later operation has recovered from.
     pub open_failures: Vec<i64>,
-    /// What else it needs.
+    /// Work left incomplete by an earlier transition.
     pub unfinished: Option<Unfinished>,
 }
 

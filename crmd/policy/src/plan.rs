@@ -29,7 +29,7 @@ pub struct Placed {
     pub next_role: Role,
 }
 
-/// What is to be done and why.
+/// The result of a scheduler run.
 #[derive(Clone, Debug, Default)]
 pub struct Plan {
     /// The actions.
@@ -42,20 +42,20 @@ pub struct Plan {
     pub summary: Vec<String>,
     /// Why each action is there, if it was asked for; `Action::note` is an index into this.
     pub explained: Vec<crate::explain::Explained>,
-    /// What does not run or must not be touched, and why, if it was asked for.
+    /// The stopped, blocked and unmanaged resources with reasons, if explanations were requested.
     pub stuck: Vec<crate::explain::Stuck>,
-    /// What the configuration should be asked about.
+    /// Configuration warnings.
     pub warnings: Vec<String>,
-    /// Primaries that are brought up again where they have failed: for the [`Options::recovering`] of the next plan.
+    /// Failed promoted instances being recovered in place, for [`Options::recovering`] of the next run.
     pub recovers: BTreeSet<(Text, NodeName)>,
 }
 
-/// Decides everything.
+/// Runs the scheduler.
 pub fn plan(cib: &Cib, now: WallTime, options: &Options) -> Plan {
     plan_since(None, cib, now, options)
 }
 
-/// The same; explanations say what changed since `before`.
+/// Like [`plan`], with explanations that describe the changes since `before`.
 pub fn plan_since(
     before: Option<&rota_cib::Config>,
     cib: &Cib,
@@ -66,7 +66,7 @@ pub fn plan_since(
     held::better(&first, before, cib, now, options).map_or(first, |(staying, _)| staying)
 }
 
-/// The same for a state that has been read.
+/// Runs the scheduler on an unpacked state.
 pub(crate) fn of(state: World<'_>, before: Option<&rota_cib::Config>, options: &Options) -> Plan {
     let facts = Facts::gather(state, options);
     let (world, scores) = assign::run(&facts);

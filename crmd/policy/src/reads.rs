@@ -1,14 +1,14 @@
-//! Which node attributes can make a difference to a plan.
+//! Determines which node attributes can affect scheduling.
 //!
-//! Agents write attributes of their own at each monitor. A plan for each of these would be work for
-//! nothing. In doubt an attribute is read: a plan too many costs time, one too few a service.
+//! Agents may write attributes on every monitor, and scheduling for each would be wasteful. In doubt, an attribute
+//! counts: an extra run costs only time, while a missed one can cost a service.
 
 use rota_cib::Cib;
 use rota_cib::constraint::Constraint;
 use rota_cib::fencing::LevelTarget;
 use rota_cib::rule::{Condition, Rule};
 
-/// Names that planning knows by themselves.
+/// Attributes with a built-in meaning.
 const ALWAYS: [&str; 7] = [
     "standby",
     "maintenance",
@@ -19,8 +19,7 @@ const ALWAYS: [&str; 7] = [
     "site-name",
 ];
 
-/// Beginnings of such names: those of the cluster's own (health among them), promotion scores,
-/// counted failures, and what is for fencing.
+/// Prefixes with a built-in meaning: internal and health attributes, promotion scores, failures and fencing.
 const BEGINNINGS: [&str; 6] =
     ["#", "master-", "promotion-", "fail-count-", "last-failure-", "pcmk_"];
 
@@ -54,7 +53,7 @@ fn sets_read(cib: &Cib, name: &str) -> bool {
 }
 
 fn rule_reads(rule: &Rule, name: &str) -> bool {
-    // A pattern's groups (%1) make a name of it for each resource.
+    // A pattern submatch such as `%1` can expand to any name.
     let is_named = |attribute: &str| attribute == name || attribute.contains('%');
     rule.score_attribute.as_deref().is_some_and(is_named)
         || rule.conditions.iter().any(|condition| match condition {

@@ -1,4 +1,4 @@
-//! What runs where, for status displays: the first stages of a plan and nothing more.
+//! The current state of resources for status displays, without running placement.
 
 use std::collections::BTreeSet;
 
@@ -25,7 +25,7 @@ pub struct Running {
     pub role: Role,
     /// Where it is active.
     pub nodes: Vec<NodeName>,
-    /// What is being done with it, as people say it: Starting, Stopping …
+    /// The pending state, such as "Starting" or "Stopping".
     pub doing: Option<Text>,
     /// Whether it failed.
     pub failed: bool,
@@ -33,9 +33,9 @@ pub struct Running {
     pub role_is_open: bool,
     /// Whether the cluster manages it.
     pub managed: bool,
-    /// Whether nothing can be done about it.
+    /// Whether it is blocked.
     pub blocked: bool,
-    /// Whether somebody wants it stopped (`target-role`).
+    /// Whether it has `target-role=Stopped`.
     pub disabled: bool,
     /// Whether it is no longer configured.
     pub orphan: bool,
@@ -43,8 +43,8 @@ pub struct Running {
     pub spare: bool,
 }
 
-/// The nodes that a plan would have to fence, for what is known of them or failed there (a stop that
-/// only blocks its resource is none such); by name.
+/// The nodes that must be fenced because of their state or a failure. A failed stop that only blocks its resource does
+/// not count.
 pub fn unclean(cib: &Cib, now: WallTime, zone: &Zone) -> BTreeSet<NodeName> {
     let options = Options { zone: zone.clone(), ..Options::default() };
     let world = state(cib, now, &options);
@@ -64,13 +64,12 @@ pub fn in_standby_by_failure(cib: &Cib, now: WallTime, zone: &Zone) -> BTreeSet<
     failed.map(|node| NodeName(node.name.clone())).collect()
 }
 
-/// Every primitive and instance, in configured order. The zone is that of dates in rules that name
-/// none.
+/// Every primitive and instance, in configured order. `zone` applies to dates in rules.
 pub fn running(cib: &Cib, now: WallTime, zone: &Zone) -> Vec<Running> {
     running_under(cib, now, &Options { zone: zone.clone(), ..Options::default() })
 }
 
-/// The same as a plan with these options sees it: on a node that is not fenced for a failure, the others count.
+/// Like [`running`], under the given options. If they spare a node from fencing, the failures on it are reported.
 pub fn running_under(cib: &Cib, now: WallTime, options: &Options) -> Vec<Running> {
     let world = state(cib, now, options);
     let mut found = Vec::new();
@@ -95,8 +94,7 @@ pub fn running_under(cib: &Cib, now: WallTime, options: &Options) -> Vec<Running
     found
 }
 
-/// Whether instances of a clone that run nowhere are wanted: beside others that run they are no
-/// news.
+/// Whether to list inactive anonymous instances. They are omitted if another instance runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Spares {
     LeftOut,
@@ -117,7 +115,7 @@ fn collect(
         for &child in &rsc.children {
             collect(world, child, spares, parents, found);
         }
-        // What runs nowhere at all must be seen: its first instance stands for it.
+        // Represent a fully stopped clone by its first instance.
         if found.len() == before
             && (rsc.parent.is_none() || rsc.is_clone())
             && let Some(&first) = rsc.children.first()
@@ -160,8 +158,8 @@ fn collect(
     });
 }
 
-/// Whether fencing is on, and there is neither a device nor a watchdog: services start, but nothing is
-/// recovered from a lost node until a person says that it is off.
+/// Whether fencing is enabled without a device or watchdog. Resources start, but recovery from a lost node needs manual
+/// confirmation.
 pub fn lacks_fencer(cib: &Cib, now: WallTime, zone: &Zone) -> bool {
     crate::read::world(cib, now.0, zone).lacks_fencer()
 }

@@ -14,12 +14,12 @@ pub(crate) fn sum(a: i32, b: i32) -> i32 {
     }
 }
 
-/// The score that the value of an option or attribute counts as.
+/// Leniently parses an option or attribute value as a score.
 pub(crate) fn parse(text: &str) -> Option<i32> {
     rota_cib::value::lenient_score(text).map(rota_cib::Score::value)
 }
 
-/// The score for people: INFINITY in words.
+/// Formats a score, spelling out INFINITY.
 pub(crate) fn text(score: i32) -> String {
     match score {
         s if s >= INF => String::from("INFINITY"),

@@ -1,4 +1,4 @@
-//! Names and values: sets under rules resolved. What a value means, `rota_cib::value` says.
+//! Resolves name-value sets and their rules. `rota_cib::value` parses the values.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use rota_cib::{Cib, Text};
 use rota_ids::WallTime;
 use rustc_hash::FxHashMap;
 
-/// Names and values in the order of the names; small, so that search is a scan.
+/// Name-value pairs. The lists are short, so lookup is a linear scan.
 pub(crate) type Pairs = Vec<(Text, Text)>;
 
 /// The value of a name.
@@ -22,22 +22,22 @@ pub(crate) fn get<'p>(pairs: &'p [(Text, Text)], name: &str) -> Option<&'p Text>
     pairs.iter().find(|(n, _)| n == name).map(|(_, v)| v)
 }
 
-/// Milliseconds of a length of time.
+/// Parses a duration into milliseconds.
 pub(crate) fn millis(text: &str) -> Option<u64> {
     parse_duration(text).map(whole_millis)
 }
 
-/// Milliseconds of a limit of time: one of 0 counts as not given.
+/// Parses a timeout into milliseconds. Zero counts as unset.
 pub(crate) fn limit_millis(text: &str) -> Option<u64> {
     parse_limit(text).map(whole_millis)
 }
 
-/// A length of time in milliseconds.
+/// Converts a duration to milliseconds, saturating.
 pub(crate) fn whole_millis(length: std::time::Duration) -> u64 {
     u64::try_from(length.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// What rules may ask for.
+/// The inputs of rule evaluation.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Context<'c> {
     /// Attributes of the node.
@@ -58,16 +58,16 @@ pub(crate) struct Context<'c> {
 pub(crate) struct Values<'a> {
     /// Seconds since 1970.
     pub now: i64,
-    /// Where hours and dates without a zone are meant.
+    /// The time zone for hours and dates that name none.
     pub zone: Zone,
-    /// For references.
+    /// Resolves `id-ref` references.
     pub index: Index<'a>,
-    /// The earliest moment after now at which the plan may become another one by itself.
+    /// The next time at which the result of scheduling may change without an event.
     pub next_change: std::cell::Cell<Option<i64>>,
 }
 
 impl<'a> Values<'a> {
-    /// Indexes all that may be referred to.
+    /// Indexes all elements that can be referenced.
     pub fn new(cib: &'a Cib, now: i64, zone: &Zone) -> Self {
         Self {
             now,
@@ -84,17 +84,16 @@ impl<'a> Values<'a> {
             .properties(cib)
     }
 
-    /// The plan may be another one from this moment (seconds since 1970) on: a rule changes its
-    /// mind, a failure or a lock expires.
+    /// Requests a recheck at a Unix time when a rule changes its result, or a failure or lock expires.
     pub fn wake_at(&self, at: i64) {
         if at > self.now && self.next_change.get().is_none_or(|known| at < known) {
             self.next_change.set(Some(at));
         }
     }
 
-    /// Adds what the sets of one place give, without touching names that are there already.
+    /// Adds the values of one element's sets to `into`, keeping existing names.
     ///
-    /// `first` is the id of a set that wins over all scores.
+    /// `first` is the id of a set that takes precedence over all scores.
     pub fn collect(
         &self,
         sets: &[&'a NvSet],
@@ -132,7 +131,7 @@ impl<'a> Values<'a> {
         pairs
     }
 
-    /// Asks about sets or a rule, with the context in the form that rules take it.
+    /// Converts `context` to a `RuleContext` and calls `ask` with it.
     fn asking<Q: ?Sized, T>(
         &self,
         context: &Context<'_>,

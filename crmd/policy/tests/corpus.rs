@@ -1,5 +1,5 @@
-//! Runs cases: own ones of `tests/corpus/policy`, and, where it lies beside the project, the
-//! suite of recorded Pacemaker results, with pass counts that must not fall.
+//! Runs the cases in `tests/corpus/policy` and, if available, the suite of recorded Pacemaker results, whose pass
+//! counts must not fall.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -28,7 +28,7 @@ fn run(path: &Path, semantics: Semantics) -> (Vec<String>, Vec<String>, String) 
 }
 
 #[test]
-fn own_cases_give_what_is_written() {
+fn corpus_cases_match_expected_output() {
     let dir = root().join("tests/corpus/policy");
     let mut count = 0;
     let mut entries: Vec<_> =
@@ -89,12 +89,12 @@ fn real(lines: &[String]) -> Vec<String> {
 }
 
 #[test]
-fn recorded_results_are_reached_as_often_as_before() {
+fn pacemaker_parity_does_not_regress() {
     assert_parity(Semantics::Pacemaker, [("summary", 626), ("real", 634), ("sequence", 570)]);
 }
 
 #[test]
-fn live_semantics_reach_the_recorded_results_as_often_as_before() {
+fn pacemaker_parity_under_live_semantics_does_not_regress() {
     assert_parity(Semantics::Live, [("summary", 623), ("real", 631), ("sequence", 568)]);
 }
 

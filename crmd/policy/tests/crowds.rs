@@ -1,10 +1,10 @@
-//! Configurations of many ties: whatever people write, a plan is made.
+//! Scheduling terminates on configurations with very many colocations.
 
 use rota_cib::Cib;
 use rota_ids::WallTime;
 use rota_policy::{Options, plan};
 
-/// Three nodes, so many resources, and colocations `(dependent, primary, score)`.
+/// A cluster of three nodes with `resources` primitives and the colocations `(dependent, primary, score)`.
 fn cluster(resources: usize, meta: &str, ties: impl Iterator<Item = (usize, usize, i32)>) -> Cib {
     let resources: String = (0..resources)
         .map(|n| {
@@ -54,10 +54,10 @@ fn loads(cib: &Cib) -> Vec<usize> {
     vec![on("n1"), on("n2"), on("n3")]
 }
 
-/// Without a bound sixty take longer than the universe is old. They are placed as few are, of whom
-/// all can be asked (and as Pacemaker places those).
+/// Following all paths is infeasible for sixty. The result must match that for nine, where all paths are followed as in
+/// Pacemaker.
 #[test]
-fn sixty_resources_that_avoid_each_other_are_placed_as_nine_are() {
+fn sixty_anti_colocated_resources_are_placed_like_nine() {
     let pairs = |n: usize| (0..n).flat_map(|a| (0..a).map(move |b| (a, b, -10)));
     assert_eq!(loads(&cluster(9, "", pairs(9))), [1, 1, 7]);
     assert_eq!(loads(&cluster(60, "", pairs(60))), [1, 1, 58]);
@@ -66,14 +66,14 @@ fn sixty_resources_that_avoid_each_other_are_placed_as_nine_are() {
 }
 
 #[test]
-fn sixty_resources_that_like_each_other_are_together() {
+fn sixty_mutually_colocated_resources_share_a_node() {
     let pairs = (0..60).flat_map(|a| (0..a).map(move |b| (a, b, 10)));
     assert_eq!(loads(&cluster(60, "", pairs)), [60, 0, 0]);
 }
 
-/// Along a chain there is one way only: wishes are followed to its end.
+/// A chain has only one path, so preferences are followed to its end.
 #[test]
-fn the_last_of_a_long_chain_is_heard() {
+fn preference_at_the_end_of_a_long_colocation_chain_applies() {
     let length = 200;
     let chain = (1..length).map(|n| (n, n - 1, 1_000_000));
     let mut cib = cluster(length, "", chain);
@@ -84,16 +84,16 @@ fn the_last_of_a_long_chain_is_heard() {
     assert_eq!(loads(&cib), [0, 0, length]);
 }
 
-/// attacks.md A5: each link once cost a walk along the whole chain.
+/// Guards against walking the whole chain for each link.
 #[test]
 fn a_chain_of_three_thousand_is_planned() {
     let chain = (1..3_000).map(|n| (n, n - 1, 1_000_000));
     assert_eq!(loads(&cluster(3_000, "", chain)), [3_000, 0, 0]);
 }
 
-/// Where all paths are too many nobody is asked beyond the last hop: there are 300 more at each.
+/// The walk must stop at the depth limit, because each resource has 300 more colocations.
 #[test]
-fn three_hundred_that_avoid_each_other_are_placed_as_nine_are() {
+fn three_hundred_anti_colocated_resources_are_placed_like_nine() {
     let set: String = (0..300).map(|n| format!(r#"<resource_ref id="r{n:04}"/>"#)).collect();
     let mut cib = cluster(300, "", std::iter::empty());
     let apart = format!(
@@ -105,7 +105,7 @@ fn three_hundred_that_avoid_each_other_are_placed_as_nine_are() {
     assert_eq!(loads(&cib), [1, 1, 298]);
 }
 
-/// Memory for all of them is more than any machine has: the process was ended.
+/// Allocating every replica would exhaust memory.
 #[test]
 fn a_bundle_of_any_number_of_replicas_is_planned() {
     let mut cib = cluster(0, "", std::iter::empty());

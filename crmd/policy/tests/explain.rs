@@ -1,5 +1,4 @@
-//! Explanations are complete and add up: on all own cases, and on the recorded ones where they lie
-//! beside the project.
+//! Explanations are complete and match the scores, on the corpus and on the recorded cases if available.
 
 use std::path::{Path, PathBuf};
 
@@ -31,7 +30,7 @@ fn cases() -> Vec<(String, Cib, WallTime)> {
     paths.iter().map(read).collect()
 }
 
-/// Everything that can be asked about.
+/// The explanations of all resources.
 fn answers(cib: &Cib, now: WallTime) -> Vec<Subject> {
     why_all(cib, now).into_iter().flat_map(|why| why.subjects).collect()
 }
@@ -58,7 +57,7 @@ fn scores(facts: &[Fact]) -> impl Iterator<Item = i32> {
     facts.iter().filter_map(|fact| fact.score)
 }
 
-/// What is wrong with an account of a node; none if it adds up.
+/// Describes how a node's explanation contradicts its score, if it does.
 fn fault(subject: &Subject, node: &OnNode) -> Option<String> {
     let sum: i64 = scores(&node.facts).map(i64::from).sum();
     let barred = scores(&node.facts).any(|s| s <= -INF);
@@ -78,8 +77,8 @@ fn fault(subject: &Subject, node: &OnNode) -> Option<String> {
 }
 
 #[test]
-fn what_is_said_of_a_node_adds_up_to_its_score() {
-    /// Of a thousand accounts so many may fall short: trials that were taken back.
+fn explained_contributions_add_up_to_the_node_score() {
+    /// The tolerated mismatches per thousand, caused by reverted trial assignments.
     const PER_MILLE: usize = 1;
     let (mut count, mut faults) = (0, Vec::new());
     for (name, cib, now) in cases() {
@@ -103,7 +102,7 @@ fn what_is_said_of_a_node_adds_up_to_its_score() {
     );
 }
 
-/// A running address whose parameter was changed, and the configuration before.
+/// A running virtual IP with a changed address, and the previous configuration.
 fn changed_address(was: &str) -> (Cib, rota_cib::Config) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let text = std::fs::read_to_string(root.join("tests/corpus/why/changed.xml")).unwrap();
@@ -128,7 +127,7 @@ fn cause_of_restart(before: &rota_cib::Config, cib: &Cib) -> String {
 }
 
 #[test]
-fn a_changed_parameter_is_told_by_its_old_and_new_value() {
+fn changed_parameter_is_explained_with_old_and_new_value() {
     let (cib, before) = changed_address("10.0.0.1");
     let text = cause_of_restart(&before, &cib);
     assert!(
@@ -138,14 +137,14 @@ fn a_changed_parameter_is_told_by_its_old_and_new_value() {
 }
 
 #[test]
-fn an_old_value_that_does_not_fit_what_is_recorded_is_not_told() {
+fn old_value_is_omitted_if_it_does_not_match_the_recorded_digest() {
     let (cib, before) = changed_address("10.9.9.9");
     let text = cause_of_restart(&before, &cib);
     assert!(text.ends_with("definition change of vip"), "{text}");
 }
 
 #[test]
-fn a_secret_that_was_added_is_told_without_its_value() {
+fn added_secret_is_explained_without_its_value() {
     let (cib, _) = changed_address("10.0.0.1");
     let with = |ip: &str, more: &str| {
         let text = rota_cib::xml::write(&cib);
@@ -155,7 +154,7 @@ fn a_secret_that_was_added_is_told_without_its_value() {
     };
     for name in ["passwd", "community"] {
         let more = format!(r#"<nvpair id="s" name="{name}" value="geheim"/>"#);
-        // What it was before is not known: the digest alone tells.
+        // The previous configuration does not match, so only the digest identifies the change.
         let text = cause_of_restart(&with("10.9.9.9", "").config, &with("10.0.0.1", &more));
         assert!(text.ends_with(&format!("parameter {name} added (a secret)")), "{text}");
     }
@@ -173,7 +172,7 @@ fn cause_of_stop(case: &str, resource: &str) -> String {
 }
 
 #[test]
-fn without_quorum_no_other_node_is_blamed_for_a_stop() {
+fn stop_without_quorum_is_attributed_to_quorum_loss() {
     assert_eq!(
         cause_of_stop("quorum-lost", "a"),
         "a stops on n1: there is no quorum (no-quorum-policy=stop)"
@@ -181,7 +180,7 @@ fn without_quorum_no_other_node_is_blamed_for_a_stop() {
 }
 
 #[test]
-fn the_last_of_a_group_may_be_why_the_first_one_moves() {
+fn move_of_first_group_member_is_attributed_to_failure_of_the_last() {
     let text = cause_of_stop("last-of-a-group", "a");
     assert!(text.contains("d, which is colocated with it, cannot run there"), "{text}");
     assert!(text.contains("it failed once"), "{text}");

@@ -1,4 +1,4 @@
-//! What counts as a failure, and what a failed stop costs.
+//! Failure detection and the response to failed stops.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use rota_transition::Task;
 
 const NOW: WallTime = WallTime(1_700_000_000);
 
-/// A cluster of two that can fence; one resource `a`, and what n1 has of it on record.
+/// A two-node cluster with fencing and one resource `a`, which has the given history on n1.
 fn cluster(resource: &str, operations: &str) -> Cib {
     let text = format!(
         r#"<cib validate-with="pacemaker-3.7" crm_feature_set="3.16.1" epoch="1" num_updates="0"
@@ -62,7 +62,7 @@ fn explained(cib: &Cib, options: Options) -> Plan {
 }
 
 #[test]
-fn a_failed_stop_costs_the_node_its_life() {
+fn failed_stop_fences_the_node() {
     let cib = cluster(
         PRIMITIVE,
         &started_then(op("last_failure_0", "stop", 2, [1, 0, 0], "disk on fire")),
@@ -71,7 +71,7 @@ fn a_failed_stop_costs_the_node_its_life() {
 }
 
 #[test]
-fn a_stop_that_the_system_could_not_execute_blocks_the_resource_and_fences_nobody() {
+fn unexecutable_stop_blocks_the_resource_without_fencing() {
     let refused = [
         "Argument list too long (os error 7)",
         "No such file or directory (os error 2)",
@@ -92,9 +92,9 @@ fn a_stop_that_the_system_could_not_execute_blocks_the_resource_and_fences_nobod
     }
 }
 
-/// Told by its status, whatever the words: no x bit, a damaged file, an interpreter that is missing.
+/// The operation status decides, regardless of the exit reason.
 #[test]
-fn a_stop_whose_agent_is_not_there_fences_nobody() {
+fn stop_with_missing_agent_causes_no_fencing() {
     for why in ["/x/agent is not executable", "could not be executed: Exec format error", ""] {
         let failed = op("last_failure_0", "stop", 2, [1, 7, 0], why);
         let plan = explained(&cluster(PRIMITIVE, &started_then(failed)), Options::default());
@@ -105,8 +105,8 @@ fn a_stop_whose_agent_is_not_there_fences_nobody() {
 }
 
 #[test]
-fn an_agent_that_ran_cannot_pretend_that_it_was_not_executed() {
-    // What it says of errors of its own; and ends that are no refusal, of older versions as well.
+fn failed_stop_of_an_executed_agent_fences_regardless_of_exit_reason() {
+    // Errors reported by the agent itself, and execution errors other than a refusal to start it.
     let ends = [
         ([1, 0, 0], "cannot open /x: No such file or directory (os error 2)"),
         ([1, 4, 0], "killed by signal 9"),
@@ -122,7 +122,7 @@ fn an_agent_that_ran_cannot_pretend_that_it_was_not_executed() {
 }
 
 #[test]
-fn what_has_cost_a_node_does_not_cost_the_next_one() {
+fn resource_that_already_caused_fencing_does_not_fence_another_node() {
     let failed = started_then(op("last_failure_0", "stop", 2, [1, 0, 0], "disk on fire"));
     let spared = |id: &str| {
         let spared = BTreeSet::from([(id.into(), "n1".into()), ("a".into(), "n2".into())]);
@@ -135,7 +135,7 @@ fn what_has_cost_a_node_does_not_cost_the_next_one() {
     assert!(line.contains("it has already caused a fencing"), "{line}");
     assert!(line.contains("-> rota resource cleanup a"), "{line}");
     assert_eq!(fenced(&explained(&plain, spared("b"))), ["n1"], "another one's debt");
-    // Also where people ask for fencing, and for instances of a clone by the primitive's name.
+    // This also holds with an explicit `on-fail=fence`, and for clone instances named by their primitive.
     let stop = r#"<operations><op id="s" name="stop" on-fail="fence"/></operations></primitive>"#;
     let asked = PRIMITIVE.replace("/>", ">") + stop;
     assert_eq!(fenced(&explained(&cluster(&asked, &failed), spared("a"))), [""; 0]);
@@ -145,13 +145,13 @@ fn what_has_cost_a_node_does_not_cost_the_next_one() {
 }
 
 #[test]
-fn what_works_has_not_failed() {
+fn probe_findings_and_degraded_results_are_not_failures() {
     let failed = |operation: &str, numbers: [i32; 3]| {
         let cib = cluster(PRIMITIVE, &op("x", operation, 1, numbers, ""));
         let history = &cib.status.nodes[0].history[0];
         history.operations[0].has_failed()
     };
-    // Operation, [exit code, status, expected]. A look that finds something has found something.
+    // Each case is [exit code, status, expected code]. A probe that determines the state has not failed.
     for numbers in [[0, 0, 7], [8, 0, 7], [7, 0, 0], [7, 0, 7], [190, 0, 7], [191, 0, 8]] {
         assert!(!failed("monitor", numbers), "probe {numbers:?}");
     }
@@ -166,10 +166,9 @@ fn what_works_has_not_failed() {
     }
 }
 
-/// What stood on an instance could not be stopped: the instance stayed down for ever, and another one was started in its
-/// place. (`crm_simulate` recovers it; of a primitive it does not.)
+/// `crm_simulate` recovers such an instance too, but not a primitive in the same situation.
 #[test]
-fn an_instance_recovers_though_what_is_paired_with_it_is_blocked() {
+fn instance_recovers_although_its_interleaved_dependent_is_blocked() {
     let op = |id: &str, operation: &str, interval: u32, call: u32, [rc, wanted]: [i32; 2]| {
         format!(
             r#"<lrm_rsc_op id="{id}" operation="{operation}" interval="{interval}" call-id="{call}"
@@ -214,9 +213,9 @@ fn an_instance_recovers_though_what_is_paired_with_it_is_blocked() {
     assert!(does("stop") && does("start"));
 }
 
-/// Seed 82000856: an address was stopped beneath a group that was still stopping.
+/// From seed 82000856, where a virtual IP stopped while a dependent group was still stopping.
 #[test]
-fn a_base_stops_behind_its_group_though_what_follows_the_group_is_blocked() {
+fn dependency_stops_after_its_group_even_if_a_later_resource_is_blocked() {
     let case = include_bytes!("group-before-blocked.xml");
     let mut cib = rota_cib::xml::read(case).unwrap();
     let made = plan(&cib, NOW, &Options::default());
@@ -231,7 +230,7 @@ fn a_base_stops_behind_its_group_though_what_follows_the_group_is_blocked() {
 }
 
 #[test]
-fn a_monitor_of_the_stopped_role_takes_up_new_parameters() {
+fn stopped_role_monitor_is_rescheduled_after_parameter_change() {
     let is_begun_anew = |parameters: &str| {
         let resource = format!(
             r#"<primitive id="a" class="ocf" provider="pacemaker" type="Dummy">
@@ -253,9 +252,9 @@ fn a_monitor_of_the_stopped_role_takes_up_new_parameters() {
     assert!(is_begun_anew(r#"<nvpair id="i1" name="fake" value="new"/>"#));
 }
 
-/// A service that depends on another one was not brought back after the loss of its node.
+/// Regression: a dependent service was not recovered after the loss of its node.
 #[test]
-fn a_base_that_cannot_leave_keeps_nothing_down() {
+fn blocked_move_does_not_keep_dependents_stopped() {
     let text = include_str!("base-before-blocked.xml");
     let is_up = |line: &&str| !line.contains("ga_last_0");
     let stopped: String = text.lines().filter(is_up).collect();

@@ -1,5 +1,4 @@
-//! What a plan carries for those who execute it, and what the checker holds against plans that
-//! were tampered with.
+//! The fields of transition actions, and the checker's findings on altered transitions.
 
 use rota_check::{Finding, check};
 use rota_cib::Cib;
@@ -11,7 +10,7 @@ use rota_transition::{Digests, Graph, ResourceOp, Task};
 
 const NOW: WallTime = WallTime(1_700_000_000);
 
-/// A cluster of two: resources, constraints, options and what each node ran.
+/// A two-node cluster with the given options, resources, constraints and node histories.
 fn cluster(options: &str, resources: &str, constraints: &str, nodes: [&str; 2]) -> Cib {
     let state = |n: usize, inner: &str| {
         let there = if inner.starts_with("lost") {
@@ -79,7 +78,7 @@ fn move_start(graph: &mut Graph, resource: &str, node: &str) {
 const NO_FENCING: &str = r#"<nvpair id="s" name="stonith-enabled" value="false"/>"#;
 
 #[test]
-fn fencing_of_the_more_important_half_waits() {
+fn fencing_of_the_higher_priority_node_is_delayed() {
     let options = r#"<nvpair id="p" name="priority-fencing-delay" value="15s"/>"#;
     let device = r#"<primitive id="f" class="stonith" type="fence_dummy"/>"#;
     let heavy = r#"<meta_attributes id="m"><nvpair id="mp" name="priority" value="5"/>
@@ -101,7 +100,7 @@ fn fencing_of_the_more_important_half_waits() {
 }
 
 #[test]
-fn digests_for_reloads_and_secrets_come_from_what_the_agent_says_and_stay_as_recorded() {
+fn restart_and_secure_digests_are_reproduced_from_recorded_parameter_names() {
     let params = r#"<instance_attributes id="i"><nvpair id="i1" name="state" value="/run/a"/>
                     <nvpair id="i2" name="passwd" value="x"/></instance_attributes>"#;
     let resources = dummy("a", params);
@@ -128,9 +127,9 @@ fn digests_for_reloads_and_secrets_come_from_what_the_agent_says_and_stay_as_rec
     );
 }
 
-/// With notifications the order was lost: instances were started that had not been stopped yet.
+/// Regression: with notifications the ordering was lost, and instances started before they had stopped.
 #[test]
-fn what_builds_on_a_clone_that_starts_instances_is_not_pushed_whether_these_are_told_or_not() {
+fn dependent_of_a_starting_clone_is_not_migrated_with_or_without_notifications() {
     let may_migrate = r#"<meta_attributes id="m"><nvpair id="m1" name="allow-migrate" value="true"/>
                          </meta_attributes>"#;
     let constraints = r#"<rsc_location id="l" rsc="a" node="n1" score="-INFINITY"/>
@@ -156,13 +155,13 @@ fn what_builds_on_a_clone_that_starts_instances_is_not_pushed_whether_these_are_
 }
 
 #[test]
-fn an_agent_that_can_take_up_everything_has_an_empty_list_of_what_forces_a_restart() {
+fn fully_reloadable_agent_has_an_empty_force_restart_list() {
     let agent = AgentParams { fixed: Some(vec![]), secret: vec![] };
     assert_eq!(agent.digests(&[], 0, false).force_restart.as_deref(), Some(" "));
 }
 
 #[test]
-fn a_start_next_to_what_must_be_elsewhere_is_found() {
+fn checker_reports_a_start_that_violates_anti_colocation() {
     let apart = r#"<rsc_colocation id="c" rsc="b" with-rsc="a" score="-INFINITY"/>"#;
     let resources = format!("{}{}", dummy("a", ""), dummy("b", ""));
     let runs = record("a", "start", 0, "");
@@ -176,7 +175,7 @@ fn a_start_next_to_what_must_be_elsewhere_is_found() {
 }
 
 #[test]
-fn a_lost_order_of_a_clone_or_a_set_is_found() {
+fn checker_reports_missing_clone_and_set_orderings() {
     let clone = format!(r#"<clone id="c">{}</clone>"#, dummy("a", ""));
     let constraints = r#"<rsc_order id="o1" first="c" then="b" kind="Mandatory"/>
         <rsc_order id="o2" kind="Mandatory"><resource_set id="s1"><resource_ref id="b"/>
@@ -196,7 +195,7 @@ fn a_lost_order_of_a_clone_or_a_set_is_found() {
 }
 
 #[test]
-fn a_start_on_a_standby_node_is_found() {
+fn checker_reports_a_start_on_a_standby_node() {
     let resources = dummy("a", "");
     let mut cib = cluster(NO_FENCING, &resources, "", ["", ""]);
     let graph = plan(&cib, NOW, &Options::default()).graph;
@@ -214,7 +213,7 @@ fn a_start_on_a_standby_node_is_found() {
 }
 
 #[test]
-fn of_a_clone_that_runs_nowhere_one_instance_is_shown_and_beside_running_ones_none() {
+fn inactive_instance_is_listed_only_if_the_whole_clone_is_stopped() {
     let clone = r#"<clone id="c"><meta_attributes id="c-m"><nvpair id="c-p" name="clone-max" value="2"/>
         </meta_attributes><primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/></clone>"#;
     let shown = |history: &str| -> Vec<(String, usize)> {
@@ -227,7 +226,7 @@ fn of_a_clone_that_runs_nowhere_one_instance_is_shown_and_beside_running_ones_no
 }
 
 #[test]
-fn a_node_alone_stops_again_what_failed_to_stop_and_waits_for_no_fencing() {
+fn single_node_retries_a_failed_stop_without_fencing() {
     let alone = Options { quorum: Some(false), alone: true, ..Options::default() };
     let together = Options { quorum: Some(false), ..Options::default() };
     for on_fail in ["", "fence", "block", "standby", "stop"] {
@@ -259,7 +258,7 @@ fn a_node_alone_stops_again_what_failed_to_stop_and_waits_for_no_fencing() {
 }
 
 #[test]
-fn whether_nodes_are_fenced_is_read_with_scores_and_rules() {
+fn stonith_enabled_honours_set_scores_and_rules() {
     let fences = |other: &str| {
         let text = format!(
             r#"<cib><configuration><crm_config><cluster_property_set id="a">
@@ -277,9 +276,9 @@ fn whether_nodes_are_fenced_is_read_with_scores_and_rules() {
     assert!(fences(over), "its time is over");
 }
 
-/// A unit of systemd that nobody here starts again is left to systemd.
+/// Restarting an unmanaged systemd unit is left to systemd.
 #[test]
-fn a_monitor_says_when_its_resource_is_left_alone() {
+fn monitor_of_unmanaged_resource_gets_is_managed_false() {
     for managed in ["true", "false"] {
         let inner = format!(
             r#"<meta_attributes id="m"><nvpair id="m1" name="is-managed" value="{managed}"/>
@@ -298,9 +297,9 @@ fn a_monitor_says_when_its_resource_is_left_alone() {
     }
 }
 
-/// Nobody knows what it is there, and the plan begins with a look. Refused, it left the service without a primary.
+/// The role is unknown, so the transition starts with a probe. Rejecting it would leave the service without a primary.
 #[test]
-fn a_look_makes_room_for_a_promotion_where_a_failed_demotion_has_expired() {
+fn checker_accepts_promotion_after_probing_an_expired_demote_failure() {
     let expires = r#"<meta_attributes id="e"><nvpair id="t" name="failure-timeout" value="7s"/></meta_attributes>"#;
     let clone = format!(
         r#"<clone id="c"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/>
@@ -321,9 +320,9 @@ fn a_look_makes_room_for_a_promotion_where_a_failed_demotion_has_expired() {
     assert!(matches!(found[..], [Finding::MayBePromoted { .. }]), "{found:?}");
 }
 
-/// It was banned from its role, and so did not count: another one was promoted beside it.
+/// Regression: the instance was not counted because it was banned from the role, so a second one was promoted.
 #[test]
-fn who_stays_promoted_since_it_is_left_alone_takes_up_the_place() {
+fn blocked_promoted_instance_counts_against_promoted_max_despite_a_ban() {
     let clone = format!(
         r#"<clone id="c"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/>
            </meta_attributes>{}</clone>"#,
@@ -340,7 +339,7 @@ fn who_stays_promoted_since_it_is_left_alone_takes_up_the_place() {
     assert_eq!(check(&cib, &plan(&cib, NOW, &Options::default()).graph, false), []);
 }
 
-/// The agent on n1 says so of `db`.
+/// Sets a positive promotion score for `db` on n1.
 fn is_glad_to_be_promoted(cib: &mut Cib) {
     let score =
         NvPair { name: Some("master-db".into()), value: Some("9".into()), ..NvPair::default() };

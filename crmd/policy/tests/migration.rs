@@ -1,4 +1,4 @@
-//! What may migrate whose definition has changed since it was started.
+//! Live migration of a resource whose definition has changed since it started.
 
 use rota_ids::WallTime;
 use rota_policy::agents::AgentParams;
@@ -13,12 +13,12 @@ enum Leaves {
     Shutdown,
 }
 
-/// The service's agent, a parameter that takes a restart, and one that the agent takes up while it runs.
+/// The agent, a parameter that needs a restart, and a reloadable parameter.
 type Definition = [&'static str; 3];
 
 const BEGUN: Definition = ["Dummy", "/run/a", "red"];
 
-/// The plan for a service that is so defined now, and has this history on n1.
+/// The transition for a resource with this definition and this history on n1.
 fn planned([agent, state, color]: Definition, leaves: Leaves, history: &str) -> Graph {
     let is = |reason| leaves == reason;
     let (standby, shutdown) = (is(Leaves::Standby), i32::from(is(Leaves::Shutdown)));
@@ -66,9 +66,9 @@ fn history(start: &ResourceOp) -> String {
     )
 }
 
-/// Once pushed, nobody would have known any more that it runs as it was defined before.
+/// After a migration, the history would no longer show that the resource has its old definition.
 #[test]
-fn only_what_runs_as_configured_or_can_take_that_up_is_pushed_for_whatever_reason_it_leaves() {
+fn changed_resource_migrates_only_if_the_change_is_reloadable() {
     let first = planned(BEGUN, Leaves::Banned, "");
     let begun = find(&first, "start").unwrap();
     let changes = [

@@ -1,5 +1,4 @@
-//! What instances are told about each other, against the graphs that Pacemaker recorded for the
-//! same states: every `notify_…` meta attribute of every operation that both plans have.
+//! Compares the `notify_…` meta attributes of each operation with Pacemaker's recorded graphs.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -73,8 +72,8 @@ fn ours(path: &Path) -> Told {
 }
 
 #[test]
-fn instances_are_told_what_pacemaker_tells_them() {
-    /// Operations of which every list is as recorded; raise it, never lower it.
+fn notification_lists_match_pacemaker() {
+    /// The number of operations whose lists all match. Raise it, never lower it.
     const FLOOR: usize = 384;
     let Some(dir) = suite() else { return };
     let (mut equal, mut different, mut missing) = (0, Vec::new(), 0);

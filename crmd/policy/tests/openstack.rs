@@ -1,6 +1,5 @@
-//! Clusters behind an OpenStack, and what Pacemaker does at each failure: the same here, or
-//! better with the reason written down. Runs where the recorded scenarios lie beside the
-//! project.
+//! OpenStack clusters respond to failures as under Pacemaker, except where noted. Runs if the recorded scenarios are
+//! available.
 
 use std::path::PathBuf;
 
@@ -9,7 +8,7 @@ use rota_ids::WallTime;
 use rota_policy::{Options, plan, simulate};
 use rota_test_programs::skip;
 
-/// What happens to a cluster that runs well.
+/// An event injected into a healthy cluster.
 enum Event {
     NodeFails(&'static str),
     NodeLeaves(&'static str),
@@ -36,8 +35,8 @@ const SCENARIOS: [(&str, Event); 12] = [
     ("seg-mq.node-fail-mq1", NodeFails("mq1")),
 ];
 
-/// Pacemaker 2.1.5, which made the expected results, takes the missing digest of an injected
-/// failure for a changed definition and forgets it at once; here that of a connection counts.
+/// Pacemaker 2.1.5, which produced the expected results, treats the missing digest of an injected failure as a
+/// definition change and clears the failure. Rota keeps that of a connection.
 const FORGOTTEN_AT_ONCE: &str = "Cluster action: clear_failcount for ";
 
 fn shared() -> Option<PathBuf> {
@@ -58,8 +57,7 @@ fn apply(cib: &mut Cib, event: &Event, now: WallTime) {
     }
 }
 
-/// The lines of a section of a report that matter, white space collapsed, in order of the
-/// alphabet.
+/// The relevant lines of a report section, sorted and with whitespace collapsed.
 fn lines<'t>(text: impl Iterator<Item = &'t str>) -> Vec<String> {
     let mut list: Vec<String> = text
         .map(|l| l.trim().trim_start_matches("* ").split_whitespace().collect::<Vec<_>>().join(" "))
@@ -81,7 +79,7 @@ fn section(report: &str, title: &str) -> Vec<String> {
 }
 
 #[test]
-fn failures_have_the_consequences_that_pacemaker_gives_them() {
+fn openstack_failure_responses_match_pacemaker() {
     let Some(dir) = shared() else { return };
     for (name, event) in &SCENARIOS {
         let topology = name.split('.').next().unwrap();

@@ -1,4 +1,4 @@
-//! Who is promoted beside one that has failed.
+//! Promotion when an instance has failed.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ const NOW: WallTime = WallTime(1_700_000_000);
 /// An operation on record: its name, exit code, and the one that was expected.
 type Done = (&'static str, i32, i32);
 
-/// What is known of a node: more attributes of it, its promotion score, and what its agent did.
+/// A node's extra attributes, promotion score and operation history.
 type Known<'a> = (&'a str, i32, &'a [Done]);
 
 /// A promotable clone `db` on three nodes.
@@ -30,7 +30,7 @@ fn document(known: [Known<'_>; 3]) -> String {
         let mut records = String::new();
         for (call, (operation, rc, wanted)) in (1..).zip(done) {
             let slot = if rc == wanted { "last_0" } else { "last_failure_0" };
-            // A first look expects nothing.
+            // Only the recurring Promoted-role monitor expects exit code 8.
             let interval = if *wanted == 8 { 15_000 } else { 0 };
             records += &format!(
                 r#"<lrm_rsc_op id="db_{slot}" operation="{operation}" interval="{interval}" call-id="{call}"
@@ -68,12 +68,12 @@ fn operations<'g>(graph: &'g Graph, name: &str) -> Vec<(&'g str, &'g ResourceOp)
 
 const REPLICA: &[Done] = &[("start", 0, 0)];
 const PRIMARY: &[Done] = &[("promote", 0, 0)];
-/// A first look finds what was promoted when its host died.
+/// A probe found an instance that was promoted when its host crashed.
 const WRECK: &[Done] = &[("monitor", 9, 7)];
 
-/// A primary came back after a power-cut and was preferred: what its successor had written was lost.
+/// Regression: a preferred primary returned after a power cut, and its successor's writes were lost.
 #[test]
-fn who_serves_is_not_demoted_for_one_that_has_failed() {
+fn healthy_primary_is_not_demoted_for_a_failed_instance() {
     let cib = cluster([("", 1000, PRIMARY), ("", 2000, WRECK), ("", 900, REPLICA)]);
     let graph = plan(&cib, NOW, &Options::default()).graph;
     let demoted: Vec<&str> = operations(&graph, "demote").iter().map(|(node, _)| *node).collect();
@@ -81,10 +81,9 @@ fn who_serves_is_not_demoted_for_one_that_has_failed() {
     assert!(operations(&graph, "promote").is_empty());
 }
 
-/// The same of one that has yet to be started: it was promoted before it had copied anything, and all others followed
-/// it.
+/// Regression: an instance was promoted before it had replicated anything, and all others followed it.
 #[test]
-fn who_serves_is_not_demoted_for_one_that_does_not_run_yet() {
+fn healthy_primary_is_not_demoted_for_a_stopped_instance() {
     let preferred = r#"<constraints><rsc_location id="l" rsc="c" role="Promoted" node="n2" score="INFINITY"/>
         </constraints>"#;
     for (done, promoted) in [(&[("monitor", 7, 7)][..], None), (REPLICA, Some("n2"))] {
@@ -99,10 +98,10 @@ fn who_serves_is_not_demoted_for_one_that_does_not_run_yet() {
     }
 }
 
-/// A database was killed, and what needs it failed as well while it was being recovered: the next plan took it for
-/// a mere replica, which lost the vote of PostgreSQL's agent, and its last changes.
+/// If the transition is replaced during recovery, PostgreSQL's agent must still see the instance as the primary.
+/// Otherwise it loses the election and its latest changes.
 #[test]
-fn the_recovery_of_a_primary_goes_on_as_one_in_the_next_plan() {
+fn primary_recovery_continues_across_transitions() {
     let failed: &[Done] = &[("promote", 0, 0), ("monitor", 7, 8)];
     let states: [&[Done]; 3] = [
         &[("monitor", 7, 8), ("demote", 0, 0)],
@@ -131,10 +130,9 @@ fn the_recovery_of_a_primary_goes_on_as_one_in_the_next_plan() {
     assert!(done.recovers.is_empty(), "it is over");
 }
 
-/// Somebody cleaned up after a primary that had failed and was well again. Its address was taken away and came
-/// back, before anybody had looked whether the primary runs.
+/// Regression: a cleanup of a recovered primary restarted its virtual IP before the primary was probed.
 #[test]
-fn what_needs_the_primary_runs_on_until_that_was_looked_for() {
+fn dependent_of_the_primary_does_not_stop_before_the_probe() {
     let needs = r#"<constraints>
         <rsc_colocation id="k" rsc="ip" with-rsc="c" with-rsc-role="Promoted" score="INFINITY"/>
         <rsc_order id="o" first="c" first-action="promote" then="ip" then-action="start"/></constraints>"#;
@@ -163,9 +161,9 @@ fn what_needs_the_primary_runs_on_until_that_was_looked_for() {
     }
 }
 
-/// A demotion failed, and somebody put the node into maintenance before it was stopped there.
+/// The node enters maintenance between the failed demote and the stop.
 #[test]
-fn nobody_is_promoted_beside_a_failed_demotion_that_no_stop_follows() {
+fn no_promotion_after_failed_demote_on_a_node_in_maintenance() {
     let maintenance = r#"<nvpair id="keep" name="maintenance" value="true"/>"#;
     for (attributes, promotes) in [(maintenance, 0), ("", 1)] {
         let demoted = (attributes, 1000, &[("promote", 0, 0), ("demote", 1, 0)][..]);
@@ -175,10 +173,9 @@ fn nobody_is_promoted_beside_a_failed_demotion_that_no_stop_follows() {
     }
 }
 
-/// A monitor with `on-fail=block` failed as well: no stop followed, and only the plan's checker kept another one
-/// from being promoted.
+/// A monitor with `on-fail=block` has also failed, so no stop follows the demote.
 #[test]
-fn nobody_is_promoted_beside_a_failed_demotion_that_another_failure_blocks() {
+fn no_promotion_after_failed_demote_of_a_blocked_instance() {
     let (demote, monitor) = (("demote", 1, 0), ("monitor", 1, 8));
     for failed in [[demote, monitor], [monitor, demote]] {
         for (on_fail, promotes) in [("block", 0), ("restart", 1)] {
@@ -198,16 +195,16 @@ fn nobody_is_promoted_beside_a_failed_demotion_that_another_failure_blocks() {
     }
 }
 
-/// After a refresh in maintenance, the probe of the primary failed: it was taken for a replica.
+/// Regression: a primary whose probe failed after a refresh in maintenance was treated as a replica.
 #[test]
-fn nobody_is_promoted_beside_an_unknown_role_that_no_stop_ends() {
+fn no_promotion_while_an_unmanaged_instance_has_an_unknown_role() {
     let maintenance = r#"<nvpair id="m9" name="maintenance" value="true"/>"#;
     let (unknown, replica): (&[Done], &[Done]) = (&[("monitor", 1, 7)], &[("monitor", 0, 7)]);
     for (attributes, found, second, promotes) in [
         (maintenance, unknown, REPLICA, 0),
         (maintenance, replica, REPLICA, 1),
         ("", unknown, REPLICA, 1),
-        // Who serves goes on, though another one is better.
+        // The current primary keeps its role although another instance scores higher.
         (maintenance, unknown, PRIMARY, 0),
     ] {
         let cib = cluster([(attributes, 1, found), ("", 800, second), ("", 900, REPLICA)]);
@@ -217,9 +214,9 @@ fn nobody_is_promoted_beside_an_unknown_role_that_no_stop_ends() {
     }
 }
 
-/// A replica had been promoted by hand, and was blocked for that. The other replica got the role of the primary.
+/// Regression: a manually promoted replica was blocked, and the other replica then replaced the primary.
 #[test]
-fn what_is_promoted_and_blocked_takes_up_its_place_wherever_it_ranks() {
+fn blocked_promoted_instance_counts_against_promoted_max_at_any_rank() {
     let watched = r#"type="Stateful"><operations><op id="o" name="monitor" interval="15s" role="Promoted"
         on-fail="block"/></operations></primitive></clone>"#;
     let blocked: &[Done] = &[("start", 0, 0), ("monitor", 9, 8)];
@@ -235,10 +232,9 @@ fn what_is_promoted_and_blocked_takes_up_its_place_wherever_it_ranks() {
     }
 }
 
-/// PostgreSQL's agent waits for the answer of each instance that it is told of: as long as a wreck stood, no other
-/// one could be promoted.
+/// PostgreSQL's agent waits for every listed instance, so listing a blocked one prevents promotion.
 #[test]
-fn who_is_promoted_is_not_told_of_one_that_hears_nothing() {
+fn blocked_instance_is_omitted_from_notification_lists() {
     let wreck: &[Done] = &[("stop", 1, 0)];
     let cib = cluster([("", 1000, REPLICA), ("", -1, wreck), ("", 900, REPLICA)]);
     let options =
@@ -254,9 +250,9 @@ fn who_is_promoted_is_not_told_of_one_that_hears_nothing() {
     assert_eq!(told("notify_active_uname"), ["n1", "n3"]);
 }
 
-/// A change of role had failed while nobody could plan, and had expired. What a watch had said before was believed.
+/// The failed role change expired before the scheduler ran. An older monitor result must not be trusted.
 #[test]
-fn who_may_be_promoted_is_looked_at_when_its_failure_has_expired() {
+fn instance_is_probed_after_a_failed_role_change_expires() {
     let expires = r#"<nvpair id="t" name="failure-timeout" value="7s"/><nvpair id="m2""#;
     let watch = r#"<lrm_rsc_op id="db_monitor_2000" operation="monitor" interval="2000" call-id="0" rc-code="0"
         op-status="0" transition-key="1:1:0:x" last-rc-change="1699999980"/><lrm_rsc_op id="db_last_failure_0""#;
@@ -277,9 +273,9 @@ fn who_may_be_promoted_is_looked_at_when_its_failure_has_expired() {
     }
 }
 
-/// `op promote interval=1s` was repeated like a monitor, on each replica: all three were masters.
+/// Regression: `op promote interval=1s` recurred on every replica and promoted all three.
 #[test]
-fn no_step_is_repeated_whatever_interval_it_is_given() {
+fn state_changing_operations_never_recur() {
     let steps =
         ["start", "stop", "promote", "demote", "migrate_to", "migrate_from", "reload-agent"];
     let roles = ["", r#"role="Promoted""#, r#"role="Unpromoted""#, r#"role="Stopped""#];

@@ -1,4 +1,4 @@
-//! Every place of a configuration that can name a node attribute makes planning read it.
+//! `reads_attribute` covers every part of the configuration that can name a node attribute.
 
 use rota_cib::{Cib, xml};
 use rota_policy::reads_attribute;
@@ -34,7 +34,7 @@ fn location(inside: &str) -> String {
 }
 
 #[test]
-fn each_reader_of_the_schema_is_known() {
+fn every_configuration_reference_to_an_attribute_is_detected() {
     let plain = primitive("");
     let param =
         "<expression id='e' attribute='rack' operation='eq' value='x' value-source='param'/>";
@@ -112,7 +112,7 @@ fn each_reader_of_the_schema_is_known() {
 }
 
 #[test]
-fn what_planning_knows_by_itself_is_read_always() {
+fn built_in_attributes_always_affect_scheduling() {
     let cib = cib("", "", "", "");
     for name in [
         "standby",

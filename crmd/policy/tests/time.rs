@@ -1,5 +1,4 @@
-//! What time alone changes: each thing that expires names the moment at which the plan is to be
-//! made again, and from that moment on the plan is another one.
+//! Every expiry sets the recheck time, and the placement changes at that time.
 
 use std::time::Duration;
 
@@ -18,7 +17,7 @@ struct Case {
     constraints: String,
     /// Attributes and histories of the nodes.
     nodes: [(String, String); 2],
-    /// Whether n1 is there.
+    /// Whether n1 is offline.
     n1_is_gone: bool,
 }
 
@@ -77,7 +76,7 @@ fn record(slot: &str, operation: &str, rc: i32, at: i64, more: &str) -> String {
     )
 }
 
-/// A start that failed for good at a moment, counted as the controller counts it.
+/// The attributes and history of a fatal start failure at time `at`.
 fn failed_start(at: i64) -> (String, String) {
     let counts = pair("fail-count-a#start_0", "INFINITY") + &pair("last-failure-a#start_0", at);
     (counts, record("last_failure", "start", 1, at, ""))
@@ -91,7 +90,7 @@ fn date_rule(expression: &str) -> String {
 }
 
 #[test]
-fn a_start_that_failed_everywhere_is_tried_again_when_that_is_over() {
+fn start_that_failed_everywhere_is_retried_after_failure_timeout() {
     let case = Case {
         meta: pair("failure-timeout", "5s"),
         nodes: [failed_start(NOW), failed_start(NOW + 2)],
@@ -107,7 +106,7 @@ fn a_start_that_failed_everywhere_is_tried_again_when_that_is_over() {
 }
 
 #[test]
-fn a_count_stands_until_its_last_failure_has_expired() {
+fn fail_count_expires_with_its_last_failure() {
     // The monitor failed at NOW; the start after it went well.
     let counts = pair("fail-count-a#monitor_10000", 1) + &pair("last-failure-a#monitor_10000", NOW);
     let case = Case {
@@ -124,7 +123,7 @@ fn a_count_stands_until_its_last_failure_has_expired() {
 }
 
 #[test]
-fn whatever_expires_says_when() {
+fn every_expiry_sets_the_recheck_time() {
     let lasting = pair("failure-timeout", "0") + &pair("migration-threshold", 3);
     let locked = record("last", "stop", 0, NOW, &format!(r#"shutdown-lock="{NOW}""#));
     let cases: Vec<(&str, Case, Option<i64>)> = vec![
@@ -208,7 +207,7 @@ fn whatever_expires_says_when() {
 }
 
 #[test]
-fn a_plan_holds_for_a_quarter_of_an_hour_or_as_long_as_people_say() {
+fn recheck_interval_is_configurable_and_defaults_to_15_minutes() {
     let interval = |options: String| {
         let case = Case { options, ..Case::default() };
         recheck_interval(&case.cib(), WallTime(NOW), &Zone::default())
@@ -221,7 +220,7 @@ fn a_plan_holds_for_a_quarter_of_an_hour_or_as_long_as_people_say() {
 }
 
 #[test]
-fn hours_are_those_of_the_clock_on_the_wall() {
+fn date_rules_use_the_local_time_zone() {
     // 22:13:20 UTC is seven in the morning of the next day in Tokyo.
     let hours = |hours| Case {
         constraints: date_rule(&format!(

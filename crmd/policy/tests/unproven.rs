@@ -1,4 +1,4 @@
-//! Fencing is on, and nothing could fence: a lost node costs no more than what ran there.
+//! With fencing enabled but no device, a lost node affects only its own resources.
 
 use rota_cib::Cib;
 use rota_cib::zone::Zone;
@@ -8,14 +8,14 @@ use rota_transition::Task;
 
 const NOW: WallTime = WallTime(1_700_000_000);
 
-/// `a` ran on the node that is lost, `c` comes after it; `off` is disabled, and `last` comes after that.
+/// `a` ran on the lost node, and `c` is ordered after it. `off` is disabled, and `last` is ordered after it.
 const LOST: &str = include_str!("../../../tests/corpus/policy/lost-without-a-device.xml");
 
 fn read(text: &str) -> Cib {
     rota_cib::xml::read(text.as_bytes()).unwrap()
 }
 
-/// What agents are asked for as long as no fencing is proven.
+/// The resource actions that can run before fencing is confirmed.
 fn before_the_proof(cib: &Cib, options: &Options) -> Vec<String> {
     let graph = plan(cib, NOW, options).graph;
     let mut done = vec![false; graph.actions.len()];
@@ -36,22 +36,22 @@ fn before_the_proof(cib: &Cib, options: &Options) -> Vec<String> {
 }
 
 #[test]
-fn only_what_has_a_reason_of_its_own_is_stopped() {
+fn only_independent_stops_run_before_fencing_is_confirmed() {
     let cib = read(LOST);
     assert!(lacks_fencer(&cib, NOW, &Zone::default()));
     assert_eq!(before_the_proof(&cib, &Options::default()), ["stop last", "stop off"]);
 }
 
 #[test]
-fn what_must_be_with_something_disabled_stops_with_it() {
+fn dependent_of_a_disabled_resource_stops_without_waiting_for_fencing() {
     let tie = r#"<rsc_colocation id="t" rsc="c" with-rsc="off" score="INFINITY"/></constraints>"#;
     let cib = read(&LOST.replace("</constraints>", tie));
     assert_eq!(before_the_proof(&cib, &Options::default()), ["stop c", "stop last", "stop off"]);
 }
 
-/// The master was to make way for a better one. Its monitor was ended at once, and it failed unseen.
+/// Regression: the monitor was cancelled before the delayed demote, so a failure went unnoticed.
 #[test]
-fn a_master_that_waits_to_be_demoted_is_watched_meanwhile() {
+fn promoted_instance_is_monitored_while_its_demote_waits() {
     let cib = read(include_str!("../../../tests/corpus/policy/master-waits-without-a-device.xml"));
     let graph = plan(&cib, NOW, &Options::default()).graph;
     let cancels = graph.actions.iter().filter(|action| matches!(action.task, Task::Cancel { .. }));
@@ -65,7 +65,7 @@ fn a_master_that_waits_to_be_demoted_is_watched_meanwhile() {
 }
 
 #[test]
-fn where_watchdogs_are_waited_for_the_recovery_is_prepared() {
+fn stops_are_not_delayed_with_watchdog_fencing() {
     let option = r#"<nvpair id="w" name="stonith-watchdog-timeout" value="30s"/>"#;
     let cib =
         read(&LOST.replace("</cluster_property_set>", &format!("{option}</cluster_property_set>")));
@@ -74,13 +74,13 @@ fn where_watchdogs_are_waited_for_the_recovery_is_prepared() {
 }
 
 #[test]
-fn pacemaker_leaves_everything_alone() {
+fn needs_device_option_leaves_all_resources_unmanaged() {
     let options = Options { needs_device: true, ..Options::default() };
     assert!(before_the_proof(&read(LOST), &options).is_empty());
 }
 
 #[test]
-fn a_start_that_waits_for_a_person_says_so() {
+fn explanation_mentions_pending_manual_confirmation() {
     let plan = plan(&read(LOST), NOW, &Options { explain: true, ..Options::default() });
     let start = plan.explained.iter().map(|one| &one.text).find(|text| text.starts_with("a moves"));
     assert!(start.unwrap().contains("waits for a manual confirmation"), "{start:?}");

@@ -1,5 +1,4 @@
-//! What the values of options mean to the planner: as Pacemaker reads them, with the default where
-//! they make no sense.
+//! Option values are parsed as in Pacemaker, and invalid ones fall back to the default.
 
 use rota_cib::Cib;
 use rota_ids::WallTime;
@@ -8,8 +7,7 @@ use rota_transition::Task;
 
 const NOW: WallTime = WallTime(1_700_000_000);
 
-/// Two nodes, one resource `a`: cluster options, defaults of operations, class and inside of the
-/// resource, and what the first node has of it on record.
+/// A two-node cluster with one resource `a`. The history and attributes are those of the first node.
 struct Case {
     options: String,
     op_defaults: String,
@@ -64,7 +62,7 @@ impl Case {
         plan(&self.cib(), NOW, &Options::default())
     }
 
-    /// The timeout in milliseconds that an operation is ordered with.
+    /// The scheduled timeout of an operation, in milliseconds.
     fn timeout(&self, operation: &str) -> Option<u32> {
         self.plan().graph.actions.iter().find_map(|action| match &action.task {
             Task::Resource(op) if op.operation == operation && !op.is_probe => Some(op.timeout_ms),
@@ -92,7 +90,7 @@ fn record(operation: &str, rc: i32, ago: i64) -> String {
     )
 }
 
-/// What a text means as the timeout of a start; the second of 0 and of nonsense is the default.
+/// Start timeouts and their values in milliseconds. Zero and invalid values give the default.
 const TIMEOUTS: [(&str, u32); 14] = [
     ("0", 20_000),
     ("0s", 20_000),
@@ -111,7 +109,7 @@ const TIMEOUTS: [(&str, u32); 14] = [
 ];
 
 #[test]
-fn a_timeout_is_what_it_is_to_pacemaker_and_never_zero() {
+fn timeouts_parse_as_in_pacemaker_and_are_never_zero() {
     for (text, expected) in TIMEOUTS {
         let start =
             format!(r#"<operations><op id="s" name="start" timeout="{text}"/></operations>"#);
@@ -123,7 +121,7 @@ fn a_timeout_is_what_it_is_to_pacemaker_and_never_zero() {
 }
 
 #[test]
-fn a_fence_device_is_started_within_a_limit_that_it_can_keep() {
+fn fence_device_start_uses_nonzero_pcmk_monitor_timeout() {
     let start = |value: &str| {
         let inside = format!(
             r#"<instance_attributes id="i">{}</instance_attributes>"#,
@@ -138,8 +136,8 @@ fn a_fence_device_is_started_within_a_limit_that_it_can_keep() {
 }
 
 #[test]
-fn a_failure_counts_as_long_as_it_is_written_with_any_unit() {
-    // A start that failed 300 s ago, with no limit for further attempts on the node but this.
+fn failure_timeout_accepts_all_duration_units() {
+    // The start failed 300 s ago, and only `failure-timeout` can lift the ban.
     let counts = |text: &str| {
         let case = Case {
             inside: meta("failure-timeout", text),
@@ -161,7 +159,7 @@ fn a_failure_counts_as_long_as_it_is_written_with_any_unit() {
 }
 
 #[test]
-fn only_what_is_said_to_be_managed_is_managed() {
+fn invalid_is_managed_value_means_unmanaged() {
     let starts = |value: &str| {
         let case = Case { inside: meta("is-managed", value), ..Case::default() };
         case.timeout("start").is_some()
@@ -175,7 +173,7 @@ fn only_what_is_said_to_be_managed_is_managed() {
 }
 
 #[test]
-fn operations_and_values_that_do_not_mean_what_they_seem_are_warned_of() {
+fn misleading_meta_values_produce_warnings() {
     let warnings = |inside: String| {
         let cib = Case { inside, ..Case::default() }.cib();
         let findings = rota_cib::validate::validate(&cib.config);

@@ -1,8 +1,7 @@
-//! Big regular clusters, for measuring how planning grows.
+//! Large generated clusters for measuring how the scheduler scales.
 //!
-//! A third of the instances are single resources that each prefer a node, a third stands in groups
-//! of five of which every second follows the one before it, the rest are clones that run everywhere
-//! and follow the first of them.
+//! A third of the instances are primitives that each prefer a node. A third are in groups of five, and every second
+//! group depends on the previous one. The rest are clones that run everywhere and depend on the first clone.
 
 use std::fmt::Write;
 
@@ -13,16 +12,16 @@ use rota_policy::{Options, plan, simulate};
 /// A date in 2023.
 pub const NOW: WallTime = WallTime(1_700_000_000);
 
-/// What is known of the cluster.
+/// The initial state of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Known {
-    /// All nodes are there, nothing was looked for.
+    /// All nodes are online and nothing has been probed.
     Start,
     /// Everything runs, and the last node was just lost.
     Failed,
 }
 
-/// The cluster as a document.
+/// Generates the CIB as XML.
 pub fn document(nodes: usize, instances: usize) -> String {
     let singles = instances / 3;
     let groups = instances / 3 / 5;
@@ -98,10 +97,10 @@ fn follow(what: &str, whom: &str, score: &str) -> String {
     )
 }
 
-/// The cluster in memory. A running one is what comes of carrying plans out.
+/// Builds the CIB. For a running cluster, the status comes from simulating the first transition.
 ///
 /// # Panics
-/// When the document above is wrong: there is nothing to measure then.
+/// If the generated XML is invalid.
 #[expect(clippy::expect_used, reason = "the document is part of this program")]
 pub fn cluster(nodes: usize, instances: usize, known: Known) -> Cib {
     let text = document(nodes, instances);

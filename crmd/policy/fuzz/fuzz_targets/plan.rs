@@ -1,6 +1,6 @@
-//! Any bytes: read as a CIB, planned, the plan checked, executed and planned once more.
+//! Parses arbitrary bytes as a CIB, then schedules, checks and simulates two transitions.
 //!
-//! Nothing may panic, and no plan for a state that can be may have grave faults by the checker.
+//! Nothing may panic, and the checker must find no grave fault in a transition for a consistent CIB.
 #![no_main]
 
 use std::collections::BTreeSet;
@@ -10,8 +10,7 @@ use rota_cib::Cib;
 use rota_ids::WallTime;
 use rota_policy::{Options, fences, plan, simulate};
 
-/// Whether the configuration is one that would be accepted, and the status speaks of each node
-/// and of each resource on it once, under one name.
+/// Whether the configuration is valid and the status lists each node, and each resource on it, once under one name.
 fn can_be(cib: &Cib) -> bool {
     let nodes = &cib.config.nodes;
     let mut seen = BTreeSet::new();
@@ -38,7 +37,8 @@ fuzz_target!(|bytes: &[u8]| {
         assert!(!grave, "{findings:?}");
         let _ = simulate::execute(&mut cib, &made.graph, &Vec::new(), now);
         let _ = simulate::status_after(&cib, now, &Options::default());
-        // As `crm_simulate`, the simulation keeps a start that was under way beside the stop that followed. No node does.
+        // Like `crm_simulate`, the simulation keeps a pending start next to the stop that followed. A real node never
+        // does.
         for history in cib.status.nodes.iter_mut().flat_map(|state| &mut state.history) {
             history.operations.retain(|op| op.op_status != -1);
         }

@@ -1,4 +1,4 @@
-//! Recorded operations against their definitions: what changed, what is wanted no more.
+//! Compares recorded operations with the configuration to find changed and removed definitions.
 
 use rota_cib::Text;
 use rota_cib::status::{OperationRecord, ResourceHistory};
@@ -18,9 +18,9 @@ pub(crate) fn check(world: &Assignment<'_>, acts: &mut Actions) {
 
 fn one(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, history: &ResourceHistory) {
     let rsc = &world.rscs[rid];
-    // On a node that is left nothing is compared.
+    // Nothing is compared on a node that resources are leaving.
     let node = &world.nodes[nid];
-    // What is on a node in maintenance is in people's hands wherever else it runs.
+    // A resource that is active on any node in maintenance is in maintenance everywhere.
     let maintained = rsc.maintenance
         || node.maintenance
         || rsc.running_on.iter().any(|&n| world.nodes[n].maintenance);
@@ -53,13 +53,13 @@ fn one(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, history: 
         }
         return;
     }
-    // A remote node that comes back will be asked anew.
+    // A reconnecting remote node will be probed again.
     if !rsc.running_on.contains(&nid) || world.coming.contains(&nid) {
         return;
     }
     let ops = active(world, history);
     if maintained {
-        // Whoever maintains it is not to be disturbed by what watches it.
+        // Monitors must not interfere with maintenance.
         for op in ops.iter().filter(|o| o.interval_ms > 0 && !is_memory(o)) {
             let aid =
                 crate::act::recurring::cancel(world, acts, rid, nid, &op.operation, op.interval_ms);
@@ -76,8 +76,8 @@ fn one(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, history: 
     }
 }
 
-/// What a resource needs that runs on a node, to be as it is configured by now. [`check`] does not ask that of a
-/// node that is being left, since everything stops there; but what migrates does not stop.
+/// The reload or restart that a resource on a node needs to match its configuration. [`check`] skips nodes that
+/// resources are leaving, because everything stops there, but a migrating resource does not stop.
 pub(crate) fn outdated_on(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Option<Outdated> {
     let mut needs = None;
     for (.., history) in world.records.iter().filter(|(of, on, _)| (*of, *on) == (rid, nid)) {
@@ -94,11 +94,11 @@ pub(crate) fn outdated_on(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Option<
     needs
 }
 
-/// What it takes that the parameters of this record give way to the present ones; nothing if they are the same, or
-/// if the record does not say how the resource runs.
+/// The reload or restart needed to replace this record's parameters with the current ones. `None` if they are equal, or
+/// if the record does not show how the resource runs.
 fn outdated(world: &Assignment<'_>, rid: Rid, nid: Nid, op: &OperationRecord) -> Option<Outdated> {
     let task = match op.operation.as_str() {
-        // What came by migration or was promoted is started anew like any other.
+        // Migrations and promotions are compared as starts.
         "start" | "migrate_from" | "promote" => "start",
         "demote" => "demote",
         "monitor" if op.rc != 7 => "monitor",
@@ -108,14 +108,14 @@ fn outdated(world: &Assignment<'_>, rid: Rid, nid: Nid, op: &OperationRecord) ->
     if op.digest.as_ref() == Some(&digest) || hidden_only(world, rid, nid, op) {
         return None;
     }
-    // What is just being started is started anew: it may have read the older ones.
+    // A pending start may have read the old parameters, so restart instead of reloading.
     if !world.rscs[rid].start_pending && reloadable(world, rid, nid, op) {
         return Some(Outdated::Reload(op.digest.clone().unwrap_or_default()));
     }
     Some(Outdated::Restart)
 }
 
-/// Records since the last start, in order; what came before has no meaning any more.
+/// The records since the last start, oldest first. Earlier ones are obsolete.
 fn active<'h>(world: &Assignment<'_>, history: &'h ResourceHistory) -> Vec<&'h OperationRecord> {
     let mut ops: Vec<&OperationRecord> = history.operations.iter().collect();
     ops.sort_by(|a, b| crate::history::in_time(a, b));
@@ -130,7 +130,7 @@ fn active<'h>(world: &Assignment<'_>, history: &'h ResourceHistory) -> Vec<&'h O
     let stop = last(&["stop"]);
     let mut start = last(&["start", "migrate_from"]);
     if start.is_none() {
-        // Implied by a change of role, or by the first look that found it running.
+        // The start is implied by a role change, or by the probe that found the resource running.
         let turned = last(&["promote", "demote"]);
         let after = stop.map_or(0, |s| s + 1);
         let found = ops[after..]
@@ -161,7 +161,7 @@ fn recurring(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, op:
             return;
         }
         if world.choice[rid].assigned.is_none() || !world.choice[rid].is_to_run() {
-            // It ends with the resource.
+            // Stopping the resource cancels the operation.
             return;
         }
         if world.opts.stop_orphan_actions {
@@ -179,11 +179,11 @@ fn recurring(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, op:
         forget_failures(world, acts, rid, nid);
         return;
     }
-    // A monitor whose first answer was a failure has no other record, so only the mark says that it has ended.
+    // A monitor whose first result was a failure has no other record, so only the marker shows its cancellation.
     if crate::legacy::monitor_was_cancelled(op) {
         return;
     }
-    // What has lapsed or has not been heard of since it was ordered is begun anew.
+    // Reschedule an operation whose result has expired or is still pending.
     let lapsed = op.op_status == -1 || world.lapsed.contains(&(rid, nid, op.id.clone()));
     let active = acts.compared.active_ops.entry((rid, nid)).or_default();
     if lapsed {
@@ -205,7 +205,7 @@ fn definition(
         return;
     }
     let Some(needs) = outdated(world, rid, nid, op) else { return };
-    // With what parameters a failed attempt was made nobody knows where it is not on record.
+    // Without a digest, the parameters of a failed attempt are unknown.
     let (is_known, went_well) = (op.digest.is_some(), op.op_status == 0);
     if (is_known && went_well) || ((is_known || went_well) && goes_on(world, rid)) {
         forget_failures(world, acts, rid, nid);
@@ -219,7 +219,7 @@ fn definition(
     let Some(place) = world.choice[rid].assigned else { return };
     let aid = crate::act::create::act(world, acts, rid, Verb::Start, Some(place), false);
     acts.acts[aid].optional = false;
-    // Frozen, it stops and stays so: a node without quorum carries out no start, so none is promised.
+    // Under `no-quorum-policy=freeze` the resource stays stopped, because a node without quorum executes no start.
     let is_frozen = !world.quorum && world.opts.no_quorum == NoQuorum::Freeze;
     if is_frozen && world.rscs[rid].meta.requires != Requires::Nothing {
         acts.acts[aid].runnable = false;
@@ -229,7 +229,7 @@ fn definition(
     }
 }
 
-/// A node was let in by a device as it was defined then.
+/// Requests unfencing of the node again if the changed resource is an unfencing device.
 fn let_in_again(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, why: &'static str) {
     if crate::act::fence::lets_in(world, rid)
         && !acts.compared.unfence.iter().any(|(n, _)| *n == nid)
@@ -243,7 +243,7 @@ fn goes_on(world: &Assignment<'_>, rid: Rid) -> bool {
     world.choice[rid].assigned.is_some() && world.choice[rid].is_to_run()
 }
 
-/// What failed with other parameters says nothing of the present ones.
+/// Clears failures that occurred with old parameters, since they say nothing about the current ones.
 fn forget_failures(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid) {
     let counted = world.rscs[rid].fail_counts.iter().any(|(n, c)| *n == nid && c.count > 0);
     let known =
@@ -265,7 +265,7 @@ fn reload_has_failed(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
         })
 }
 
-/// Whether it was sent away from a node with parameters that it has to be restarted for by now.
+/// Whether the parameters have changed since the last `migrate_to` on `source` in a way that needs a restart.
 pub(crate) fn was_sent_as_another(world: &Assignment<'_>, rid: Rid, source: Nid) -> bool {
     let here = world.records.iter().filter(|(of, on, _)| (*of, *on) == (rid, source));
     let ops = here.flat_map(|(.., history)| &history.operations);
@@ -276,7 +276,7 @@ pub(crate) fn was_sent_as_another(world: &Assignment<'_>, rid: Rid, source: Nid)
     })
 }
 
-/// Whether only parameters changed that the agent can take up without a restart.
+/// Whether only reloadable parameters have changed.
 fn reloadable(world: &Assignment<'_>, rid: Rid, nid: Nid, op: &OperationRecord) -> bool {
     let (Some(recorded), Some(names)) = (&op.restart_digest, &op.force_restart) else {
         return false;
@@ -284,7 +284,7 @@ fn reloadable(world: &Assignment<'_>, rid: Rid, nid: Nid, op: &OperationRecord) 
     if op.operation == "monitor" && op.interval_ms == 0 && op.digest.is_none() {
         return false;
     }
-    // Parameters that an operation has of its own reach the agent through that alone.
+    // Operation-specific parameters reach the agent only through that operation.
     let own = world.op_conf(rid, &op.operation, op.interval_ms).and_then(|o| o.source);
     if own.is_some_and(|source| !source.parameters.is_empty()) {
         return false;

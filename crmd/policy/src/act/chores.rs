@@ -1,10 +1,10 @@
-//! What the history asks for beside starting and stopping.
+//! Housekeeping actions: clearing failures, deleting history and lifting shutdown locks.
 
 use crate::act::actions::{Actions, Aid, Verb, blank, edge};
 use crate::assign::Assignment;
 use crate::model::{Chore, Nid, Rid};
 
-/// Actions that the history asks for beside starting and stopping.
+/// Creates the housekeeping actions.
 pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
     for chore in world.chores.iter().cloned().chain(std::mem::take(&mut acts.compared.chores)) {
         match chore {
@@ -12,8 +12,8 @@ pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
                 if !world.presence[nid].online || world.presence[nid].unclean {
                     continue;
                 }
-                // Of what is not managed the failures stand until people have seen them.
-                // An idle instance too many only holds the record for its clone.
+                // Failures of an unmanaged resource are kept for the administrator. An inactive surplus instance only
+                // holds the record for its clone.
                 let rsc = &world.rscs[rid];
                 let is_spare = rsc.orphan && rsc.parent.is_some() && rsc.running_on.is_empty();
                 let is_ours =
@@ -23,13 +23,13 @@ pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
                 }
                 clear(world, acts, rid, nid, why);
             }
-            // What failed is remembered for people to see, even where it is not configured any more.
+            // The history of a failed orphan is kept for the administrator.
             Chore::DeleteHistory { rid, nid } => {
                 if !(world.rscs[rid].orphan && world.rscs[rid].has_failed())
                     && world.presence[nid].is_sound()
                     && acts.find(rid, Verb::Delete, Some(nid)).is_none()
                 {
-                    // It is forgotten nowhere before it is down everywhere.
+                    // Delete no history until the resource has stopped everywhere.
                     let delete = simple(acts, rid, nid, Verb::Delete);
                     for stop in acts.all(rid, Verb::Stop) {
                         let here = acts.acts[stop].node == Some(nid);
@@ -42,9 +42,9 @@ pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
                 }
             }
             Chore::LiftLock { rid, nid } => {
-                // The lock is in the Cib; the node need not be there.
+                // The lock is in the CIB, so the node need not be online.
                 let lift = simple(acts, rid, nid, Verb::LiftLock);
-                // It takes the history there with it, which must not be that of a new start.
+                // Lifting the lock deletes the history on that node, so it must precede a new start.
                 if let Some(start) = acts.find(rid, Verb::Start, Some(nid)) {
                     acts.order(lift, start, edge::ORDER);
                 }
@@ -54,7 +54,7 @@ pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
     removed(world, acts);
 }
 
-/// Failures are forgotten when it has stopped there, and before it starts.
+/// Clears a resource's failures on a node, after its stop there and before any start.
 fn clear(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, why: &str) {
     let aid = simple(acts, rid, nid, Verb::ClearFailures);
     acts.acts[aid].reason = Some(why.into());
@@ -62,7 +62,7 @@ fn clear(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, why: &s
         acts.order(aid, start, edge::ORDER);
     }
     for stop in acts.all(rid, Verb::Stop) {
-        // A start that failed may be all that says that it is there. (It was forgotten, and never stopped.)
+        // A failed start may be the only evidence that an orphan is active. Clearing it first can lose the stop.
         if world.rscs[rid].orphan && !world.asked.awaits_recovery() {
             acts.order(aid, stop, edge::ORDER);
         } else if acts.acts[stop].node == Some(nid) {
@@ -71,8 +71,7 @@ fn clear(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, why: &s
     }
 }
 
-/// A removed resource is forgotten once it is stopped; one that failed is remembered for people to
-/// see.
+/// Deletes the history of removed resources after they stop. Failures are kept for the administrator.
 fn removed(world: &Assignment<'_>, acts: &mut Actions) {
     for rid in world.rscs.ids() {
         let rsc = &world.rscs[rid];
@@ -88,7 +87,7 @@ fn removed(world: &Assignment<'_>, acts: &mut Actions) {
             if acts.acts[stop].optional || !world.can_run(nid) || !rsc.is_managed() {
                 continue;
             }
-            // Instances that are alike have one history on a node: the next one there needs it.
+            // Anonymous instances share one history per node, which the next instance there needs.
             let alike = world
                 .instance_owner(rid)
                 .filter(|_| rsc.anonymous)

@@ -1,4 +1,4 @@
-//! Live migration: a stop here and a start there become a push, a pull and a clean-up.
+//! Live migration: replaces a stop and a start with `migrate_to`, `migrate_from` and a stop on the source.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,8 +22,8 @@ pub(crate) fn consider(
     }
     let is_compared = world.asked.awaits_recovery() || world.can_run(source);
     match is_compared.then(|| outdated_on(world, rid, source)).flatten() {
-        // What is pushed runs on as it was begun, and the new parameters would never count. (Pacemaker pushes
-        // it all the same.)
+        // A migrated resource keeps its old parameters, so the change would never apply. (Pacemaker migrates it
+        // anyway.)
         Some(Outdated::Restart) if !partial => return,
         Some(reload @ Outdated::Reload(_)) => {
             acts.compared.outdated.entry(rid).or_insert(reload);
@@ -55,7 +55,7 @@ pub(crate) fn consider(
     acts.acts[stop].migratable = true;
     let from = make(acts, Verb::MigrateFrom, target);
     if partial {
-        // The push was done or is under way: only the pull is left.
+        // `migrate_to` is complete or pending, so only `migrate_from` is left.
         acts.order(from, stop, edge::NEEDS | edge::QUIET);
     } else {
         let to = make(acts, Verb::MigrateTo, source);
@@ -69,7 +69,7 @@ pub(crate) fn consider(
     }
 }
 
-/// Whether a resource may go from one node to another while it runs; `partial`: it is on its way.
+/// Whether a resource may live-migrate between two nodes. `partial` means that the migration has begun.
 fn may(world: &Assignment<'_>, rid: Rid, way: (Nid, Nid), partial: bool) -> bool {
     let (source, target) = way;
     let rsc = &world.rscs[rid];
@@ -79,14 +79,14 @@ fn may(world: &Assignment<'_>, rid: Rid, way: (Nid, Nid), partial: bool) -> bool
         && !rsc.start_pending
         && !rsc.is_blocked()
         && rsc.dangling.is_empty()
-        // Where one is half done it is not known whether there is anything to push.
+        // After an abandoned partial migration, the state on the source is unknown.
         && (partial || (rsc.running_on.len() == 1 && rsc.migration_source.is_none()))
         && world.choice[rid].is_to_run()
         && world.presence[source].is_sound()
         && world.presence[target].is_sound()
 }
 
-/// After all consequences are known: which migrations really are ones.
+/// Decides which candidate migrations take place, after the flags are settled.
 pub(crate) fn decide(acts: &mut Actions) {
     let mut real: Vec<Migration> = Vec::new();
     let waiting = who_waits(acts);
@@ -120,7 +120,7 @@ pub(crate) fn decide(acts: &mut Actions) {
     waits_like_its_ends(acts, &real);
     serialized(acts, &real);
     stays_up(acts, &real);
-    // What is restarted need not be reloaded.
+    // A restart makes a reload unnecessary.
     for aid in acts.acts.ids() {
         if acts.acts[aid].verb == Verb::Reload
             && let Some(rid) = acts.acts[aid].rid
@@ -131,8 +131,8 @@ pub(crate) fn decide(acts: &mut Actions) {
     }
 }
 
-/// A migration begins when everything is done that its start or its stop would wait for;
-/// of another migration, when that has arrived.
+/// Orders a migration after all predecessors of its start and stop. If a predecessor also migrates, waits for its
+/// `migrate_from`.
 fn waits_like_its_ends(acts: &mut Actions, real: &[Migration]) {
     let arrivals: BTreeMap<Aid, Aid> =
         real.iter().map(|&(_, from, start, _)| (start, from)).collect();
@@ -145,7 +145,7 @@ fn waits_like_its_ends(acts: &mut Actions, real: &[Migration]) {
     for e in edges {
         let (push, from) = ends[&e.then];
         let (rid, waits) = (acts.acts[e.first].rid, acts.acts[push].rid);
-        // What it is part of begins to stop and to start with it, not before it.
+        // Skip the resource's own actions and the collective stop of its parent.
         let whole = acts.acts[e.first].members.contains(&e.then);
         if rid == waits || (whole && acts.acts[e.first].verb == Verb::Stop) {
             continue;
@@ -157,14 +157,14 @@ fn waits_like_its_ends(acts: &mut Actions, real: &[Migration]) {
     }
 }
 
-/// For each action what waits for it.
+/// The successors of each action.
 type Waiting = BTreeMap<Aid, Vec<Aid>>;
 
 fn is_demotion(acts: &Actions, aid: Aid) -> bool {
     acts.acts[aid].verb == Verb::Demote && acts.happens(aid)
 }
 
-/// Who waits for whom, where anything is demoted; else nobody asks.
+/// Builds the successor map, which is needed only if the transition contains a demote.
 fn who_waits(acts: &Actions) -> Waiting {
     let mut waiting = Waiting::new();
     if acts.acts.ids().any(|aid| is_demotion(acts, aid)) {
@@ -176,11 +176,11 @@ fn who_waits(acts: &Actions) -> Waiting {
     waiting
 }
 
-/// Whether what must come before the start waits for the stop, by way of a demotion: what runs beside
-/// the promoted instance cannot be there before the other node is promoted, and that cannot be before
-/// it is gone from here. It is stopped and started then; to push it would cost the order of the two
-/// roles, and with it the one master. (What builds on something that builds on the promoted instance is
-/// pushed before all that, as Pacemaker does it.)
+/// Whether the start depends on the stop through a demotion, which rules out migration.
+///
+/// A dependent of a promoted instance cannot start until the new node is promoted, and the old node cannot be demoted
+/// until the dependent has stopped. Migrating it would break the order of demote and promote, and allow two promoted
+/// instances. An indirect dependent migrates before all of this, as in Pacemaker.
 fn is_in_its_own_way(acts: &Actions, waiting: &Waiting, start: Aid, stop: Aid) -> bool {
     let mut seen = BTreeSet::new();
     let mut todo = vec![(stop, false)];
@@ -198,11 +198,10 @@ fn is_in_its_own_way(acts: &Actions, waiting: &Waiting, start: Aid, stop: Aid) -
     false
 }
 
-/// Push, pull, start and stop of a migration.
+/// The `migrate_to`, `migrate_from`, start and stop of a migration.
 type Migration = (Aid, Aid, Aid, Aid);
 
-/// What must not be under way at the same time as another start waits for that, or for its arrival
-/// if it is a migration, too.
+/// Applies serialization to migrations: `migrate_to` waits for the other resource's start or `migrate_from`.
 fn serialized(acts: &mut Actions, real: &[Migration]) {
     let starts: BTreeMap<Aid, &Migration> = real.iter().map(|m| (m.2, m)).collect();
     let of_start = |aid: Aid| starts.get(&aid);
@@ -219,8 +218,8 @@ fn serialized(acts: &mut Actions, real: &[Migration]) {
     }
 }
 
-/// What is migrated runs on while that on which it builds is stopped and started, if the order
-/// is not mandatory: the stop that ends the migration is not the one that was meant.
+/// Drops optional orders between a migration's stop and the actions of its dependency. The resource stays active, so
+/// this is not the stop that the constraint refers to.
 fn stays_up(acts: &mut Actions, real: &[Migration]) {
     let stops: BTreeMap<Aid, Aid> = real.iter().map(|&(_, _, start, stop)| (start, stop)).collect();
     let Actions { acts: all, edges, .. } = acts;

@@ -1,8 +1,7 @@
-//! What must be done, and in which order: actions with their consequences for each other.
+//! Creates and orders the actions of a transition.
 //!
-//! `actions` holds them and follows the consequences; `create`, `recurring`, `probe`, `changes`,
-//! `fence`, `notify`, `migrate` make them, each for its subject; `order` and `remote` tie
-//! those of different resources together.
+//! `actions` stores them and propagates their flags. `create`, `recurring`, `probe`, `changes`, `fence`, `notify` and
+//! `migrate` create them. `order` and `remote` order the actions of different resources.
 
 pub(crate) mod actions;
 pub(crate) mod changes;
@@ -23,8 +22,8 @@ pub(crate) mod remote;
 use self::actions::Actions;
 use crate::assign::Assignment;
 
-/// All actions that were weighed, also those that will not happen; and the assignment as it is after two
-/// verdicts that only the actions call for.
+/// Returns all candidate actions, including those that will not run, and the assignment updated for unrecoverable
+/// remote nodes and unpaired clone instances.
 pub(crate) fn run(world: Assignment<'_>) -> (Assignment<'_>, Actions) {
     let mut acts = Actions::new(&world);
     changes::check(&world, &mut acts);
@@ -36,7 +35,7 @@ pub(crate) fn run(world: Assignment<'_>) -> (Assignment<'_>, Actions) {
     let world = world.condemning(&lost);
     fence::run(&world, &mut acts);
 
-    // Without its counterpart an instance is not to be anywhere; its start is there to say why.
+    // An interleaved instance without a counterpart is unassigned. Its blocked start carries the reason.
     let alone = order::unpaired(&world);
     order::run(&world, &mut acts, &alone);
     let world = world.without(&alone);

@@ -1,4 +1,4 @@
-//! Notifications: instances of a clone are told before and after what happens to any of them.
+//! Clone notifications, sent to all instances before and after an action on any of them.
 
 use rota_cib::Text;
 use rota_cib::constraint::Role;
@@ -9,16 +9,16 @@ use crate::act::actions::{Act, Actions, Aid, Collect, Extra, Verb, blank, edge};
 use crate::assign::Assignment;
 use crate::model::{Nid, Rid};
 
-/// What all instances are told at one time.
+/// One round of notifications to all instances.
 #[derive(Clone, Copy)]
 struct Round {
     /// `pre` or `post`.
     stage: &'static str,
-    /// What happens.
+    /// The action being announced.
     verb: Verb,
-    /// The action whose fate the messages share.
+    /// The action whose flags the notifications copy.
     all: Aid,
-    /// The points before and after them.
+    /// The pseudo-actions before and after the notifications.
     between: (Aid, Aid),
 }
 
@@ -48,7 +48,7 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, clone: Rid) {
         }
         ends.push((verb, pre, post_done));
     }
-    // What watches the instances begins when all have been told.
+    // Recurring monitors start after all notifications.
     for &(_, _, over) in &ends {
         for leaf in world.leaves(clone) {
             for watch in acts.all(leaf, Verb::Monitor) {
@@ -66,7 +66,7 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, clone: Rid) {
     }
 }
 
-/// A point of the notification protocol that shares the fate of the collective action.
+/// Creates a notification pseudo-action that copies the flags of the collective action.
 fn notice(
     world: &Assignment<'_>,
     acts: &mut Actions,
@@ -86,11 +86,11 @@ fn notice(
     aid
 }
 
-/// Tells one instance before and after, wherever it is or will be; which of these are sent
-/// shows once it is settled what happens, see [`settle`].
+/// Creates pre and post notifications for an instance on its current and assigned nodes. [`settle`] later decides which
+/// are sent.
 fn tell(world: &Assignment<'_>, acts: &mut Actions, leaf: Rid, rounds: [Round; 2]) {
     let rsc = &world.rscs[leaf];
-    // What is not managed is told nothing, either.
+    // Unmanaged instances are not notified.
     if !rsc.is_managed() {
         return;
     }
@@ -108,14 +108,14 @@ fn tell(world: &Assignment<'_>, acts: &mut Actions, leaf: Rid, rounds: [Round; 2
     }
 }
 
-/// Whether a message can be sent to a node: not to one that is lost or still joining.
+/// Whether a node can receive notifications: it is neither lost nor still joining.
 fn hears_on(world: &Assignment<'_>, nid: Nid) -> bool {
     let node = &world.nodes[nid];
     world.presence[nid].is_sound() && !node.pending
 }
 
-/// The peers of an instance that ends with its node hear of it only after the fencing; that much
-/// also where not the clone, but only what is in it asks for notifications.
+/// Notifies the peers of an instance on a fenced node after the fencing. This also applies if `notify` is set on the
+/// cloned resource rather than on the clone.
 pub(crate) fn fenced(world: &Assignment<'_>, acts: &mut Actions, instance: Rid, fence: Aid) {
     let owner = world.instance_owner(instance);
     let Some(clone) = owner.filter(|&o| world.rscs[o].is_clone()) else { return };
@@ -123,7 +123,7 @@ pub(crate) fn fenced(world: &Assignment<'_>, acts: &mut Actions, instance: Rid, 
         return;
     }
     let name = &world.rscs[instance].history_id;
-    // Each instance has its own, though those that are alike have one name.
+    // Each instance gets its own pseudo-actions, although anonymous instances share a name.
     let names = match world.rscs[instance].unique {
         true => ["post_notify_stonith", "confirmed-post_notify_stonith"],
         false => ["post_notify_stop", "notified"],
@@ -152,7 +152,7 @@ pub(crate) fn fenced(world: &Assignment<'_>, acts: &mut Actions, instance: Rid, 
                 Verb::Notify if act.name == "post_notify_stop" => {
                     acts.order(gone, aid, edge::ORDER);
                     acts.order(aid, told, edge::ORDER);
-                    // Who stops by itself is told nothing more.
+                    // Skip peers whose own stop is already required.
                     let stop = acts.find(leaf, Verb::Stop, acts.acts[aid].node);
                     if stop.is_none_or(|stop| acts.acts[stop].optional) {
                         acts.after_fencing.push(aid);
@@ -165,8 +165,7 @@ pub(crate) fn fenced(world: &Assignment<'_>, acts: &mut Actions, instance: Rid, 
     }
 }
 
-/// Drops messages about what does not happen, and those to instances that are not there to
-/// hear them.
+/// Drops notifications about unscheduled actions, and notifications to instances that will be inactive.
 pub(crate) fn settle(world: &Assignment<'_>, acts: &mut Actions) {
     let ended: FxHashSet<Aid> = std::mem::take(&mut acts.after_fencing).into_iter().collect();
     let mut early: FxHashMap<Aid, Aid> = FxHashMap::default();
@@ -189,8 +188,7 @@ pub(crate) fn settle(world: &Assignment<'_>, acts: &mut Actions) {
     before_leaving(acts, &early);
 }
 
-/// Who stops as well hears of a peer that ended with its node before that: of the other stops it hears
-/// no more.
+/// Notifies a stopping instance of a fenced peer before its own stop, without waiting for the other stops.
 fn before_leaving(acts: &mut Actions, early: &FxHashMap<Aid, Aid>) {
     if early.is_empty() {
         return;
@@ -209,8 +207,8 @@ fn before_leaving(acts: &mut Actions, early: &FxHashMap<Aid, Aid>) {
     }
 }
 
-/// Whether an instance is active on a node when a message comes. What stops there hears no
-/// more of stops; what starts there hears of starts once they are done.
+/// Whether an instance is active on a node when a notification is sent. A stopping instance gets no post-stop
+/// notification, and a starting one no pre-start notification.
 fn hears(
     world: &Assignment<'_>,
     acts: &Actions,
@@ -220,11 +218,11 @@ fn hears(
     verb: Verb,
 ) -> bool {
     let rsc = &world.rscs[leaf];
-    // What is in a guest that is reset is beyond reach until it has started anew.
+    // An instance on a guest that is being reset is unreachable until it has restarted.
     let now = rsc.role > Role::Stopped
         && rsc.running_on.contains(&nid)
         && !world.presence[nid].remote_reset;
-    // One whose stop is blocked goes on.
+    // An instance whose stop is blocked stays active.
     let stops = acts.find(leaf, Verb::Stop, Some(nid)).is_some_and(|s| acts.happens(s));
     let starts = acts.find(leaf, Verb::Start, Some(nid)).is_some_and(|s| acts.happens(s));
     let stays = now && !stops;
@@ -235,7 +233,7 @@ fn hears(
     }
 }
 
-/// Whether anything that a collective action stands for is really done.
+/// Whether any member of a collective action is scheduled.
 pub(crate) fn any_happens(acts: &Actions, all: Aid) -> bool {
     if acts.acts[all].collect == Collect::No {
         return acts.happens(all);

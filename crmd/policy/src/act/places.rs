@@ -1,14 +1,14 @@
-//! Which instance of a clone whose instances are alike is meant on a node.
+//! Selects the instance that represents an anonymous clone on a node.
 
 use rustc_hash::FxHashMap;
 
 use crate::assign::Assignment;
 use crate::model::{Nid, Rid};
 
-/// For each anonymous clone: which instance a node has, or knows, or will have.
+/// Maps each anonymous clone and node to the instance that is active, known or assigned there.
 ///
-/// A node may know an instance that is one too many, because all others run elsewhere. Nothing more is
-/// looked for there then, unless a second promoted one might be found.
+/// The known instance may be a surplus one, if all others run elsewhere. The node is then not probed again, unless the
+/// probe could find a second promoted instance.
 pub(super) fn instance_places(world: &Assignment<'_>) -> FxHashMap<(Rid, Nid), Rid> {
     let mut map = FxHashMap::default();
     for (rid, rsc) in world.rscs.each() {

@@ -1,7 +1,7 @@
-//! Points that change nothing in what is carried out, as Pacemaker's recorded graphs have them: people and
-//! programs compare the two.
+//! Adjusts pseudo-actions to match Pacemaker's recorded graphs, which users and tools compare with ours. This does not
+//! change which real actions run.
 //!
-//! A point that is left out hands on what it waited for, so that no order is lost with it.
+//! A removed pseudo-action passes its predecessors on to its successors, so no ordering is lost.
 
 use rustc_hash::{FxHashMap, FxHashSet};
 use smol_str::format_smolstr;
@@ -11,7 +11,7 @@ use crate::act::notify::any_happens;
 use crate::assign::Assignment;
 use crate::model::{NoQuorum, Node, Requires, Rid};
 
-/// Adds and leaves out points, when all else is settled.
+/// Adds and removes pseudo-actions after everything else is settled.
 pub(super) fn run(world: &Assignment<'_>, acts: &mut Actions) {
     groups(world, acts);
     some_go_on(world, acts);
@@ -35,14 +35,14 @@ fn is_all_left_alone(world: &Assignment<'_>, rid: Rid) -> bool {
     world.leaves(rid).iter().all(|&leaf| !world.rscs[leaf].is_managed())
 }
 
-/// Groups set out, to start or to stop, also where none of their members will: when an order calls for it.
+/// Keeps a group's start or stop pseudo-action if an order requires it, even if no member starts or stops.
 fn groups(world: &Assignment<'_>, acts: &mut Actions) {
     let (mut forced, mut held) = (FxHashSet::default(), FxHashSet::default());
     for e in &acts.edges {
         let (first, is_users) = (&acts.acts[e.first], e.kind.has(edge::USER));
         let is_group = |act: &Act| act.rid.is_some_and(|rid| world.rscs[rid].is_group());
         let is_clone = first.rid.is_some_and(|rid| world.rscs[rid].is_clone());
-        // A group that is to start nowhere has no node on which an instance could matter to it.
+        // An unassigned group has no node on which a clone instance could affect it.
         let is_beside =
             is_clone && is_group(&acts.acts[e.then]) && acts.acts[e.then].verb == Verb::Start;
         if is_users && e.kind.has(edge::FORCES) && acts.happens(e.first) && !is_beside {
@@ -75,7 +75,7 @@ fn groups(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// An order after the stop or demotion of a clone with `clone-min` has its point, which nobody waits for.
+/// Adds a one-or-more pseudo-action, without successors, for an order after the stop or demote of a `clone-min` clone.
 fn some_are_down(world: &Assignment<'_>, acts: &mut Actions) {
     let has_min = |rid: Rid| world.rscs[rid].clone_conf().is_some_and(|conf| conf.min > 0);
     for order in
@@ -93,7 +93,7 @@ fn some_are_down(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// Whether a group sets out to start although none of its members will.
+/// Whether a group's start pseudo-action is kept although no member starts.
 fn sets_out(world: &Assignment<'_>, acts: &Actions, group: Rid) -> bool {
     let wanted = acts.all(group, Verb::Start).iter().any(|&start| !acts.acts[start].optional);
     let stops_all =
@@ -109,7 +109,8 @@ fn sets_out(world: &Assignment<'_>, acts: &Actions, group: Rid) -> bool {
     })
 }
 
-/// A clone of which any instance will do (`require-all=false`, `clone-min`) is up again when some have stopped.
+/// Keeps a clone's start pseudo-actions after some instances stop, if an order needs only some instances
+/// (`require-all=false`, `clone-min`).
 fn some_go_on(world: &Assignment<'_>, acts: &mut Actions) {
     let loose =
         world.constraints.orders.iter().filter(|order| {
@@ -125,7 +126,7 @@ fn some_go_on(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// Whether a point is about something that nobody does, or that will never be complete.
+/// Whether a pseudo-action represents no scheduled action, or can never complete.
 fn stands_for_nothing(world: &Assignment<'_>, acts: &Actions, act: &Act) -> bool {
     let whole = act.mirrors.map_or(act, |of| &acts.acts[of]);
     let mut members = whole.members.iter().map(|&member| &acts.acts[member]);
@@ -154,8 +155,8 @@ fn stands_for_nothing(world: &Assignment<'_>, acts: &Actions, act: &Act) -> bool
     }
 }
 
-/// Whether the stop of a group is about members that must not be touched: all are such, or one keeps
-/// the others from making room for a member that is missing.
+/// Whether unmanaged members block a group's stop: all are unmanaged, or one prevents the restart that an inactive
+/// member's start needs.
 fn is_held_up(world: &Assignment<'_>, acts: &Actions, stop: &Act) -> bool {
     let members = || stop.members.iter().map(|&member| &acts.acts[member]);
     let stays =
@@ -167,8 +168,8 @@ fn is_held_up(world: &Assignment<'_>, acts: &Actions, stop: &Act) -> bool {
         || (has_gap && members().any(|member| member.fixed) && members().all(stays))
 }
 
-/// Whether the demotion of a group is that of some members only. It is never said to be complete then, unless
-/// the others come last and stop.
+/// Whether only some members of a group are demoted. The demotion then never counts as complete, unless the other
+/// members come last and stop.
 fn is_demoted_in_part(world: &Assignment<'_>, acts: &Actions, demote: &Act) -> bool {
     let Some(group) = demote.rid.filter(|_| demote.collect == Collect::All) else { return false };
     let is_demoted = |member: Rid| !acts.all(member, Verb::Demote).is_empty();
@@ -177,8 +178,8 @@ fn is_demoted_in_part(world: &Assignment<'_>, acts: &Actions, demote: &Act) -> b
     others.any(|&member| is_demoted(member) || !stops(member))
 }
 
-/// The same for all instances of a clone that are demoted, if there are any, and no promotion in an
-/// `ordered` clone comes after them.
+/// Whether a clone has demoted instances, all of them only partly demoted, and no promotion in an `ordered` clone
+/// follows them.
 fn is_each_in_part(world: &Assignment<'_>, acts: &Actions, demote: &Act) -> bool {
     let mut demoted =
         demote.members.iter().map(|&m| &acts.acts[m]).filter(|m| !m.optional).peekable();
@@ -203,7 +204,7 @@ fn enters_maintenance(world: &Assignment<'_>, node: &Node) -> bool {
         && state().is_some_and(|s| !s.other.iter().any(says_so))
 }
 
-/// Takes points out of the graph; who waited for one waits for what that waited for.
+/// Removes pseudo-actions from the graph, connecting their predecessors to their successors.
 fn leave_out(acts: &mut Actions, is_idle: impl Fn(&Actions, &Act) -> bool) {
     let idle = acts
         .acts

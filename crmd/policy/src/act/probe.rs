@@ -1,4 +1,4 @@
-//! What must be looked at before anything else.
+//! Creates probes for resources whose state on a node is unknown.
 
 use rota_cib::constraint::Role;
 use rustc_hash::FxHashMap;
@@ -57,11 +57,11 @@ pub(crate) fn order_after_orphans(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// What is stopped need not be unknown: room for more than this is made when it is needed.
+/// Limit on the capacity reserved for probes. The estimate can be too high, since a stopped resource may need no probe.
 const EXPECTED_MAX: usize = 1 << 16;
 
-/// About how many probes there will be. At a cluster's start they are nearly all that is done, and a table that
-/// grows to hold them is copied again and again.
+/// Estimates the number of probes. They are nearly all actions at cluster start, so reserving space avoids repeated
+/// reallocation.
 fn expected(world: &Assignment<'_>) -> usize {
     let online = world.presence.iter().filter(|presence| presence.online).count();
     let unknown = world.rscs.iter().filter(|rsc| rsc.is_primitive() && rsc.running_on.is_empty());
@@ -69,7 +69,7 @@ fn expected(world: &Assignment<'_>) -> usize {
     all.min(EXPECTED_MAX)
 }
 
-/// Whether what a guest lives in starts afresh, ends or moves: nothing is looked for in it then.
+/// Whether a guest's container starts, stops or moves, in which case the guest is not probed.
 fn changes(world: &Assignment<'_>, nid: Nid) -> bool {
     let node = &world.nodes[nid];
     let (NodeSort::Guest, Some(container)) = (node.sort, node.container) else { return false };
@@ -175,7 +175,7 @@ fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid) {
     acts.of_node.entry(nid).or_default().push(aid);
 }
 
-/// Whether a primitive is to be looked for on a node.
+/// Whether a primitive needs a probe on a node.
 pub(crate) fn is_wanted(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     let rsc = &world.rscs[rid];
     if known(world, rid, nid) {
@@ -187,7 +187,7 @@ pub(crate) fn is_wanted(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     if rsc.orphan || is_exempt {
         return may_be_active(world, rid, nid);
     }
-    // No connection leads to a replica that is nowhere and goes nowhere.
+    // Do not probe the connection of an inactive, unassigned replica.
     if let Some(container) = rsc.container.filter(|_| rsc.serves.is_some() && world.in_bundle(rid))
         && world.rscs[container].running_on.is_empty()
         && world.choice[container].assigned.is_none()
@@ -195,7 +195,7 @@ pub(crate) fn is_wanted(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
         return false;
     }
     let node = &world.nodes[nid];
-    // What is at work already need not wait for a look at a node that is just joining.
+    // An active resource need not wait for a probe on a node that is still joining.
     if node.pending && (!rsc.running_on.is_empty() || world.instance_owner(rid).is_some()) {
         return false;
     }
@@ -213,11 +213,11 @@ pub(crate) fn is_wanted(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     if cand.discover == Discover::Never || (exclusive && cand.discover != Discover::Exclusive) {
         return may_be_active(world, rid, nid);
     }
-    // What lives inside another resource is there exactly when that is.
+    // A resource with a `container` is active exactly where its container is.
     if rsc.container.is_some() && rsc.serves.is_none() && !world.in_bundle(rid) {
         return false;
     }
-    // What lives inside a container is looked for there only.
+    // A bundled resource is probed only inside its container.
     if let Some(container) = rsc.container
         && rsc.parent.is_some()
         && world.in_bundle(rid)
@@ -229,14 +229,14 @@ pub(crate) fn is_wanted(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     !(node.container == Some(rid) && rsc.fillers.is_empty())
 }
 
-/// Such an instance is probed even where probes are otherwise ruled out.
+/// Whether the instance may be active on the node. If so, it is probed even where probes are disabled.
 pub(super) fn may_be_active(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     let node = rota_ids::NodeName(world.nodes[nid].name.clone());
     world.asked.doubted.contains(&(world.rscs[rid].history_id.clone(), node))
 }
 
-/// Whether only nodes named for it are looked at; what a bundle was told is about its
-/// containers, not about their addresses and connections.
+/// Whether `resource-discovery=exclusive` applies. A bundle's setting covers its containers, but not their IP addresses
+/// and connections.
 fn exclusive(world: &Assignment<'_>, mut rid: Rid) -> bool {
     loop {
         if world.choice[rid].exclusive_discover {

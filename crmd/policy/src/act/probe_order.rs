@@ -1,4 +1,4 @@
-//! What waits for probes, and what they wait for.
+//! Orders probes before the actions that depend on their results.
 
 use rota_cib::constraint::Role;
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -8,11 +8,10 @@ use crate::act::probe::may_be_active;
 use crate::assign::Assignment;
 use crate::model::{Kind, Rid};
 
-/// Orders the probes before what depends on what they find, all other orderings being known.
+/// Adds the orderings of probes. Must run after all other orderings exist.
 ///
-/// The rules are those that Pacemaker's recorded graphs show without exception: a resource is
-/// looked for everywhere before it starts, migrates or is reloaded, but not before it stops. Of
-/// what can be in several places the whole waits.
+/// The rules match Pacemaker's recorded graphs: a resource is probed everywhere before it starts, migrates or reloads,
+/// but not before it stops. For a clone instance, the whole clone waits.
 pub(crate) fn order(world: &Assignment<'_>, acts: &mut Actions) {
     let mut probes: FxHashMap<Rid, Vec<Aid>> = FxHashMap::default();
     for (aid, act) in acts.acts.each() {
@@ -31,10 +30,10 @@ pub(crate) fn order(world: &Assignment<'_>, acts: &mut Actions) {
         let stops = restarted(world, acts, &followers, rid);
         thens.extend(stops.into_iter().map(|then| (then, edge::ORDER)));
         for &probe in &probes[&rid] {
-            // What cannot be looked at because its node is fenced holds nothing up.
-            // A node that is just joining can be looked at soon: starts wait for that.
+            // A probe on a node that is being fenced blocks nothing. A joining node can be probed soon, so starts wait
+            // for it.
             let joins = acts.acts[probe].node.is_some_and(|nid| world.nodes[nid].pending);
-            // What is at work already is not given up for a look through a connection that may never stand.
+            // Do not stop an active resource because of a probe over a connection that may never start.
             let is_far = acts.acts[probe].node.is_some_and(|nid| world.coming.contains(&nid));
             let is_at_work = !world.rscs[rid].running_on.is_empty();
             let looks = (acts.acts[probe].runnable || joins) && !(is_far && is_at_work);
@@ -72,7 +71,7 @@ fn promotions(
     clone.into_iter().flat_map(|clone| acts.all(clone, Verb::Promote))
 }
 
-/// What of a resource itself, or of what it is part of, waits for its probes.
+/// The actions of a resource and its ancestors that wait for its probes.
 fn own(world: &Assignment<'_>, acts: &Actions, rid: Rid) -> Vec<(Aid, edge::Effects)> {
     let mut thens = Vec::new();
     let mut add = |rid: Rid, verb: Verb, kind: edge::Effects| {
@@ -101,8 +100,7 @@ fn own(world: &Assignment<'_>, acts: &Actions, rid: Rid) -> Vec<(Aid, edge::Effe
     thens
 }
 
-/// Stops of what must start anew when a resource starts: whether it does is only known once it
-/// has been looked for.
+/// The stops of dependents that restart if this resource starts. Only the probes show whether it has to start.
 fn restarted(
     world: &Assignment<'_>,
     acts: &Actions,
@@ -111,7 +109,7 @@ fn restarted(
 ) -> Vec<Aid> {
     let mut starts = acts.all(rid, Verb::Start);
     let owner = world.instance_owner(rid).filter(|&owner| world.rscs[owner].is_clone());
-    // What needs the promoted instance begins when that is up, or when all have heard of it.
+    // Dependents of a clone follow its completion or notification pseudo-actions.
     let ups = [Verb::Running, Verb::Promoted, Verb::Notice];
     let ups = ups.into_iter().flat_map(|up| owner.map(|clone| acts.all(clone, up)));
     starts.extend(ups.flatten());
@@ -127,13 +125,12 @@ fn restarted(
             }
         }
     }
-    // A stop that stands for nothing is none.
+    // Ignore stops that fencing implies.
     stops.retain(|&stop| !acts.acts[stop].pseudo || acts.acts[stop].collect != Collect::No);
     stops
 }
 
-/// For each start, and each point at which a group or clone is up, the starts of others that it
-/// makes necessary.
+/// Maps each start, promote and completion pseudo-action to the starts that it makes required.
 fn followers(acts: &Actions) -> FxHashMap<Aid, Vec<Aid>> {
     let mut found: FxHashMap<Aid, Vec<Aid>> = FxHashMap::default();
     for e in acts.edges.iter().filter(|e| e.kind.has(edge::FORCES)) {
@@ -149,8 +146,8 @@ fn followers(acts: &Actions) -> FxHashMap<Aid, Vec<Aid>> {
     found
 }
 
-/// What comes after the stop of a resource, and so after the probes that may find it running;
-/// also where no stop is foreseen.
+/// Actions ordered after a resource's stop, even if none is scheduled. They also wait for its probes, which may find it
+/// running.
 fn after_stops(world: &Assignment<'_>, acts: &Actions) -> Vec<(Rid, Aid)> {
     let mut found = Vec::new();
     for e in &acts.edges {
@@ -161,13 +158,13 @@ fn after_stops(world: &Assignment<'_>, acts: &Actions) -> Vec<(Rid, Aid)> {
             Verb::Start | Verb::Stop | Verb::Stopped | Verb::Demote | Verb::MigrateTo
         );
         if first.verb == Verb::Stop && role && rid != other && world.rscs[rid].is_primitive() {
-            // What goes down itself waits before that, not before it comes up again.
+            // If the other resource restarts, its stop waits rather than its start.
             let down = then.verb == Verb::Start && !acts.all(other, Verb::Stop).is_empty();
             if world.rscs[rid].container != Some(other) && !down {
                 found.push((rid, e.then));
             }
             if then.verb == Verb::Stop {
-                // What is migrated leaves its place by that.
+                // A migrating resource leaves its node with `migrate_to`.
                 found.extend(acts.all(other, Verb::MigrateTo).into_iter().map(|to| (rid, to)));
             }
         }
@@ -199,8 +196,7 @@ fn after_stops(world: &Assignment<'_>, acts: &Actions) -> Vec<(Rid, Aid)> {
     found
 }
 
-/// Starts on a node that wait until it is known whether a resource is there with which the one
-/// that starts must never be, or another replica of its bundle.
+/// Starts that wait for the probe of an anti-colocated resource, or of another replica of the same bundle.
 fn apart(world: &Assignment<'_>, acts: &Actions) -> Vec<(Rid, Aid)> {
     let mut found = Vec::new();
     let mut pair = |goes: Rid, comes: Rid| {

@@ -1,4 +1,4 @@
-//! Records that seem to say something about a definition, and do not.
+//! Recognizes history records that must not be taken as definition changes.
 
 use rota_cib::Text;
 use rota_cib::status::OperationRecord;
@@ -6,15 +6,14 @@ use rota_cib::status::OperationRecord;
 use crate::assign::Assignment;
 use crate::model::{Nid, Rid};
 
-/// Whether a record only remembers a failure: that of the operation itself stands beside it, and
-/// goes when the operation is cancelled.
+/// Whether this is a `last_failure` record. Unlike the operation's own record, it remains after a cancellation.
 pub(super) fn is_memory(op: &OperationRecord) -> bool {
     op.id.ends_with("_last_failure_0")
 }
 
-/// Whether the configuration hides its secrets (`****`) and all else is as recorded.
+/// Whether the only difference from the record is that secrets are redacted (`****`).
 ///
-/// Parameters of fence devices that are for the fencer (`pcmk_*`) are no part of that digest.
+/// The secure digest excludes the `pcmk_*` parameters of fence devices.
 pub(super) fn hidden_only(
     world: &Assignment<'_>,
     rid: Rid,

@@ -9,11 +9,11 @@ use crate::act::records::{hidden_only, is_memory};
 use crate::assign::Assignment;
 use crate::model::{Nid, NoQuorum, OpConf, Requires, Rid};
 
-/// Makes the recurring operations of a primitive in its new place.
+/// Creates the recurring operations of a primitive on its assigned node.
 pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     let Some(prim) = world.rscs[rid].prim else { return };
     let rsc = &world.rscs[rid];
-    // What is blocked gets no new watches, also where it is not; one that it has goes on.
+    // A blocked resource gets no new monitors on any node, but keeps its existing ones.
     if rsc.is_blocked() && !rsc.maintenance {
         world.prims[prim].ops.iter().for_each(|op| renew(world, acts, rid, op));
     }
@@ -40,7 +40,7 @@ pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
                 active(world, acts, rid, nid, op, next);
                 renew(world, acts, rid, op);
             } else if goes_on(world, rid, nid, &op.name, op.interval_ms) {
-                // What watches that it is not here ends before it is.
+                // Cancel the Stopped-role monitor before the start.
                 let aid = cancel(world, acts, rid, nid, &op.name, op.interval_ms);
                 for start in acts.all(rid, Verb::Start) {
                     acts.order(aid, start, edge::ORDER);
@@ -60,21 +60,21 @@ fn exists(acts: &Actions, rid: Rid, nid: Nid, name: &str, interval: u32) -> bool
         .is_some_and(|ops| ops.iter().any(|(n, i)| n == name && *i == interval))
 }
 
-/// Whether an operation watches a resource where it is, though what it found counts no more.
+/// Whether a recurring operation exists on the node but its last result has expired or is pending.
 fn lapsed(acts: &Actions, rid: Rid, nid: Nid, name: &str, interval: u32) -> bool {
     let ops = acts.compared.lapsed_ops.get(&(rid, nid));
     ops.is_some_and(|ops| ops.iter().any(|(n, i)| n == name && *i == interval))
 }
 
-/// Whether a node's history has the operation, whatever it found.
+/// Whether a node's history contains the operation, with any result.
 fn recorded(world: &Assignment<'_>, rid: Rid, nid: Nid, name: &str, interval: u32) -> bool {
     // The instance table projects a record for every monitor that runs.
     records_of(world, rid, nid, name, interval)
         .any(|op| world.asked.observed.is_none() || !is_memory(op))
 }
 
-/// Whether an operation is repeated on a node. That it once failed there is no sign of it: such a record outlasts
-/// its end. (The DC ended it again and again.)
+/// Whether a recurring operation is running on a node. A `last_failure` record does not count: it survives
+/// cancellation, so the DC would cancel the operation forever.
 fn goes_on(world: &Assignment<'_>, rid: Rid, nid: Nid, name: &str, interval: u32) -> bool {
     let mut records = records_of(world, rid, nid, name, interval);
     records.any(|record| !is_memory(record))
@@ -111,12 +111,12 @@ fn active(
     };
     let known = exists(acts, rid, nid, name, interval);
     let start = acts.find(rid, Verb::Start, Some(nid));
-    // What is not managed is watched where it is, whatever ought to be done about it.
+    // An unmanaged resource is monitored on its current node, even if it needs a restart.
     let rsc = &world.rscs[rid];
     let left_alone = !rsc.is_managed() && !rsc.is_blocked() && rsc.running_on.contains(&nid);
     let start_optional = left_alone || start.is_none_or(|s| acts.acts[s].optional);
     if !fits {
-        // With a new start nothing is left of it.
+        // A restart cancels the monitor implicitly.
         if (known || lapsed(acts, rid, nid, name, interval))
             && goes_on(world, rid, nid, name, interval)
             && (start_optional || start.is_some_and(|s| !acts.acts[s].runnable))
@@ -155,8 +155,8 @@ fn active(
     after_roles(world, acts, rid, aid, promoted);
 }
 
-/// A watch whose failure has expired is begun anew also where the resource is blocked or to move away, and before it
-/// does: that may have to wait, and until then nobody would know how it is. (As the recorded graphs have it.)
+/// Reschedules a monitor whose failure has expired, even if the resource is blocked or about to move. The move may be
+/// delayed, and the resource's state would be unknown meanwhile. This matches Pacemaker's recorded graphs.
 fn renew(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, op: &OpConf<'_>) {
     let rsc = &world.rscs[rid];
     let (name, interval) = (&op.name, op.interval_ms);
@@ -188,13 +188,13 @@ fn renew(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, op: &OpConf<'_>) 
     }
 }
 
-/// A watch begins when the resource has its role and its parameters.
+/// Orders a monitor after the resource's role change and reload.
 fn after_roles(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, aid: Aid, promoted: bool) {
     for promote in acts.all(rid, Verb::Promote) {
         acts.order(
             promote,
             aid,
-            // Through a demotion and a promotion what watches goes on.
+            // The monitor keeps running if the resource is demoted and promoted again.
             match (promoted, world.rscs[rid].role == Role::Promoted) {
                 (true, false) => edge::FORCES | edge::NEEDS | edge::QUIET,
                 (true, true) => edge::NEEDS | edge::QUIET,
@@ -214,24 +214,24 @@ fn after_roles(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, aid: Aid, p
     }
 }
 
-/// Whether nothing of a resource may begin for want of a quorum, new watches included. (What is managed
-/// stops then.)
+/// Whether loss of quorum forbids new actions for a resource, including monitors. A managed resource stops in that
+/// case.
 fn is_barred(world: &Assignment<'_>, rid: Rid) -> bool {
     !world.quorum
         && matches!(world.opts.no_quorum, NoQuorum::Stop | NoQuorum::Fence)
         && world.rscs[rid].meta.requires != Requires::Nothing
 }
 
-/// Watches for a resource where it should not be.
+/// Creates Stopped-role monitors on the nodes where a resource should be inactive.
 fn inactive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, name: &Text, interval: u32) {
-    // Instances that are all alike may be anywhere: none is where it should not be.
+    // Anonymous instances are interchangeable, so none can be on the wrong node.
     if world.rscs[rid].anonymous {
         return;
     }
     for nid in world.nodes.ids() {
         let node = &world.nodes[nid];
         let here = world.choice[rid].assigned == Some(nid) && world.choice[rid].is_to_run();
-        // What nobody may stop would be found there, and that taken for a failure.
+        // The monitor would find the unmanaged resource running and report a failure.
         let is_left = !world.rscs[rid].is_managed() && world.rscs[rid].running_on.contains(&nid);
         if here || is_left || !world.presence[nid].is_sound() || node.pending {
             continue;
@@ -258,8 +258,8 @@ fn inactive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, name: &Text, i
     }
 }
 
-/// Whether an operation goes on with other parameters than it would be given now: it would look for the old
-/// address, say, until somebody refreshes the resource. (Pacemaker compares only where a resource runs.)
+/// Whether a recurring operation runs with old parameters. It would otherwise check, say, the old IP address until a
+/// refresh. (Pacemaker compares parameters only where the resource is active.)
 fn outdated(world: &Assignment<'_>, rid: Rid, nid: Nid, name: &Text, interval: u32) -> bool {
     let digest = || world.digest(world.planned(rid, Some(nid), name, interval));
     world.rscs[rid].is_managed()
@@ -268,7 +268,7 @@ fn outdated(world: &Assignment<'_>, rid: Rid, nid: Nid, name: &Text, interval: u
             .any(|record| record.digest.as_ref().is_some_and(|recorded| *recorded != digest()))
 }
 
-/// Makes an action that ends a recurring operation.
+/// Creates the action that cancels a recurring operation.
 pub(crate) fn cancel(
     world: &Assignment<'_>,
     acts: &mut Actions,

@@ -1,4 +1,4 @@
-//! What happens behind a connection, in relation to its coming and going.
+//! Orders actions on remote and guest nodes relative to their connections.
 
 use crate::act::actions::{Actions, Aid, Verb, blank, edge};
 use crate::assign::Assignment;
@@ -20,7 +20,7 @@ pub(crate) fn pairwise(
     }
 }
 
-/// The starts of a resource; one that cannot be stands for those of what has no node.
+/// The starts of a resource, or an unrunnable placeholder if it has none.
 fn starts_or_never(acts: &mut Actions, rid: Rid) -> Vec<Aid> {
     let found = acts.all(rid, Verb::Start);
     if !found.is_empty() {
@@ -31,20 +31,20 @@ fn starts_or_never(acts: &mut Actions, rid: Rid) -> Vec<Aid> {
     vec![acts.add(never)]
 }
 
-/// Whether what runs on a remote or guest node can be talked to now.
+/// When a remote or guest node is reachable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Reach {
-    /// Its connection stands.
+    /// The connection is up.
     Now,
-    /// Once its connection is there (again).
+    /// After the connection has started.
     Later,
-    /// Never: whatever ran there ends with the node.
+    /// Never: fencing the node stops its resources.
     Gone,
 }
 
 fn reach(world: &Assignment<'_>, nid: Nid, connection: Rid) -> Reach {
     let rsc = &world.rscs[connection];
-    // A guest is told as long as its host is there; another host may reach a remote node later.
+    // A guest is reachable while its host is online. A remote node may be reached from another host later.
     let guest = world.nodes[nid].sort == NodeSort::Guest;
     let stands =
         |&host: &Nid| world.presence[host].online && (guest || !world.presence[host].unclean);
@@ -52,7 +52,7 @@ fn reach(world: &Assignment<'_>, nid: Nid, connection: Rid) -> Reach {
         Reach::Gone
     } else if rsc.is_active()
         && rsc.running_on.iter().any(stands)
-        // Half-way between two hosts it cannot be used.
+        // A partly migrated connection is unusable.
         && rsc.migration_source.is_none()
     {
         Reach::Now
@@ -61,8 +61,7 @@ fn reach(world: &Assignment<'_>, nid: Nid, connection: Rid) -> Reach {
     }
 }
 
-/// Connections follow their containers; what runs on remote and guest nodes follows their
-/// connections.
+/// Orders connections after their containers, and actions on remote and guest nodes after their connections.
 pub(crate) fn order(world: &Assignment<'_>, acts: &mut Actions) {
     for rid in world.rscs.ids() {
         let rsc = &world.rscs[rid];
@@ -86,9 +85,9 @@ pub(crate) fn order(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// A guest's connection comes after what the guest lives in, and goes before it.
+/// Starts a guest's connection after its container, and stops it before.
 fn with_container(world: &Assignment<'_>, acts: &mut Actions, connection: Rid, container: Rid) {
-    // Of a container that is blocked it is said that the connection must be with it.
+    // For a blocked container, report the colocation as the reason.
     let with = if world.rscs[container].is_blocked() { edge::TOGETHER } else { edge::ORDER };
     for start in starts_or_never(acts, container) {
         for then in acts.all(connection, Verb::Start) {
@@ -99,7 +98,7 @@ fn with_container(world: &Assignment<'_>, acts: &mut Actions, connection: Rid, c
     if !world.in_bundle(connection) {
         return;
     }
-    // There is nothing to look for before the container runs.
+    // The connection cannot be probed before the container runs.
     let idle = world.rscs[container].running_on.is_empty()
         && !acts.all(container, Verb::Start).iter().any(|&s| !acts.acts[s].optional);
     for probe in acts.all(connection, Verb::Monitor) {
@@ -115,8 +114,8 @@ fn with_container(world: &Assignment<'_>, acts: &mut Actions, connection: Rid, c
     }
 }
 
-/// What leaves for a remote or guest node stays until the connection there stands; and the
-/// connection to a node that is fenced is given up after that.
+/// Delays the stop of a resource that moves to a remote or guest node until the connection is up. Also stops the
+/// connection to a fenced node after the fencing.
 fn beyond(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, connection: Rid) {
     let starts = acts.all(connection, Verb::Start);
     for aid in acts.of_node.get(&nid).cloned().unwrap_or_default() {
@@ -139,7 +138,7 @@ fn beyond(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, connection: Rid)
     }
 }
 
-/// What happens on a remote or guest node, in relation to its connection.
+/// Orders the actions on one remote or guest node relative to its connection.
 fn behind(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, connection: Rid) {
     let guest = world.nodes[nid].sort == NodeSort::Guest;
     let real = acts.all(connection, Verb::Start);
@@ -147,7 +146,7 @@ fn behind(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, connection: Rid)
     let stops = acts.all(connection, Verb::Stop);
     let reach = reach(world, nid, connection);
     for aid in acts.of_node.get(&nid).cloned().unwrap_or_default() {
-        // A new connection to the same remote node changes nothing behind it; a guest is new.
+        // Reconnecting to a remote node restarts nothing on it. A restarted guest needs its resources restarted.
         let up = match (guest, acts.acts[aid].verb) {
             (true, Verb::Start | Verb::Promote | Verb::MigrateFrom) => {
                 Some(edge::NEEDS | edge::FORCES | edge::SAME_REASON)
@@ -167,14 +166,14 @@ fn behind(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, connection: Rid)
             }
             (_, _) => None,
         };
-        // What must be said over the old connection is said before that ends.
+        // Actions that use the old connection run before it stops.
         let down = match (reach, acts.acts[aid].verb) {
             (Reach::Now, Verb::Stop | Verb::Demote) => Some(edge::WANTS | edge::QUIET),
             (Reach::Now, Verb::Cancel) => Some(edge::ORDER),
             (Reach::Now, Verb::Monitor) if real.is_empty() => Some(edge::ORDER),
             (Reach::Now | Reach::Later | Reach::Gone, _) => None,
         };
-        // A remote node may be looked at once more before its connection ends for good.
+        // A monitor may still run on a remote node before its connection stops permanently.
         let last_look = !guest && acts.acts[aid].verb == Verb::Monitor;
         for &start in if last_look { &real } else { &starts } {
             if let Some(kind) = up {

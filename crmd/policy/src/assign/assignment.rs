@@ -1,4 +1,4 @@
-//! What shall be: a node and a role for each resource, with the scores that led to them.
+//! The placement result: a node and a role for each resource, with the scores that led to them.
 
 use std::ops::Deref;
 
@@ -11,38 +11,38 @@ use crate::model::{Call, Cand, Nid, Presence, Rid, Scores, Table, World};
 use crate::score::{INF, sum};
 use crate::values::get;
 
-/// How far a resource is with its choice.
+/// The progress of a resource's assignment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Progress {
-    /// It has not begun.
+    /// Not started.
     Open,
-    /// It is at it: who asks again has come round in a circle.
+    /// In progress. Reaching the resource again means a dependency cycle.
     Choosing,
-    /// It has its node, or none for good.
+    /// Final, with or without a node.
     Done,
 }
 
-/// What becomes of one resource.
+/// The placement of one resource.
 #[derive(Clone, Debug)]
 pub(crate) struct Choice {
-    /// What each node is worth to it.
+    /// The resource's score on each node.
     pub allowed: Scores,
     /// The node that was chosen.
     pub assigned: Option<Nid>,
-    /// The role that it will have; none as long as that is open.
+    /// The next role; `None` while undecided.
     pub next_role: Option<Role>,
-    /// Whether `assigned` says anything yet.
+    /// Whether `assigned` is final.
     pub progress: Progress,
-    /// Who chooses first; raised for an instance that is to be promoted.
+    /// Assignment priority; raised for an instance that is to be promoted.
     pub priority: i32,
     /// Promotion score; none when it cannot be promoted.
     pub promotion: Option<i32>,
-    /// Whether it is looked for, and runs, only on nodes that are named for it.
+    /// Whether the resource is probed and placed only on nodes with `resource-discovery=exclusive`.
     pub exclusive_discover: bool,
 }
 
 impl Choice {
-    /// Whether it has yet to get its node.
+    /// Whether the assignment is not final yet.
     pub fn is_provisional(&self) -> bool {
         self.progress != Progress::Done
     }
@@ -53,26 +53,25 @@ impl Choice {
     }
 }
 
-/// The choices, beside the facts that they were made of. Those are read through it, and cannot be
-/// written through it.
+/// The placement of all resources. Dereferences to the read-only facts that it is based on.
 pub(crate) struct Assignment<'a> {
-    /// What is.
+    /// The current cluster state.
     pub facts: &'a Facts<'a>,
-    /// What becomes of each resource.
+    /// The placement of each resource.
     pub choice: Table<Rid, Choice>,
-    /// Whether each node can be counted on, given where its connection will be.
+    /// The availability of each node, given the placement of its connection.
     pub presence: Table<Nid, Presence>,
     /// Remote and guest nodes that are down, and whose connections will be started.
     pub coming: FxHashSet<Nid>,
     /// How many primitives each node has been given: ties go to the emptier one.
     pub load: Table<Nid, u32>,
-    /// Resources without parent as they chose; so they come in all lists.
+    /// Top-level resources in assignment order, which all output follows.
     pub turns: Vec<Rid>,
-    /// The instances of each clone as they chose: those to be promoted, then the others.
+    /// The instances of each clone in promotion order: those to be promoted come first.
     pub ranked: FxHashMap<Rid, Vec<Rid>>,
     /// Instances that must not be promoted (tickets).
     pub no_promotion: FxHashSet<Rid>,
-    /// What made each score, if anybody wants to know.
+    /// The contributions to each score, if an explanation was requested.
     pub ledger: Option<Ledger>,
 }
 
@@ -85,7 +84,7 @@ impl<'a> Deref for Assignment<'a> {
 }
 
 impl<'a> Assignment<'a> {
-    /// Nothing is chosen yet.
+    /// Creates an assignment in which no resource is placed yet.
     pub fn open(facts: &'a Facts<'a>) -> Self {
         Self {
             facts,
@@ -108,7 +107,7 @@ impl<'a> Assignment<'a> {
         }
     }
 
-    /// The same, but that these remote nodes are to be fenced, each for its reason.
+    /// Marks these remote nodes for fencing, each with its reason.
     pub fn condemning(mut self, lost: &[(Nid, &str)]) -> Self {
         for &(nid, reason) in lost {
             self.presence[nid].remote_reset = true;
@@ -117,7 +116,7 @@ impl<'a> Assignment<'a> {
         self
     }
 
-    /// The same, but that these instances, and all that is in them, are to be nowhere.
+    /// Unassigns these instances and their descendants.
     pub fn without(mut self, instances: &FxHashSet<Rid>) -> Self {
         for &instance in instances {
             for rid in self.tree(instance) {
@@ -133,12 +132,12 @@ impl<'a> Assignment<'a> {
         self.nodes[nid].can_run(&self.presence[nid])
     }
 
-    /// Whether what a node ran is known to be gone or can be made so.
+    /// Whether a node can be fenced.
     pub fn is_fenceable(&self, nid: Nid) -> bool {
         self.can_fence(nid, &self.presence[nid])
     }
 
-    /// An operation as it will be called: a replica that is nowhere yet is where it goes.
+    /// Describes an operation as it will be called. An inactive replica uses its assigned host.
     pub fn planned<'n>(&self, rid: Rid, nid: Option<Nid>, name: &'n str, every: u32) -> Call<'n> {
         let call = self.call(rid, nid, name, every);
         let goes_to = || self.choice[self.replica_behind(rid)?].assigned;
@@ -156,7 +155,7 @@ impl<'a> Assignment<'a> {
         }
     }
 
-    /// Whether a node, if it is a replica's inside, will have its container and connection.
+    /// False for a bundle node whose container or connection is unassigned; true for any other node.
     pub(crate) fn inside_runs(&self, nid: Nid) -> bool {
         let node = &self.nodes[nid];
         let (Some(container), Some(connection)) = (node.container, node.connection) else {
@@ -167,8 +166,8 @@ impl<'a> Assignment<'a> {
                 && self.choice[connection].assigned.is_some())
     }
 
-    /// The node whose attributes an instance on a node goes by: for a guest the host that its
-    /// container will be on, if `container-attribute-target` says so; any other node itself.
+    /// The node whose attributes apply to an instance: the container's assigned host under
+    /// `container-attribute-target=host`, otherwise the node itself.
     pub(crate) fn attribute_node(&self, rid: Rid, nid: Nid) -> Option<Nid> {
         let by_host = get(&self.rscs[rid].meta.pairs, "container-attribute-target")
             .is_some_and(|v| v.eq_ignore_ascii_case("host"));
@@ -178,7 +177,7 @@ impl<'a> Assignment<'a> {
         }
     }
 
-    /// Adds to the score of a candidate; makes it one if it was not.
+    /// Adds to a node's score, making the node a candidate if it was not.
     pub(crate) fn add_score(&mut self, rid: Rid, nid: Nid, score: i32) {
         let cand = &mut self.choice[rid].allowed[nid];
         if cand.present {
@@ -188,7 +187,7 @@ impl<'a> Assignment<'a> {
         }
     }
 
-    /// Minus infinity everywhere; nodes that were no candidates are listed, too.
+    /// Sets the score to -INFINITY on every node, including nodes that were not candidates.
     pub(crate) fn ban_all(&mut self, rid: Rid) {
         for cand in self.choice[rid].allowed.all_mut().iter_mut() {
             *cand = Cand { score: -INF, present: true, discover: cand.discover };
@@ -196,19 +195,19 @@ impl<'a> Assignment<'a> {
     }
 }
 
-/// Whether a node can take a resource: it is there, and the resource is welcome.
+/// Whether a node is usable and the resource's score there is not negative.
 pub(crate) fn available(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     let cand = world.choice[rid].allowed[nid];
     cand.present && cand.score >= 0 && usable(world, nid)
 }
 
-/// Whether a node can take anything.
+/// Whether a node can run resources.
 pub(crate) fn usable(world: &Assignment<'_>, nid: Nid) -> bool {
     let node = &world.nodes[nid];
     if !world.can_run(nid) {
         return false;
     }
-    // A guest is as good as what it lives in, a remote node as its connection.
+    // A remote or guest node is unusable if its connection will be stopped.
     match node.connection {
         Some(connection) if node.is_remote() && !world.in_bundle(connection) => {
             world.choice[connection].next_role != Some(Role::Stopped)
@@ -218,7 +217,7 @@ pub(crate) fn usable(world: &Assignment<'_>, nid: Nid) -> bool {
     }
 }
 
-/// The role a resource takes once it has a node.
+/// Finalizes a resource's node and sets its default next role.
 pub(crate) fn settle(world: &mut Assignment<'_>, rid: Rid, chosen: Option<Nid>) {
     let promotable = world.rscs[rid].promotable;
     let choice = &mut world.choice[rid];
@@ -232,21 +231,21 @@ pub(crate) fn settle(world: &mut Assignment<'_>, rid: Rid, chosen: Option<Nid>) 
 }
 
 impl Assignment<'_> {
-    /// Writes down what a step did to a resource, if a ledger is kept.
+    /// Records a resource's score changes in the ledger, if there is one.
     pub(crate) fn mark(&mut self, rid: Rid, source: Source) {
         if let Some(ledger) = &mut self.ledger {
             ledger.compare(rid, &self.choice[rid].allowed, source);
         }
     }
 
-    /// Writes down how gladly each instance would be promoted.
+    /// Records the promotion rank of each instance.
     pub(crate) fn mark_ranks(&mut self, ranks: &[(i32, Rid)]) {
         if let Some(ledger) = &mut self.ledger {
             ledger.rank(ranks);
         }
     }
 
-    /// The same for a resource and all that is in it.
+    /// Records the score changes of a resource and its descendants.
     pub(crate) fn mark_tree(&mut self, rid: Rid, source: Source) {
         if self.ledger.is_none() {
             return;
@@ -264,7 +263,7 @@ impl Assignment<'_> {
         }
     }
 
-    /// The same for all resources.
+    /// Records the score changes of all resources.
     pub(crate) fn mark_all(&mut self, source: Source) {
         if let Some(ledger) = &mut self.ledger {
             for (rid, choice) in self.choice.each() {

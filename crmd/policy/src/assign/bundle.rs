@@ -1,4 +1,4 @@
-//! Where the replicas of a bundle go.
+//! Placement of bundle replicas.
 
 use rota_cib::constraint::Role;
 
@@ -19,7 +19,7 @@ pub(crate) fn assign(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid) {
         assign::resource(world, state, primary, None);
     }
     if let Some(clone) = conf.clone {
-        // Nothing of it is for full members; what is for the replicas is theirs.
+        // Ban the bundled clone from the bundle nodes until the containers are assigned.
         for r in &conf.replicas {
             if let Some(nid) = r.node {
                 world.choice[clone].allowed[nid] =
@@ -48,7 +48,7 @@ pub(crate) fn assign(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid) {
     world.choice[rid].next_role = Some(if active { Role::Started } else { Role::Stopped });
 }
 
-/// Assigns what belongs to a container that has its node.
+/// Assigns a replica's other parts after its container.
 fn with_container(world: &mut Assignment<'_>, state: &mut Assign, r: &Replica) {
     if let Some(ip) = r.ip {
         assign::resource(world, state, ip, None);
@@ -68,7 +68,7 @@ fn with_container(world: &mut Assignment<'_>, state: &mut Assign, r: &Replica) {
     }
 }
 
-/// Writes down the scores of a bundle and of all that is in it.
+/// Adds the scores of a bundle and its parts to the score table.
 pub(crate) fn show(world: &Assignment<'_>, state: &mut Assign, rid: Rid) {
     let Some(conf) = world.rscs[rid].bundle_conf() else { return };
     let parts = conf.replicas.iter().flat_map(|r| [r.ip, Some(r.container), r.remote, r.child]);
@@ -77,8 +77,8 @@ pub(crate) fn show(world: &Assignment<'_>, state: &mut Assign, rid: Rid) {
     }
 }
 
-/// The connection to a replica on a remote or guest node goes where that node's own connection is: no
-/// other member can reach it.
+/// Places the connection to a replica on a remote or guest node with that node's own connection, because no other
+/// member can reach it.
 fn beside_host(world: &mut Assignment<'_>, remote: Rid, host: Nid) {
     let node = &world.nodes[host];
     let (NodeSort::Remote | NodeSort::Guest, Some(connection)) = (node.sort, node.connection)

@@ -1,19 +1,18 @@
-//! Colocations in a circle: somebody has to choose before the one that it depends on.
+//! Colocation cycles, in which one resource must be placed before its primary.
 //!
-//! Where that is a mandatory colocation, and the other one then chooses against it, the plan would start
-//! something in the wrong company. (Pacemaker carries it out.) The dependent is
-//! kept off that node then, and all choose again.
+//! If the colocation is mandatory and the primary's placement then violates it, Pacemaker executes the transition
+//! anyway. Rota bans the dependent from that node and repeats the placement.
 
 use super::assignment::Assignment;
 use super::colocate::same_place;
 use super::scratch::Unheard;
 use crate::model::{Coloc, Nid, Rid};
 
-/// The node on which the dependent would come to be against the colocation, if it would.
+/// The dependent's assigned node, if it violates the colocation.
 pub(super) fn wrong_node(world: &Assignment<'_>, unheard: Unheard) -> Option<Nid> {
     let (coloc, dependent) = (&world.constraints.colocations[unheard.coloc], unheard.dependent);
     let here = world.choice[dependent].assigned.filter(|_| world.rscs[dependent].is_managed())?;
-    // Instances have several places and roles; between them nothing is certain before all have chosen.
+    // Clone instances have several nodes and roles, which are uncertain until all are placed.
     let is_single = |rid: Rid| world.per_node(rid).is_none() && world.instance_owner(rid).is_none();
     if !is_single(dependent) || !is_single(coloc.primary) || is_contradicted(world, coloc) {
         return None;
@@ -28,7 +27,8 @@ pub(super) fn wrong_node(world: &Assignment<'_>, unheard: Unheard) -> Option<Nid
     world.leaves(coloc.primary).into_iter().any(is_wrong).then_some(here)
 }
 
-/// Whether the same two must be together by one colocation and apart by another: no place is right then.
+/// Whether another colocation between the same two resources has the opposite score, so that no placement satisfies
+/// both.
 fn is_contradicted(world: &Assignment<'_>, coloc: &Coloc) -> bool {
     let ends = [coloc.dependent, coloc.primary];
     let own = ends.iter().filter_map(|rid| world.constraints.depends.get(rid)).flatten();

@@ -1,4 +1,4 @@
-//! A clone: how many instances on which node, and which instance goes where.
+//! Placement of clone instances.
 
 use rota_cib::constraint::Role;
 
@@ -12,7 +12,7 @@ use crate::assign::{Assignment, Source};
 use crate::model::{Cand, Nid, Rid, Scores};
 use crate::score::INF;
 
-/// What is known while the instances of one clone or bundle are placed.
+/// Working state for placing the instances of one clone or bundle.
 struct Distribution {
     owner: Rid,
     /// The instances that are blocked where they failed, with those nodes.
@@ -59,8 +59,8 @@ pub(super) fn assign(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid) {
     world.choice[rid].next_role = Some(if active { Role::Started } else { Role::Stopped });
 }
 
-/// Gives instances their nodes: at most `max` in all and `node_max` on a node; those that run
-/// stay where they are as far as that is possible and fair.
+/// Assigns at most `max` instances in total and `node_max` per node. Active instances keep their nodes as far as an
+/// even distribution allows.
 pub(crate) fn distribute(
     world: &mut Assignment<'_>,
     state: &mut Assign,
@@ -99,7 +99,7 @@ pub(crate) fn distribute(
             continue;
         }
         if assigned >= max && !world.rscs[instance].orphan {
-            // More than wanted.
+            // The clone already has `max` instances.
             ban_tree(world, instance);
             world.mark_tree(instance, Source::CloneEnough);
             one(world, state, all, instance, None);
@@ -137,10 +137,10 @@ fn stay_place(
     (count < fair).then_some(here)
 }
 
-/// Tries to keep an instance where it is.
+/// Tries to keep an instance on its current node.
 ///
-/// Where another node is better for it, that place may be for an instance that has none yet:
-/// it is put aside and the instance tried again, as long as there are instances to come.
+/// If another node scores higher, it is reserved for a later instance and this one is tried again, as long as instances
+/// remain.
 fn early(
     world: &mut Assignment<'_>,
     state: &mut Assign,
@@ -160,7 +160,7 @@ fn early(
             kept = true;
             break;
         }
-        // A group that has found no node at all has had its turn: what was put aside is for the next one.
+        // A cloned group that found no node is not retried. The reserved nodes go to the next instance.
         if chosen.is_none() && world.rscs[instance].is_group() {
             break;
         }
@@ -184,7 +184,7 @@ fn early(
     kept
 }
 
-/// Assigns one instance; full nodes are closed to it.
+/// Assigns one instance, excluding nodes that are full.
 fn one(
     world: &mut Assignment<'_>,
     state: &mut Assign,
@@ -199,7 +199,7 @@ fn one(
     }
     let in_bundle = world.in_bundle(owner);
     let is_free = |nid: Nid| {
-        // What is inside of a replica is in there, whether it will run or not.
+        // A bundled instance belongs to its replica's node, even if that will not run.
         let is_available = match in_bundle && world.nodes[nid].container.is_some() {
             true => world.choice[owner].allowed[nid].effective() >= 0,
             false => available(world, owner, nid),
@@ -254,18 +254,18 @@ fn close(world: &mut Assignment<'_>, instance: Rid, nodes: &[Nid]) {
     }
 }
 
-/// What decides when an instance chooses.
+/// The sort keys that determine the assignment order of instances.
 struct Turn {
-    /// Where it runs, or the first of its members that does.
+    /// The current node of the instance or of its first active member.
     place: Option<Nid>,
-    /// In how many places it runs.
+    /// The number of nodes on which the instance is active.
     places: usize,
-    /// Whether it may stay there, as far as its scores say.
+    /// Whether its scores allow it to stay on its current node.
     stays: bool,
-    /// Whether the node can take something; if not, whether it is at least here to stay.
+    /// Whether that node is usable, and whether it is online and not shutting down.
     node: (bool, bool),
     failed: bool,
-    /// What others wish for its node.
+    /// The colocation score of that node.
     wished: i32,
 }
 
@@ -278,7 +278,7 @@ fn turn(world: &Assignment<'_>, owner: Rid, rid: Rid, wishes: &Scores) -> Turn {
     all.dedup();
     let state =
         |n: Nid| (super::usable(world, n), world.presence[n].online && !world.presence[n].shutdown);
-    // Where others' wishes make up for a dislike, an idle instance would take its place, plan after plan.
+    // If colocations outweigh a negative score, an inactive instance would replace this one in every transition.
     let may_stay = |n: Nid| {
         let own = world.choice[rid].allowed[n].effective();
         own >= 0 || (own > -INF && world.choice[owner].allowed[n].effective() >= INF)
@@ -293,10 +293,9 @@ fn turn(world: &Assignment<'_>, owner: Rid, rid: Rid, wishes: &Scores) -> Turn {
     }
 }
 
-/// Who chooses first: what runs in one place before what runs in several, what may stay before
-/// what may not, then by priority, what runs before what does not, what is on a better node, what is
-/// well before what failed, and where colocations of the clone wish most. Otherwise by number: what an
-/// instance thinks of its node itself, stickiness included, is no matter here.
+/// Sorts instances for assignment. In order of precedence: active on fewer nodes, allowed to stay, higher priority,
+/// active, on a better node, not failed, higher colocation score, lower instance number. The size of an instance's own
+/// score, including stickiness, does not count.
 fn sort(world: &Assignment<'_>, state: &mut Assign, owner: Rid, list: &mut Vec<Rid>) {
     use std::cmp::Ordering;
     let wishes = wishes(world, state, owner);
@@ -314,16 +313,16 @@ fn sort(world: &Assignment<'_>, state: &mut Assign, owner: Rid, list: &mut Vec<R
         if !both {
             return first;
         }
-        // Where neither may stay nothing else matters.
+        // If neither may stay, only the instance number decides.
         let wished = if x.node.0 { y.wished.cmp(&x.wished) } else { Ordering::Equal };
         let better = || y.node.cmp(&x.node).then(x.failed.cmp(&y.failed)).then(wished);
         first.then_with(|| if x.stays { better() } else { Ordering::Equal }).then_with(number)
     };
-    // (This is no order in the strict sense: where nothing runs some of its questions are not asked.)
+    // This is not a total order: inactive instances skip some of the comparisons.
     merge_sort(list, &compare);
 }
 
-/// What the colocations of a clone make of each node, its own scores apart.
+/// The score of each node from the clone's colocations alone.
 fn wishes(world: &Assignment<'_>, state: &mut Assign, owner: Rid) -> Scores {
     let mut table = world.nodes.map(|_| Cand::OPEN).into();
     let as_dependent = colocs_as_dependent(world, owner).into_iter().map(|i| (i, true));

@@ -1,4 +1,4 @@
-//! A group: its members one after the other; each goes where the first went.
+//! Placement of groups. Members are assigned in order and follow the first.
 
 use rota_cib::constraint::Role;
 

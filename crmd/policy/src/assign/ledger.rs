@@ -1,8 +1,7 @@
-//! The ledger of scores: what changed the score of which resource on which node, in order.
+//! A ledger of the changes to each resource's score on each node.
 //!
-//! The stages of the planner say after each step what the step was about; what changed is found by
-//! comparing with what was last seen. So the entries of a resource on a node always add up to its
-//! score there, whichever way a stage computes.
+//! Each scheduler step only names itself, and the ledger finds the changes by comparing with the previous scores. The
+//! entries therefore always add up to the score, however a step computes it.
 
 use std::rc::Rc;
 
@@ -10,12 +9,12 @@ use rustc_hash::FxHashMap;
 
 use crate::model::{Cand, Nid, Rid, Scores, Table, World};
 
-/// What a step of the planner was about.
+/// The cause of a score change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Source {
-    /// A resource waits for its node (shutdown-lock).
+    /// The resource is locked to a node (`shutdown-lock`).
     Lock,
-    /// The score of a node, for everything.
+    /// The node's base score, which applies to all resources.
     NodeScore,
     /// Node health.
     Health,
@@ -23,31 +22,31 @@ pub(crate) enum Source {
     Location(usize),
     /// Kept off a node by a failure.
     Ban,
-    /// Failed too often.
+    /// The migration threshold was reached.
     Threshold,
     /// Nodes that were not named (`resource-discovery=exclusive`).
     Discovery,
-    /// Stays gladly where it is.
+    /// Resource stickiness.
     Stickiness,
-    /// Guests, remote nodes and what makes them.
+    /// Connections, guest containers and fence devices are banned from remote and guest nodes.
     NotOnItself,
     /// A ticket is missing.
     Ticket,
-    /// A colocation in which the resource depends, by index.
+    /// A colocation in which the resource is the dependent, by index.
     Colocation(usize),
-    /// A colocation in which another depends on the resource, by index.
+    /// A colocation in which the resource is the primary, by index.
     WantedBy(usize),
-    /// It is to be stopped.
+    /// The resource is to be stopped.
     Stopped,
     /// Not enough capacity left.
     Utilization,
-    /// Where an instance would be promoted.
+    /// The promotion score on the node.
     Promotion,
-    /// A node has as many instances as it may, or is closed to the clone.
+    /// The node has reached `clone-node-max` or is unavailable to the clone.
     CloneNode,
-    /// The clone has as many instances as it may.
+    /// The clone has reached `clone-max`.
     CloneEnough,
-    /// A trial was taken back.
+    /// A trial assignment was reverted.
     Undone,
 }
 
@@ -70,20 +69,20 @@ type Step = Rc<Vec<Entry>>;
 /// All changes, by resource.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ledger {
-    /// Scores as they were when somebody last looked.
+    /// The scores at the last comparison.
     seen: Table<Rid, Scores>,
-    /// What changed those of each resource, step by step.
+    /// The score changes of each resource, by step.
     entries: Table<Rid, Vec<Step>>,
     /// The last comparison of whole tables. The instances of a clone repeat it.
     last: Option<(Scores, Scores, Source, Step)>,
-    /// Location constraints that speak of each resource.
+    /// The location constraints of each resource, by index.
     locations: FxHashMap<Rid, Vec<usize>>,
-    /// How gladly each instance would be promoted.
+    /// The final promotion score of each instance.
     promotion: FxHashMap<Rid, i32>,
 }
 
 impl Ledger {
-    /// Begins to keep the ledger.
+    /// Creates an empty ledger from the initial scores.
     pub fn open(world: &World<'_>) -> Self {
         let mut locations: FxHashMap<Rid, Vec<usize>> = FxHashMap::default();
         for (i, location) in world.constraints.locations.iter().enumerate() {
@@ -108,12 +107,12 @@ impl Ledger {
         self.locations.get(&rid).cloned().unwrap_or_default()
     }
 
-    /// Writes down how gladly each instance would be promoted.
+    /// Records the final promotion score of each instance.
     pub(super) fn rank(&mut self, ranks: &[(i32, Rid)]) {
         self.promotion.extend(ranks.iter().map(|&(score, rid)| (rid, score)));
     }
 
-    /// How gladly an instance would be promoted, all in all.
+    /// The final promotion score of an instance.
     pub fn promotion_of(&self, instance: Rid) -> Option<i32> {
         self.promotion.get(&instance).copied()
     }

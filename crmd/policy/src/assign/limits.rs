@@ -1,4 +1,4 @@
-//! Before the first choice: location constraints, health, stickiness, failures, locks.
+//! Initial scores from location constraints, node health, stickiness, failures and shutdown locks.
 
 use crate::assign::{Assignment, Source};
 use crate::model::{BulkChange, Cand, Discover, Health, Kind, Nid, Rid};
@@ -34,7 +34,7 @@ pub(crate) fn prepare(world: &mut Assignment<'_>) {
     world.mark_all(Source::Discovery);
     for rid in world.rscs.ids() {
         if world.rscs[rid].is_primitive() && !world.rscs[rid].is_managed() {
-            // What must not be touched stays, whatever else is said.
+            // An unmanaged resource stays on its node regardless of constraints.
             for nid in world.rscs[rid].held_on.clone() {
                 world.add_score(rid, nid, INF);
             }
@@ -61,8 +61,8 @@ fn only_named(world: &mut Assignment<'_>) {
     }
 }
 
-/// Where nodes must be named, the connections that nobody configured may go to any member: it is
-/// what they lead to that the names are about.
+/// In an opt-in cluster, allows implicit guest connections on any member. Location constraints refer to their
+/// containers.
 fn connections_anywhere(world: &mut Assignment<'_>) {
     if world.opts.symmetric {
         return;
@@ -108,7 +108,7 @@ fn health(world: &mut Assignment<'_>) {
     }
 }
 
-/// Applies scores to a resource and to what is in it.
+/// Applies scores to a resource and its descendants.
 pub(crate) fn apply(
     world: &mut Assignment<'_>,
     rid: Rid,
@@ -152,7 +152,7 @@ pub(crate) fn apply(
     }
 }
 
-/// Failures of what lives inside count for the container, too.
+/// The unexpired fail count on a node. For a container, it includes the failures of the resources inside.
 pub(crate) fn fail_count(world: &Assignment<'_>, rid: Rid, nid: Nid) -> i32 {
     let now = world.now;
     let of = |rid: Rid| {
@@ -164,7 +164,7 @@ pub(crate) fn fail_count(world: &Assignment<'_>, rid: Rid, nid: Nid) -> i32 {
             .filter(|(_, c)| {
                 let over = (timeout > 0 && c.last_failure > 0 && c.count > 0)
                     .then(|| c.last_failure.saturating_add(timeout).saturating_add(1));
-                // Also a count of which no record of a failure is left.
+                // Recheck at expiry, even if no failure record is left for this count.
                 over.into_iter().for_each(|at| world.values.wake_at(at));
                 over.is_none_or(|at| now < at)
             })
@@ -189,7 +189,7 @@ fn thresholds(world: &mut Assignment<'_>, rid: Rid) {
             }
             let count = fail_count(world, leaf, nid);
             if count > 0 && count >= threshold {
-                // Instances that cannot be told apart failed all together.
+                // Anonymous instances share their failures, so ban the whole clone.
                 if world.rscs[leaf].anonymous {
                     if let Some(clone) = world.instance_owner(leaf) {
                         ban_tree(world, clone, nid);
@@ -202,8 +202,8 @@ fn thresholds(world: &mut Assignment<'_>, rid: Rid) {
     }
 }
 
-/// Whether failures are ignored, by `on-fail`. Of instances that cannot be told apart each one failed, and
-/// the flag is about the one that has the record: another one is as good a reason to keep off a node.
+/// Whether `on-fail=ignore` applies to a resource's failures. Anonymous instances share their failures, so all of them
+/// must have the flag.
 pub(crate) fn is_ignored(world: &Assignment<'_>, leaf: Rid) -> bool {
     let rsc = &world.rscs[leaf];
     let clone = world.instance_owner(leaf).filter(|_| rsc.anonymous);
@@ -218,7 +218,7 @@ pub(crate) fn is_ignored(world: &Assignment<'_>, leaf: Rid) -> bool {
         })
 }
 
-/// Keeps a resource and all that is in it off a node.
+/// Bans a resource and its descendants from a node.
 fn ban_tree(world: &mut Assignment<'_>, rid: Rid, nid: Nid) {
     ban(world, world.tree(rid), &[nid]);
 }
@@ -234,7 +234,7 @@ fn ban(world: &mut Assignment<'_>, resources: Vec<Rid>, nodes: &[Nid]) {
     resources.into_iter().for_each(|rid| change.apply(&mut world.choice[rid].allowed));
 }
 
-/// What runs would rather stay; what a ticket has frozen since stays anyway.
+/// Applies stickiness. Resources that ticket loss has frozen stay regardless.
 pub(crate) fn stick(world: &mut Assignment<'_>) {
     for rid in world.rscs.ids() {
         if world.rscs[rid].is_primitive() {
@@ -262,7 +262,7 @@ fn stick_one(world: &mut Assignment<'_>, rid: Rid) {
     }
 }
 
-/// A guest cannot run what it runs in, nor a remote node its own connection.
+/// Bans connections, fence devices and guest containers from remote and guest nodes.
 fn not_on_itself(world: &mut Assignment<'_>) {
     let remotes: Vec<Nid> = world.nodes.ids().filter(|&n| world.nodes[n].is_remote()).collect();
     if remotes.is_empty() {
@@ -298,7 +298,7 @@ fn not_on_itself(world: &mut Assignment<'_>) {
     }
 }
 
-/// What waits for its node goes nowhere else.
+/// Bans resources with a shutdown lock from all other nodes.
 fn locks(world: &mut Assignment<'_>) {
     for rid in world.rscs.ids() {
         let Some(nid) = world.rscs[rid].lock_node.filter(|_| world.is_lockable(rid)) else {

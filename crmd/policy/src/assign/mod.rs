@@ -1,4 +1,4 @@
-//! Scores become nodes and roles.
+//! Placement: computes scores and assigns nodes and roles.
 
 mod assignment;
 mod bundle;
@@ -30,10 +30,10 @@ pub(crate) use ledger::{Entry, Source};
 pub(crate) use limits::{fail_count, is_ignored};
 pub(crate) use scratch::Assign;
 
-/// Assigns everything. Gives the table of scores as well, if it was asked for.
+/// Assigns all resources. Also returns the score table, if it was requested.
 pub(crate) fn run<'a>(facts: &'a Facts<'a>) -> (Assignment<'a>, Vec<String>) {
     let mut barred: Vec<(Unheard, Nid)> = Vec::new();
-    // Each round closes another node; what is wrong after all of them the checker tells.
+    // Each round bans another node. The checker reports any violation that remains.
     let mut rounds_left = facts.nodes.iter().len();
     loop {
         let mut assignment = Assignment::open(facts);
@@ -56,8 +56,7 @@ pub(crate) fn run<'a>(facts: &'a Facts<'a>) -> (Assignment<'a>, Vec<String>) {
     }
 }
 
-/// Nothing is begun without quorum where that freezes (`no-quorum-policy=freeze`): who is not promoted
-/// stays so, and who would have had to make way for it keeps its role.
+/// Under `no-quorum-policy=freeze`, cancels new promotions and the demotions that would have made room for them.
 fn freeze(world: &mut Assignment<'_>) {
     if world.quorum || world.opts.no_quorum != NoQuorum::Freeze {
         return;
@@ -91,7 +90,7 @@ fn makes_way(world: &Assignment<'_>, rid: Rid) -> bool {
         && choice.assigned.is_some_and(|nid| rsc.running_on == [nid])
 }
 
-/// Lets each resource choose in its turn.
+/// Assigns the resources in priority order.
 fn choose(world: &mut Assignment<'_>) -> Assign {
     let mut state = Assign {
         trace: world.asked.scores.then(Vec::new),
@@ -104,9 +103,9 @@ fn choose(world: &mut Assignment<'_>) -> Assign {
         state.line_up = sort::line_up(world);
     }
     let order = utilization::order(world, &mut state);
-    // Whoever chooses first comes first in all lists, too.
+    // All output follows the assignment order.
     world.turns.clone_from(&order);
-    // Connections to remote nodes go first: what runs behind them depends on them.
+    // Remote connections go first, because the resources on their nodes depend on them.
     for &rid in &order {
         if world.rscs[rid].serves.is_some() && world.rscs[rid].is_primitive() {
             resource(world, &mut state, rid, None);
@@ -114,7 +113,7 @@ fn choose(world: &mut Assignment<'_>) -> Assign {
     }
     for &rid in &order {
         if !(world.rscs[rid].serves.is_some() && world.rscs[rid].is_primitive()) {
-            // Those who wanted to know first where a bundle is had it placed before its turn.
+            // The bundle was already assigned as the primary of a colocation.
             if world.rscs[rid].is_bundle() && !world.choice[rid].is_provisional() {
                 bundle::show(world, &mut state, rid);
             }

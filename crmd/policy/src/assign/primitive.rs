@@ -1,4 +1,4 @@
-//! One primitive: what it wants, what others want of it, and the choice.
+//! Placement of one primitive.
 
 use std::cmp::Ordering;
 
@@ -41,7 +41,7 @@ pub(super) fn assign(
     world.mark(rid, Source::Stopped);
     state.show(world, "pcmk__primitive_assign", rid);
     if !world.choice[rid].is_provisional() {
-        // What it must be with is nowhere.
+        // A mandatory colocation has already left the resource without a node.
         return world.choice[rid].assigned;
     }
     let prefer = utilization::limit(world, state, rid).or(prefer);
@@ -61,7 +61,7 @@ pub(super) fn assign(
     chosen
 }
 
-/// What must be comes before what would be nice, so that as much as possible is kept.
+/// Applies mandatory colocations before optional ones, so that as many as possible are satisfied.
 fn colocations(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid) {
     let dependent = colocate::colocs_as_dependent(world, rid);
     let primary = colocate::colocs_as_primary(world, rid);
@@ -84,12 +84,12 @@ fn colocations(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid) {
     }
 }
 
-/// The target role, own or of what it is part of.
+/// Whether the resource's own or inherited `target-role` is Stopped.
 fn target_stopped(world: &Assignment<'_>, rid: Rid) -> bool {
     world.rscs[rid].meta.target_role == Some(Role::Stopped)
 }
 
-/// What is not managed stays as it is.
+/// Keeps an unmanaged resource on its current node and in its current role.
 fn stay(world: &mut Assignment<'_>, rid: Rid) -> Option<Nid> {
     let rsc = &world.facts.rscs[rid];
     let place = rsc.running_on.first().copied();
@@ -97,8 +97,8 @@ fn stay(world: &mut Assignment<'_>, rid: Rid) -> Option<Nid> {
     place
 }
 
-/// Best first: score, then free capacity, then the emptier node, then where it is, then name, letter
-/// by letter (`node10` before `node2`, as `crm_simulate` has it).
+/// Picks the best node: by score, free capacity, fewest resources, current node, then name. Names sort lexically, with
+/// `node10` before `node2`, as in `crm_simulate`.
 fn choose(world: &Assignment<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>) -> Option<Nid> {
     let rsc = &world.rscs[rid];
     let fits = |nid: Nid| world.choice[rid].allowed[nid].effective() >= 0 && usable(world, nid);
@@ -111,14 +111,14 @@ fn choose(world: &Assignment<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>)
             return Some(nid);
         }
     }
-    // A connection that is on its way goes on to where it is going.
+    // A migrating connection continues to its target.
     if rsc.serves.is_some()
         && let Some(target) = rsc.migration_target
         && fits(target)
     {
         return Some(target);
     }
-    // What is being migrated is still where it came from.
+    // A migrating resource counts as being on its source.
     let current = rsc.migration_source.or(rsc.running_on.first().copied());
     let compare = |a: &Nid, b: &Nid| better(world, state, rid, current, *a, *b);
     let present = |nid: &Nid| world.choice[rid].allowed[*nid].present;
@@ -133,8 +133,8 @@ fn choose(world: &Assignment<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>)
         }
     };
     match (best, current) {
-        // Where it is, if that is wanted and as good as any other; instances of unique clones
-        // have been asked for that already.
+        // Prefer the current node in a tie of positive scores. Instances of unique clones have already been tried
+        // there.
         (Some(nid), Some(here))
             if !rsc.unique
                 && world.choice[rid].allowed[nid].score > 0
@@ -159,7 +159,7 @@ pub(super) fn nodes<'s>(
     all.into_iter().flatten().chain(state.shortlist.iter().flatten().copied())
 }
 
-/// Which of two nodes is better for a resource; that one is the lesser.
+/// Compares two nodes for a resource. The better one sorts first.
 fn better(
     world: &Assignment<'_>,
     state: &Assign,
@@ -185,9 +185,8 @@ fn better(
     score(b).cmp(&score(a)).then_with(room).then_with(emptier).then_with(name)
 }
 
-/// Where no node can take it, a guest that will not be there may be the first in line: then what waits
-/// is shown to wait for that guest, as `crm_simulate` does it. It is in line like a node that cannot be
-/// used: by what is assigned to it already, by where the resource is, by name.
+/// If no node is usable, returns an unavailable guest that ranks first, so that the resource is shown as blocked by it,
+/// as in `crm_simulate`. Nodes rank by assigned resources, current node, then name.
 fn absent_guest(world: &Assignment<'_>, rid: Rid, current: Option<Nid>) -> Option<Nid> {
     let allowed = &world.choice[rid].allowed;
     let rank = |n: Nid| (world.load[n], current != Some(n));
@@ -196,7 +195,7 @@ fn absent_guest(world: &Assignment<'_>, rid: Rid, current: Option<Nid>) -> Optio
         rank(a).cmp(&rank(b)).then_with(names)
     })?;
     let node = &world.nodes[first];
-    // (Nobody knows what room there is in it.)
+    // The guest's free capacity is unknown.
     let fits = world.opts.placement == Placement::Default || !utilization::is_limited(world, rid);
     let absent = fits
         && node.sort == NodeSort::Guest
@@ -207,14 +206,13 @@ fn absent_guest(world: &Assignment<'_>, rid: Rid, current: Option<Nid>) -> Optio
     (absent && allowed[first].score >= 0).then_some(first)
 }
 
-/// The choice is made: counts, capacity, what follows for guests.
+/// Records an assignment, and updates load, capacity and the availability of a connection's node.
 fn finish(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid, chosen: Option<Nid>) {
     settle(world, rid, chosen);
     if let Some(served) = world.rscs[rid].serves {
-        // A node whose connection will be there may be used; otherwise it must not.
+        // A remote or guest node is usable only if its connection will run.
         let up = chosen.is_some() && world.choice[rid].is_to_run();
-        // What is inside a replica has nowhere else to be: that its connection cannot start
-        // will keep it down.
+        // A bundled resource has no other node. The blocked start of the connection keeps it stopped.
         let inside = world.in_bundle(rid);
         let unseen = world.nodes[served].unseen;
         let presence = &mut world.presence[served];
@@ -223,7 +221,7 @@ fn finish(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid, chosen: Opti
                 world.coming.insert(served);
             }
             presence.online = true;
-            // A connection that has failed proves nothing of a node that nobody has seen.
+            // An unseen node stays unclean if its connection has failed.
             presence.unclean &= !unseen || world.facts.rscs[rid].has_failed();
         } else if !inside {
             presence.shutdown = true;
@@ -241,7 +239,7 @@ fn finish(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid, chosen: Opti
     }
 }
 
-/// Takes an assignment back (a trial that did not turn out well).
+/// Reverts a trial assignment.
 pub(super) fn undo(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid) {
     for leaf in world.leaves(rid) {
         if let Some(nid) = world.choice[leaf].assigned {

@@ -12,7 +12,7 @@ use crate::assign::Assignment;
 use crate::model::{Cand, Nid, NoQuorum, Rid, Scores};
 use crate::score::{INF, sum, text};
 
-/// An instance goes gladly where it would be promoted.
+/// Adds positive promotion scores to the placement scores of the instances.
 pub(crate) fn add_scores(world: &mut Assignment<'_>, clone: Rid) {
     for child in world.rscs[clone].children.clone() {
         for nid in world.nodes.ids() {
@@ -24,7 +24,7 @@ pub(crate) fn add_scores(world: &mut Assignment<'_>, clone: Rid) {
             {
                 let cand = &mut world.choice[child].allowed[nid];
                 cand.score = sum(cand.score, score);
-                // The instance that is to be promoted chooses first.
+                // Assign the likely promoted instance first.
                 if world.choice[child].priority < score {
                     world.choice[child].priority = score;
                 }
@@ -33,11 +33,11 @@ pub(crate) fn add_scores(world: &mut Assignment<'_>, clone: Rid) {
     }
 }
 
-/// What the agent on a node says of an instance, by a node attribute.
+/// The promotion score that the agent has set in the `master-*` node attribute.
 fn promotion_score(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Option<i32> {
     let rsc = &world.rscs[rid];
     if rsc.is_group() {
-        // A plain sum: what one member refuses may weigh less than what another offers.
+        // A plain sum, so one member's -INFINITY can be outweighed.
         let scores = rsc.children.iter().filter_map(|&m| promotion_score(world, m, nid));
         return scores.reduce(i32::saturating_add);
     }
@@ -46,16 +46,16 @@ fn promotion_score(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Option<i32> {
     }
     let attributes = &world.nodes[world.attribute_node(rid, nid)?].attributes;
     let named = |name: &Text| attributes.get(&format_smolstr!("master-{name}"));
-    // Where its node knows no name for it, older agents may have written for its number.
+    // Fall back to the name with an instance number, which older agents may have used.
     let others = || named(&rsc.conf_id).or_else(|| named(&rsc.id));
     let value = named(&rsc.history_id).or_else(|| rsc.anonymous.then(others).flatten())?;
     Some(crate::score::parse(value).unwrap_or(0))
 }
 
-/// Whether the promotion score on a node is meant for an instance.
+/// Whether a node's promotion score applies to an instance.
 ///
-/// It is for the instance that runs there; if none does, for all, once the node was looked at.
-/// An instance of which nothing is known anywhere may go by the scores of all nodes.
+/// It applies to the instance that runs there, or to all if the node was probed and runs none. An instance whose state
+/// is unknown everywhere uses the scores of all nodes.
 fn applies(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     let rsc = &world.rscs[rid];
     if rsc.running_on.contains(&nid) || (rsc.running_on.is_empty() && rsc.known_on.is_empty()) {
@@ -109,7 +109,7 @@ pub(crate) fn set_roles(world: &mut Assignment<'_>, state: &mut Assign, clone: R
     promote_best(world, clone, &order);
 }
 
-/// Promotes as many as may be, in this order; the others are unpromoted.
+/// Promotes instances in the given order up to the limits, and leaves the rest unpromoted.
 fn promote_best(world: &mut Assignment<'_>, clone: Rid, order: &[(i32, Rid)]) {
     let (max, node_max) =
         world.rscs[clone].clone_conf().map_or((0, 0), |c| (c.promoted_max, c.promoted_node_max));
@@ -139,16 +139,16 @@ fn promote_best(world: &mut Assignment<'_>, clone: Rid, order: &[(i32, Rid)]) {
             promoted += 1;
             set_role(world, child, Role::Promoted);
         } else {
-            // Nobody demotes it, whatever is said against its role: one more would be one too many.
+            // An unmanaged promoted instance is never demoted, so it counts against `promoted-max`.
             promoted += usize::from(promoted_for_good(world, child));
             demoted(world, child);
         }
     }
 }
 
-/// A promoted instance that is well keeps its role, whatever one offers that has failed in it, or does not run yet:
-/// nobody knows how old the data of that one are. (A primary came back after a power-cut and took the role from its
-/// successor, since its place was preferred. What had been written since was lost.) One that runs has told its agent.
+/// Ranks a healthy promoted instance before instances that failed while promoted or are not running yet. Their data may
+/// be stale: a primary that returns after a power cut must not take over just because its node is preferred. The score
+/// of a running instance reflects its data.
 fn the_well_first(world: &Assignment<'_>, order: &mut [(i32, Rid)]) {
     let is_promoted = |child: Rid| world.rscs[child].role == Role::Promoted;
     let has_failed = |child: Rid| world.leaves(child).iter().any(|&l| world.rscs[l].has_failed());
@@ -159,15 +159,15 @@ fn the_well_first(world: &Assignment<'_>, order: &mut [(i32, Rid)]) {
             && world.choice[child].assigned.is_some()
     };
     let Some(last) = order.iter().rposition(is_well) else { return };
-    // Stable: nothing else changes places.
+    // The sort is stable, so no other instances change order.
     let is_stopped =
         |child: Rid| world.asked.serves_on() && world.rscs[child].role <= Role::Stopped;
     order[..=last]
         .sort_by_key(|&(_, child)| is_stopped(child) || is_promoted(child) && has_failed(child));
 }
 
-/// Whether an instance is promoted only if no other can be, since that has failed on its node. (It was tried for
-/// ever, and whoever had got the role meanwhile was demoted for each try.)
+/// Whether an instance ranks last because a promotion failed on its node. Otherwise the promotion would be retried
+/// forever, demoting the working instance each time.
 pub(crate) fn comes_last(world: &Assignment<'_>, child: Rid) -> bool {
     if !world.asked.serves_on() || world.failed_promotions.is_empty() {
         return false;
@@ -180,8 +180,8 @@ pub(crate) fn comes_last(world: &Assignment<'_>, child: Rid) -> bool {
     world.leaves(child).iter().any(has_failed) && !promoted_for_good(world, child)
 }
 
-/// Whether an instance is promoted on a node that is still joining. Nobody can demote it yet, so its place
-/// among the promoted ones is taken.
+/// Whether an instance is promoted on a node that is still joining. It cannot be demoted yet, so it counts against
+/// `promoted-max`.
 fn is_out_of_reach(world: &Assignment<'_>, child: Rid) -> bool {
     let rsc = &world.rscs[child];
     let joins = |&nid: &Nid| world.nodes[nid].pending && !world.presence[nid].unclean;
@@ -194,7 +194,7 @@ fn no_promotion(world: &Assignment<'_>) -> bool {
     world.opts.no_quorum == NoQuorum::Demote && !world.quorum
 }
 
-/// A role that may still become another.
+/// Whether the next role can still change.
 fn role_open(role: Option<Role>) -> bool {
     matches!(role, None | Some(Role::Started | Role::Unpromoted | Role::Promoted))
 }
@@ -202,7 +202,7 @@ fn role_open(role: Option<Role>) -> bool {
 fn set_role(world: &mut Assignment<'_>, rid: Rid, role: Role) {
     let rsc = &world.rscs[rid];
     if rsc.is_primitive() && !rsc.is_managed() && world.choice[rid].next_role.is_some() {
-        // It keeps the role it has.
+        // An unmanaged resource keeps its role.
         return;
     }
     world.choice[rid].next_role = Some(role);
@@ -213,7 +213,7 @@ fn set_role(world: &mut Assignment<'_>, rid: Rid, role: Role) {
     }
 }
 
-/// Whether something in an instance is promoted and must not be touched.
+/// Whether an instance or one of its members is promoted and unmanaged.
 pub(super) fn promoted_for_good(world: &Assignment<'_>, rid: Rid) -> bool {
     let fixed = |r: Rid| !world.rscs[r].is_managed() && world.rscs[r].role == Role::Promoted;
     fixed(rid) || world.rscs[rid].children.iter().any(|&c| fixed(c))
@@ -227,8 +227,8 @@ fn demoted(world: &mut Assignment<'_>, rid: Rid) {
     }
 }
 
-/// How gladly each instance is promoted, all in all: its own score, what its node is worth to
-/// the clone, and the wishes of those who want to be with the promoted instance.
+/// The final promotion score of each instance: its own score, the clone's score on its node, and the preferences of
+/// resources colocated with the promoted role.
 fn rank(world: &Assignment<'_>, state: &mut Assign, clone: Rid) -> Vec<(i32, Rid)> {
     let bundle = world.rscs[clone].parent.filter(|&p| world.rscs[p].is_bundle());
     let mut worth = world.choice[clone].allowed.clone();
@@ -242,7 +242,7 @@ fn rank(world: &Assignment<'_>, state: &mut Assign, clone: Rid) -> Vec<(i32, Rid
             worth[nid].score = sum(worth[nid].score, own(child));
         }
     }
-    // What is outside of a bundle knows the hosts, not the replicas.
+    // Resources outside a bundle have scores for the hosts, not for the bundle nodes.
     let mut outside: Scores = match bundle {
         Some(_) => {
             let mut hosts: Scores = world.nodes.map(|_| Cand::OPEN).into();
@@ -297,7 +297,7 @@ fn first_score(world: &mut Assignment<'_>, child: Rid) {
     };
     let score = match world.choice[child].next_role {
         Some(Role::Stopped) => -INF,
-        // A group of which a member shall be stopped is not promoted.
+        // A group with a disabled member is not promoted.
         _ if rsc.children.iter().any(stopped) => -INF,
         _ if target == Some(Role::Unpromoted) => -INF,
         _ if world.leaves(child).iter().any(|&l| world.rscs[l].promotion_failed) => -INF,
@@ -330,10 +330,10 @@ fn by_constraints(world: &mut Assignment<'_>, state: &mut Assign, clone: Rid, ch
     }
     let base = world.choice[child].promotion.unwrap_or(0);
     let wanted = sum(base, gain);
-    // A ticket that is missing matters where the instance would be promoted at all.
+    // A missing ticket matters only if the instance could otherwise be promoted.
     let barred = wanted >= 0 && world.no_promotion.contains(&child);
     world.choice[child].promotion = Some(if barred { -INF } else { wanted });
-    // Where those are with whom it is to be.
+    // Apply role colocations, assigning their primaries first.
     let as_dependent: Vec<usize> = colocate::colocs_as_dependent(world, clone)
         .into_iter()
         .chain(bundle.map(|b| colocate::colocs_as_dependent(world, b)).unwrap_or_default())

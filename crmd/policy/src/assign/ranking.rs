@@ -61,7 +61,7 @@ impl Ranking {
         Some(list)
     }
 
-    /// A closed node is open again.
+    /// Restarts the search after a closed node has reopened.
     pub const fn rewind(&mut self) {
         self.first_open = 0;
     }

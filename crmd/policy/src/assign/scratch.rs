@@ -1,29 +1,29 @@
-//! What is kept while resources choose, and is of no use afterwards.
+//! Temporary state used during placement.
 
 use crate::assign::Assignment;
 use crate::model::{Nid, Rid, Table};
 
-/// Whose wishes are followed further.
+/// The direction in which colocations are followed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Toward {
-    /// Those who depend on the one whose wishes are added.
+    /// From a resource to its dependents.
     Dependents,
-    /// Those on whom it depends itself.
+    /// From a resource to its primaries.
     Primaries,
 }
 
-/// What is left of the bounds of one go.
+/// The limits of one merge of colocation preferences.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Walk {
-    /// How many more wishes may be asked for.
+    /// How many more resources may be visited.
     pub steps_left: u32,
-    /// How far from the beginning it has come.
+    /// The current depth.
     pub hops: u32,
-    /// How far it may go.
+    /// The maximum depth.
     pub hops_max: u32,
 }
 
-/// State of the assignment beside the world.
+/// Working state of the placement.
 #[derive(Default)]
 pub(crate) struct Assign {
     /// Lines of the score table, if wanted.
@@ -32,15 +32,15 @@ pub(crate) struct Assign {
     pub counts: rustc_hash::FxHashMap<(Rid, Nid), usize>,
     /// The only nodes that the instance being placed can choose; none means all.
     pub shortlist: Option<Vec<Nid>>,
-    /// Guard against circles among colocations.
+    /// Resources on the current merge path, to detect colocation cycles.
     pub merging: Table<Rid, bool>,
-    /// Mandatory colocations that were passed over in a circle.
+    /// Mandatory colocations that were skipped because of a cycle.
     pub unheard: Vec<Unheard>,
-    /// What is left of the bounds within which wishes are followed.
+    /// The limits of the current merge.
     pub walk: Walk,
-    /// Resources to which others are tied in more ways than can be followed.
+    /// Resources with too many colocation paths to follow them all.
     pub crowded: Table<Rid, bool>,
-    /// The colocations along which wishes are followed, as far as they were asked for.
+    /// Cached colocations by resource and direction.
     pub tied: rustc_hash::FxHashMap<(Rid, Toward), std::sync::Arc<[usize]>>,
     /// What is left of each node's capacity (index as in the node table).
     pub capacity: Table<Nid, Vec<(rota_cib::Text, i64)>>,
@@ -49,7 +49,7 @@ pub(crate) struct Assign {
 }
 
 impl Assign {
-    /// Writes down the scores of a resource as they are now.
+    /// Adds a resource's current scores to the score table.
     pub fn show(&mut self, world: &Assignment<'_>, stage: &str, rid: Rid) {
         let Some(trace) = &mut self.trace else { return };
         let rsc = &world.rscs[rid];

@@ -1,4 +1,4 @@
-//! Places among the promoted that are taken by instances to which nothing can be done, wherever those rank.
+//! Reserves `promoted-max` slots for unmanaged instances that are or may be promoted, regardless of their rank.
 
 use rota_cib::constraint::Role;
 
@@ -6,18 +6,18 @@ use super::promote::promoted_for_good;
 use crate::assign::Assignment;
 use crate::model::Rid;
 
-/// The places of one clone while its instances are gone through, the best first.
+/// The promotion slots of one clone, updated as its instances are visited in rank order.
 pub(super) struct Seats {
     /// `promoted-max`.
     max: usize,
-    /// Taken by instances that have not been counted as promoted so far.
+    /// Slots reserved for instances that have not been counted as promoted yet.
     held: usize,
-    /// More are promoted, or may be, than there are places.
+    /// Whether more instances are or may be promoted than `promoted-max` allows.
     is_crowded: bool,
 }
 
 impl Seats {
-    /// Before the first of these instances.
+    /// Counts the reserved slots before any instance is visited.
     pub(super) fn new(world: &Assignment<'_>, order: &[(i32, Rid)], max: usize) -> Self {
         let instances = || order.iter().map(|&(_, child)| child);
         let held = instances().filter(|&child| holds_one(world, child)).count();
@@ -25,8 +25,8 @@ impl Seats {
         Self { max, held, is_crowded: held > 0 && held + serving > max }
     }
 
-    /// Whether the next instance may have the role, when `promoted` before it have it. Where there are too many
-    /// already, who serves is not demoted for one that has failed, and nobody takes over from it.
+    /// Whether the next instance may be promoted, given that `promoted` earlier ones are. If the limit is already
+    /// exceeded, healthy promoted instances keep their role and no other is promoted.
     pub(super) fn has_room_for(
         &mut self,
         world: &Assignment<'_>,
@@ -41,7 +41,7 @@ impl Seats {
     }
 }
 
-/// Whether a primitive may be promoted for all that is known, and nobody will stop it.
+/// Whether a primitive is unmanaged and its role is unknown, so that it may be promoted.
 pub(crate) fn is_in_doubt(world: &Assignment<'_>, leaf: Rid) -> bool {
     world.rscs[leaf].role_is_open && !world.rscs[leaf].is_managed()
 }

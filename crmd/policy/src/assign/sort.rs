@@ -1,13 +1,11 @@
-//! Sorting by comparisons that are no order in the strict sense: where one node has more memory and
-//! another more processors neither is the better one, and three may beat each other in a circle. The
-//! standard library may panic on these.
+//! Sorting with comparisons that are not total orders, on which the standard library may panic. Capacity is one: nodes
+//! with different amounts of memory and CPU can outrank each other in a cycle.
 
 use std::cmp::Ordering;
 
 use crate::model::{Nid, World};
 
-/// A stable sort that any comparison is good enough for: the same list and the same comparison always
-/// give the same order.
+/// A stable, deterministic sort that tolerates any comparison.
 pub(super) fn merge_sort<T>(list: &mut Vec<T>, compare: &impl Fn(&T, &T) -> Ordering) {
     if list.len() < 2 {
         return;
@@ -25,9 +23,8 @@ pub(super) fn merge_sort<T>(list: &mut Vec<T>, compare: &impl Fn(&T, &T) -> Orde
     list.extend(right);
 }
 
-/// The order in which nodes are compared. Where they beat each other in a circle it says who wins, and any
-/// is as good as another: so this is the one that gives the recorded answers. It is that in which
-/// GLib's hash table lists their ids (`1 3 5 7 2 4 6`).
+/// The order in which nodes are compared, which picks the winner if comparisons form a cycle. Any order is valid. This
+/// one reproduces Pacemaker's recorded results: it is the order of the ids in a GLib hash table (`1 3 5 7 2 4 6`).
 pub(super) fn line_up(world: &World<'_>) -> Vec<Nid> {
     let count = world.nodes.iter().len();
     let size = (count + count / 16 + 1).next_power_of_two().max(8);

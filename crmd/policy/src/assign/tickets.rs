@@ -1,4 +1,4 @@
-//! Tickets: what must not run, or not be promoted, without them.
+//! Applies ticket constraints to placement and promotion.
 
 use rota_cib::constraint::{LossPolicy, Role};
 
@@ -22,11 +22,11 @@ pub(crate) fn apply(world: &mut Assignment<'_>) {
     }
 }
 
-/// One resource without its ticket (or with one that is about to be given up).
+/// Restricts a resource whose ticket is revoked or in standby.
 fn missing(world: &mut Assignment<'_>, rid: Rid, need: &crate::model::TicketC, granted: bool) {
     let promoted_only = need.role == Some(Role::Promoted);
     if granted || world.rscs[rid].running_on.is_empty() {
-        // What is inside of a replica keeps its place there, and is shown to wait for it.
+        // A bundled resource stays assigned to its replica, and is shown as blocked by it.
         let is_shown = need.loss != LossPolicy::Stop || world.rscs[rid].promotable;
         if world.is_inside_of_replica(rid) && is_shown {
             return;
@@ -43,7 +43,7 @@ fn missing(world: &mut Assignment<'_>, rid: Rid, need: &crate::model::TicketC, g
                 world.ban_all(rid);
             }
         }
-        // Where it is but unpromoted the ticket was of no use.
+        // An unpromoted instance did not need the ticket.
         LossPolicy::Fence if promoted_only && world.rscs[rid].role != Role::Promoted => {}
         LossPolicy::Fence => world.ban_all(rid),
         LossPolicy::Freeze => {}

@@ -1,4 +1,4 @@
-//! Capacity: what nodes have, what resources need.
+//! Node capacity and resource utilization.
 
 use std::cmp::Ordering;
 
@@ -12,9 +12,8 @@ use crate::assign::Assignment;
 use crate::model::{Coloc, Kind, Nid, Placement, Rid};
 use crate::score::INF;
 
-/// Top-level resources in the order of their assignment: by priority; where capacity counts,
-/// then by how much they want to stay where they are, then by how much they want each node, the
-/// best node first ("Pacemaker Explained", "Utilization and placement strategy").
+/// Top-level resources in assignment order. They sort by priority and, with a placement strategy, by the score on the
+/// current node and then on each node, best first ("Pacemaker Explained", "Utilization and placement strategy").
 pub(super) fn order(world: &Assignment<'_>, state: &mut Assign) -> Vec<Rid> {
     let mut order = world.top.clone();
     if world.opts.placement == Placement::Default {
@@ -39,7 +38,7 @@ fn current(world: &Assignment<'_>, rid: Rid) -> Option<Nid> {
     })
 }
 
-/// Nodes that can be used first, those with more room before others, then by name.
+/// Sorts nodes: usable ones first, then by free capacity, then by name.
 fn best_first(world: &Assignment<'_>, state: &Assign) -> Vec<Nid> {
     let mut nodes: Vec<Nid> = world.nodes.ids().collect();
     nodes.sort_by(|&a, &b| world.nodes[a].name.cmp(&world.nodes[b].name));
@@ -54,8 +53,7 @@ fn best_first(world: &Assignment<'_>, state: &Assign) -> Vec<Nid> {
     nodes
 }
 
-/// What a primitive needs of its node. What runs in a container of a bundle needs it of the node
-/// that the container is on.
+/// The utilization of a primitive. That of a bundled resource is charged to its container.
 fn needs(world: &Assignment<'_>, rid: Rid) -> Vec<(Text, i64)> {
     let rsc = &world.rscs[rid];
     if rsc.container.is_some_and(|c| world.in_bundle(c)) {
@@ -79,7 +77,7 @@ fn configured_needs(world: &Assignment<'_>, rid: Rid) -> Vec<(Text, i64)> {
     })
 }
 
-/// Which of two capacities is the larger: more names in which it has more.
+/// Compares two capacities by the number of attributes in which each is larger.
 pub(super) fn compare(a: &[(Text, i64)], b: &[(Text, i64)]) -> Ordering {
     let mut balance = 0i32;
     let value = |list: &[(Text, i64)], name: &str| {
@@ -104,9 +102,8 @@ pub(super) fn compare(a: &[(Text, i64)], b: &[(Text, i64)]) -> Ordering {
     balance.cmp(&0)
 }
 
-/// Takes nodes out that have not enough left: for all that must be together if that fits
-/// anywhere, else for the resource alone. In that case the node that has most left is given: as many
-/// as possible shall find a place beside it.
+/// Bans the nodes that lack capacity for the resource and its mandatory colocations. If no node fits them all, checks
+/// the resource alone and returns the node with the most free capacity, so that as many as possible fit.
 pub(super) fn limit(world: &mut Assignment<'_>, state: &Assign, rid: Rid) -> Option<Nid> {
     if world.opts.placement == Placement::Default {
         return None;
@@ -148,10 +145,9 @@ fn total(parts: impl Iterator<Item = Vec<(Text, i64)>>) -> Vec<(Text, i64)> {
     sum
 }
 
-/// The needs of a resource and of those that must be with it and have no node yet.
+/// The utilization of a resource and of the unassigned resources that must share its node.
 ///
-/// Of a clone that others must be with, one instance counts; who must be with a clone need not
-/// be with any given instance of it.
+/// A clone counts as one instance. A clone's dependents do not count, because they need no particular instance.
 fn needs_with_others(world: &Assignment<'_>, rid: Rid) -> Vec<(Rid, Vec<(Text, i64)>)> {
     let mut found = Vec::new();
     let mut seen = rustc_hash::FxHashSet::default();
@@ -192,18 +188,18 @@ fn needs_with_others(world: &Assignment<'_>, rid: Rid) -> Vec<(Rid, Vec<(Text, i
     found.into_iter().map(|r| (r, needs(world, r))).collect()
 }
 
-/// Whether two resources will have to be in one place.
+/// Whether a colocation forces two resources onto the same node.
 fn must(world: &Assignment<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) -> bool {
     coloc.score >= INF
         && colocate::affects(world, dependent, primary, coloc, true) == Affects::Location
 }
 
-/// The node has less now.
+/// Subtracts a resource's utilization from a node's free capacity.
 pub(super) fn consume(world: &Assignment<'_>, state: &mut Assign, rid: Rid, nid: Nid) {
     change(world, state, rid, nid, -1);
 }
 
-/// The node has more again.
+/// Returns a resource's utilization to a node's free capacity.
 pub(super) fn release(world: &Assignment<'_>, state: &mut Assign, rid: Rid, nid: Nid) {
     change(world, state, rid, nid, 1);
 }

@@ -1,4 +1,4 @@
-//! What keeps a resource off the node where it is, or those that must be with it.
+//! Explains why a resource, or one colocated with it, cannot stay on its current node.
 
 use smol_str::format_smolstr;
 
@@ -11,10 +11,10 @@ use crate::model::{Nid, Rid};
 use crate::score::INF;
 
 impl Causes<'_, '_> {
-    /// What keeps it off the node where it is.
+    /// The root cause that bans a resource from its current node.
     pub(super) fn barred(&self, rid: Rid, here: Nid, company: usize) -> Option<Origin> {
         let facts = facts::of(self.world, rid, here);
-        // What is said of itself comes before what others want of it.
+        // Prefer the resource's own reasons to those that come from colocations.
         let distance = |f: &&Fact| match f.reason {
             Reason::WantedBy { .. } => 2,
             Reason::Colocation { .. } | Reason::GroupMember { .. } => 1,
@@ -39,7 +39,7 @@ impl Causes<'_, '_> {
             );
             return Some(Origin { path: vec![step], reason: root.reason.clone() });
         }
-        // The other went first: whatever moved it moves this one.
+        // If the primary moves, its cause is also the dependent's.
         let mut origin = Origin::at_once(fact.reason.clone());
         let first = match (&fact.reason, self.world.rscs[rid].parent) {
             (Reason::GroupMember { .. }, Some(group)) => {
@@ -64,7 +64,7 @@ impl Causes<'_, '_> {
         Some(origin)
     }
 
-    /// What keeps the one off that is to be with it, or else those that must be with that one in turn.
+    /// The cause that bans a dependent, or one of its mandatory dependents, from the node.
     fn barred_partner(&self, other: Rid, here: Nid, seen: &mut Vec<Rid>) -> Option<Origin> {
         let leaf = self.world.leaves(other).first().copied()?;
         if seen.contains(&leaf) || seen.len() >= COMPANY {

@@ -1,4 +1,4 @@
-//! What keeps an action from happening that the plan would have.
+//! Explains why a required action is blocked.
 
 use rota_cib::Text;
 use smol_str::format_smolstr;
@@ -12,7 +12,7 @@ use crate::act::actions::{Aid, Verb};
 use crate::model::{Nid, Rid};
 
 impl Causes<'_, '_> {
-    /// What keeps a resource that has a node from being started there.
+    /// Why a resource cannot be started or promoted on its assigned node.
     pub fn start_blocked(&self, rid: Rid) -> Option<Fact> {
         let rsc = &self.world.rscs[rid];
         let there = self.world.choice[rid].assigned.filter(|_| !rsc.is_blocked())?;
@@ -28,7 +28,7 @@ impl Causes<'_, '_> {
         Some(Fact { decisive: true, ..Fact::new(Reason::Other { words }, None, about) })
     }
 
-    /// What keeps a resource from being stopped that is to be.
+    /// Why a required stop is blocked.
     pub fn stop_blocked(&self, rid: Rid) -> Option<Fact> {
         let rsc = &self.world.rscs[rid];
         let stuck = |&nid: &Nid| {
@@ -43,7 +43,7 @@ impl Causes<'_, '_> {
         Some(Fact { decisive: true, ..Fact::new(Reason::Other { words }, None, about) })
     }
 
-    /// What an action that cannot happen waits for, back to the first.
+    /// Describes the chain of actions that block this one, back to the root cause.
     fn forbidden(&self, aid: Aid) -> Text {
         let (mut at, mut steps, mut seen) = (aid, Vec::new(), vec![aid]);
         while let Some(other) = self.forbidder(at).filter(|a| !seen.contains(a)) {
@@ -71,7 +71,7 @@ impl Causes<'_, '_> {
         self.acts.blame.get(&(aid, true)).copied().or(act.mirrors).or(members)
     }
 
-    /// Why an action cannot happen of itself.
+    /// Why an action is unrunnable regardless of other actions.
     fn impossible(&self, aid: Aid) -> Text {
         let act = &self.acts.acts[aid];
         if let Some(reason) = act.reason.as_deref().filter(|_| act.why_blocked) {
@@ -89,7 +89,7 @@ impl Causes<'_, '_> {
         let id = &self.world.rscs[leaf].id;
         let whole = whole::of(self.world, leaf);
         let starts = !matches!(act.verb, Verb::Stop | Verb::Demote);
-        // What stops a resource does not keep it from being stopped.
+        // A reason to stop the resource does not explain a blocked stop.
         match whole.into_iter().find(|fact| starts || !stops(&fact.reason)) {
             Some(fact) => format_smolstr!("{id}: {}", fact.text),
             None if self.world.choice[leaf].assigned.is_none() => {

@@ -1,4 +1,4 @@
-//! The first cause of an action: back through whatever required it.
+//! Traces an action back to its root cause.
 
 use rota_cib::Text;
 use rota_cib::constraint::Role;
@@ -14,15 +14,15 @@ use crate::model::{Nid, Rid};
 /// How many steps back are followed.
 const STEPS: usize = 24;
 
-/// How many resources that must be together are followed: they may form a circle.
+/// How many colocations are followed. They may form a cycle.
 pub(super) const COMPANY: usize = 8;
 
-/// What an action comes from.
+/// The root cause of an action and the path to it.
 #[derive(Clone, Debug)]
 pub(crate) struct Origin {
-    /// From the action back to the cause, in words.
+    /// The steps from the action back to the cause, as text.
     pub path: Vec<Text>,
-    /// The first cause.
+    /// The root cause.
     pub reason: Reason,
 }
 
@@ -34,20 +34,19 @@ impl Origin {
 
 /// Finds causes in a finished plan.
 pub(crate) struct Causes<'w, 'a> {
-    /// The tables as they were left.
+    /// The final assignment.
     pub world: &'w Assignment<'a>,
-    /// All actions that were weighed.
+    /// All candidate actions.
     pub acts: &'w Actions,
-    /// The configuration as it was, to say what changed.
+    /// The previous configuration, for describing changes.
     pub before: Option<&'w rota_cib::Config>,
 }
 
 impl Causes<'_, '_> {
-    /// The cause of an action that happens.
+    /// The cause of a scheduled action.
     pub fn of(&self, aid: Aid) -> Origin {
         let mut path = Vec::new();
         let reason = self.trace(aid, &mut path, &mut Vec::new());
-        // Whoever is named twice in a row is named once.
         path.dedup();
         Origin { path, reason }
     }
@@ -79,7 +78,7 @@ impl Causes<'_, '_> {
         self.fallback(aid)
     }
 
-    /// Whoever required an action; of a collective one, a member that is required.
+    /// The action that made this one required or, for a collective action, a required member.
     fn next_suspect(&self, aid: Aid, seen: &[Aid]) -> Option<Aid> {
         let act = &self.acts.acts[aid];
         let blamed = self.acts.blame.get(&(aid, false)).copied();
@@ -88,7 +87,7 @@ impl Causes<'_, '_> {
         blamed.into_iter().chain(mirrored).chain(members).find(|a| !seen.contains(a))
     }
 
-    /// Causes that an action carries with it.
+    /// Causes that follow from the kind of action alone.
     fn simple(&self, aid: Aid) -> Option<Reason> {
         let act = &self.acts.acts[aid];
         let reason = || act.reason.as_deref().map(Text::from);
@@ -138,7 +137,7 @@ impl Causes<'_, '_> {
         })
     }
 
-    /// A recurring monitor begins with its resource, or because it is not there as configured.
+    /// A recurring monitor is scheduled because its resource changes state, or because it is not running as configured.
     fn monitor(&self, aid: Aid) -> Option<Reason> {
         let act = &self.acts.acts[aid];
         let rid = act.rid?;
@@ -205,7 +204,7 @@ impl Causes<'_, '_> {
         self.role_change(rid, verb, next, company)
     }
 
-    /// Stopped, and on no node afterwards.
+    /// Why a resource stops and is assigned to no node.
     fn ends(&self, rid: Rid, here: Nid, company: usize) -> Origin {
         let whole = whole::of(self.world, rid);
         if let Some(fact) = whole.into_iter().find(|f| stops(&f.reason)) {
@@ -253,13 +252,13 @@ impl Causes<'_, '_> {
         Reason::Failed { failure, consequence: "it must be recovered".into() }
     }
 
-    /// Not active anywhere, and to be.
+    /// Why an inactive resource starts.
     fn begins(&self, rid: Rid, verb: Verb) -> Option<Origin> {
         if !matches!(verb, Verb::Start | Verb::Promote) {
             return None;
         }
         let there = self.world.choice[rid].assigned?;
-        // Found dead by its monitor where it was.
+        // A recurring monitor found it stopped on this node.
         let failure = failure::find(self.world, rid, there)
             .filter(|f| f.operation == "monitor" && f.rc == 7 && f.interval_ms > 0);
         Some(Origin::at_once(match failure {
@@ -322,7 +321,7 @@ impl Causes<'_, '_> {
         }
     }
 
-    /// A step back, in words.
+    /// Describes one step of the causal chain.
     fn step(&self, aid: Aid) -> Option<Text> {
         let act = &self.acts.acts[aid];
         match (act.rid, act.verb) {
@@ -333,7 +332,7 @@ impl Causes<'_, '_> {
     }
 }
 
-/// What stops a resource wherever it is.
+/// Whether a reason stops a resource on every node.
 pub(super) fn stops(reason: &Reason) -> bool {
     matches!(
         reason,
@@ -346,7 +345,7 @@ pub(super) fn stops(reason: &Reason) -> bool {
     )
 }
 
-/// What takes the promoted role away.
+/// Whether a reason rules out the promoted role.
 fn demotes(reason: &Reason) -> bool {
     stops(reason) || matches!(reason, Reason::NotToPromote { .. })
 }

@@ -1,4 +1,4 @@
-//! Two nodes for one resource: what makes the difference.
+//! Explains the difference between a resource's scores on two nodes.
 
 use rota_cib::Text;
 use smol_str::format_smolstr;
@@ -8,7 +8,7 @@ use super::whole::about;
 use crate::assign::Assignment;
 use crate::model::{Nid, Rid};
 
-/// How many differences are told.
+/// The maximum number of differences reported per node.
 const TOLD: usize = 4;
 
 /// Whether two facts, on two nodes, are about the same thing.
@@ -21,8 +21,7 @@ fn alike(a: &Fact, b: &Fact) -> bool {
     }
 }
 
-/// That another node has the higher score, and what makes the difference; `facts` gives what
-/// counts on a node.
+/// Explains why `to` scores higher than `from`. `facts` returns the contributions on a node.
 pub(super) fn better(
     world: &Assignment<'_>,
     rid: Rid,
@@ -36,7 +35,7 @@ pub(super) fn better(
     let score = |nid: Nid| world.choice[rid].allowed[nid].effective();
     let name = |nid: Nid| world.nodes[nid].name.clone();
     let (here, there) = (facts(from), facts(to));
-    // What counts the same on both makes no difference.
+    // Omit contributions that are equal on both nodes.
     let told = |facts: &[Fact], others: &[Fact], wanted: fn(i32) -> bool, at: Text| -> Vec<Text> {
         let common = |f: &Fact| others.iter().any(|o| o.score == f.score && alike(o, f));
         let differs = facts.iter().filter(|f| f.score.is_some_and(wanted) && !common(f));

@@ -1,5 +1,5 @@
-//! What changed in a definition. Histories hold digests only, so old values come from the
-//! configuration before, and are believed when the recorded digest bears them out.
+//! Describes definition changes. The history holds only digests, so old values come from the previous configuration and
+//! are used only if they match the recorded digest.
 
 use rota_cib::resource::{CloneChild, Primitive, Resource};
 use rota_cib::secret::is_private;
@@ -94,7 +94,7 @@ fn differences(old: &Primitive, now: &Pairs, hidden: &[&str]) -> Vec<Text> {
     found
 }
 
-/// What the digests alone tell: a parameter that was not there, or that it was a secret.
+/// The changes that digests alone can identify: an added parameter or a changed secret.
 fn narrowed(op: &OperationRecord, now: &Pairs, hidden: &[&str]) -> Vec<Text> {
     let open: Pairs = now.iter().filter(|(n, _)| !n.starts_with("CRM_meta_")).cloned().collect();
     for (at, (name, value)) in open.iter().enumerate() {

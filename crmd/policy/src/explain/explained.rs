@@ -1,4 +1,4 @@
-//! Each action of a plan with its first cause, and what stands still with what holds it.
+//! The root cause of each action in a transition, and of each stopped or blocked resource.
 
 use rota_cib::Text;
 use rota_cib::constraint::Role;
@@ -27,31 +27,30 @@ pub struct Explained {
     /// The node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub node: Option<Text>,
-    /// Whether what is touched is healthy where it is, and touched for the sake of others or of a
-    /// better place only.
+    /// Whether the action disrupts a healthy resource only because of another resource or a better node.
     pub needless: bool,
     /// From the action back to the cause.
     pub path: Vec<Text>,
-    /// The first cause.
+    /// The root cause.
     pub cause: Reason,
-    /// All of it in words.
+    /// The whole explanation as text.
     pub text: String,
 }
 
-/// A resource that does not run, or is not as it should be, and what holds it.
+/// A stopped, blocked or unmanaged resource, with the reason.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Stuck {
     /// The resource or instance.
     pub resource: Text,
-    /// What holds it.
+    /// The reason as text.
     pub text: String,
-    /// The command that would change it.
+    /// A command that would remove the cause.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
 }
 
 impl Stuck {
-    /// What holds it and what to do, on one line.
+    /// The reason and the suggested command on one line.
     pub fn line(&self) -> String {
         match &self.command {
             Some(command) => format!("{}   -> {command}", self.text),
@@ -61,7 +60,7 @@ impl Stuck {
 }
 
 impl Causes<'_, '_> {
-    /// Explains every action of the graph that is carried out somewhere.
+    /// Explains every action in the graph except pseudo-actions.
     pub fn graph(&self, graph: &Graph) -> Vec<Explained> {
         let order = crate::graph::sequence::sequence(self.world, self.acts);
         let real = |action: &&rota_transition::Action| !matches!(action.task, Task::Pseudo { .. });
@@ -104,7 +103,7 @@ impl Causes<'_, '_> {
         }
     }
 
-    /// Something healthy is stopped for the sake of others, or for a better place.
+    /// Whether an action disrupts a healthy resource only because of another resource or a better node.
     fn is_needless(&self, rid: Rid, verb: Verb, origin: &Origin) -> bool {
         let touches = matches!(
             verb,
@@ -117,7 +116,7 @@ impl Causes<'_, '_> {
     fn sentence(&self, aid: Aid, origin: &Origin, needless: bool) -> String {
         let act = &self.acts.acts[aid];
         let id = act.rid.map_or("", |rid| self.world.rscs[rid].id.as_str());
-        // A constraint that is a cause is one that speaks against where it is.
+        // A location constraint can be a cause only by banning the current node.
         let against =
             matches!(origin.reason, Reason::Location { .. }).then_some(-crate::score::INF);
         let cause = words::words(&origin.reason, against, About { resource: id, node: "" });
@@ -149,7 +148,7 @@ impl Causes<'_, '_> {
         }
     }
 
-    /// Whatever does not run, is blocked, or is not managed: one line each.
+    /// One entry for each stopped, blocked or unmanaged resource.
     pub fn stuck(&self) -> Vec<Stuck> {
         self.world.rscs.ids().filter_map(|rid| self.stuck_one(rid)).collect()
     }
@@ -170,7 +169,7 @@ impl Causes<'_, '_> {
                 alike.clone().next() != Some(rid)
                     || alike.any(|l| self.world.choice[l].assigned.is_some())
             });
-        // Spare instances of a clone that run nowhere are no news, nor is what was removed.
+        // Omit inactive spare clone instances and stopped orphans.
         if stays_down && (spare || rsc.orphan) {
             return None;
         }

@@ -1,4 +1,4 @@
-//! What speaks for and against a resource on a node.
+//! The contributions to a resource's score on a node.
 
 use rota_cib::constraint::{Constraint, Role};
 use rota_cib::rule::Rule;
@@ -13,15 +13,15 @@ use crate::assign::{Assignment, Entry, Source, colocs_as_dependent, fail_count, 
 use crate::model::{Banned, Coloc, Health, Kind, LocationC, Nid, Rid};
 use crate::score::INF;
 
-/// How far "because" goes from resource to resource.
+/// How many colocations an explanation follows.
 const DEPTH: usize = 4;
 
-/// Everything that counts, the strongest first.
+/// All contributions, the strongest first.
 pub(super) fn of(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Vec<Fact> {
     with_depth(world, rid, nid, DEPTH)
 }
 
-/// That another node has the higher score, and what makes the difference.
+/// Explains why `to` scores higher than `from`.
 pub(super) fn better(world: &Assignment<'_>, rid: Rid, from: Nid, to: Nid) -> Option<Fact> {
     compare::better(world, rid, from, to, |nid| {
         let mut facts = with_depth(world, rid, nid, 0);
@@ -34,7 +34,8 @@ pub(super) fn better(world: &Assignment<'_>, rid: Rid, from: Nid, to: Nid) -> Op
     })
 }
 
-/// What draws the one to a node that draws another there. Without it each was said to move because of the other.
+/// The location constraint behind a dependent's preference. Without it, each resource would be said to move because of
+/// the other.
 fn root_of_wish(world: &Assignment<'_>, wish: &Fact, nid: Nid, depth: usize) -> Option<Fact> {
     let is_for = |fact: &Fact| fact.score.is_some_and(|score| score > 0);
     let Reason::WantedBy { by, .. } = &wish.reason else { return None };
@@ -80,14 +81,14 @@ pub(super) fn bars(fact: &Fact) -> bool {
     }
 }
 
-/// The role that a colocation wants of its primary, where that has roles.
+/// The role that a colocation requires of a promotable primary.
 pub(super) fn role_of_primary(world: &Assignment<'_>, coloc: &Coloc) -> Option<Text> {
     let role = coloc.primary_role.filter(|_| world.rscs[coloc.primary].promotable)?;
     (role > Role::Started).then(|| role.as_str().to_lowercase().into())
 }
 
-/// Where the primary of a colocation will be as seen from a node: of a clone, here if any of it is here in the
-/// role that is meant.
+/// The assigned node of a colocation's primary. For a clone, `seen_from` is preferred if it has an instance in the
+/// required role.
 pub(super) fn place_of(world: &Assignment<'_>, coloc: &Coloc, seen_from: Nid) -> Option<Nid> {
     let (rid, any) = (coloc.primary, role_of_primary(world, coloc).is_none());
     match &world.rscs[rid].kind {
@@ -105,13 +106,12 @@ pub(super) fn place_of(world: &Assignment<'_>, coloc: &Coloc, seen_from: Nid) ->
     }
 }
 
-/// Whether what is said of `of` counts for `rid`: itself or what contains it. A group speaks
-/// through its first member.
+/// Whether the constraints of `of` apply to `rid`. Those of a group apply to its first member.
 pub(super) fn speaks_for(world: &Assignment<'_>, of: Rid, rid: Rid) -> bool {
     speakers(world, rid).contains(&of)
 }
 
-/// A resource and what contains it, as far as it speaks for it.
+/// A resource and the ancestors whose constraints apply to it.
 fn speakers(world: &Assignment<'_>, rid: Rid) -> Vec<Rid> {
     let mut found = vec![rid];
     let mut at = rid;
@@ -127,7 +127,7 @@ fn speakers(world: &Assignment<'_>, rid: Rid) -> Vec<Rid> {
     found
 }
 
-/// A location constraint with the names that people gave it.
+/// Describes a location constraint with its configured names.
 pub(super) fn location_reason(world: &Assignment<'_>, location: &LocationC, score: i32) -> Reason {
     let configured = world.cib.config.constraints.iter().find_map(|c| match c {
         Constraint::Location(l) if l.id == location.id => Some(l),
@@ -143,7 +143,7 @@ pub(super) fn location_reason(world: &Assignment<'_>, location: &LocationC, scor
     Reason::Location { constraint, resource, manual, rule }
 }
 
-/// What a change did to a score, as a number to add.
+/// The amount that a ledger entry added to the score.
 fn effect(entry: &Entry) -> i32 {
     match (entry.before.present, entry.after.score) {
         (_, after) if after <= -INF => -INF,
@@ -168,7 +168,7 @@ impl Found<'_, '_> {
         }
     }
 
-    /// What the ledger says of one source here, in sum.
+    /// The sum of one source's ledger entries on this node.
     fn entered(&self, wanted: Source) -> Option<i32> {
         let ledger = self.world.ledger.as_ref()?;
         let entries = ledger.of(self.rid, self.nid).filter(|e| e.source == wanted);
@@ -224,7 +224,7 @@ impl Found<'_, '_> {
                     .filter(|c| timeout > 0 && c.last_failure > 0)
                     .map(|c| c.last_failure + timeout);
                 let failure = failure::find(world, leaf, self.nid);
-                // Told already as what bans it from here.
+                // Omit the failure if it was already reported as a ban.
                 let told = |fact: &Fact| match &fact.reason {
                     Reason::Failed { failure: told, .. } => *told == failure,
                     _ => false,
@@ -276,7 +276,7 @@ impl Found<'_, '_> {
                 && coloc.attribute.is_none();
             let known = match place {
                 _ if !single || !plain => None,
-                // Being together is a matter of course: it keeps off the others, and adds nothing.
+                // A mandatory colocation bans the other nodes and adds nothing here.
                 Some(p) if p == self.nid && coloc.score >= INF => Some(None),
                 Some(p) if p == self.nid => Some(Some(coloc.score)),
                 Some(_) | None if coloc.score >= INF => Some(Some(-INF)),
@@ -300,7 +300,7 @@ impl Found<'_, '_> {
             let mut fact = Fact::new(reason, score, about(world, self.rid, self.nid));
             if score.is_some_and(|s| s <= -INF) && coloc.score > 0 && depth > 0 {
                 fact.because = match place {
-                    // It is here and no company all the same: it failed and is blocked.
+                    // The primary is on this node, but has failed and is blocked.
                     Some(p) if p == self.nid => blocked_here(world, coloc.primary, p),
                     Some(_) | None => not_here(world, coloc.primary, self.nid, depth - 1),
                 };
@@ -309,7 +309,7 @@ impl Found<'_, '_> {
         }
     }
 
-    /// What only the ledger knows.
+    /// Adds the contributions that only the ledger records.
     fn others(&mut self) {
         let world = self.world;
         let rsc = &world.rscs[self.rid];
@@ -366,7 +366,7 @@ impl Found<'_, '_> {
     }
 }
 
-/// Why nothing can be with a resource although it is here.
+/// Why a primary on this node is blocked and accepts no dependents.
 fn blocked_here(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Vec<Fact> {
     let mut leaves = world.leaves(rid).into_iter();
     let here =
@@ -374,11 +374,11 @@ fn blocked_here(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Vec<Fact> {
     here.map_or_else(Vec::new, |leaf| whole::of(world, leaf))
 }
 
-/// Why a resource is not on a node, nothing but what decides.
+/// The decisive reasons why a resource is not on a node.
 fn not_here(world: &Assignment<'_>, rid: Rid, nid: Nid, depth: usize) -> Vec<Fact> {
     let is_here =
         |leaf: &Rid| world.choice[*leaf].assigned == Some(nid) && world.choice[*leaf].is_to_run();
-    // It is here in another role: the scores of some other instance say nothing about that.
+    // An instance is here in another role, which the scores of other instances do not explain.
     if matches!(world.rscs[rid].kind, Kind::Clone(_)) && world.leaves(rid).iter().any(is_here) {
         return Vec::new();
     }

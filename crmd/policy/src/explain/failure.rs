@@ -1,4 +1,4 @@
-//! Which recorded operation a failure is.
+//! Finds the recorded operation behind a failure.
 
 use rota_cib::Text;
 use rota_cib::status::OperationRecord;
@@ -7,7 +7,7 @@ use serde::Serialize;
 use crate::assign::Assignment;
 use crate::model::{Nid, Rid};
 
-/// An operation that did not end as it should.
+/// A failed operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Failure {
     /// The resource as its history names it.
@@ -20,18 +20,18 @@ pub struct Failure {
     pub interval_ms: u32,
     /// Exit code of the agent.
     pub rc: i32,
-    /// Whether it took too long.
+    /// Whether the operation timed out.
     pub timed_out: bool,
-    /// Whether its end is not known.
+    /// Whether the result is still pending.
     pub pending: bool,
-    /// What the agent said.
+    /// The agent's exit reason.
     pub exit_reason: Option<Text>,
     /// Seconds since 1970.
     pub at: Option<i64>,
 }
 
 impl Failure {
-    /// In words: `start on n1 returned 1 (error) at … : port in use`.
+    /// Formats the failure: `start of web on n1 returned 1 (error) at …: port in use`.
     pub fn words(&self) -> String {
         let every = match self.interval_ms {
             0 => String::new(),
@@ -93,7 +93,7 @@ pub(super) fn find(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Option<Failure
     })
 }
 
-/// The same on any node, those where it is active first.
+/// A resource's failure on any node, preferring nodes where it is active.
 pub(super) fn anywhere(world: &Assignment<'_>, rid: Rid) -> Option<Failure> {
     let here = world.rscs[rid].running_on.iter().copied();
     here.chain(world.nodes.ids()).find_map(|nid| find(world, rid, nid))

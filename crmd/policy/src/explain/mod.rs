@@ -1,12 +1,10 @@
-//! Why: for each resource and node what counted, for each action of a plan its first cause.
+//! Explanations: the contributions to each score, and the root cause of each action.
 //!
-//! The planner keeps two small records while it works: a ledger of what changed each score
-//! (`assign/ledger.rs`), and of each action which other one required or forbade it (`Actions::blame`).
-//! Everything else is read off the finished tables, so that an explanation cannot say anything
-//! that the plan did not take into account.
+//! The scheduler records what changed each score (`assign/ledger.rs`) and which action required or blocked each other
+//! action (`Actions::blame`). Everything else is read from the final tables, so an explanation contains only what the
+//! scheduler took into account.
 //!
-//! Reasons are data ([`Reason`]); their words and the commands that would change them are made in
-//! one place ([`words`]).
+//! Reasons are data ([`Reason`]). The `words` module renders their text and suggested commands.
 
 mod barred;
 mod blocked;

@@ -1,4 +1,4 @@
-//! What a resource does in a plan, in words, and whether anything was wrong with it.
+//! Describes what a transition does to a resource.
 
 use rota_cib::Text;
 use rota_cib::constraint::Role;
@@ -16,7 +16,7 @@ impl Causes<'_, '_> {
         let (world, rsc) = (self.world, &self.world.rscs[rid]);
         let id = &rsc.id;
         if !rsc.is_primitive() {
-            // A point says nothing: it may be there though nobody does what it stands for.
+            // Check the members: a pseudo-action may be in the graph although none of them acts.
             let does = |verb| self.acts.all(rid, verb).iter().any(|&a| any_happens(self.acts, a));
             let goes_on = || {
                 let stays = |&leaf: &Rid| world.choice[leaf].is_to_run();
@@ -67,7 +67,7 @@ impl Causes<'_, '_> {
         }
     }
 
-    /// Whether nothing is wrong with a resource and the node where it is.
+    /// Whether a primitive runs without failure on exactly one usable node.
     pub fn is_healthy(&self, rid: Rid) -> bool {
         let rsc = &self.world.rscs[rid];
         let fine = |&n: &Nid| usable(self.world, n);

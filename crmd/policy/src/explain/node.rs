@@ -6,7 +6,7 @@ use super::reason::{NodeState, Reason};
 use crate::assign::{Assignment, usable};
 use crate::model::Nid;
 
-/// Why a node is to be fenced; and that nobody does it, or what follows would seem to be a matter of seconds.
+/// The fencing reason. Mentions a missing fence device, or recovery would seem imminent.
 pub(super) fn why_fenced(world: &Assignment<'_>, why: &str) -> Text {
     match world.lacks_fencer() {
         true => format!(
@@ -23,7 +23,7 @@ pub(super) fn states(world: &Assignment<'_>, nid: Nid) -> Vec<Reason> {
     let mut entries = world.cib.config.nodes.iter();
     let is_idle = node.standby && !world.presence[nid].unclean;
     if is_idle && entries.any(|entry| entry.uname == node.name && entry.is_witness()) {
-        // Whatever else it is, no remedy would let it run anything.
+        // Report nothing else: no remedy would let a witness run resources.
         return vec![Reason::Node {
             node: node.name.clone(),
             state: NodeState::Witness,

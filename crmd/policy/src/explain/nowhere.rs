@@ -7,7 +7,7 @@ use super::reason::{Fact, Reason};
 use crate::assign::Assignment;
 use crate::model::{Nid, NodeSort, Rid};
 
-/// Per node what is decisive, for a resource that has none.
+/// The decisive reason on each node for a resource that cannot run anywhere.
 pub(super) fn no_node(world: &Assignment<'_>, rid: Rid) -> Reason {
     let told = |nid: Nid| {
         let (node, cand) = (&world.nodes[nid], world.choice[rid].allowed[nid]);

@@ -1,4 +1,4 @@
-//! What speaks for and against the promoted role of an instance on its node.
+//! The contributions to an instance's promotion score.
 
 use rota_cib::constraint::Role;
 use smol_str::format_smolstr;
@@ -21,14 +21,14 @@ pub(super) fn instance_of(world: &Assignment<'_>, clone: Rid, leaf: Rid) -> Rid 
     leaf
 }
 
-/// How gladly an instance would be promoted where it is, all in all; none if not at all.
+/// An instance's final promotion score; `None` if it cannot be promoted.
 pub(super) fn total(world: &Assignment<'_>, clone: Rid, leaf: Rid) -> Option<i32> {
     let instance = instance_of(world, clone, leaf);
     let ranked = world.ledger.as_ref().and_then(|ledger| ledger.promotion_of(instance));
     ranked.or(world.choice[instance].promotion)
 }
 
-/// What that total is made of, as far as it is about the promoted role alone.
+/// The contributions to the promotion score that are specific to the promoted role.
 pub(super) fn facts(world: &Assignment<'_>, clone: Rid, leaf: Rid, nid: Nid) -> Vec<Fact> {
     let mut facts = Vec::new();
     let mut push = |reason, score| facts.push(Fact::new(reason, score, about(world, leaf, nid)));
@@ -86,7 +86,7 @@ pub(super) fn facts(world: &Assignment<'_>, clone: Rid, leaf: Rid, nid: Nid) -> 
     facts
 }
 
-/// That another instance has the better claim to the promoted role; none if none is promoted, or may be.
+/// Why another instance is promoted instead. `None` if no other is or may be promoted.
 pub(super) fn better(world: &Assignment<'_>, clone: Rid, leaf: Rid) -> Option<Reason> {
     let rsc = &world.rscs[leaf];
     let is_in_doubt = |&other: &Rid| crate::assign::seats::is_in_doubt(world, other);

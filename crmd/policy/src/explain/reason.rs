@@ -1,4 +1,4 @@
-//! The vocabulary of explanations: what can speak for or against something, and be its cause.
+//! The data types of explanations.
 
 use rota_cib::Text;
 use serde::Serialize;
@@ -9,27 +9,27 @@ use super::failure::Failure;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NodeState {
-    /// To be fenced; nothing is known of what it does.
+    /// The node's state is unknown and it must be fenced.
     Unclean,
-    /// In standby, by its administrator.
+    /// Put in standby by an administrator.
     Standby,
     /// In standby since an operation failed there (`on-fail=standby`).
     StandbyByFailure,
-    /// There for its vote alone.
+    /// A witness, which only votes.
     Witness,
     /// In maintenance: what runs stays untouched, nothing new begins.
     Maintenance,
-    /// Heard, and not yet a member.
+    /// Reachable, but not yet a member.
     Joining,
-    /// On its way out.
+    /// Shutting down.
     Leaving,
-    /// Not there.
+    /// Offline.
     Offline,
-    /// A remote or guest node whose connection will not be there.
+    /// A remote or guest node whose connection will not run.
     Unconnected,
 }
 
-/// Something that counts. Names are those of the configuration, scores as configured.
+/// A reason for a score or an action. Names and scores are as configured.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Reason {
@@ -39,7 +39,7 @@ pub enum Reason {
         node: Text,
         /// Its state.
         state: NodeState,
-        /// What is said of it: why it is to be fenced.
+        /// The fencing reason, if the node is unclean.
         why: Option<Text>,
     },
     /// A location constraint.
@@ -50,23 +50,23 @@ pub enum Reason {
         resource: Text,
         /// Left behind by `resource move` or `ban`.
         manual: bool,
-        /// The rule by which it applies, as people write it.
+        /// The rule that applies, in command-line syntax.
         rule: Option<Text>,
     },
-    /// It stays gladly where it is.
+    /// Resource stickiness on the current node.
     Stickiness,
-    /// It would rather be elsewhere, and cannot be stopped here.
+    /// The resource would move, but its stop is blocked.
     Held,
-    /// A colocation in which it depends.
+    /// A colocation in which the resource is the dependent.
     Colocation {
         /// The constraint.
         constraint: Text,
-        /// With whom.
+        /// The primary.
         with: Text,
-        /// In which role, where the constraint names one of a promotable clone.
+        /// The required role, if the primary is a promotable clone.
         #[serde(skip_serializing_if = "Option::is_none")]
         with_role: Option<Text>,
-        /// Where that will be.
+        /// The primary's assigned node.
         with_node: Option<Text>,
         /// The configured score.
         score: i32,
@@ -75,34 +75,34 @@ pub enum Reason {
     GroupMember {
         /// The group.
         group: Text,
-        /// The member before.
+        /// The previous member.
         with: Text,
-        /// Where that will be.
+        /// That member's assigned node.
         with_node: Option<Text>,
     },
-    /// The wish of another that is to be with it.
+    /// The preference of a colocated dependent.
     WantedBy {
         /// The constraint (or group).
         constraint: Text,
-        /// Who wishes.
+        /// The dependent.
         by: Text,
     },
-    /// It failed here as often as it may, or more.
+    /// The resource has reached its migration threshold on the node.
     Threshold {
-        /// How often it failed.
+        /// The fail count.
         count: i32,
-        /// How often it may (`migration-threshold`).
+        /// `migration-threshold`.
         limit: i32,
         /// The failure.
         failure: Option<Failure>,
-        /// When that is forgotten by itself (`failure-timeout`), seconds since 1970.
+        /// When the failure expires (`failure-timeout`), in Unix time.
         expires: Option<i64>,
     },
-    /// A failure that keeps it off a node by itself, or that calls for a recovery.
+    /// A failure that bans the resource from a node or requires recovery.
     Failed {
         /// The failure.
         failure: Option<Failure>,
-        /// What follows from it.
+        /// The effect of the failure, as text.
         consequence: Text,
     },
     /// Node health.
@@ -112,7 +112,7 @@ pub enum Reason {
         /// `node-health-strategy`.
         strategy: Text,
     },
-    /// The score that a node gives to everything.
+    /// The node's base score, which applies to all resources.
     NodeScore,
     /// Another location constraint names the only nodes it may be on
     /// (`resource-discovery=exclusive`).
@@ -121,7 +121,7 @@ pub enum Reason {
     OptIn,
     /// The kind of resource cannot be on this kind of node.
     Unsuitable,
-    /// It waits for its node, to be started there again (`shutdown-lock`).
+    /// The resource is locked to a node until it starts there again (`shutdown-lock`).
     Locked {
         /// The node.
         node: Text,
@@ -135,40 +135,40 @@ pub enum Reason {
     },
     /// Not enough capacity is left.
     Utilization {
-        /// What it needs, such as `cpu=2`.
+        /// The resource's utilization, such as `cpu=2`.
         needs: Vec<Text>,
-        /// What the node has in all.
+        /// The node's total capacity.
         has: Vec<Text>,
     },
-    /// It is to be stopped (`target-role`).
+    /// The resource is disabled (`target-role=Stopped`).
     Disabled {
-        /// What has the meta attribute.
+        /// The resource that sets the meta attribute.
         by: Text,
     },
     /// It may not be promoted (`target-role=Unpromoted`).
     NotToPromote {
-        /// What has the meta attribute.
+        /// The resource that sets the meta attribute.
         by: Text,
     },
     /// Everything is to be stopped (`stop-all-resources`).
     StopAll,
-    /// It is not configured any more.
+    /// The resource is no longer configured.
     Removed,
-    /// It is not managed.
+    /// The resource is unmanaged.
     Unmanaged {
-        /// What says so: a resource's id, a node's name, or `maintenance-mode`.
+        /// The source of the setting: a resource id, a node, or `maintenance-mode`.
         by: Text,
     },
-    /// A failure blocks it until people decide.
+    /// A failure blocks the resource until an administrator intervenes.
     Blocked {
         /// The failure.
         failure: Option<Failure>,
-        /// Why it blocks rather than costing the node its life; else empty.
+        /// Why the node is not fenced instead; empty if that does not apply.
         why: Text,
     },
     /// It is active on several nodes at once.
     MultiplyActive {
-        /// Where.
+        /// The nodes on which it is active.
         nodes: Vec<Text>,
     },
     /// There is no quorum.
@@ -176,7 +176,7 @@ pub enum Reason {
         /// `no-quorum-policy`.
         policy: Text,
     },
-    /// The node has as many instances as it may.
+    /// The node already has the maximum number of instances.
     CloneNode {
         /// The clone.
         clone: Text,
@@ -190,12 +190,12 @@ pub enum Reason {
         /// `clone-max`.
         limit: usize,
     },
-    /// What the agent says about being promoted there.
+    /// The promotion score that the agent set on the node.
     Promotion {
         /// The node attribute, such as `master-db`.
         attribute: Text,
     },
-    /// No agent has said that it may be promoted there.
+    /// The agent has set no promotion score on the node.
     NoPromotionScore {
         /// The clone.
         clone: Text,
@@ -206,94 +206,94 @@ pub enum Reason {
         clone: Text,
         /// `promoted-max`.
         limit: usize,
-        /// The node of the one that is not promoted.
+        /// The node of the unpromoted instance.
         from: Text,
         /// Its promotion score.
         score_from: i32,
-        /// The node of the one that is.
+        /// The node of the promoted instance.
         to: Text,
         /// Its promotion score.
         score_to: i32,
     },
-    /// Equal scores: what tipped the scales.
+    /// The scores are equal, and a tie-breaker decided.
     Tie {
-        /// In words.
+        /// The tie-breaker, as text.
         by: Text,
     },
     /// Another node has the higher score.
     Better {
-        /// Where it is now.
+        /// The current node.
         from: Text,
         /// Its score there.
         score_from: i32,
-        /// Where it goes.
+        /// The assigned node.
         to: Text,
         /// Its score there.
         score_to: i32,
-        /// What makes the difference, in words.
+        /// The contributions that differ, as text.
         by: Vec<Text>,
     },
-    /// Nothing can run it.
+    /// No node can run the resource.
     NoNode {
-        /// Per node what is decisive, in words.
+        /// The decisive reason on each node, as text.
         nodes: Vec<Text>,
     },
-    /// It does not run and shall.
+    /// The resource is enabled but not running.
     NotRunning,
-    /// It is to be promoted and is not.
+    /// The instance is due to be promoted.
     NotPromoted,
-    /// It is not known what runs there.
+    /// The resource has not been probed on the node.
     Unknown,
     /// The definition changed.
     Definition {
         /// The resource.
         resource: Text,
-        /// What changed, in words; empty when only the digest says so.
+        /// The changes as text; empty if only the digest is known to differ.
         changes: Vec<Text>,
     },
     /// A live migration was interrupted.
     Dangling,
-    /// A recurring operation is not wanted any more, or has other options now.
+    /// A recurring operation is started or cancelled.
     Recurring {
-        /// In words.
+        /// The reason as text.
         why: Text,
     },
     /// A node is to be fenced.
     Fence {
         /// The node.
         node: Text,
-        /// Why.
+        /// The fencing reason.
         why: Text,
     },
-    /// What is lived in is down.
+    /// The resource's container has failed.
     Container {
         /// The container.
         container: Text,
     },
-    /// Nothing of all this; in the planner's words.
+    /// Any other reason.
     Other {
-        /// The words.
+        /// The scheduler's text.
         words: Text,
     },
 }
 
-/// Something that counts, with how much, and what would change it.
+/// A reason with its score and a suggested command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Fact {
-    /// What.
+    /// The reason.
     #[serde(flatten)]
     pub reason: Reason,
     /// What it adds to the score; plus or minus 1,000,000 is infinity.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub score: Option<i32>,
-    /// Whether it decides: without it things would be otherwise.
+    /// Whether the outcome would differ without this fact.
     pub decisive: bool,
-    /// In words.
+    /// The reason as text.
     pub text: String,
     /// The command that would change it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
-    /// What it follows from: why another resource is where it is.
+    /// The underlying facts, which explain another resource's placement.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub because: Vec<Fact>,
 }

@@ -1,4 +1,4 @@
-//! What an id that people type stands for.
+//! Resolves a resource id to the primitives to explain.
 
 use rota_cib::Text;
 use rota_cib::constraint::Role;
@@ -23,7 +23,7 @@ impl Target {
         Self { name: world.rscs[rid].id.clone(), leaves: vec![rid], owner: owner(world, rid) }
     }
 
-    /// The instance that a node is about: the one that will be here, is here, or might come.
+    /// The instance to explain for a node: the one assigned to it, else one active on it, else an unassigned one.
     pub fn on(&self, world: &Assignment<'_>, nid: Nid) -> Rid {
         let find = |wanted: &dyn Fn(Rid) -> bool| self.leaves.iter().copied().find(|&l| wanted(l));
         let next = |l: Rid| world.choice[l].next_role.unwrap_or(Role::Stopped);
@@ -46,7 +46,7 @@ fn owner(world: &Assignment<'_>, rid: Rid) -> Option<Rid> {
     world.instance_owner(rid)
 }
 
-/// The parts behind an id; none if nothing has it.
+/// The targets for an id; `None` if no resource has it.
 pub(super) fn find(world: &Assignment<'_>, id: &str) -> Option<Vec<Target>> {
     if let Some(&rid) = world.by_id.get(id) {
         return Some(parts(world, rid));
@@ -87,7 +87,7 @@ fn parts(world: &Assignment<'_>, rid: Rid) -> Vec<Target> {
     }
 }
 
-/// Instances that can be told apart one by one, others together.
+/// One target per unique instance, or one for all anonymous instances.
 fn instances(world: &Assignment<'_>, leaves: &[Rid]) -> Vec<Target> {
     match leaves.first() {
         Some(&first) if world.rscs[first].anonymous => {

@@ -1,4 +1,4 @@
-//! The answer to "why" as people read it.
+//! Renders a `Why` as text.
 
 use std::fmt;
 
@@ -35,7 +35,7 @@ fn one(f: &mut fmt::Formatter<'_>, subject: &Subject) -> fmt::Result {
     Ok(())
 }
 
-/// What is done, with its cause; what has the same cause stands together.
+/// Groups actions by their cause.
 fn actions(all: &[Explained]) -> Vec<(String, &str)> {
     let mut grouped: Vec<(String, &str)> = Vec::new();
     for action in all {
@@ -137,7 +137,7 @@ fn line(f: &mut fmt::Formatter<'_>, indent: usize, fact: &Fact) -> fmt::Result {
     because(f, indent + 4, fact)
 }
 
-/// What a fact follows from, each a step further in.
+/// Prints the causes of a fact, indenting each level.
 fn because(f: &mut fmt::Formatter<'_>, indent: usize, fact: &Fact) -> fmt::Result {
     for further in &fact.because {
         write!(f, "{:indent$}because {}", "", further.text)?;

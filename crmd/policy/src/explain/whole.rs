@@ -1,4 +1,4 @@
-//! What is true of a resource wherever it might run.
+//! Reasons that apply to a resource on every node.
 
 use rota_cib::Text;
 use rota_cib::constraint::Role;
@@ -12,7 +12,7 @@ use super::words::About;
 use crate::assign::Assignment;
 use crate::model::{Limit, Multiple, Nid, NoQuorum, Rid};
 
-/// The outermost resource around one.
+/// A resource's top-level ancestor, or the resource itself.
 pub(super) fn top_of(world: &Assignment<'_>, mut rid: Rid) -> Rid {
     while let Some(parent) = world.rscs[rid].parent {
         rid = parent;
@@ -20,13 +20,13 @@ pub(super) fn top_of(world: &Assignment<'_>, mut rid: Rid) -> Rid {
     rid
 }
 
-/// The configured name of what contains a resource.
+/// The configured id of a resource's parent.
 pub(super) fn parent_name(world: &Assignment<'_>, rid: Rid) -> Text {
     let named = world.rscs[rid].parent.unwrap_or(rid);
     world.rscs[named].conf_id.clone()
 }
 
-/// What keeps a resource from running, or from being touched, on all nodes alike.
+/// The node-independent reasons why a resource is stopped, blocked or unmanaged.
 pub(super) fn of(world: &Assignment<'_>, rid: Rid) -> Vec<Fact> {
     let rsc = &world.rscs[rid];
     let name = if rsc.anonymous { &rsc.conf_id } else { &rsc.id };
@@ -73,7 +73,7 @@ pub(super) fn of(world: &Assignment<'_>, rid: Rid) -> Vec<Fact> {
     reasons.into_iter().map(fact).collect()
 }
 
-/// Before any choice it was settled that it must not run.
+/// Adds the reason if the history ruled out running the resource before placement began.
 fn limited(world: &Assignment<'_>, rid: Rid, reasons: &mut Vec<Reason>) {
     let rsc = &world.rscs[rid];
     let settled =
@@ -121,7 +121,7 @@ fn quorum_policy(policy: NoQuorum) -> Option<&'static str> {
     }
 }
 
-/// Who says that a resource is not managed.
+/// Finds the setting that makes a resource unmanaged.
 pub(super) fn unmanaged(world: &Assignment<'_>, rid: Rid) -> Reason {
     let rsc = &world.rscs[rid];
     let by = if world.opts.maintenance {
@@ -143,7 +143,7 @@ pub(super) fn unmanaged(world: &Assignment<'_>, rid: Rid) -> Reason {
     Reason::Unmanaged { by }
 }
 
-/// Whoever has a meta attribute: the resource, or the nearest around it that has.
+/// The resource or nearest ancestor that sets a meta attribute.
 pub(super) fn holder(world: &Assignment<'_>, rid: Rid, name: &str) -> Text {
     let mut at = rid;
     loop {
@@ -180,7 +180,7 @@ fn has_meta(world: &Assignment<'_>, id: &str, name: &str) -> bool {
     })
 }
 
-/// What a resource needs and a node has.
+/// Reports a resource's utilization and a node's capacity.
 pub(super) fn utilization(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Reason {
     let pair = |name: &Text, value: i64| format_smolstr!("{name}={value}");
     let needs = world.conf(rid).map_or_else(Vec::new, |conf| {
@@ -191,7 +191,7 @@ pub(super) fn utilization(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Reason 
     Reason::Utilization { needs, has }
 }
 
-/// The names for words about a resource on a node.
+/// The resource and node names to use in an explanation.
 pub(super) fn about<'w>(world: &'w Assignment<'_>, rid: Rid, nid: Nid) -> About<'w> {
     let rsc = &world.rscs[rid];
     let resource = if rsc.anonymous { &rsc.conf_id } else { &rsc.id };

@@ -1,4 +1,4 @@
-//! `why`: a resource, node by node.
+//! Explains a resource's placement on each node.
 
 use rota_cib::constraint::Role;
 use rota_cib::{Cib, Text};
@@ -19,7 +19,7 @@ use crate::read::nodes::by_name;
 use crate::score::INF;
 use crate::{act, assign, held};
 
-/// What a node means for a resource.
+/// The placement outcome for a resource on one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
@@ -27,7 +27,7 @@ pub enum Verdict {
     Stays,
     /// It will run here.
     Chosen,
-    /// It runs here and is to go.
+    /// It runs here and will stop here.
     Leaves,
     /// It might run here; another node is better.
     Possible,
@@ -35,30 +35,30 @@ pub enum Verdict {
     Barred,
 }
 
-/// A node as a place for a resource.
+/// The explanation for one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct OnNode {
     /// The node.
     pub node: Text,
-    /// What becomes of it here.
+    /// The placement outcome.
     pub verdict: Verdict,
-    /// The sum of what counts; none where it is no candidate at all.
+    /// The total score; `None` if the node is not a candidate.
     pub score: Option<i32>,
     /// Its role here after the plan.
     pub next_role: String,
-    /// What counts, the strongest first.
+    /// The contributions to the score, the strongest first.
     pub facts: Vec<Fact>,
-    /// The same for the promoted role, if it has an instance here that could be promoted.
+    /// The promotion score, if a promotable instance is assigned here.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub promoted: Option<PromotedRole>,
 }
 
-/// What speaks for and against the promoted role on a node.
+/// The promotion score on a node and its contributions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct PromotedRole {
-    /// How gladly it would be promoted here, all in all; none if not at all.
+    /// The final promotion score; `None` if the instance cannot be promoted.
     pub score: Option<i32>,
-    /// What counts for that role alone.
+    /// The contributions that are specific to the promoted role.
     pub facts: Vec<Fact>,
 }
 
@@ -71,35 +71,35 @@ pub struct Subject {
     pub active: Vec<(Text, String)>,
     /// Where it will be, with its role.
     pub next: Vec<(Text, String)>,
-    /// Where something is being done with it at this moment, and what: starting, stopping …
+    /// Pending operations, as a node and a state such as `starting`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub under_way: Vec<(Text, String)>,
-    /// Whether it cannot get there at present.
+    /// Whether a required start, promote or stop is blocked.
     pub blocked: bool,
-    /// What is true of it on all nodes alike.
+    /// The facts that apply on every node.
     pub facts: Vec<Fact>,
-    /// What is going to happen and why, an action a line.
+    /// The scheduled actions with their causes.
     pub actions: Vec<super::Explained>,
     /// The nodes, the best first.
     pub nodes: Vec<OnNode>,
 }
 
-/// The answer.
+/// The explanation of a resource's placement.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Why {
-    /// What was asked about.
+    /// The requested resource id.
     pub resource: Text,
     /// Its parts: members of a group, replicas of a bundle; else itself.
     pub subjects: Vec<Subject>,
 }
 
-/// Why a question has no answer.
+/// An invalid request for an explanation.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    /// There is no such resource; all that there are.
+    /// The resource does not exist. Also holds all valid ids.
     #[error("resource '{0}' does not exist")]
     NoResource(Text, Vec<Text>),
-    /// There is no such node; all that there are.
+    /// The node does not exist. Also holds all valid names.
     #[error("node '{0}' does not exist")]
     NoNode(Text, Vec<Text>),
 }
@@ -132,7 +132,7 @@ pub fn why(
     Ok(Why { resource: id.into(), subjects })
 }
 
-/// The same for everything that is configured, from one plan.
+/// Explains all configured resources from a single scheduler run.
 pub fn why_all(cib: &Cib, now: WallTime) -> Vec<Why> {
     let options = Options { explain: true, ..Options::default() };
     let facts = Facts::gather(state(cib, now, &options), &options);
@@ -234,7 +234,7 @@ fn on_node(world: &Assignment<'_>, target: &target::Target, nid: Nid) -> OnNode 
     }
     let score = cand.present.then_some(cand.score);
     if score.is_some_and(|s| s < 0) && !facts.iter().any(facts::bars) {
-        // Nothing forbids it: what speaks against it outweighs the rest.
+        // No single fact bans the node, but the negative scores outweigh the rest.
         for fact in facts.iter_mut().filter(|fact| fact.score.is_some_and(|s| s < 0)) {
             fact.decisive = true;
         }
@@ -254,7 +254,7 @@ fn on_node(world: &Assignment<'_>, target: &target::Target, nid: Nid) -> OnNode 
     OnNode { node, verdict, score, next_role, facts, promoted }
 }
 
-/// What the clone around an instance adds.
+/// Adds the facts that come from an instance's clone or bundle.
 fn clone_facts(
     world: &Assignment<'_>,
     target: &target::Target,
@@ -268,7 +268,7 @@ fn clone_facts(
         (None, Some(conf)) => (conf.max, conf.per_host),
         (None, None) => return,
     };
-    // Scores of the clone itself open and close nodes; what instances weigh is their own.
+    // The clone's own scores only allow or ban nodes, so take just its bans.
     for fact in facts::of(world, clone, nid).into_iter().filter(facts::bars) {
         let same = |f: &Fact| f.reason == fact.reason;
         if !facts.iter().any(same) {
@@ -303,7 +303,7 @@ fn clone_facts(
     }
 }
 
-/// What speaks for and against the promoted role of the instance on a node.
+/// Explains the promotion score of the instance on a node.
 fn promoted_role(
     world: &Assignment<'_>,
     target: &target::Target,
@@ -325,7 +325,7 @@ fn promoted_role(
     Some(PromotedRole { score: promotion::total(world, clone, leaf), facts })
 }
 
-/// On the chosen node the strongest facts for it decide; a tie is decided by something else.
+/// Marks the strongest positive facts on the chosen node as decisive, or adds the tie-breaker.
 fn mark_what_decided(world: &Assignment<'_>, target: &target::Target, nodes: &mut [OnNode]) {
     let is_chosen = |n: &OnNode| matches!(n.verdict, Verdict::Stays | Verdict::Chosen);
     let best = nodes.iter().filter(|n| is_chosen(n)).filter_map(|n| n.score).max();

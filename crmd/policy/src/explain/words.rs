@@ -1,4 +1,4 @@
-//! Reasons in words, and the commands that would change them.
+//! Renders reasons as text, with commands that would change them.
 
 use rota_cib::Text;
 
@@ -10,17 +10,17 @@ const EXCLUSIVE: &str =
     "only nodes with resource-discovery=exclusive are allowed, and this is not one";
 const OPT_IN: &str = "the cluster is opt-in (symmetric-cluster=false) and nothing allows this node";
 
-/// Who is being explained, and where.
+/// The resource and node being explained.
 #[derive(Clone, Copy)]
 pub(super) struct About<'a> {
-    /// The resource that it is about.
+    /// The resource name.
     pub resource: &'a str,
-    /// The node that it is about.
+    /// The node name; empty if the reason applies to all nodes.
     pub node: &'a str,
 }
 
 impl Fact {
-    /// A fact in words.
+    /// Creates a fact, rendering its text and suggested command.
     pub(super) fn new(reason: Reason, score: Option<i32>, about: About<'_>) -> Self {
         let text = words(&reason, score, about);
         let command = command(&reason, score, about);
@@ -28,7 +28,6 @@ impl Fact {
     }
 }
 
-/// What a state of a node means.
 pub(super) fn node_words(node: &str, state: NodeState, why: Option<&str>) -> String {
     match (state, why) {
         (NodeState::Unclean, Some(why)) => format!("{node} must be fenced: {why}"),
@@ -46,7 +45,7 @@ pub(super) fn node_words(node: &str, state: NodeState, why: Option<&str>) -> Str
     }
 }
 
-/// Where another resource is, seen from the node that is spoken of.
+/// Describes another resource's location relative to the node being explained.
 fn whereabouts(node: Option<&Text>, about: About<'_>) -> String {
     match node {
         Some(node) if node == about.node => "is here".to_owned(),
@@ -55,7 +54,7 @@ fn whereabouts(node: Option<&Text>, about: About<'_>) -> String {
     }
 }
 
-/// A reason in words.
+/// Renders a reason as text.
 pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> String {
     let at = |node: &Option<Text>| whereabouts(node.as_ref(), about);
     let against = score.is_some_and(|s| s < 0);
@@ -139,7 +138,7 @@ pub(super) fn words(reason: &Reason, score: Option<i32>, about: About<'_>) -> St
     }
 }
 
-/// How a resource stands to another one, up to that one's name.
+/// The phrase that precedes a primary's name, such as "must be with the promoted".
 fn company(score: i32, role: Option<&Text>) -> String {
     let how = if score < 0 { "apart from" } else { "with" };
     let must = if score.abs() >= score::INF { "must be" } else { "prefers to be" };
@@ -176,7 +175,7 @@ fn manage_command(by: &str) -> String {
     }
 }
 
-/// The command that would let a node run things, if there is one.
+/// The command that would let a node run resources, if there is one.
 fn node_command(node: &str, state: NodeState) -> Option<String> {
     Some(match state {
         NodeState::Standby => format!("rota node unstandby {node}"),

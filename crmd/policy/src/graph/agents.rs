@@ -1,8 +1,7 @@
-//! What is known of agents' parameters, for the digests that are recorded with results.
+//! Agent parameter metadata, for the digests that are recorded with results.
 //!
-//! The planner knows no agents: their meta-data is where they run. Whoever records a result adds
-//! what the agent there says ([`AgentParams::digests`]); the planner takes the names from the
-//! records, so that it compares like with like.
+//! The scheduler has no agent metadata. The node that records a result adds the digests and parameter names
+//! ([`AgentParams::digests`]), and the scheduler uses the recorded names to compute comparable digests.
 
 use rota_cib::Text;
 use rota_transition::Digests;
@@ -10,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{Call, Rid, World};
 
-/// What an agent's meta-data says of its parameters.
+/// The parameter properties from an agent's metadata.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AgentParams {
     /// Parameters whose change needs a restart; none when the agent cannot reload (OCF 1.1:
@@ -25,7 +24,7 @@ impl AgentParams {
     /// empty: it depends on the parameters alone.
     pub fn digests(&self, params: &[(Text, Text)], interval_ms: u32, is_device: bool) -> Digests {
         let own = || params.iter().filter(|(n, _)| !n.starts_with("CRM_meta_"));
-        // A recurring operation is never reloaded: it is begun anew.
+        // A recurring operation is rescheduled, never reloaded.
         let fixed = self.fixed.as_deref().filter(|_| interval_ms == 0);
         let restart = fixed.map(|names| {
             let kept: Vec<_> = own().filter(|(n, _)| names.contains(n)).cloned().collect();
@@ -42,7 +41,7 @@ impl AgentParams {
         Digests {
             all: Text::default(),
             restart,
-            // An agent that can take up everything has an empty list, not none.
+            // If all parameters are reloadable, the list is empty rather than absent.
             force_restart: fixed.map(|names| listed(names).unwrap_or_else(|| " ".into())),
             secure,
             secure_params: listed(&self.secret),
@@ -51,7 +50,7 @@ impl AgentParams {
     }
 }
 
-/// Names as recorded: each with a blank before and behind it.
+/// Formats names as in the history, with a space on both sides of each.
 fn listed(names: &[Text]) -> Option<Text> {
     let mut sorted: Vec<&str> = names.iter().map(Text::as_str).collect();
     sorted.sort_unstable();
@@ -64,7 +63,7 @@ fn split(names: Option<&Text>) -> Option<Vec<Text>> {
 }
 
 impl World<'_> {
-    /// What was recorded of the agent of a resource.
+    /// The agent's parameter properties as recorded in the resource's history.
     fn agent(&self, rid: Rid) -> AgentParams {
         let records = self.recorded_names.get(&rid);
         AgentParams {

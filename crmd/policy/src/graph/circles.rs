@@ -1,22 +1,21 @@
-//! Circles of orderings: a plan must never wait for itself, so they are cut.
+//! Breaks ordering cycles, which would deadlock a transition.
 //!
-//! Only orderings within a circle are given up; what comes before or after it keeps its place.
+//! Only edges within a cycle are removed.
 
 use rota_transition::ActionId;
 
-/// How much is lost with an ordering.
+/// The cost of removing an edge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Weight {
-    /// A wish of the user: an optional order, one after the other in any order.
+    /// An optional or serializing order constraint.
     Wish,
-    /// An order of the planner's own, without consequences.
+    /// An implicit ordering without other effects.
     Order,
-    /// More than an order depends on it.
+    /// An ordering that also requires or blocks an action.
     Need,
 }
 
-/// Removes what would make the graph wait for itself, the lightest first; `weights` are those of
-/// the inputs.
+/// Removes the lightest edges until the graph is acyclic. `weights` parallels `inputs`.
 pub(crate) fn cut(inputs: &mut [Vec<ActionId>], weights: &mut [Vec<Weight>]) {
     let count = inputs.len();
     let mut outs: Vec<Vec<usize>> = vec![Vec::new(); count];
@@ -70,18 +69,18 @@ pub(crate) fn cut(inputs: &mut [Vec<ActionId>], weights: &mut [Vec<Weight>]) {
 
 const NONE: usize = usize::MAX;
 
-/// An action that gives up inputs from its circle.
+/// An action that loses inputs from its cycle.
 #[derive(Clone, Copy)]
 struct Victim {
     action: usize,
-    /// It gives up what weighs no more than this.
+    /// Inputs up to this weight are removed.
     up_to: Weight,
-    /// The heaviest that it then still waits for in the circle, and the heaviest given up.
+    /// The heaviest remaining input within the cycle, and the heaviest removed one.
     cost: (Option<Weight>, Weight),
 }
 
-/// In each circle the action to be freed: one that loses the least by waiting for nothing in the
-/// circle; where something is needed by all of them, one that gives up a lighter ordering.
+/// Picks the action in each cycle that is cheapest to detach from it. If every action has a `Need` input, picks one
+/// that can lose a lighter input.
 fn victims(inputs: &[Vec<ActionId>], weights: &[Vec<Weight>], circles: &[usize]) -> Vec<Victim> {
     let mut chosen: Vec<Option<Victim>> = vec![None; circles.len()];
     for (action, &circle) in circles.iter().enumerate() {
@@ -102,7 +101,7 @@ fn victims(inputs: &[Vec<ActionId>], weights: &[Vec<Weight>], circles: &[usize])
             let up_to = within().filter(|w| *w < Weight::Need).max().unwrap_or(least);
             Victim { action, up_to, cost: (Some(most), up_to) }
         };
-        // All needed: the last resort.
+        // Removing a `Need` edge is the last resort.
         let rank = |v: &Victim| (v.cost.1 == Weight::Need, v.cost);
         if chosen[circle].is_none_or(|other| rank(&victim) < rank(&other)) {
             chosen[circle] = Some(victim);
@@ -111,9 +110,9 @@ fn victims(inputs: &[Vec<ActionId>], weights: &[Vec<Weight>], circles: &[usize])
     chosen.into_iter().flatten().collect()
 }
 
-/// For each action that is not done the number of its circle; [`NONE`] when it is in none.
+/// The cycle number of each unfinished action, or [`NONE`] if it is in no cycle.
 ///
-/// Strongly connected components by Tarjan's algorithm, without recursion.
+/// Finds strongly connected components with an iterative version of Tarjan's algorithm.
 fn circles(outs: &[Vec<usize>], done: &[bool]) -> Vec<usize> {
     let count = outs.len();
     let mut circle = vec![NONE; count];
@@ -158,7 +157,7 @@ fn circles(outs: &[Vec<usize>], done: &[bool]) -> Vec<usize> {
     circle
 }
 
-/// Takes a component off the stack; one action alone is a circle only if it waits for itself.
+/// Pops a component off the stack. A single action is a cycle only if it waits for itself.
 fn close(
     head: usize,
     outs: &[Vec<usize>],
@@ -195,14 +194,14 @@ mod tests {
     }
 
     #[test]
-    fn the_lightest_ordering_of_a_circle_goes_and_nothing_else() {
+    fn only_the_lightest_edge_of_a_cycle_is_removed() {
         let edges = [(0, 1, Need), (1, 2, Order), (2, 1, Wish), (2, 3, Need), (0, 3, Wish)];
         let none: Vec<u32> = Vec::new();
         assert_eq!(cut_of(&edges, 4), [none, vec![0], vec![1], vec![2, 0]]);
     }
 
     #[test]
-    fn each_circle_is_cut_and_what_waits_for_itself_too() {
+    fn every_cycle_is_broken_including_self_loops() {
         let edges =
             [(0, 1, Need), (1, 0, Need), (2, 2, Need), (1, 3, Need), (3, 4, Need), (4, 3, Need)];
         let left = cut_of(&edges, 5);
@@ -211,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wish_goes_before_a_need_of_the_same_action() {
+    fn optional_input_is_removed_before_mandatory_input() {
         let edges = [(0, 1, Need), (1, 0, Need), (2, 1, Wish), (1, 2, Need), (0, 2, Need)];
         let left = cut_of(&edges, 3);
         assert!(!left[1].contains(&2), "{left:?}");

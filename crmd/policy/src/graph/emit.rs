@@ -1,4 +1,4 @@
-//! What will happen, as a graph for the executor.
+//! Converts the scheduled actions into a transition graph.
 
 use rota_cib::Text;
 use rota_cib::options::START_DELAY;
@@ -13,7 +13,7 @@ use crate::graph::sequence::sequence;
 use crate::model::{Nid, Rid};
 use crate::values::whole_millis;
 
-/// The graph of all that happens.
+/// Builds the transition graph.
 pub(crate) fn graph(world: &Assignment<'_>, acts: &Actions) -> Graph {
     let order = sequence(world, acts);
     let inputs = inputs(acts, &order);
@@ -32,7 +32,7 @@ pub(crate) fn graph(world: &Assignment<'_>, acts: &Actions) -> Graph {
         let unit = units.place(world, acts, aid);
         let task = task(world, acts, aid);
         let act = &acts.acts[aid];
-        // What is done by other means happens nowhere in particular.
+        // Pseudo-actions other than guest fencing have no node.
         let elsewhere = act.pseudo && act.verb != Verb::Fence;
         let node = act.node.filter(|_| !elsewhere).map(|n| NodeName(world.nodes[n].name.clone()));
         graph.actions.push(Action {
@@ -60,8 +60,7 @@ fn router(world: &Assignment<'_>, nid: Nid) -> Option<NodeName> {
     Some(NodeName(world.nodes[host].name.clone()))
 }
 
-/// Inputs of each listed action; circles are cut at orderings without consequences, and then
-/// where they came up first.
+/// The inputs of each action in `order`. Cycles are broken at the lightest edge, then at the earliest created action.
 fn inputs(acts: &Actions, order: &[Aid]) -> Vec<Vec<ActionId>> {
     let came_up: Vec<Aid> = acts.acts.ids().filter(|&a| acts.happens(a)).collect();
     let number = |order: &[Aid]| {
@@ -155,13 +154,13 @@ fn task(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> Task {
     }
 }
 
-/// Key of a point or of an action that is carried out by other means.
+/// The key of a pseudo-action.
 pub(crate) fn pseudo_key(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> Text {
     let act = &acts.acts[aid];
     match (act.rid, act.verb) {
         (Some(rid), Verb::Notice) => format_smolstr!("{}_{}_0", world.rscs[rid].id, act.name),
         (Some(rid), verb) => {
-            // What a fenced node ran is named as its history names it.
+            // Stops and demotes implied by fencing use the resource's name in the history.
             let rsc = &world.rscs[rid];
             let ended = rsc.is_primitive() && matches!(verb, Verb::Stop | Verb::Demote);
             let name = if ended { &rsc.history_id } else { &rsc.id };
@@ -175,7 +174,7 @@ fn printed(world: &Assignment<'_>, rid: Option<Rid>) -> Text {
     rid.map(|r| world.rscs[r].history_id.clone()).unwrap_or_default()
 }
 
-/// The digests of an operation, with that of a start for what changes a resource.
+/// The digests of an operation, including the start digest for operations that establish the resource's state.
 fn digests_of(world: &Assignment<'_>, acts: &Actions, rid: Rid, act: &Act, name: &str) -> Digests {
     let mut digests = world.digests(world.planned(rid, act.node, name, act.interval));
     match act.verb {
@@ -187,7 +186,7 @@ fn digests_of(world: &Assignment<'_>, acts: &Actions, rid: Rid, act: &Act, name:
         }
         _ => {}
     }
-    // What is pushed runs on as it was: the next plan is to have it take up the rest.
+    // A migrated resource keeps its old parameters, so keep the old digest and let the next transition reload it.
     if let (Verb::MigrateFrom, Some(Outdated::Reload(old))) =
         (act.verb, acts.compared.outdated.get(&rid))
     {
@@ -196,7 +195,7 @@ fn digests_of(world: &Assignment<'_>, acts: &Actions, rid: Rid, act: &Act, name:
     digests
 }
 
-/// What an instance of a clone is told of the clone.
+/// Adds the `CRM_meta_*` variables that describe an instance's clone.
 fn instance_meta(world: &Assignment<'_>, rid: Rid, meta: &mut Vec<(Text, Text)>) {
     let rsc = &world.rscs[rid];
     let clone = world.instance_owner(rid).and_then(|owner| world.rscs[owner].clone_conf());
@@ -210,7 +209,7 @@ fn instance_meta(world: &Assignment<'_>, rid: Rid, meta: &mut Vec<(Text, Text)>)
     if !c.promotable {
         return;
     }
-    // Agents of before 2.1 know the older names.
+    // Agents written for Pacemaker before 2.1 use the `master` names.
     for role in ["promoted", "master"] {
         for (name, value) in [("max", c.promoted_max), ("node_max", c.promoted_node_max)] {
             let name = format_smolstr!("CRM_meta_{role}_{name}");
@@ -266,7 +265,7 @@ fn operation(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> ResourceOp {
     }
 }
 
-/// What an agent is told beside its parameters.
+/// The `CRM_meta_*` variables passed to an agent.
 fn meta(
     world: &Assignment<'_>,
     rid: Rid,
@@ -280,7 +279,7 @@ fn meta(
     ];
     if act.interval > 0 {
         meta.push(("CRM_meta_interval".into(), act.interval.to_smolstr()));
-        // Whoever else looks after it is to go on with that.
+        // Lets whatever else supervises an unmanaged resource keep doing so.
         if !world.rscs[rid].is_managed() {
             meta.push(("CRM_meta_is_managed".into(), "false".into()));
         }

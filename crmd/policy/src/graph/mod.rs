@@ -1,4 +1,4 @@
-//! What will happen, as a graph for the executor and as lines for people.
+//! Scheduler output: the transition graph and its text summary.
 
 pub mod agents;
 pub(crate) mod circles;

@@ -1,9 +1,7 @@
-//! What instances of a clone are told about each other: the lists that agents find as
-//! `OCF_RESKEY_CRM_meta_notify_…` ("Pacemaker Administration", "Clone Notifications").
+//! The lists that agents receive as `OCF_RESKEY_CRM_meta_notify_…` ("Pacemaker Administration", "Clone Notifications").
 //!
-//! All instances of one clone get the same lists throughout one plan: what is, and what is going
-//! to happen. Resources and nodes stand in the same order, so that the first node belongs to the
-//! first resource; an empty list is one blank.
+//! All instances of a clone get the same lists throughout a transition: the current state and the scheduled actions.
+//! Resource and node lists correspond by position. An empty list is a single space.
 
 use rota_cib::Text;
 use rota_cib::constraint::Role;
@@ -81,7 +79,7 @@ fn of(world: &Assignment<'_>, acts: &Actions, clone: Rid) -> Vec<(Text, Text)> {
     lists.pairs
 }
 
-/// The instances that have a role, or any, each with its node.
+/// The instances in the given role, or in any active role, with their nodes.
 fn active(
     world: &Assignment<'_>,
     acts: &Actions,
@@ -98,8 +96,8 @@ fn active(
             Some(Role::Unpromoted) => role == Role::Unpromoted,
             Some(Role::Stopped | Role::Started) | None => role > Role::Stopped,
         };
-        // One that could not be stopped and was left in peace hears nothing: who is promoted would wait for its
-        // answer. (PostgreSQL: no failover as long as a wreck stood.)
+        // A blocked instance gets no notifications. If it were listed, the instance being promoted would wait for its
+        // answer, which prevents a PostgreSQL failover.
         let is_deaf = rsc.is_blocked() && rsc.role != Role::Promoted;
         if fits
             && !is_deaf
@@ -111,7 +109,7 @@ fn active(
     found
 }
 
-/// Whether a clone's instances may be on a node as far as the configuration names nodes at all.
+/// Whether the configuration makes a node a candidate for a clone.
 fn is_candidate(world: &Assignment<'_>, clone: Rid, nid: Nid) -> bool {
     let cand = world.choice[clone].allowed[nid];
     cand.present

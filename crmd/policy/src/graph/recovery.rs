@@ -1,9 +1,8 @@
-//! Primaries that have failed and are brought up again where they were.
+//! Tracks the in-place recovery of failed promoted instances across transitions.
 //!
-//! PostgreSQL's agent promotes such a one without asking the replicas who has the newest data, and sees it in the
-//! lists of its notifications: who was promoted, and who will be. When the plan was replaced in the middle, for
-//! another service that had failed with its database, the next one knew a mere replica there. That lost the vote,
-//! since it had just been started, and its last changes with it.
+//! PostgreSQL's agent recognizes such a recovery from the notification lists, and promotes without an election. If the
+//! transition is replaced halfway, the next one would list the instance as a replica. Having just started, it would
+//! lose the election and its latest changes.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +14,7 @@ use crate::act::actions::{Actions, Verb};
 use crate::assign::Assignment;
 use crate::model::{Nid, Rid};
 
-/// All that this plan brings up again.
+/// The promoted instances that this transition recovers in place.
 pub(crate) fn planned(world: &Assignment<'_>, acts: &Actions) -> BTreeSet<(Text, NodeName)> {
     let rids = world.rscs.ids();
     let found = rids.filter(|&rid| world.rscs[rid].is_primitive()).filter_map(|rid| {
@@ -27,7 +26,7 @@ pub(crate) fn planned(world: &Assignment<'_>, acts: &Actions) -> BTreeSet<(Text,
     found.collect()
 }
 
-/// Where an instance is promoted that an earlier plan has taken down for it.
+/// The node on which an instance is promoted again after an earlier transition began its recovery.
 pub(super) fn half_done(world: &Assignment<'_>, acts: &Actions, rid: Rid) -> Option<Nid> {
     let is_down = world.rscs[rid].role != Role::Promoted;
     promoted_on(acts, rid).filter(|&nid| is_down && began_before(world, rid, nid))

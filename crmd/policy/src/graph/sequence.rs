@@ -1,14 +1,13 @@
-//! In which order the graph lists what happens.
+//! The order of actions in the graph.
 //!
-//! A graph is executed in passes over its actions, so the order in which they are listed is the
-//! order of the report. It is that of Pacemaker, as far as its recorded graphs show it: resource
-//! by resource, within each what came up last first, and at the end what belongs to no resource.
+//! A graph is executed in passes over its actions, so this is also the order of the report. It matches Pacemaker's
+//! recorded graphs: by resource, the latest created action first, and finally the actions without a resource.
 
 use crate::act::actions::{Actions, Aid, Verb};
 use crate::assign::Assignment;
 use crate::model::{Kind, Nid, Rid, Table};
 
-/// What happens, as the graph lists it.
+/// The scheduled actions in graph order.
 pub(crate) fn sequence(world: &Assignment<'_>, acts: &Actions) -> Vec<Aid> {
     let mut list = List { world, acts, order: Vec::new(), listed: acts.acts.map(|_| false) };
     for &rid in &world.turns {
@@ -34,8 +33,8 @@ impl List<'_, '_> {
         }
     }
 
-    /// A resource with all that is in it: a group before its members, a clone after its
-    /// instances, of a bundle first what runs inside.
+    /// Lists the actions of a resource and its descendants: a group before its members, a clone after its instances,
+    /// and a bundled clone before the containers.
     fn resource(&mut self, rid: Rid) {
         let children = self.world.rscs[rid].children.clone();
         match &self.world.rscs[rid].kind {
@@ -49,7 +48,7 @@ impl List<'_, '_> {
                 children.into_iter().for_each(|child| self.resource(child));
                 self.own(rid);
             }
-            // Where a bundle as a whole begins and ends belongs to no resource.
+            // A bundle's own pseudo-actions are listed last, with those that have no resource.
             Kind::Bundle(conf) => {
                 conf.clone.into_iter().for_each(|clone| self.resource(clone));
                 for r in &conf.replicas {
@@ -60,8 +59,7 @@ impl List<'_, '_> {
         }
     }
 
-    /// The instances of a clone: by their numbers if they were looked for, as is done for all
-    /// but what bundles run; otherwise as they chose their nodes.
+    /// The instances of a clone: by number, or in assignment order if the clone is bundled or probes are disabled.
     fn instances(&self, clone: Rid) -> Vec<Rid> {
         let rsc = &self.world.rscs[clone];
         let inside = rsc.parent.is_some();
@@ -78,7 +76,7 @@ impl List<'_, '_> {
         own.into_iter().for_each(|aid| self.add(aid));
     }
 
-    /// The step of planning in which Pacemaker comes upon an action.
+    /// The scheduler stage in which Pacemaker creates an action.
     fn stage(&self, rid: Rid, aid: Aid) -> Stage {
         let (rsc, act) = (&self.world.rscs[rid], &self.acts.acts[aid]);
         let checked = aid < self.acts.checked;
@@ -112,7 +110,7 @@ impl List<'_, '_> {
         }
     }
 
-    /// Whether a definition that changed asks for a new start of a resource.
+    /// Whether a definition change restarts or reloads a resource.
     fn anew(&self, rid: Rid) -> bool {
         self.acts.of_rsc[rid].iter().any(|&aid| {
             aid < self.acts.checked && self.acts.acts[aid].verb == Verb::Start
@@ -120,7 +118,7 @@ impl List<'_, '_> {
         })
     }
 
-    /// Whether the history of a node already calls for a stop there.
+    /// Whether a recorded failure requires a stop on the node.
     fn failed_on(&self, rid: Rid, node: Option<Nid>) -> bool {
         node.is_some_and(|nid| self.world.rscs[rid].stops_for_failure.contains(&nid))
     }
@@ -139,18 +137,17 @@ impl List<'_, '_> {
     }
 }
 
-/// What comes up when, in the order of Pacemaker's planning.
+/// The stages of action creation, in Pacemaker's order.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Stage {
     /// While the history is read.
     History,
-    /// While it is compared with the configuration: what watches a resource, then what must be
-    /// started anew, then what must be forgotten.
+    /// While the history is compared with the configuration: monitors, then restarts, then clean-ups.
     Watched,
     Definition,
     Forget,
     Probe,
-    /// From one role to another.
+    /// Role changes begin here.
     Demote,
     Stop,
     Start,
@@ -158,6 +155,6 @@ enum Stage {
     Watch,
     Push,
     Pull,
-    /// What stands for several actions, and notifications.
+    /// Collective actions and notifications.
     Whole,
 }

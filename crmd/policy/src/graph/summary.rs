@@ -1,4 +1,4 @@
-//! What will change, one line a node or resource, in the words of `crm_simulate`.
+//! The transition summary in `crm_simulate`'s format, with one line per node or resource.
 
 use rota_cib::constraint::Role;
 
@@ -9,7 +9,7 @@ use crate::model::{Kind, Nid, NodeSort, Requires, Rid, Rsc};
 /// The lines of "Transition Summary".
 pub(crate) fn lines(world: &Assignment<'_>, acts: &Actions) -> Vec<String> {
     let mut out = Vec::new();
-    // What came up last first.
+    // List the latest created action first.
     let mut fences: Vec<(Aid, Nid)> = acts.fences.iter().map(|(&nid, &aid)| (aid, nid)).collect();
     fences.sort_unstable_by(|a, b| b.cmp(a));
     for (fence, nid) in fences {
@@ -41,7 +41,7 @@ pub(crate) fn lines(world: &Assignment<'_>, acts: &Actions) -> Vec<String> {
     out
 }
 
-/// Columns grow with what was printed before.
+/// Column widths of the summary.
 struct Widths {
     name: usize,
     detail: usize,
@@ -98,7 +98,7 @@ impl Line {
     }
 }
 
-/// One primitive: the lines that say what becomes of it.
+/// Builds the summary lines of one primitive.
 struct Leaf<'w, 'c> {
     world: &'w Assignment<'c>,
     acts: &'w Actions,
@@ -154,8 +154,7 @@ impl Leaf<'_, '_> {
         }
     }
 
-    /// Where it is. Of several places the one that is known first stands for all, save where it just
-    /// stays.
+    /// The current node to report. Of several, the first is used unless the resource stays on one of them.
     fn here(&self, there: Option<Nid>) -> Option<Nid> {
         let rsc = self.rsc;
         let source = rsc
@@ -165,16 +164,15 @@ impl Leaf<'_, '_> {
             let start = self.find(Verb::Start, t);
             rsc.running_on.contains(&t) && start.is_none_or(|s| self.acts.acts[s].optional)
         });
-        // What may run elsewhere before a node is off is not there any more, once that is unclean.
+        // For a resource that does not require fencing, prefer a clean node.
         let proof = matches!(rsc.meta.requires, Requires::Fencing | Requires::Unfencing);
         let is_clean = |&n: &Nid| self.world.presence[n].online && !self.world.presence[n].unclean;
         let clean = rsc.running_on.iter().copied().find(is_clean).filter(|_| !proof);
         source.or(stays).or(clean).or(rsc.running_on.first().copied())
     }
 
-    /// The role that it is said to have now. What was merely started is unpromoted where that is said
-    /// of the instance as a whole; in a group with others that say it of themselves it is just
-    /// started.
+    /// The current role to report. A newly started instance shows as Unpromoted, but as Started if another member of
+    /// its group has an explicit role.
     fn role(&self) -> Role {
         let (world, rsc) = (self.world, self.rsc);
         let more = |&m: &Rid| {
@@ -201,7 +199,7 @@ impl Leaf<'_, '_> {
         }
     }
 
-    /// "Promoted -> Unpromoted node1", or its role if that stays.
+    /// Formats a role change as "Promoted -> Unpromoted node1", or only the role if it does not change.
     fn turns(&self, nid: Nid) -> String {
         let (now, next) = (self.role(), self.next_role);
         if now == next {
@@ -239,7 +237,7 @@ impl Leaf<'_, '_> {
         self.rsc.running_on.iter().map(one).collect()
     }
 
-    /// What cannot come up again is just stopped.
+    /// Reports a stop for a resource whose start is blocked.
     fn only_stops(&self, nid: Nid, why: Option<Aid>) -> Line {
         let mut line = self.line("Stop", self.at(nid), why);
         line.blocked = !self.runnable(self.find(Verb::Stop, nid));
@@ -294,7 +292,7 @@ impl Leaf<'_, '_> {
         }
         let word = if self.rsc.has_failed() { "Recover" } else { "Restart" };
         let mut line = self.line(word, self.turns(t), start);
-        // A failure is reason enough, save for what was promoted with other parameters.
+        // A recovery shows no reason, except a definition change of a promoted instance.
         let is_news =
             |why: &String| self.rsc.role == Role::Promoted && why == "resource definition change";
         line.reason = line.reason.filter(|why| !self.rsc.has_failed() || is_news(why));

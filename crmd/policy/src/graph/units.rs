@@ -1,5 +1,4 @@
-//! Which actions belong to one step of one resource: the units of work that a transition carries to
-//! their end once they have begun.
+//! Groups actions into units, which a transition completes once they have begun.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +8,7 @@ use crate::act::actions::{Actions, Aid, Verb};
 use crate::assign::Assignment;
 use crate::model::Rid;
 
-/// Numbers the units in the order in which their first action is asked about.
+/// Numbers units in order of first use.
 pub(crate) struct Units {
     /// The number of each step of a resource.
     numbers: BTreeMap<(Rid, Verb), UnitId>,
@@ -20,7 +19,7 @@ impl Units {
         Self { numbers: BTreeMap::new() }
     }
 
-    /// The unit of an action, and its place there; none for what stands for itself.
+    /// An action's unit and its part in it; `None` for an independent action.
     pub fn place(&mut self, world: &Assignment<'_>, acts: &Actions, aid: Aid) -> Option<InUnit> {
         let (key, part) = migration(acts, aid).or_else(|| told(world, acts, aid))?;
         let next = u32::try_from(self.numbers.len()).ok()?;
@@ -29,7 +28,7 @@ impl Units {
     }
 }
 
-/// Push, pull and clean-up of a live migration, and the start that stands for its end.
+/// The unit of a live migration: `migrate_to`, `migrate_from`, the stop on the source and the pseudo-start.
 fn migration(acts: &Actions, aid: Aid) -> Option<((Rid, Verb), Part)> {
     let act = &acts.acts[aid];
     let rid = act.rid?;
@@ -43,7 +42,7 @@ fn migration(acts: &Actions, aid: Aid) -> Option<((Rid, Verb), Part)> {
     is_part.then_some(((rid, Verb::MigrateTo), Part::Main))
 }
 
-/// What happens to instances of a clone that wants notifications, and these.
+/// The unit of a clone action together with its notifications.
 fn told(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> Option<((Rid, Verb), Part)> {
     let act = &acts.acts[aid];
     let rid = act.rid?;
@@ -71,7 +70,7 @@ fn told(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> Option<((Rid, Verb)
     Some(((clone, verb), part))
 }
 
-/// Whether a notification, or a point of it, comes before what it is about.
+/// Whether a notification or its pseudo-action belongs to the pre stage.
 fn comes_before(name: &str) -> bool {
     name.trim_start_matches("confirmed-").starts_with("pre_notify")
 }

@@ -1,4 +1,4 @@
-//! Fail counts, and failures that count no more: expired, or of an older definition.
+//! Fail counts, and the clearing of failures that have expired or belong to an old definition.
 
 use rota_cib::Text;
 use rota_cib::status::{OperationRecord, ResourceHistory};
@@ -42,8 +42,7 @@ impl FailCounts {
         Self { by_name, by_base }
     }
 
-    /// The failures of a resource; instances that cannot be told apart failed all together,
-    /// under whatever number it was.
+    /// A resource's fail count. Anonymous instances share one, regardless of instance number.
     pub(super) fn about(&self, rsc: &Rsc, history: &Text) -> Option<FailCount> {
         if rsc.anonymous {
             return self.by_base.get(&rsc.conf_id).copied();
@@ -83,7 +82,7 @@ pub(super) fn failure_expired(
     if timeout > 0 {
         let changed = op.last_rc_change.unwrap_or(0);
         expired = changed.saturating_add(timeout) <= world.now;
-        // A count outlasts the failures before its last one, and what it says of the node, too.
+        // A fail count, and any ban that it causes, expires only with its latest failure.
         let last = match count.filter(|c| c.count > 0) {
             Some(count) if count.last_failure > 0 => Some(count.last_failure.max(changed)),
             Some(_) => None,
@@ -93,7 +92,7 @@ pub(super) fn failure_expired(
             world.values.wake_at(last.saturating_add(timeout));
         }
         if expired && let Some(count) = count.filter(|c| c.count > 0) {
-            // A count of which it is not known when it last grew stands.
+            // A fail count without a `last-failure` time never expires.
             if count.last_failure > 0
                 && count.last_failure.max(changed).saturating_add(timeout) <= world.now
             {
@@ -120,8 +119,8 @@ pub(super) fn failure_expired(
     expired && result != status::DONE && !fact && !waits
 }
 
-/// Notes a failed promotion that counts still. Its record may be gone: a history holds the last failure alone, and
-/// the demotion that follows is likely to fail as well. (That node was tried for ever, and there was no primary.)
+/// Records an unexpired promotion failure from the fail count. The history keeps only the last failure, which is often
+/// the following demote, and relying on it would retry the same node forever.
 pub(super) fn note_failed_promotion(world: &mut World<'_>, nid: Nid, rid: Rid) {
     let rsc = &world.rscs[rid];
     if rsc.fail_counts.iter().any(|(n, count)| *n == nid && count.count > 0 && count.of_promotion) {
@@ -130,7 +129,7 @@ pub(super) fn note_failed_promotion(world: &mut World<'_>, nid: Nid, rid: Rid) {
     }
 }
 
-/// The fail count is to be cleared, and counts no more.
+/// Schedules the clearing of a fail count and treats it as zero.
 fn clear(world: &mut World<'_>, rid: Rid, nid: Nid, why: &'static str) {
     let known = world.chores.iter().any(|chore| chore.clears(rid, nid));
     for (_, count) in world.rscs[rid].fail_counts.iter_mut().filter(|(n, _)| *n == nid) {
@@ -141,8 +140,8 @@ fn clear(world: &mut World<'_>, rid: Rid, nid: Nid, why: &'static str) {
     }
 }
 
-/// Whether an operation failed that is configured to block: until people have cleaned up,
-/// no failure of the resource expires ("Failure Response" in Pacemaker Explained).
+/// Whether an operation with `on-fail=block` has failed. No failure of the resource then expires until a cleanup
+/// ("Failure Response" in Pacemaker Explained).
 pub(super) fn stays(world: &World<'_>, rid: Rid, history: &ResourceHistory) -> bool {
     let Some(conf) = world.conf(rid) else { return false };
     let blocks = |op: &&OpConf<'_>| get(&op.options, "on-fail").is_some_and(|v| v == "block");
@@ -156,8 +155,8 @@ pub(super) fn stays(world: &World<'_>, rid: Rid, history: &ResourceHistory) -> b
     })
 }
 
-/// Whether a failure has yet to be acted on, and would be forgotten with all that it calls for: the fencing of its
-/// node, which may take longer than failures count, or a stop on the target of a migration, which it alone names.
+/// Whether a failure must not expire because its recovery is incomplete. Fencing may take longer than
+/// `failure-timeout`, and only a failed `migrate_to` names the target that needs a stop.
 pub(super) fn is_open(world: &World<'_>, nid: Nid, rid: Rid, history: &ResourceHistory) -> bool {
     let once = history.operations.iter().filter(|op| op.interval_ms == 0);
     let last_step = once.map(|op| op.call_id).max().unwrap_or_default();
@@ -189,8 +188,8 @@ pub(super) fn without_history(world: &mut World<'_>) {
     }
 }
 
-/// The primitive that a fail count is about; for instances that cannot be told apart the one
-/// that has the node's history already, else any.
+/// The primitive that a fail count belongs to. In an anonymous clone, prefers the instance that already has a count on
+/// the node.
 fn counted(world: &World<'_>, nid: Nid, name: &Text) -> Option<Rid> {
     if let Some(&rid) = world.by_id.get(name)
         && world.rscs[rid].is_primitive()
@@ -219,7 +218,7 @@ fn definition_changed(world: &World<'_>, nid: Nid, rid: Rid, op: &OperationRecor
     }
     let call = world.call(rid, Some(nid), &op.operation, op.interval_ms);
     if world.in_bundle(rid) && world.rscs[rid].serves.is_some() && call.host.is_none() {
-        // What it is told depends on where its container is, which is not known yet.
+        // The parameters depend on the container's node, which is not known yet.
         return false;
     }
     let now = world.digest(call);

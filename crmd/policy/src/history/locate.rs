@@ -1,4 +1,4 @@
-//! Which resource a history is about: instances of clones by place, orphans as found.
+//! Matches each resource history to a resource or clone instance, creating orphans as needed.
 
 use rota_cib::Text;
 use rota_cib::status::{NodeState, ResourceHistory};
@@ -7,16 +7,16 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::model::{Nid, NodeSort, Requires, Rid, World};
 use crate::read::resources::{self, Instance, New};
 
-/// What earlier searches have shown, so that a clone on thousands of nodes is not searched for each.
+/// Cached search results, which avoid scanning a large clone once per node.
 #[derive(Default)]
 pub(super) struct Searches {
-    /// By clone, how many of its first instances have a node. None loses it again.
+    /// For each clone, the number of leading instances that have a node. It never decreases.
     placed: FxHashMap<Rid, usize>,
     /// The clones and nodes that had a history so far.
     seen: FxHashSet<(Rid, Nid)>,
 }
 
-/// The instance that a history on a node is about; an orphan is made where there is none.
+/// Finds the instance that a history belongs to, or creates an orphan.
 pub(super) fn locate(
     world: &mut World<'_>,
     searches: &mut Searches,
@@ -42,8 +42,7 @@ pub(super) fn locate(
             return anonymous(world, searches, clone, &base, nid);
         }
     }
-    // Also one of a unique clone that has no instance of this number any more, or that was
-    // anonymous when this was written: it belongs to no clone.
+    // This includes a unique clone's history with a removed instance number, or from when the clone was anonymous.
     orphan(world, history, id)
 }
 
@@ -55,7 +54,7 @@ pub(super) fn find_in(world: &World<'_>, rid: Rid, base: &Text) -> Option<Rid> {
     world.rscs[rid].children.iter().copied().find(|&c| world.rscs[c].conf_id == *base)
 }
 
-/// The instance of an anonymous clone that a node has, or a spare one, or one too many.
+/// Picks an anonymous instance for a node: the one already there, a free one, or a new orphan.
 fn anonymous(
     world: &mut World<'_>,
     searches: &mut Searches,
@@ -63,7 +62,7 @@ fn anonymous(
     base: &Text,
     nid: Nid,
 ) -> Rid {
-    // What a bundle runs is told apart by the replica it is in.
+    // A bundled instance is identified by its replica.
     if let Some(child) = world.replica_child(clone, nid) {
         return child;
     }
@@ -71,7 +70,7 @@ fn anonymous(
     if !searches.seen.insert((clone, nid)) || world.rscs[clone].running_on.contains(&nid) {
         let here = children.iter().filter(|&&child| places(world, child).any(|it| it == nid));
         for member in here.filter_map(|&child| find_in(world, child, base)) {
-            // What runs there under another name already is another instance.
+            // If the member already runs there under another name, this history is a second instance.
             if !world.rscs[member].running_on.contains(&nid) {
                 return member;
             }
@@ -81,16 +80,16 @@ fn anonymous(
     let is_free = |child: &&Rid| places(world, **child).next().is_none();
     let placed = searches.placed.entry(clone).or_default();
     *placed += children[*placed..].iter().take_while(|child| !is_free(child)).count();
-    // One more that an idle history called for serves as well.
+    // An orphan created for an inactive history can be reused.
     let free = children[*placed..].iter().filter(is_free).find_map(|&it| find_in(world, it, base));
-    // What needs no proof of fencing may be started again before the node is off: the instance
-    // that the node had is one more, so that its number is free for the new one.
+    // A resource that does not require fencing may start elsewhere before a lost node is fenced. Make the lost instance
+    // an orphan, so that its number is free.
     let proof = |member: Rid| {
         matches!(world.rscs[member].meta.requires, Requires::Fencing | Requires::Unfencing)
     };
     let node = &world.nodes[nid];
     let members = || world.nodes.iter().filter(|n| n.sort != NodeSort::Ping).count();
-    // One for every node there is: no number is wanted elsewhere.
+    // With one instance per node, the number is not needed elsewhere.
     let everywhere = || world.rscs[clone].clone_conf().is_some_and(|c| c.max >= members());
     let lost = (node.found.unclean || !node.found.online) && node.sort != NodeSort::Guest;
     if let Some(free) = free.filter(|&f| !again && (!lost || proof(f) || everywhere())) {
@@ -101,7 +100,7 @@ fn anonymous(
     find_in(world, child, base).unwrap_or(child)
 }
 
-/// Where an instance (or a member of it) runs, or is just being dealt with.
+/// The nodes on which an instance or its members are active or have a pending operation.
 fn places(world: &World<'_>, rid: Rid) -> impl Iterator<Item = Nid> {
     let parts = std::iter::once(rid).chain(world.rscs[rid].children.iter().copied());
     parts.map(|part| &world.rscs[part]).flat_map(|rsc| {
@@ -109,7 +108,7 @@ fn places(world: &World<'_>, rid: Rid) -> impl Iterator<Item = Nid> {
     })
 }
 
-/// One more instance than configured, so an orphan.
+/// Creates an orphan instance beyond `clone-max`.
 pub(super) fn make_instance(world: &mut World<'_>, clone: Rid, number: usize) -> Rid {
     let Some(&model) = world.rscs[clone].children.first() else { return clone };
     let like = world.rscs[model].clone();
@@ -144,7 +143,7 @@ pub(super) fn make_instance(world: &mut World<'_>, clone: Rid, number: usize) ->
     child
 }
 
-/// A resource that is in no configuration any more.
+/// Finds or creates the orphan for a resource that is no longer configured.
 pub(super) fn orphan(world: &mut World<'_>, history: &ResourceHistory, id: &Text) -> Rid {
     // The name may have become that of a clone or group since.
     let renamed = world.by_id.get(id).copied();
@@ -208,7 +207,7 @@ fn as_recorded(world: &mut World<'_>, history: &ResourceHistory, id: &Text) -> R
     resources::add(world, new, Instance::default())
 }
 
-/// Removed resources that lived inside another: found once all of a node's history is read.
+/// Links orphans to their containers, after all of a node's history has been read.
 pub(super) fn bind_containers(world: &mut World<'_>, state: &NodeState) {
     for history in &state.history {
         let Some(container) = &history.container else { continue };
@@ -222,14 +221,14 @@ pub(super) fn bind_containers(world: &mut World<'_>, state: &NodeState) {
         world.rscs[rid].container = Some(c);
         world.rscs[c].fillers.push(rid);
         if let Some(nid) = world.rscs[rid].serves {
-            // It led to a guest.
+            // The orphan was a guest's connection.
             world.nodes[nid].sort = NodeSort::Guest;
             world.nodes[nid].container = Some(c);
         }
     }
 }
 
-/// For anonymous clones it is the name that is known on a node, not the instance.
+/// Indexes the probed nodes of anonymous clones by resource name, because one probe covers all instances.
 pub(crate) fn known_names(world: &mut World<'_>) {
     for rid in world.rscs.ids() {
         if world.rscs[rid].anonymous

@@ -1,8 +1,8 @@
-//! Resources that wait for their node (`shutdown-lock`), until they are started there again.
+//! `shutdown-lock`: locks resources to a node until they start there again.
 
 use crate::model::{Chore, Rid, World};
 
-/// Ends the locks that have served, and makes those for nodes that are leaving.
+/// Releases obsolete locks and creates locks for nodes that are shutting down.
 pub(crate) fn renew(world: &mut World<'_>) {
     for rid in world.rscs.ids() {
         if !world.is_lockable(rid) {
@@ -24,7 +24,7 @@ pub(crate) fn renew(world: &mut World<'_>) {
     }
 }
 
-/// Locks a resource to its node, if that is leaving in good order.
+/// Locks a resource to its node if that node is shutting down gracefully.
 fn lock(world: &mut World<'_>, rid: Rid) {
     let rsc = &world.rscs[rid];
     let [nid] = rsc.running_on[..] else { return };

@@ -1,8 +1,7 @@
-//! Live migrations on record: complete, half done, failed.
+//! Interprets the records of complete, partial and failed live migrations.
 //!
-//! A migration leaves records on two nodes. Records of one node are ordered by their call
-//! numbers, those of two nodes by the time of their result, or, where that is missing or the
-//! same, by the number of the transition that ordered them.
+//! A migration leaves records on two nodes. Records of one node are ordered by call id. Records of different nodes are
+//! ordered by result time, or by transition number if the times are missing or equal.
 
 use rota_cib::constraint::Role;
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
@@ -10,7 +9,7 @@ use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 use super::reading::{Reading, active_role, status};
 use crate::model::{Condition, Nid, Rid, World};
 
-/// How the name of one of our DCs begins. Its term follows, always with as many digits.
+/// The prefix of a Rota DC's UUID in transition keys. A fixed-width term number follows.
 const TERM: &str = "00000000-0000-4000-8000-";
 
 pub(super) fn state_of<'a>(world: &World<'a>, nid: Nid) -> Option<&'a NodeState> {
@@ -18,13 +17,13 @@ pub(super) fn state_of<'a>(world: &World<'a>, nid: Nid) -> Option<&'a NodeState>
     world.cib.status.nodes.iter().find(|s| s.id == node.id || s.uname == node.name)
 }
 
-/// What a node knows of the resource.
+/// The resource's history on a node.
 fn history_on<'a>(world: &World<'a>, nid: Nid, rid: Rid) -> Option<&'a ResourceHistory> {
     let name = &world.rscs[rid].history_id;
     state_of(world, nid)?.history.iter().find(|h| h.id == *name)
 }
 
-/// The number of the transition that ordered an operation, and who led then.
+/// The transition number and DC UUID in an operation's transition key.
 fn transition(op: &OperationRecord) -> Option<(i64, &str)> {
     let key = op.transition_key.as_deref()?;
     let mut parts = key.splitn(4, ':');
@@ -40,7 +39,7 @@ fn after(op: &OperationRecord, other: &OperationRecord) -> bool {
         _ => {}
     }
     match (transition(op), transition(other)) {
-        // (A stop in the second in which a migration had failed was not believed of the next DC.)
+        // Compare terms too: a new DC may stop the resource in the second in which the migration failed.
         (Some((a, x)), Some((b, y))) if x.starts_with(TERM) && y.starts_with(TERM) => {
             (x, a) > (y, b)
         }
@@ -49,8 +48,8 @@ fn after(op: &OperationRecord, other: &OperationRecord) -> bool {
     }
 }
 
-/// Whether a record says more about where the resource is than an older migration: what brings,
-/// ends or moves it, and a monitor that did not find it.
+/// Whether a record supersedes an older migration: a start, stop or migration, or a monitor that found the resource
+/// stopped.
 fn tells(op: &OperationRecord) -> bool {
     match op.operation.as_str() {
         "monitor" => op.rc == 7,
@@ -59,7 +58,7 @@ fn tells(op: &OperationRecord) -> bool {
     }
 }
 
-/// The record of this migration's arrival.
+/// The `migrate_from` record of this migration.
 fn arrival<'a>(there: &'a ResourceHistory, op: &OperationRecord) -> Option<&'a OperationRecord> {
     there
         .operations
@@ -92,7 +91,7 @@ fn known(there: Option<&ResourceHistory>) -> bool {
         .is_some_and(|h| h.operations.iter().any(|o| o.op_status != status::PENDING && o.rc != 193))
 }
 
-/// A migration to another node succeeded here: where is the resource now?
+/// Determines where a resource is after a successful `migrate_to` on this node.
 pub(super) fn migrated_away(
     world: &mut World<'_>,
     nid: Nid,
@@ -115,7 +114,7 @@ pub(super) fn migrated_away(
         return;
     }
     let Some(&t) = world.node_by_name.get(target) else {
-        // That node was removed since, and whatever arrived there: it is started anew from here.
+        // The target node has since been removed, so recover the resource from the source.
         reading.role = Role::Started;
         world.rscs[rid].condition.add(Condition::Broken);
         return;
@@ -136,10 +135,10 @@ pub(super) fn migrated_away(
             world.add_running(rid, t);
             reading.role = Role::Started;
         }
-        // Nothing is known of the target yet: it will be asked.
+        // The state on the target is unknown and will be probed.
         None if !known && world.nodes[t].found.online => {
             reading.role = active_role(world, rid);
-            // Watched here meanwhile, it would be counted as dead.
+            // A monitor on the source would report a failure in the meantime.
             if world.asked.awaits_recovery() {
                 world.rscs[rid].condition.add(Condition::Broken);
             }
@@ -156,8 +155,8 @@ pub(super) fn migrated_away(
             reading.role = Role::Started;
         }
         Some(_) | None => {
-            // The target cannot have it, or has said since what it has without a word of an
-            // arrival: it is started anew, from here as far as is known.
+            // The target is offline or has newer state without a completed migration, so recover the resource from the
+            // source.
             reading.role = Role::Started;
             world.rscs[rid].condition.add(Condition::Broken);
         }

@@ -1,4 +1,4 @@
-//! Operation history becomes what runs where, what failed, what is unknown.
+//! Derives the location, role and failures of each resource from the operation history.
 
 mod failure;
 mod locate;
@@ -29,12 +29,12 @@ pub(crate) use self::tickets::apply as lose_tickets;
 use crate::model::{Chore, Limit, Nid, NodeSort, Rid, World};
 use crate::observed::Observed;
 
-/// Works through the status section.
+/// Unpacks the status section.
 pub(crate) fn unpack(world: &mut World<'_>) {
     let cib = world.cib;
     let mut done = vec![false; cib.status.nodes.len()];
     let mut searches = Searches::default();
-    // Histories of nodes that are there come first: instance numbers go by that.
+    // Read online nodes first, because the order determines instance numbers.
     loop {
         let mut progress = false;
         for (i, state) in cib.status.nodes.iter().enumerate() {
@@ -80,12 +80,11 @@ fn node_of(world: &World<'_>, state: &NodeState) -> Option<Nid> {
     world.node_by_id.get(&state.id).or_else(|| world.node_by_name.get(&state.uname)).copied()
 }
 
-/// Whether the history of a node may be read in the first passes: it is there, or what its
-/// connection and container do is known.
+/// Whether a node's history can be read yet: the node is online, or its connection and container are known to run.
 fn ready(world: &World<'_>, nid: Nid) -> bool {
     let node = &world.nodes[nid];
     match node.sort {
-        // What is fenced was where its history says: it is read with the others.
+        // The history of a node that is to be fenced still applies, so read it with the others.
         NodeSort::Member | NodeSort::Ping => {
             node.found.online || world.opts.fencing || world.opts.shutdown_lock
         }
@@ -98,7 +97,7 @@ fn ready(world: &World<'_>, nid: Nid) -> bool {
     }
 }
 
-/// Remote and guest nodes are as their connections are.
+/// Derives the state of remote and guest nodes from their connections.
 fn settle_remotes(world: &mut World<'_>) {
     for nid in world.nodes.ids() {
         settle_remote(world, nid);
@@ -117,19 +116,18 @@ fn settle_remote(world: &mut World<'_>, nid: Nid) {
         let hosts = rsc.running_on.clone();
         let maintained = (rsc.maintenance && !world.in_bundle(connection))
             || (role == Role::Started && !managed);
-        // It is kept with the state of the node, which without fencing is not read of one that is down.
+        // The flag is part of the node state, which is not read for an offline node if fencing is disabled.
         let maintained = maintained
             && (role == Role::Started || world.opts.fencing)
             && migrated::state_of(world, nid).is_some();
         let container_failed = container.is_some_and(|c| world.rscs[c].has_failed());
-        // A remote node that wants to leave has left when its connection is closed.
+        // A remote node's shutdown is completed by stopping its connection.
         if container.is_none() && role == Role::Started && world.nodes[nid].found.shutdown {
             place::limit(world, connection, Role::Stopped, Limit::NodeLeaves);
         }
         let node = &mut world.nodes[nid];
         node.found.online = role == Role::Started;
-        // Whoever took a connection out of the cluster's hands has the node, whether by the
-        // connection itself, up or not, or by the node that it is on.
+        // The node is in maintenance if its connection is, directly or through the connection's host.
         node.maintenance |= maintained;
         if role == Role::Started && next == Some(Role::Stopped) {
             node.found.shutdown = true;
@@ -177,7 +175,7 @@ fn node_history<'a>(
         };
         world.rscs[rid].records.push(world.records.len());
         world.records.push((rid, nid, history));
-        // Instances answer to the name under which their node knows them.
+        // An anonymous instance keeps the name that it has in its node's history.
         if world.rscs[rid].anonymous && (!history.id.contains(':') || active) {
             world.rscs[rid].history_id = history.id.clone();
         }
@@ -226,7 +224,7 @@ fn resource_history(
     if world.rscs[rid].meta.failure_timeout_s > 0 && failure::stays(world, rid, history) {
         world.rscs[rid].failures_stay = true;
     }
-    // What is open keeps failures on this node alone.
+    // Incomplete recovery prevents expiry on this node only.
     let stay = world.rscs[rid].failures_stay;
     let may_expire = world.rscs[rid].failure_timeout_s() > 0;
     world.rscs[rid].failures_stay |=
@@ -259,7 +257,7 @@ fn shutdown_lock(world: &mut World<'_>, nid: Nid, rid: Rid, lock: i64) {
     }
 }
 
-/// The configured primitive of a name, wherever it stands.
+/// Finds a configured primitive by id, at any nesting level.
 pub(crate) fn find_primitive<'c>(
     cib: &'c rota_cib::Cib,
     id: &str,
@@ -276,7 +274,7 @@ pub(crate) fn find_primitive<'c>(
     })
 }
 
-/// Remembers the names that histories record, so that the digests can be made again.
+/// Stores the recorded parameter name lists, which are needed to recompute the digests.
 fn remember_names(world: &mut World<'_>) {
     for (rid, _, history) in &world.records {
         for op in &history.operations {

@@ -1,4 +1,4 @@
-//! What a failure calls for.
+//! Determines the response to a failed operation (`on-fail`).
 
 use rota_cib::constraint::Role;
 use rota_cib::status::OperationRecord;
@@ -9,12 +9,11 @@ use super::reading::{OnFail, Reading, active_role, status};
 use crate::model::{Banned, Nid, Rid, Spared, World};
 use crate::values::get;
 
-/// What failures of an operation call for: what the configuration says, except where fencing would
-/// be for nothing.
+/// The configured response to a failure, except where fencing would be useless or would cost quorum.
 pub(crate) fn on_fail(world: &World<'_>, nid: Nid, rid: Rid, op: &OperationRecord) -> OnFail {
     match configured(world, rid, op) {
         OnFail::Fence if spared(world, nid, rid, op).is_some() => OnFail::Block,
-        // To wait for that would keep everything else from starting.
+        // Waiting for fencing that cannot happen would block all other starts.
         OnFail::Fence if is_needed(world, nid) && op.operation == "stop" => OnFail::Block,
         OnFail::Fence if is_needed(world, nid) => OnFail::Recover,
         other => other,
@@ -26,7 +25,7 @@ fn is_needed(world: &World<'_>, nid: Nid) -> bool {
     world.asked.needed.contains(world.nodes[nid].name.as_str())
 }
 
-/// Why a failed stop shall not cost the node its life, if that is so.
+/// The reason, if any, why a failed stop must not cause fencing.
 pub(super) fn spared(
     world: &World<'_>,
     nid: Nid,
@@ -46,15 +45,14 @@ pub(super) fn spared(
     }
 }
 
-/// Whether the system refused to execute the agent: a failure of the manager, which every other
-/// node would repeat, not of the service.
+/// Whether the system refused to execute the agent. This is a failure of the cluster manager rather than the service,
+/// and would recur on every node.
 ///
-/// Such a stop is recorded as that of a missing agent. Older versions recorded the system's own words,
-/// with the number (`os error 7`).
+/// Such a stop is recorded as "not installed". Older versions recorded the system's error text (`os error 7`).
 fn was_not_executed(op: &OperationRecord) -> bool {
     // ENOENT, E2BIG, EAGAIN, ENOMEM, EACCES, ENFILE, EMFILE, ETXTBSY
     const REFUSED: [u32; 8] = [2, 7, 11, 12, 13, 23, 24, 26];
-    // Also where a package was removed while its service ran.
+    // This includes a package that was removed while its service was running.
     if op.op_status == status::NOT_INSTALLED {
         return true;
     }
@@ -64,31 +62,31 @@ fn was_not_executed(op: &OperationRecord) -> bool {
         && number.and_then(|n| n.parse().ok()).is_some_and(|n: u32| REFUSED.contains(&n))
 }
 
-/// What the configuration says about failures of an operation.
+/// The configured `on-fail` of an operation, or its default.
 fn configured(world: &World<'_>, rid: Rid, op: &OperationRecord) -> OnFail {
     let task = op.operation.as_str();
     let conf = world.op_conf(rid, task, op.interval_ms);
     let configured = match conf {
         Some(conf) => get(&conf.options, "on-fail").cloned(),
-        // A default for all is no word about stops: what did not stop would be started elsewhere as well.
+        // A default of `ignore` does not apply to stops, or a resource that failed to stop would also start elsewhere.
         None => get(&world.op_defaults(rid, task, op.interval_ms), "on-fail")
             .cloned()
             .filter(|word| task != "stop" || !matches!(word.as_str(), "ignore" | "nothing")),
     };
-    // "Pacemaker Explained", "Operation Properties": where `demote` may be said.
+    // The operations that allow `on-fail=demote` ("Pacemaker Explained", "Operation Properties").
     let is_of_promoted = task == "promote"
         || task == "monitor"
             && op.interval_ms > 0
             && conf.is_some_and(|conf| conf.role == Some(Role::Promoted));
     let fencing = world.opts.fencing;
-    // What is not valid for an action is not heard: a service would stay dead for a word.
+    // Ignore values that are invalid for the action, so that a mistake does not leave a service down.
     let value = match configured.as_deref() {
         Some("block") => Some(OnFail::Block),
         Some("fence") if fencing => Some(OnFail::Fence),
         Some("fence") if task == "stop" => Some(OnFail::Block),
         Some("fence") => Some(OnFail::Stop),
         Some("standby") if task != "stop" => Some(OnFail::Standby),
-        // Another one would be promoted beside it.
+        // Ignoring a failed demote would allow a second promoted instance.
         Some("ignore" | "nothing") if task == "demote" && world.asked.awaits_recovery() => None,
         Some("ignore" | "nothing") => Some(OnFail::Ignore),
         Some("migrate" | "ban") => Some(OnFail::Ban),
@@ -100,21 +98,21 @@ fn configured(world: &World<'_>, rid: Rid, op: &OperationRecord) -> OnFail {
         Some("demote") if is_of_promoted => Some(OnFail::Demote),
         Some(_) | None => None,
     };
-    // A stop that fails must never be taken lightly.
+    // `on-fail=stop` cannot recover from a failed stop.
     if task == "stop" && value == Some(OnFail::Stop) {
         return if fencing { OnFail::Fence } else { OnFail::Block };
     }
     value.unwrap_or_else(|| by_default(world, rid, op))
 }
 
-/// What a failure calls for of which nothing is said.
+/// The response to a failure if `on-fail` is not set.
 fn by_default(world: &World<'_>, rid: Rid, op: &OperationRecord) -> OnFail {
     let (rsc, task) = (&world.rscs[rid], op.operation.as_str());
     let is_connection = rsc.serves.is_some() && world.conf(rid).is_some_and(|c| c.is_connection());
-    // A look for a connection loses none, and says nothing of a node that is known otherwise.
+    // A failed probe loses no connection, and says nothing about a node whose state is already known.
     let only_looked = op.is_probe() && rsc.serves.is_some_and(|nid| !world.nodes[nid].unseen);
     match task {
-        // What a bundle runs is started anew in the container that it has.
+        // A bundled resource restarts in its existing container.
         _ if world.is_inside_of_replica(rid) && task != "stop" => OnFail::Recover,
         _ if rsc.container.is_some() && !is_connection => OnFail::RestartContainer,
         "stop" if world.opts.fencing => OnFail::Fence,
@@ -139,7 +137,7 @@ pub(super) fn failure(
     let task = op.operation.as_str();
     reading.last_failure = Some((op.operation.clone(), op.interval_ms));
     let severity = weigh(world, op, reading);
-    // A probe that finds no agent, or no way to run it, finds nothing running.
+    // If the agent is missing or its parameters are invalid, the probe counts as finding nothing.
     let probe_found_nothing = op.is_probe() && matches!(rc, 2 | 5);
     note_failure(world, op, reading);
     match task {
@@ -153,7 +151,7 @@ pub(super) fn failure(
             } else if rc == 7 {
                 reading.role = Role::Stopped;
             } else if world.nodes[nid].maintenance || !world.rscs[rid].is_managed() {
-                // Elsewhere a stop follows. Here nobody ends what it may still be, and another one was promoted.
+                // No stop will follow, so treat the instance as promoted to prevent a second promotion.
                 reading.role = Role::Promoted;
             } else {
                 reading.role = Role::Unpromoted;
@@ -193,7 +191,7 @@ pub(super) fn note_failure(world: &mut World<'_>, op: &OperationRecord, reading:
     }
 }
 
-/// What a failure calls for; the gravest of them is kept.
+/// Returns the response to a failure, and keeps the most severe one in `reading`.
 pub(super) fn weigh(world: &World<'_>, op: &OperationRecord, reading: &mut Reading) -> OnFail {
     let (rid, nid) = (reading.rid, reading.nid);
     let mut severity = on_fail(world, nid, rid, op);

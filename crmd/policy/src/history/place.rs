@@ -1,11 +1,11 @@
-//! Everything of a history read: role, place and consequences.
+//! Applies the result of reading one history: role, location and failure response.
 
 use rota_cib::constraint::Role;
 
 use super::reading::{OnFail, Reading};
 use crate::model::{Banned, Condition, Control, Limit, Nid, NodeSort, Rid, World};
 
-/// Everything of the history read: role, place and consequences.
+/// Updates the resource and its node from a completed `Reading`.
 pub(super) fn place(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading, old_role: Role) {
     let managed = world.rscs[rid].is_managed();
     if reading.role > Role::Stopped && managed {
@@ -13,7 +13,7 @@ pub(super) fn place(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading
     }
     let role = if world.has_left(nid) { Role::Stopped } else { reading.role };
     let on_fail = in_force(world, nid, rid, reading, role);
-    // Another failure blocks it, before or after the demotion: nobody ends what it may still be.
+    // If another failure blocks the resource, no stop follows the failed demote and it may still be promoted.
     let is_left = on_fail == OnFail::Block && reading.demotion_failed && role > Role::Stopped;
     let role = if is_left && world.asked.awaits_recovery() { Role::Promoted } else { role };
     if let Some(next) = reading.fail_next {
@@ -39,8 +39,7 @@ pub(super) fn place(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading
     world.rscs[rid].role = old_role.max(role);
 }
 
-/// It is active on a node that is not there: the node must be proven off, or what a guest lives in
-/// started anew.
+/// Handles a resource that is active on an offline node by fencing the node or restarting the guest's container.
 fn lost(world: &mut World<'_>, nid: Nid, rid: Rid) {
     let node = &world.nodes[nid];
     if node.found.online || node.maintenance {
@@ -72,14 +71,14 @@ fn node_is_reachable_elsewhere(world: &World<'_>, nid: Nid) -> bool {
     node.sort == NodeSort::Remote && node.connection.is_some_and(|c| !world.rscs[c].has_failed())
 }
 
-/// What failures call for here and now.
+/// The failure response that applies given the node's state.
 fn in_force(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading, role: Role) -> OnFail {
     let mut on_fail = reading.on_fail;
     if world.asked.alone {
         on_fail = on_fail.min(OnFail::Recover);
     }
     if world.nodes[nid].found.unclean && role > Role::Stopped {
-        // Whatever failed there, it ends with the node, if that can be ended.
+        // Fencing recovers any failure on the node, provided that the node can be fenced.
         let stays = reading.hopeless && !world.can_fence(nid, &world.nodes[nid].found);
         on_fail = if stays { OnFail::Block } else { OnFail::Ignore };
     }
@@ -94,9 +93,8 @@ fn in_force(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading, role: 
     on_fail
 }
 
-/// What a failure makes of the resource itself: where it is active, and where it is not ("Failure Response"
-/// in Pacemaker Explained). What is not active has nothing to be stopped, save where the failure is about the
-/// node.
+/// The condition in which a failure leaves a resource ("Failure Response" in Pacemaker Explained). An inactive resource
+/// needs no stop unless the response affects its node.
 fn harm(on_fail: OnFail, role: Role) -> Condition {
     use Condition::{Broken, Failed, Well};
     let (active, inactive) = match on_fail {
@@ -108,7 +106,7 @@ fn harm(on_fail: OnFail, role: Role) -> Condition {
     if role > Role::Stopped { active } else { inactive }
 }
 
-/// What each kind of failure does beside that: to its role, its places and its node.
+/// Applies a failure response to the resource's condition, role, allowed nodes and current node.
 fn consequences(
     world: &mut World<'_>,
     nid: Nid,
@@ -141,9 +139,8 @@ fn consequences(
     }
 }
 
-/// Stopped, and not started elsewhere until somebody has cleaned up. Instances that nobody can tell
-/// apart are one resource: were only one of them kept from running, another would take its place on the
-/// same node, and be stopped for the same failure. (So does `crm_simulate`.)
+/// Keeps a resource stopped until a cleanup. An anonymous clone stops as a whole, as in `crm_simulate`: otherwise
+/// another instance would take the same node and be stopped for the same failure.
 fn stop_for_good(world: &mut World<'_>, rid: Rid) {
     limit(world, rid, Role::Stopped, Limit::Failure);
     let top = world.instance_top(rid);
@@ -154,7 +151,7 @@ fn stop_for_good(world: &mut World<'_>, rid: Rid) {
     }
 }
 
-/// The connection to a remote node is lost: whatever comes of it, that is settled by fencing.
+/// Fences a remote node whose connection was lost.
 fn reset_remote(world: &mut World<'_>, rid: Rid, role: Role, reading: &Reading) {
     if world.opts.fencing
         && let Some(served) = world.rscs[rid].serves
@@ -168,7 +165,7 @@ fn reset_remote(world: &mut World<'_>, rid: Rid, role: Role, reading: &Reading) 
     }
 }
 
-/// Where it should go because of failures; the stricter wins.
+/// Caps a resource's next role. The lowest cap wins.
 pub(super) fn limit(world: &mut World<'_>, rid: Rid, next: Role, why: Limit) {
     let rsc = &mut world.rscs[rid];
     if rsc.role_at_most().is_none_or(|known| next < known) {
@@ -176,7 +173,7 @@ pub(super) fn limit(world: &mut World<'_>, rid: Rid, next: Role, why: Limit) {
     }
 }
 
-/// Consequences that need all histories: containers, several active instances, maintenance.
+/// Applies `multiple-active`, which needs the histories of all nodes.
 pub(super) fn finish(world: &mut World<'_>) {
     for rid in world.rscs.ids() {
         if world.rscs[rid].running_on.len() > 1
@@ -196,7 +193,7 @@ pub(super) fn multiple_active(world: &mut World<'_>, rid: Rid) {
         }
         Multiple::Block => {
             world.rscs[rid].control.block();
-            // What belongs together waits together, where that is said of the whole.
+            // Block all members if the group itself has `multiple-active=block`.
             if let Some(parent) = world.rscs[rid].parent
                 && world.rscs[parent].is_group()
                 && world.rscs[parent].meta.multiple == Multiple::Block
@@ -211,7 +208,7 @@ pub(super) fn multiple_active(world: &mut World<'_>, rid: Rid) {
 }
 
 impl World<'_> {
-    /// Says that a resource is active on a node.
+    /// Records that a resource and its ancestors are active on a node.
     pub(crate) fn add_running(&mut self, rid: Rid, nid: Nid) {
         if self.rscs[rid].running_on.contains(&nid) {
             return;
@@ -231,7 +228,7 @@ impl World<'_> {
         }
     }
 
-    /// Keeps a resource off a node, whatever else is said.
+    /// Bans a resource from a node, regardless of constraints.
     pub(crate) fn ban(&mut self, rid: Rid, nid: Nid, why: Banned) {
         self.constraints.bans.push(crate::model::Ban { rid, nid, why });
     }

@@ -1,11 +1,11 @@
-//! What the lack of a quorum does to nodes.
+//! Fencing on loss of quorum.
 
 use crate::model::{NoQuorum, NodeSort, World};
 
-/// The whole partition, when it must not live without quorum.
+/// Fences all online members under `no-quorum-policy=fence`.
 ///
-/// A partition that never had quorum has taken nothing over, so it is left alone: Pacemaker's
-/// controller writes `no-quorum-panic` into the Cib when quorum was there and is lost.
+/// A partition that never had quorum has taken over nothing and is not fenced. Pacemaker's controller sets
+/// `no-quorum-panic` in the CIB when it loses quorum.
 pub(crate) fn quorum_policy(world: &mut World<'_>) {
     let had_quorum = world.cib.header.other.iter().any(|(name, value)| {
         name == "no-quorum-panic"

@@ -1,4 +1,4 @@
-//! What is known of one resource on one node while its records are gone through.
+//! The state of one resource on one node while its history is read.
 
 use rota_cib::Text;
 use rota_cib::constraint::Role;
@@ -18,7 +18,7 @@ pub(super) mod status {
     pub const NOT_INSTALLED: i32 = 7;
 }
 
-/// What a failure calls for; later ones outrank earlier ones.
+/// The response to a failure, in order of increasing severity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum OnFail {
     Ignore,
@@ -39,30 +39,30 @@ pub(super) struct Reading {
     pub rid: Rid,
     /// The node.
     pub nid: Nid,
-    /// What it is as far as the records were read.
+    /// The role according to the records read so far.
     pub role: Role,
-    /// The gravest failure that still counts.
+    /// The most severe response among the failures that still apply.
     pub on_fail: OnFail,
-    /// The operation that failed last, with its interval: a success of the same one forgives it.
+    /// The name and interval of the last failed operation. A later success of that operation clears the failure.
     pub last_failure: Option<(Text, u32)>,
-    /// The role that the failure leaves it.
+    /// The highest role that the failure allows.
     pub fail_next: Option<Role>,
     /// The last stop failed for a reason that another attempt will not cure.
     pub hopeless: bool,
     /// The last promotion failed, and nothing has succeeded since.
     pub promotion_failed: bool,
-    /// The last step was a demotion that failed: it counts as a replica only because a stop is to follow.
+    /// The last operation was a failed demote. The instance counts as unpromoted only because a stop will follow.
     pub demotion_failed: bool,
-    /// Its probe failed without telling a role, and nothing has told one since.
+    /// A probe failed without reporting a role, and no later operation has reported one.
     pub role_is_open: bool,
-    /// Why a failed stop blocks the resource rather than costing the node its life.
+    /// Why a failed stop blocks the resource instead of causing fencing.
     pub spared: Option<Spared>,
 }
 
 /// The expected exit code in a transition key.
 pub(super) fn target_rc(op: &OperationRecord) -> Option<i32> {
     let key = op.transition_key.as_ref().or(op.transition_magic.as_ref())?;
-    // By bytes: each record is asked this, and a search for a character takes longer to begin than to end.
+    // Split bytes: this runs for every record, and setting up a `char` search costs more than the scan.
     let key = key.as_bytes().rsplit(|byte| *byte == b';').next()?;
     let after_action_and_transition = key.split(|byte| *byte == b':').nth(2)?;
     std::str::from_utf8(after_action_and_transition).ok()?.parse().ok()

@@ -1,4 +1,4 @@
-//! Records one by one: what each says of role and failure.
+//! Interprets individual operation records.
 
 use rota_cib::constraint::Role;
 use rota_cib::status::{OperationRecord, ResourceHistory};
@@ -9,8 +9,7 @@ use super::on_fail::{failure, on_fail};
 use super::reading::{OnFail, Reading, active_role, status, target_rc};
 use crate::model::{Banned, Condition, Nid, Rid, World};
 
-/// Order of records: by call number; the pending one of no number is the newest, save when
-/// its time says otherwise.
+/// Orders records by call id. A pending record without one is the newest, unless its time is earlier.
 pub(crate) fn in_time(a: &OperationRecord, b: &OperationRecord) -> std::cmp::Ordering {
     if a.call_id == b.call_id {
         return match (a.last_rc_change, b.last_rc_change) {
@@ -25,7 +24,7 @@ pub(crate) fn in_time(a: &OperationRecord, b: &OperationRecord) -> std::cmp::Ord
     }
 }
 
-/// Where a record without call number stands relative to another.
+/// Orders a record without a call id relative to another.
 pub(super) fn pending_after(
     pending: &OperationRecord,
     other: &OperationRecord,
@@ -36,7 +35,7 @@ pub(super) fn pending_after(
     }
 }
 
-/// One record: what it says of role and failure.
+/// Updates `reading` with the role and failure in one record.
 pub(super) fn record(
     world: &mut World<'_>,
     nid: Nid,
@@ -60,7 +59,7 @@ pub(super) fn record(
     let wanted = target_rc(op);
     let rc = rota_cib::status::state_of_exit(op.rc);
     if world.has_left(nid) {
-        // The node left in good order: what it ran is gone with it.
+        // The node left gracefully, so its resources are stopped.
         return;
     }
     let (mut result, mut why_role) = (op.op_status, None);
@@ -69,7 +68,7 @@ pub(super) fn record(
     }
     let expired = failure_expired(world, nid, rid, op, result, rc);
     if expired {
-        // It says nothing of the node any more: if nothing else does, that is looked at again.
+        // An expired record no longer shows the state, so the resource may need another probe.
         if op.interval_ms > 0 {
             world.lapsed.insert((rid, nid, op.id.clone()));
         } else if leaves_the_role_open(op, history) && is_asked(world, nid) {
@@ -78,7 +77,7 @@ pub(super) fn record(
         }
         return;
     }
-    // A probe that did not come back leaves the state unknown.
+    // A probe with an unknown result leaves the state unknown.
     if !(probe && op.rc == 193) {
         known(world, nid, rid);
     }
@@ -93,25 +92,25 @@ pub(super) fn record(
         !tells_a_role && (reading.role_is_open || probe || crate::legacy::role_is_uncertain(op));
     conclude(world, op, reading, result, history);
     if crate::legacy::monitor_recovered(op) {
-        // As if the record of its next answer were still there.
+        // Replay the monitor's later success, whose record is gone.
         success(world, op, reading, op.expected_rc(), history);
     }
 }
 
-/// Whether a change of role was tried after all that is known, which is what watches have seen. (An old answer
-/// "unpromoted" was believed, and another one promoted.)
+/// Whether this is a role change and all other records are monitors. Their results may predate it, and trusting an old
+/// "unpromoted" would allow a second promotion.
 fn leaves_the_role_open(op: &OperationRecord, history: &ResourceHistory) -> bool {
     matches!(op.operation.as_str(), "promote" | "demote")
         && history.operations.iter().all(|one| one.interval_ms > 0 || one.call_id == op.call_id)
 }
 
-/// Whether a node is asked for what is not known there.
+/// Whether a node can be probed.
 fn is_asked(world: &World<'_>, nid: Nid) -> bool {
     let node = &world.nodes[nid];
     node.found.online && node.discovery && world.opts.startup_probes
 }
 
-/// What follows from a record that counts, `result` being its status.
+/// Applies an unexpired record whose effective status is `result`.
 fn conclude(
     world: &mut World<'_>,
     op: &OperationRecord,
@@ -121,7 +120,7 @@ fn conclude(
 ) {
     let (rid, nid) = (reading.rid, reading.nid);
     let (wanted, rc) = (target_rc(op), rota_cib::status::state_of_exit(op.rc));
-    // That the agent is missing cannot be ignored.
+    // A missing agent cannot be ignored.
     let ignored = result != status::DONE && op.op_status != status::NOT_INSTALLED && {
         let severity = on_fail(world, nid, rid, op);
         severity == OnFail::Ignore
@@ -157,30 +156,30 @@ pub(super) fn ban_for_error(world: &mut World<'_>, reading: &Reading, result: i3
     }
 }
 
-/// A record of what has not ended.
+/// Applies the record of a pending operation.
 fn under_way(world: &mut World<'_>, op: &OperationRecord, reading: &mut Reading) {
     let (rid, nid) = (reading.rid, reading.nid);
-    // What has been under way for longer than failures count is no news any more; the node
-    // is asked again, if it can be. What a DC shows of its orders has no time, and is news until it ends.
+    // A pending record expires like a failure if the node can be probed again. The DC's records of in-flight actions
+    // have no time and never expire.
     let may_be_old = op.last_rc_change.is_some() && is_asked(world, nid);
     if may_be_old && failure_expired(world, nid, rid, op, op.op_status, op.rc) {
         return;
     }
-    // Of what is under way only these say already what the state will be.
+    // Only these pending operations imply the resulting state.
     if matches!(op.operation.as_str(), "start" | "promote") {
         known(world, nid, rid);
     }
     pending(world, nid, rid, op, reading);
 }
 
-/// The state of the resource on this node is known.
+/// Marks the resource's state on this node as known.
 fn known(world: &mut World<'_>, nid: Nid, rid: Rid) {
     if !world.rscs[rid].known_on.contains(&nid) {
         world.rscs[rid].known_on.push(nid);
     }
 }
 
-/// Exit code against expectation: the status that counts, and a role if the code tells one.
+/// Compares the exit code with the expected one. Returns the effective status, and the role if the code implies one.
 pub(super) fn judge(
     world: &World<'_>,
     rid: Rid,
@@ -190,7 +189,7 @@ pub(super) fn judge(
 ) -> (i32, Option<Role>) {
     let task = op.operation.as_str();
     let probe = op.is_probe();
-    // Whoever manages it may have stopped it.
+    // An administrator may have stopped an unmanaged resource.
     let unmanaged = !world.rscs[rid].meta.managed || world.rscs[rid].maintenance;
     match rc {
         0 => {
@@ -204,7 +203,7 @@ pub(super) fn judge(
         }
         7 => {
             let looked = task == "monitor" || task == "start";
-            // Of a stop only 0 says that it is done ("Pacemaker Administration", "Actions").
+            // A stop succeeds only with exit code 0 ("Pacemaker Administration", "Actions").
             if probe || wanted == Some(7) || (unmanaged && looked) {
                 (status::DONE, Some(Role::Stopped))
             } else {
@@ -228,7 +227,7 @@ pub(super) fn judge(
                 _ => (status::ERROR_HARD, None),
             }
         }
-        // Any other code is an error, whoever expected it.
+        // Any other code is an error, even if it was expected.
         _ => (status::ERROR, None),
     }
 }
@@ -249,7 +248,7 @@ pub(super) fn pending(
         }
         "promote" => reading.role = Role::Promoted,
         "migrate_to" if world.nodes[nid].found.unclean => {
-            // The source died on the way; the target may or may not have it.
+            // The source was lost during the migration, so the state on the target is unknown.
             if let Some(target) = &op.migrate_target
                 && let Some(&t) = world.node_by_name.get(target)
             {
@@ -277,7 +276,7 @@ pub(super) fn pending(
     let record_pending = world
         .op_conf(rid, &op.operation, op.interval_ms)
         .is_none_or(|o| rota_cib::options::RECORD_PENDING.of(&o.options));
-    // Who is merely looked for is not busy: what is under way elsewhere is told and counts.
+    // A pending probe must not hide an operation that is pending on another node.
     if world.rscs[rid].pending_task.is_none() && record_pending && !op.is_probe() {
         world.rscs[rid].pending_task = Some((op.operation.clone(), nid));
     }
@@ -294,7 +293,7 @@ pub(super) fn success(
     let mut clears = false;
     reading.promotion_failed = false;
     if rc == 7 {
-        // Found not running, as it should be: whatever was done, that is the state.
+        // An expected "not running" determines the state, whatever the operation.
         reading.role = Role::Stopped;
         forgive(world, rid, reading);
         return;
@@ -329,7 +328,7 @@ pub(super) fn success(
             clears = true;
         }
         "demote" => {
-            // It ends a failure of the promoted role, not one of the resource itself.
+            // A demote recovers from a failure of the promoted role, but not of the resource itself.
             clears = reading.on_fail == OnFail::Demote || crate::legacy::follows_recovery(op);
             reading.role = Role::Unpromoted;
             world.rscs[rid].just_started = false;
@@ -345,22 +344,21 @@ pub(super) fn success(
             }
         }
     }
-    // What merely looks well again has not been started since.
+    // A successful monitor without a restart does not cancel fencing.
     let is_fenced_for_it = reading.on_fail == OnFail::Fence && op.operation == "monitor";
     if clears && !is_fenced_for_it {
         forgive(world, rid, reading);
     }
 }
 
-/// A success ends the consequences of failures before it, save those that need people or are
-/// about the node.
+/// Clears the response to earlier failures after a success, unless it needs a cleanup or affects the node.
 pub(super) fn forgive(world: &World<'_>, rid: Rid, reading: &mut Reading) {
     match reading.on_fail {
-        // With an interval between attempts the failure stands until that is over.
+        // With `reconnect_interval`, the failure applies until the interval has passed.
         OnFail::ResetRemote if super::on_fail::reconnect_s(world, rid) > 0 => {}
         OnFail::Fence if !world.asked.forgives() => {}
         OnFail::Stop | OnFail::Ban | OnFail::Standby => {}
-        // Its node was needed then, and would be fenced for what is well again.
+        // A node that was spared for quorum must not be fenced later for a failure that has been recovered.
         OnFail::Fence
         | OnFail::Ignore
         | OnFail::Demote

@@ -1,10 +1,10 @@
-//! What the loss of a ticket does to nodes, and to what runs. (To scores: `assign/tickets.rs`.)
+//! Fencing and freezing on ticket loss. For the effect on scores, see `assign/tickets.rs`.
 
 use rota_cib::constraint::{LossPolicy, Role};
 
 use crate::model::{Rid, TicketC, World};
 
-/// Fences and freezes for tickets that are gone.
+/// Applies `loss-policy=fence` and `loss-policy=freeze` for revoked tickets.
 pub(crate) fn apply(world: &mut World<'_>) {
     for need in world.constraints.tickets.clone() {
         if world.ticket(&need.ticket).granted {
@@ -21,11 +21,11 @@ fn lost(world: &mut World<'_>, rid: Rid, need: &TicketC) {
     match need.loss {
         _ if rsc.running_on.is_empty() => {}
         LossPolicy::Stop | LossPolicy::Demote => {}
-        // Where it is but unpromoted the ticket was of no use.
+        // An unpromoted instance did not need the ticket.
         LossPolicy::Fence if need.role == Some(Role::Promoted) && rsc.role != Role::Promoted => {}
         LossPolicy::Fence => {
             for nid in rsc.running_on.clone() {
-                // On a node that cannot be spared it is just stopped.
+                // On a node that quorum depends on, the resource is only stopped.
                 if !world.asked.needed.contains(&world.nodes[nid].name) {
                     world.fence(nid, "deadman ticket was lost");
                 }

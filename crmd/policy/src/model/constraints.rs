@@ -1,4 +1,4 @@
-//! Constraints in terms of the tables: sets, tags and templates are spelled out.
+//! Constraints by table index, with sets, tags and templates expanded.
 
 use rota_cib::Text;
 use rota_cib::constraint::{LossPolicy, OrderKind, Role};
@@ -9,26 +9,26 @@ use super::{Banned, Discover, Nid, Rid};
 /// All constraints.
 #[derive(Default)]
 pub(crate) struct Constraints {
-    /// What failures keep off which nodes.
+    /// Bans caused by failures.
     pub bans: Vec<Ban>,
     /// Location constraints.
     pub locations: Vec<LocationC>,
-    /// Colocations, the planner's own among them (members of groups, containers).
+    /// Colocations, including the implicit ones of group members and containers.
     pub colocations: Vec<Coloc>,
-    /// For each resource, the colocations in which it depends.
+    /// For each resource, the colocations in which it is the dependent.
     pub depends: FxHashMap<Rid, Vec<usize>>,
-    /// For each resource, the colocations in which others depend on it.
+    /// For each resource, the colocations in which it is the primary.
     pub dependents: FxHashMap<Rid, Vec<usize>>,
-    /// Orders, each with its opposite.
+    /// Orders, including the inverses of symmetrical ones.
     pub orders: Vec<OrderC>,
-    /// Sets of which one is enough for what comes after them.
+    /// Orders after sets with `require-all=false`.
     pub order_sets: Vec<AnyOf>,
-    /// Who needs which ticket.
+    /// Ticket constraints.
     pub tickets: Vec<TicketC>,
 }
 
 impl Constraints {
-    /// Adds a colocation; those without weight say nothing.
+    /// Adds a colocation, unless its score is zero.
     pub fn colocate(&mut self, coloc: Coloc) {
         if coloc.score != 0 {
             self.depends.entry(coloc.dependent).or_default().push(self.colocations.len());
@@ -38,29 +38,29 @@ impl Constraints {
     }
 }
 
-/// Never on this node, whatever else is said.
+/// A ban from a node that no constraint can override.
 #[derive(Clone, Debug)]
 pub(crate) struct Ban {
-    /// Who is kept off.
+    /// The banned resource.
     pub rid: Rid,
     /// The node.
     pub nid: Nid,
-    /// What for, for explanations.
+    /// The cause, for explanations.
     pub why: Banned,
 }
 
-/// A location constraint with its nodes found.
+/// A location constraint with its rules evaluated.
 #[derive(Clone, Debug)]
 pub(crate) struct LocationC {
     /// The constraint's id.
     pub id: Text,
-    /// Whom it is about.
+    /// The resource.
     pub rid: Rid,
-    /// The role that it is about; none: any.
+    /// The role that the constraint applies to; `None` means any.
     pub role: Option<Role>,
-    /// What it adds on each node that it speaks of.
+    /// The score on each matching node.
     pub nodes: Vec<(Nid, i32)>,
-    /// Whether the resource is looked for there.
+    /// `resource-discovery`.
     pub discover: Discover,
 }
 
@@ -69,32 +69,32 @@ pub(crate) struct LocationC {
 pub(crate) struct Coloc {
     /// The constraint's id.
     pub id: Text,
-    /// Who goes by where the other is.
+    /// The resource that follows the primary.
     pub dependent: Rid,
-    /// Who chooses first.
+    /// The resource that is placed first.
     pub primary: Rid,
-    /// How much they want to be together; below 0: apart.
+    /// The score; negative for anti-colocation.
     pub score: i32,
-    /// The role in which the dependent minds; none: any.
+    /// The dependent's role that the constraint applies to; `None` means any.
     pub dependent_role: Option<Role>,
-    /// The role of the primary that it minds about; none: any.
+    /// The primary's role that the constraint applies to; `None` means any.
     pub primary_role: Option<Role>,
     /// The node attribute that must be equal; the node itself by default.
     pub attribute: Option<Text>,
-    /// Whether the primary moves for the dependent's sake while it runs.
+    /// Whether the dependent's preferences can move an active primary.
     pub influence: bool,
-    /// What it means for the dependent that the primary cannot start, if they must be together.
+    /// The effect on the dependent if the primary of a mandatory colocation cannot start.
     pub holds_back: HoldsBack,
 }
 
-/// What a primary that cannot start keeps its dependent from.
+/// The effect of a primary's blocked start on its dependent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum HoldsBack {
-    /// From nothing: the colocation is about places only.
+    /// None: the colocation affects only placement.
     Nothing,
-    /// From starting; what runs goes on.
+    /// The dependent cannot start, but keeps running if it is active.
     Starts,
-    /// From running.
+    /// The dependent cannot run.
     All,
 }
 
@@ -103,50 +103,50 @@ pub(crate) enum HoldsBack {
 pub(crate) struct OrderC {
     /// The constraint's id.
     pub id: Text,
-    /// Whose action comes first.
+    /// The resource that acts first.
     pub first: Rid,
-    /// What it does.
+    /// The first action.
     pub first_action: &'static str,
-    /// Whose action comes after that.
+    /// The resource that acts second.
     pub then: Rid,
-    /// What that one does.
+    /// The second action.
     pub then_action: &'static str,
-    /// How strict it is.
+    /// Mandatory, optional or serializing.
     pub kind: OrderKind,
-    /// Whether the opposite order is implied elsewhere.
+    /// Whether the inverse order also applies.
     pub symmetrical: bool,
-    /// Whether this is the opposite of the order as written.
+    /// Whether this is the inverse of the configured order.
     pub inverse: bool,
-    /// For clones: whether all instances that will start must have.
+    /// For a clone, whether the order waits for all starting instances.
     pub require_all: bool,
-    /// How many instances of the first are enough (`clone-min`); 0: that is not what it goes by.
+    /// The `clone-min` of the first resource; 0 if it does not apply.
     pub least: usize,
 }
 
-/// An order in which one of several is enough.
+/// An order after a set with `require-all=false`.
 #[derive(Clone, Debug)]
 pub(crate) struct AnyOf {
     /// The id of the set.
     pub name: Text,
-    /// Of these one is enough.
+    /// The first actions, of which one is enough.
     pub first: Vec<(Rid, &'static str)>,
-    /// These come after it.
+    /// The actions that follow.
     pub then: Vec<(Rid, &'static str)>,
-    /// How strict it is.
+    /// Mandatory, optional or serializing.
     pub kind: OrderKind,
 }
 
-/// A resource's need of a ticket.
+/// A ticket constraint.
 #[derive(Clone, Debug)]
 pub(crate) struct TicketC {
     /// The constraint's id.
     pub id: Text,
     /// The ticket's name.
     pub ticket: Text,
-    /// Who needs it.
+    /// The resource that needs the ticket.
     pub rid: Rid,
     /// The role that needs it; none: any.
     pub role: Option<Role>,
-    /// What is done when it is lost.
+    /// `loss-policy`.
     pub loss: LossPolicy,
 }

@@ -1,4 +1,4 @@
-//! What is configured of a resource, shared by its instances.
+//! A resource's configuration, shared by its instances.
 
 use std::cell::OnceCell;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use rota_cib::resource::Operation;
 
 use crate::values::Pairs;
 
-/// What several active instances of a unique resource call for.
+/// The values of `multiple-active`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Multiple {
     StopStart,
@@ -33,31 +33,31 @@ pub(crate) enum Requires {
 pub(crate) struct Meta {
     /// All meta attributes by name, as they are inherited and defaulted.
     pub pairs: Pairs,
-    /// Who chooses its node first; the higher goes before the lower.
+    /// Resources with a higher priority are placed first.
     pub priority: i32,
-    /// The role that it is to have at most; none: whatever can be had.
+    /// The highest allowed role; `None` means no limit.
     pub target_role: Option<Role>,
-    /// Whether it may be touched at all (`is-managed`).
+    /// `is-managed`.
     pub managed: bool,
-    /// Whether people are at work on it: not touched, and not watched either.
+    /// Whether the resource is in maintenance: neither managed nor monitored.
     pub maintenance: bool,
-    /// How much it would rather stay where it is.
+    /// The score added on the current node.
     pub stickiness: i32,
-    /// How many failures keep it off a node; 0: none do.
+    /// The fail count that bans the resource from a node; 0 disables the ban.
     pub migration_threshold: i32,
-    /// After how many seconds a failure counts no more; 0: never.
+    /// Seconds until a failure expires; 0 means never.
     pub failure_timeout_s: i64,
-    /// What is done when it is active more than once.
+    /// `multiple-active`.
     pub multiple: Multiple,
-    /// Whether its agent can move it while it runs.
+    /// Whether the resource may live-migrate.
     pub allow_migrate: bool,
-    /// What must be so before it starts.
+    /// The precondition for starting.
     pub requires: Requires,
-    /// Whether those it depends on move for its sake.
+    /// The default `influence` of colocations in which it is the dependent.
     pub critical: bool,
-    /// Whether the health of nodes is no matter.
+    /// Whether node health is ignored.
     pub allow_unhealthy: bool,
-    /// Whether its history goes with it when it is stopped.
+    /// Whether its history is deleted after a stop.
     pub remove_after_stop: bool,
 }
 
@@ -65,22 +65,22 @@ pub(crate) struct Meta {
 pub(crate) struct PrimConf<'a> {
     /// `ocf`, `systemd`, `stonith` …
     pub class: Text,
-    /// Whose agent it is, where there are several of one name.
+    /// The OCF provider.
     pub provider: Option<Text>,
     /// The agent's name.
     pub agent: Text,
-    /// Sets of its own and of its template, then those of each parent. The scores of sets count within a
-    /// level only.
+    /// Parameter sets by level: the primitive's and its template's, then each ancestor's. Set scores apply within a
+    /// level.
     pub params: Vec<Vec<&'a NvSet>>,
-    /// How much of each capacity it takes.
+    /// Utilization attributes.
     pub utilization: Pairs,
     /// Configured operations, each with its defaults.
     pub ops: Vec<OpConf<'a>>,
     /// Parameters that are given by the cluster itself (bundles, connections).
     pub fixed_params: Pairs,
-    /// Whether rules give it other parameters on other nodes, so that none may be kept.
+    /// Whether rules make the parameters depend on the node, which prevents caching.
     pub params_by_node: bool,
-    /// Its parameters, where they are the same everywhere.
+    /// The cache for node-independent parameters.
     pub everywhere: Everywhere,
 }
 
@@ -100,26 +100,25 @@ impl PrimConf<'_> {
 pub(crate) struct OpConf<'a> {
     /// `start`, `monitor` …
     pub name: Text,
-    /// How often it is repeated; 0: it is not.
+    /// The interval; 0 for a non-recurring operation.
     pub interval_ms: u32,
-    /// The role in which it is repeated; none: whenever that is not said to be another one's.
+    /// The role in which the operation recurs; `None` means any active role except Promoted.
     pub role: Option<Role>,
-    /// Whether it is carried out at all.
+    /// Whether the operation is enabled.
     pub enabled: bool,
     /// Options of the operation: attributes, meta sets, op_defaults.
     pub options: Pairs,
-    /// The element that it was read from; none for what every resource has.
+    /// The configured element; `None` for an implicit operation.
     pub source: Option<&'a Operation>,
     /// Another operation has the same name and interval.
     pub ambiguous: bool,
 }
 
-/// Parameters that are the same on all nodes, worked out when they are first asked for: each node is asked
-/// for each resource.
+/// Lazily cached node-independent parameters. Probing needs them for every resource on every node.
 #[derive(Default)]
 pub(crate) struct Everywhere {
     /// Names and values.
     pub params: OnceCell<Arc<Pairs>>,
-    /// Their digest, which is that of each operation that is done once and has none of its own.
+    /// Their digest, shared by all non-recurring operations without parameters of their own.
     pub digest: OnceCell<Text>,
 }

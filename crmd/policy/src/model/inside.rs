@@ -1,4 +1,4 @@
-//! What is inside of what.
+//! Queries about bundles and their replicas.
 
 use crate::model::{Nid, Rid, World};
 
@@ -14,18 +14,18 @@ impl World<'_> {
         false
     }
 
-    /// Whether a resource is what a bundle runs in one of its containers.
+    /// Whether a resource runs inside a bundle's container.
     pub(crate) fn is_inside_of_replica(&self, rid: Rid) -> bool {
         let rsc = &self.rscs[rid];
         rsc.container.is_some() && rsc.serves.is_none() && self.in_bundle(rid)
     }
 
-    /// Whether a node is what runs inside of a bundle's replica.
+    /// Whether a node is the guest node of a bundle replica.
     pub(crate) fn is_replica(&self, nid: Nid) -> bool {
         self.nodes[nid].connection.is_some_and(|connection| self.in_bundle(connection))
     }
 
-    /// The instance of a bundle's inner clone that belongs to the replica which is this node.
+    /// The bundled instance that belongs to this replica node.
     pub(crate) fn replica_child(&self, clone: Rid, nid: Nid) -> Option<Rid> {
         let bundle = self.rscs[self.rscs[clone].parent?].bundle_conf()?;
         bundle.replicas.iter().find(|r| r.node == Some(nid)).and_then(|r| r.child)

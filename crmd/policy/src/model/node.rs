@@ -8,42 +8,42 @@ use rustc_hash::FxHashMap;
 use super::Rid;
 use crate::score::INF;
 
-/// What a node is.
+/// The type of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NodeSort {
     /// A full member.
     Member,
     /// Runs resources through a connection that is a resource itself.
     Remote,
-    /// The same, inside a resource (virtual machine, container).
+    /// A remote node inside a resource (virtual machine or container).
     Guest,
     /// Votes only.
     Ping,
 }
 
-/// Whether a node can be counted on. For remote and guest nodes that changes with the place that
-/// their connections get, so each stage has its own.
+/// A node's availability. For remote and guest nodes it depends on the placement of the connection, so each stage has a
+/// copy.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Presence {
-    /// Whether it is there and can be told something.
+    /// Whether the node is reachable.
     pub online: bool,
-    /// Whether it must be proven off before anything of it is taken over.
+    /// Whether the node must be fenced before its resources are recovered.
     pub unclean: bool,
     /// Why it is to be fenced; the first reason counts.
     pub fence_reason: Option<String>,
-    /// Whether it wants to leave.
+    /// Whether the node is shutting down.
     pub shutdown: bool,
-    /// It ends with what it lives in, or with its connection, rather than by a fence device.
+    /// Whether a remote or guest node is being reset through its container or connection.
     pub remote_reset: bool,
 }
 
 impl Presence {
-    /// Whether it is there, and is not to be fenced.
+    /// Whether the node is online and clean.
     pub fn is_sound(&self) -> bool {
         self.online && !self.unclean
     }
 
-    /// It is to be fenced; the first reason is kept.
+    /// Marks the node for fencing. The first reason is kept.
     pub fn condemn(&mut self, reason: &str) {
         self.fence_reason.get_or_insert_with(|| reason.into());
         self.unclean = true;
@@ -53,47 +53,47 @@ impl Presence {
 /// A node.
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
-    /// Its id, by which its state is found.
+    /// The id used in the status section.
     pub id: Text,
-    /// Its name, by which constraints speak of it.
+    /// The name used in constraints.
     pub name: Text,
     /// What kind of node it is.
     pub sort: NodeSort,
-    /// Whether it can be counted on, as things are. (What the plan makes of that is in `Assignment`.)
+    /// The current availability. `Assignment` has the availability after placement.
     pub found: Presence,
-    /// It has joined the members but not yet the cluster: nothing can be asked there.
+    /// The node is in the membership but has not finished joining, so no action can run there.
     pub pending: bool,
-    /// Fenced although nothing is known of it (start-up fencing).
+    /// Nothing is known about the node, which makes it subject to startup fencing.
     pub unseen: bool,
-    /// Whether it shall run nothing.
+    /// Whether the node is in standby.
     pub standby: bool,
-    /// Whether that is because something failed there (`on-fail=standby`), not because people said so.
+    /// Whether `on-fail=standby` caused the standby.
     pub standby_by_failure: bool,
-    /// Whether people are at work on it: nothing there is touched.
+    /// Whether the node is in maintenance.
     pub maintenance: bool,
-    /// Since when it has wanted to, in seconds since 1970.
+    /// When the shutdown was requested, in Unix time.
     pub shutdown_at: Option<i64>,
-    /// Whether it was a member that had not said goodbye.
+    /// Whether the node was a member and has not shut down gracefully.
     pub expected_up: bool,
     /// Node attributes, permanent and transient.
     pub attributes: FxHashMap<Text, Text>,
-    /// Same, of the status only (transient).
+    /// Only the transient attributes.
     pub transient: FxHashMap<Text, Text>,
-    /// What it has room for, by name.
+    /// Utilization attributes.
     pub capacity: Vec<(Text, i64)>,
     /// Added to every score on this node.
     pub base_score: i32,
     /// What its health adds to every score.
     pub health: i32,
-    /// Whether probes are wanted here.
+    /// Whether probes are enabled on this node.
     pub discovery: bool,
     /// It only votes, and is not probed.
     pub is_witness: bool,
     /// The connection of a remote or guest node.
     pub connection: Option<Rid>,
-    /// The resource that a guest lives in.
+    /// The container resource of a guest node.
     pub container: Option<Rid>,
-    /// Made by a bundle and named in no list of nodes.
+    /// Whether a bundle defines the node implicitly.
     pub from_bundle: bool,
     /// A remote or guest node of a Rota cluster; see [`NodeState::is_enrolled_remote`].
     pub is_enrolled: bool,
@@ -128,7 +128,7 @@ impl Node {
     }
 }
 
-/// Where probes of a resource go.
+/// The values of `resource-discovery`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub(crate) enum Discover {
     #[default]
@@ -140,12 +140,11 @@ pub(crate) enum Discover {
 /// A node as candidate for a resource.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Cand {
-    /// How welcome the node is; minus infinity: never.
+    /// The score; -INFINITY is a ban.
     pub score: i32,
-    /// Whether it is in question at all. (What is not configured for a node in an asymmetric cluster is
-    /// not.)
+    /// Whether the node is a candidate. In an opt-in cluster, this takes a location constraint.
     pub present: bool,
-    /// Whether the resource is looked for there.
+    /// Whether the resource is probed there.
     pub discover: Discover,
 }
 

@@ -17,14 +17,14 @@ pub(crate) struct Call<'n> {
     pub nid: Option<Nid>,
     /// `start`, `monitor` …
     pub name: &'n str,
-    /// How often it is repeated; 0: it is not.
+    /// The interval; 0 for a non-recurring operation.
     pub interval_ms: u32,
-    /// Of the connection to a bundle's replica: the host of that, where it is asked to go by name.
+    /// For a replica's connection, the container's host, which replaces `addr=#uname`.
     pub host: Option<Nid>,
 }
 
 impl<'a> World<'a> {
-    /// An operation as it would be called with everything where it is now.
+    /// Describes an operation under the current placement.
     pub(crate) fn call<'n>(
         &self,
         rid: Rid,
@@ -68,7 +68,7 @@ impl<'a> World<'a> {
         conf.ops.iter().find(|op| op.name == name && op.interval_ms == interval_ms)
     }
 
-    /// What the defaults say of an operation that is not configured.
+    /// The `op_defaults` that apply to an unconfigured operation.
     pub(crate) fn op_defaults(&self, rid: Rid, name: &str, interval_ms: u32) -> Pairs {
         let mut options = Pairs::new();
         let Some(conf) = self.conf(rid) else { return options };
@@ -109,8 +109,7 @@ impl<'a> World<'a> {
         whole_millis(timeout).min(u64::from(u32::MAX)) as u32
     }
 
-    /// The parameters an operation is run with: the resource's, the operation's own, and for
-    /// a recurring one its timeout.
+    /// The parameters of an operation: the resource's, overridden by the operation's own.
     pub(crate) fn op_params(&self, call: Call<'_>) -> Arc<Pairs> {
         let Call { rid, nid, name, interval_ms, host } = call;
         let mut params = self.params(rid, nid);

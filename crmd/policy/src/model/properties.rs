@@ -32,16 +32,16 @@ impl NoQuorum {
     }
 }
 
-/// How capacity counts.
+/// The values of `placement-strategy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Placement {
-    /// Not at all.
+    /// Ignore capacity.
     Default,
-    /// As a limit.
+    /// Respect capacity.
     Utilization,
-    /// As a limit, and as few nodes as possible.
+    /// Respect capacity and use as few nodes as possible.
     Minimal,
-    /// As a limit, and evenly.
+    /// Respect capacity and spread the load evenly.
     Balanced,
 }
 
@@ -56,10 +56,10 @@ impl Placement {
     }
 }
 
-/// What node health means.
+/// The values of `node-health-strategy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Health {
-    /// Nothing.
+    /// Ignore node health.
     None,
     /// Red nodes run nothing.
     MigrateOnRed,
@@ -88,59 +88,59 @@ impl Health {
 pub(crate) struct Properties {
     /// What is done without quorum.
     pub no_quorum: NoQuorum,
-    /// Whether lost nodes are fenced; else silence is taken for death.
+    /// Whether lost nodes are fenced. Otherwise they are assumed to be down.
     pub fencing: bool,
-    /// Whether nodes end themselves by a watchdog.
+    /// Whether nodes self-fence with a watchdog.
     pub watchdog: bool,
-    /// Whether time may prove a node off (`stonith-watchdog-timeout`); a living cluster sets no `have-watchdog`.
+    /// Whether `stonith-watchdog-timeout` is set. A live cluster does not set `have-watchdog`.
     pub waits_for_watchdogs: bool,
-    /// Whether they stay off.
+    /// Whether fencing powers off instead of rebooting.
     pub fencing_action_off: bool,
-    /// How long a fencing may take.
+    /// The fencing timeout.
     pub fencing_timeout_ms: u32,
-    /// Whether nodes that nobody has seen yet are fenced.
+    /// Whether unseen nodes are fenced.
     pub startup_fencing: bool,
-    /// Whether resources may run where no constraint speaks of them.
+    /// Whether resources may run on any node by default.
     pub symmetric: bool,
-    /// Whether everything is left alone.
+    /// Whether the cluster is in maintenance mode.
     pub maintenance: bool,
-    /// Whether resources are looked for before they start.
+    /// Whether resources are probed before they start.
     pub startup_probes: bool,
-    /// Whether what is configured no more is stopped.
+    /// Whether removed resources are stopped.
     pub stop_orphans: bool,
-    /// Whether what watched it is ended.
+    /// Whether removed recurring operations are cancelled.
     pub stop_orphan_actions: bool,
-    /// Whether histories go when resources stop.
+    /// Whether a resource's history is deleted after it stops.
     pub remove_after_stop: bool,
     /// Whether one failed start keeps a resource off a node.
     pub start_failure_fatal: bool,
-    /// Whether everything shall be stopped.
+    /// `stop-all-resources`.
     pub stop_all: bool,
-    /// How capacity counts.
+    /// `placement-strategy`.
     pub placement: Placement,
-    /// What the health of nodes means.
+    /// `node-health-strategy`.
     pub health: Health,
-    /// What it adds on every node.
+    /// The base health score of every node.
     pub health_base: i32,
-    /// What a green attribute adds.
+    /// The score of a green health attribute.
     pub health_green: i32,
-    /// What a yellow attribute adds.
+    /// The score of a yellow health attribute.
     pub health_yellow: i32,
-    /// What a red attribute adds.
+    /// The score of a red health attribute.
     pub health_red: i32,
-    /// Whether resources wait for a node that was shut down in good order.
+    /// Whether resources stay locked to a node that shut down gracefully.
     pub shutdown_lock: bool,
-    /// How long they do; 0: for ever.
+    /// The lifetime of a shutdown lock; 0 means unlimited.
     pub shutdown_lock_limit_ms: u64,
-    /// How many actions may be under way at once; 0: any number.
+    /// The maximum number of concurrent actions; 0 means unlimited.
     pub batch_limit: u32,
-    /// How many migrations a node may have under way; none: any number.
+    /// The maximum number of concurrent migrations per node; `None` means unlimited.
     pub migration_limit: Option<u32>,
     /// How long messages may take on top of each timeout.
     pub cluster_delay_ms: u32,
-    /// What resources get that say nothing themselves (an old option).
+    /// The obsolete `default-resource-stickiness`.
     pub default_stickiness: Option<i32>,
-    /// Whether resources are managed that say nothing themselves (an old option).
+    /// The obsolete `is-managed-default`.
     pub managed_default: bool,
     /// After how many seconds a node that does not finish joining is fenced; 0: never.
     pub node_pending_timeout_s: i64,
@@ -150,7 +150,7 @@ pub(crate) struct Properties {
     pub concurrent_fencing: bool,
     /// Seconds by which fencing of the more important side waits.
     pub priority_fencing_delay_s: u32,
-    /// Some device lets nodes in (`provides=unfencing`): by default everything waits for that.
+    /// Whether a device has `provides=unfencing`, which makes `requires=unfencing` the default.
     pub unfencing: bool,
 }
 
@@ -160,7 +160,7 @@ impl Properties {
         let given = &values.properties(cib);
         let fencing = options::FENCING_ENABLED.of(given);
         let short = |length| u32::try_from(whole_millis(length)).unwrap_or(u32::MAX);
-        // What no table has: options of other versions, which documents may bring along.
+        // Options of other Pacemaker versions, which imported CIBs may contain.
         let foreign = |name: &str| get(given, name).map(Text::as_str);
         Self {
             no_quorum: NoQuorum::read(options::NO_QUORUM_POLICY.of(given), fencing),
@@ -190,7 +190,7 @@ impl Properties {
             shutdown_lock: options::SHUTDOWN_LOCK.of(given),
             shutdown_lock_limit_ms: whole_millis(options::SHUTDOWN_LOCK_LIMIT.of(given)),
             batch_limit: options::BATCH_LIMIT.of(given).max(0) as u32,
-            // With none at all a node could never be emptied.
+            // Treat 0 as unlimited, or a node could never be evacuated.
             migration_limit: u32::try_from(options::MIGRATION_LIMIT.of(given))
                 .ok()
                 .filter(|n| *n > 0),

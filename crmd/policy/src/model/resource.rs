@@ -1,4 +1,4 @@
-//! Resources and instances, as they are.
+//! The current state of resources and instances.
 
 use std::sync::Arc;
 
@@ -22,11 +22,11 @@ pub(crate) struct CloneConf {
     pub promotable: bool,
     /// Whether instances differ from each other, so that each is known by its number.
     pub unique: bool,
-    /// Whether they were to differ, also where their agents cannot do that.
+    /// Whether `globally-unique` was requested, even if the agent class does not support it.
     pub wants_unique: bool,
     /// Whether instances start one after the other.
     pub ordered: bool,
-    /// Whether an instance waits only for its neighbour on the same node.
+    /// Whether an instance depends only on the other clone's instance on the same node.
     pub interleave: bool,
     /// How many instances are enough for what is ordered after the clone; 0: all that can start.
     pub min: usize,
@@ -35,24 +35,24 @@ pub(crate) struct CloneConf {
 /// A replica of a bundle.
 #[derive(Clone, Debug)]
 pub(crate) struct Replica {
-    /// What everything else of it is inside of.
+    /// The container resource.
     pub container: Rid,
-    /// Its address.
+    /// The IP address resource.
     pub ip: Option<Rid>,
     /// The connection into the container.
     pub remote: Option<Rid>,
     /// The instance of the bundle's resource inside.
     pub child: Option<Rid>,
-    /// The guest node that the container is.
+    /// The container's guest node.
     pub node: Option<Nid>,
-    /// The address, in figures.
+    /// The IP address.
     pub ipaddr: Option<Text>,
 }
 
 /// Options of a bundle.
 #[derive(Clone, Debug)]
 pub(crate) struct BundleConf {
-    /// Each container with what belongs to it.
+    /// The replicas.
     pub replicas: Vec<Replica>,
     /// How many replicas one node may have.
     pub per_host: usize,
@@ -62,11 +62,11 @@ pub(crate) struct BundleConf {
     pub promoted_max: usize,
     /// The clone of the resource inside.
     pub clone: Option<Rid>,
-    /// The image that containers are made of.
+    /// The container image.
     pub image: Text,
 }
 
-/// What a resource is made of.
+/// The type of a resource.
 #[derive(Clone, Debug)]
 pub(crate) enum Kind {
     Primitive,
@@ -84,73 +84,73 @@ pub(crate) struct Rsc {
     pub conf_id: Text,
     /// Name in histories.
     pub history_id: Text,
-    /// What it is made of.
+    /// The resource type.
     pub kind: Kind,
     /// The group, clone or bundle that it is part of.
     pub parent: Option<Rid>,
-    /// What it is made of: members or instances.
+    /// Its members or instances.
     pub children: Vec<Rid>,
     /// Its definition in `World::prims`, if it is a primitive.
     pub prim: Option<usize>,
     /// Its meta attributes.
     pub meta: Arc<Meta>,
-    /// Whether anything may be done to it, as things stand; `meta.managed` is only what was configured.
+    /// Whether the resource is effectively managed. `meta.managed` is only the configured value.
     pub control: Control,
-    /// Whether people are at work on it.
+    /// Whether the resource is in maintenance.
     pub maintenance: bool,
     /// Instance of an anonymous clone (or within one).
     pub anonymous: bool,
     /// Instance of a clone with `globally-unique` (or within one).
     pub unique: bool,
-    /// Whether its instances are told of what happens to each other.
+    /// Whether clone notifications are enabled.
     pub notify: bool,
     /// Whether it can be promoted.
     pub promotable: bool,
-    /// Whether it is configured no more, or is an instance too many.
+    /// Whether the resource is no longer configured, or is an instance beyond `clone-max`.
     pub orphan: bool,
-    /// What its history says of its health.
+    /// Its health according to the history.
     pub condition: Condition,
     /// Whether a failure of it was ignored because `on-fail` says so.
     pub failure_ignored: bool,
-    /// Why a probe could not tell anything.
+    /// Why a probe could not determine the state.
     pub probe_error: Option<&'static str>,
-    /// Whether a start is under way: it is not asked for a second time.
+    /// Whether a start is pending, so that no second one is needed.
     pub start_pending: bool,
-    /// Where its failures call for a stop.
+    /// The nodes on which a failure requires a stop.
     pub stops_for_failure: Vec<Nid>,
-    /// Its last promotion failed: it is not promoted again before it was well in the other role.
+    /// The last promotion failed. It is not retried until another operation has succeeded.
     pub promotion_failed: bool,
-    /// It is active, and nobody knows in which role: its probe failed, or its record says so.
+    /// The instance is active in an unknown role, for example after a failed probe.
     pub role_is_open: bool,
     /// Its role is known from the record of a start only (promotable).
     pub just_started: bool,
     /// Its highest role anywhere.
     pub role: Role,
-    /// The highest role that its history leaves it, and why; none: any.
+    /// The highest role that its history allows, and why; `None` means no limit.
     pub limit: Option<(Role, Limit)>,
     /// Where it is active.
     pub running_on: Vec<Nid>,
-    /// Nodes where it was found while it was not managed: there it stays, whatever else is said.
+    /// The nodes on which it was found while unmanaged. It stays there regardless of constraints.
     pub held_on: Vec<Nid>,
-    /// Nodes whose state of it is known.
+    /// The nodes on which its state is known.
     pub known_on: Vec<Nid>,
-    /// Where its histories stand in `World::records`, so that nobody goes through all of those.
+    /// The indices of its histories in `World::records`, to avoid scanning them all.
     pub records: Vec<usize>,
     /// Nodes that it has migrated away from, and on which it has yet to be stopped.
     pub dangling: Vec<Nid>,
-    /// Where a migration that is half done came from.
+    /// The source of a partial migration.
     pub migration_source: Option<Nid>,
-    /// Where it is going.
+    /// The target of a partial migration.
     pub migration_target: Option<Nid>,
-    /// What is under way, and where.
+    /// The pending operation and its node.
     pub pending_task: Option<(Text, Nid)>,
-    /// The node that it waits for (`shutdown-lock`).
+    /// The node that it is locked to (`shutdown-lock`).
     pub lock_node: Option<Nid>,
-    /// The nodes that are in question before any constraint has spoken.
+    /// The candidate nodes before constraints are applied.
     pub candidates: Scores,
-    /// Of a connection to a remote node: seconds after which it is tried again.
+    /// The `reconnect_interval` of a remote connection, in seconds.
     pub reconnect_s: i64,
-    /// A failure that blocks stands until people have looked: none of them expires.
+    /// Whether failures never expire, because a blocking failure awaits a cleanup.
     pub failures_stay: bool,
     /// Fail counts: node, count, last failure.
     pub fail_counts: Vec<(Nid, FailCount)>,
@@ -158,7 +158,7 @@ pub(crate) struct Rsc {
     pub container: Option<Rid>,
     /// Resources that live inside this one.
     pub fillers: Vec<Rid>,
-    /// Node name of the guest or remote node that this connection serves.
+    /// The guest or remote node that this connection serves.
     pub serves: Option<Nid>,
 }
 
@@ -167,7 +167,7 @@ pub(crate) struct Rsc {
 pub(crate) struct FailCount {
     /// How many failures there were.
     pub count: i32,
-    /// When the last of them was, in seconds since 1970; 0: nobody knows.
+    /// The Unix time of the last failure; 0 if unknown.
     pub last_failure: i64,
     /// Whether a promotion is among them.
     pub of_promotion: bool,
@@ -198,7 +198,7 @@ impl Rsc {
             Kind::Primitive | Kind::Group { .. } | Kind::Clone(_) => None,
         }
     }
-    /// After how many seconds failures count no more; 0 is never.
+    /// Seconds until failures expire; 0 means never.
     pub fn failure_timeout_s(&self) -> i64 {
         match (self.failures_stay, self.meta.failure_timeout_s) {
             (true, _) => 0,
@@ -206,23 +206,23 @@ impl Rsc {
             (false, timeout) => timeout,
         }
     }
-    /// The highest role that its history leaves it; none: any.
+    /// The highest role that its history allows; `None` means no limit.
     pub fn role_at_most(&self) -> Option<Role> {
         self.limit.map(|(role, _)| role)
     }
-    /// Whether anything may be done to it.
+    /// Whether the resource is neither unmanaged nor blocked.
     pub fn is_managed(&self) -> bool {
         self.control == Control::Managed
     }
-    /// Whether nothing is done about it until somebody has cleaned up.
+    /// Whether the resource is blocked until a cleanup.
     pub fn is_blocked(&self) -> bool {
         matches!(self.control, Control::Blocked(_))
     }
-    /// Whether a failure of it counts.
+    /// Whether the resource has an unrecovered failure.
     pub fn has_failed(&self) -> bool {
         matches!(self.condition, Condition::Failed | Condition::Broken)
     }
-    /// Whether it must be down before it is anywhere.
+    /// Whether the resource must stop before it starts anywhere.
     pub fn must_stop(&self) -> bool {
         matches!(self.condition, Condition::Doomed | Condition::Broken)
     }

@@ -5,10 +5,10 @@ use std::rc::Rc;
 
 use super::{Cand, Nid, Table};
 
-/// What each node is worth to a resource.
+/// A resource's score on each node.
 ///
-/// The instances of a clone usually differ only on the node that each runs on. They therefore share
-/// one table, or a clone on thousands of nodes would need millions of scores.
+/// The instances of a clone usually differ only on the node that each runs on. They therefore share one table, or a
+/// clone on thousands of nodes would need millions of scores.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Scores {
     shared: Rc<Table<Nid, Cand>>,
@@ -32,7 +32,7 @@ impl Scores {
         self.ids().map(|nid| &self[nid])
     }
 
-    /// All scores, to be changed. Copies the table if it is shared.
+    /// Mutable access to all scores. Copies the table if it is shared.
     pub fn all_mut(&mut self) -> &mut Table<Nid, Cand> {
         let table = Rc::make_mut(&mut self.shared);
         if let Some((nid, cand)) = self.own.take() {
@@ -41,7 +41,7 @@ impl Scores {
         table
     }
 
-    /// The part that it may share with others.
+    /// The shared table without the override.
     pub fn common(&self) -> Self {
         Self { shared: Rc::clone(&self.shared), own: None }
     }

@@ -1,15 +1,13 @@
-//! Numbers of nodes and resources, and the tables that they are numbers in.
-//!
-//! Each kind of number has a type of its own: a node's cannot be looked up among resources.
+//! Tables with typed indices, so that a node index cannot be used to look up a resource.
 
 use std::marker::PhantomData;
 use std::ops::{Index, IndexMut};
 
-/// The number of a row in a [`Table`].
+/// The index of a row in a [`Table`].
 pub(crate) trait Id: Copy {
-    /// The number of the row at this place.
+    /// Wraps a position.
     fn at(place: usize) -> Self;
-    /// The place of its row.
+    /// The position of the row.
     fn place(self) -> usize;
 }
 
@@ -33,31 +31,31 @@ macro_rules! id {
 pub(crate) use id;
 
 id! {
-    /// A node.
+    /// The index of a node.
     Nid
 }
 
 id! {
-    /// A resource of any kind; each instance has its own.
+    /// The index of a resource of any kind. Each instance has its own.
     Rid
 }
 
-/// One row for each of something. Rows are added and never taken out, so that numbers stay good.
+/// An append-only vector with a typed index, which therefore stays valid.
 #[derive(Clone, Debug)]
 pub(crate) struct Table<I, T> {
-    /// The rows, by their place.
+    /// The rows in index order.
     rows: Vec<T>,
-    /// What they are looked up by.
+    /// The index type.
     id: PhantomData<I>,
 }
 
 impl<I: Id, T> Table<I, T> {
-    /// The number that the next row will get.
+    /// The index that the next row will get.
     pub fn next_id(&self) -> I {
         I::at(self.rows.len())
     }
 
-    /// Makes room for so many more rows.
+    /// Reserves capacity for `more` rows.
     pub fn reserve(&mut self, more: usize) {
         self.rows.reserve(more);
     }
@@ -69,7 +67,7 @@ impl<I: Id, T> Table<I, T> {
         id
     }
 
-    /// The numbers of the rows that there are now; the table may be changed meanwhile.
+    /// The indices of the current rows. The iterator does not borrow the table.
     pub fn ids(&self) -> impl DoubleEndedIterator<Item = I> + Clone + use<I, T> {
         (0..self.rows.len()).map(I::at)
     }
@@ -79,22 +77,22 @@ impl<I: Id, T> Table<I, T> {
         self.rows.iter()
     }
 
-    /// The rows, to be changed.
+    /// Iterates mutably over the rows.
     pub fn iter_mut(&mut self) -> std::slice::IterMut<'_, T> {
         self.rows.iter_mut()
     }
 
-    /// The rows with their numbers.
+    /// The rows with their indices.
     pub fn each(&self) -> impl Iterator<Item = (I, &T)> {
         self.ids().zip(&self.rows)
     }
 
-    /// The rows with their numbers, to be changed.
+    /// Iterates mutably over the rows with their indices.
     pub fn each_mut(&mut self) -> impl Iterator<Item = (I, &mut T)> {
         self.ids().zip(&mut self.rows)
     }
 
-    /// A table with a row for each of these.
+    /// Maps each row into a new table with the same indices.
     pub fn map<U>(&self, row: impl FnMut(&T) -> U) -> Table<I, U> {
         self.rows.iter().map(row).collect()
     }

@@ -1,33 +1,32 @@
-//! What the history makes of a resource. Verdicts only ever get graver, in whatever order the nodes'
-//! histories are read.
+//! Resource states derived from the history. They only become more severe, so the order of reading does not matter.
 
-/// Whether a resource may be touched.
+/// Whether the cluster may act on a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Control {
-    /// It may.
+    /// The resource is managed.
     Managed,
-    /// People have said that it must not: it, its node or the cluster is in their hands.
+    /// The resource is unmanaged, or it, its node or the cluster is in maintenance.
     LeftAlone,
-    /// Not until somebody has cleaned up. Of a failed stop: why it did not cost the node its life.
+    /// Blocked until a cleanup. After a failed stop, holds the reason why the node was not fenced.
     Blocked(Option<Spared>),
 }
 
 impl Control {
-    /// It is not touched any more; what is blocked stays so.
+    /// Makes the resource unmanaged, unless it is blocked.
     pub fn leave_alone(&mut self) {
         if *self == Self::Managed {
             *self = Self::LeftAlone;
         }
     }
 
-    /// It is blocked, for whatever reason it was so before.
+    /// Blocks the resource, keeping any existing reason.
     pub fn block(&mut self) {
         if !matches!(self, Self::Blocked(_)) {
             *self = Self::Blocked(None);
         }
     }
 
-    /// Why its node was spared, in words; empty if it was not.
+    /// Why the node was not fenced, as text; empty if that does not apply.
     pub fn why_spared(self) -> &'static str {
         match self {
             Self::Blocked(Some(Spared::NotExecuted)) => "its stop could not be executed at all",
@@ -40,7 +39,7 @@ impl Control {
     }
 }
 
-/// Why a failed stop blocks a resource rather than costing the node its life.
+/// Why a failed stop blocks a resource instead of causing fencing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Spared {
     /// The agent was never run: every other node would fail in the same way.
@@ -51,21 +50,21 @@ pub(crate) enum Spared {
     NodeNeeded,
 }
 
-/// How a resource is.
+/// The health of a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Condition {
-    /// Nothing is held against it.
+    /// Healthy.
     Well,
-    /// It has failed, and is not stopped for that: it is demoted, or waits for people.
+    /// Failed, but demoted or blocked rather than stopped.
     Failed,
-    /// It has not failed itself, and must be down before it is anywhere: what lives in it has.
+    /// Not failed itself, but must stop before it starts again, for example because a resource inside it failed.
     Doomed,
-    /// It has failed, and must be down before it is anywhere.
+    /// Failed, and must stop before it starts again.
     Broken,
 }
 
 impl Condition {
-    /// This is so, too.
+    /// Combines this condition with another.
     pub fn add(&mut self, more: Self) {
         *self = match (*self, more) {
             (Self::Well, other) | (other, Self::Well) => other,
@@ -75,25 +74,25 @@ impl Condition {
     }
 }
 
-/// Why a resource may have no higher role than some, whatever its scores are.
+/// Why a resource's role is capped regardless of its scores.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Limit {
-    /// A failure calls for it.
+    /// The response to a failure.
     Failure,
     /// It is a connection that waits until its remote node is fenced.
     RemoteReset,
     /// It is active in several places (`multiple-active=stop_only`).
     MultiplyActive,
-    /// It is the connection to a remote node that wants to leave.
+    /// It is the connection to a remote node that is shutting down.
     NodeLeaves,
 }
 
-/// Why a resource is kept off a node, whatever else is said.
+/// Why a failure bans a resource from a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Banned {
     /// It could not be stopped there.
     StopFailed,
-    /// Its agent says that another attempt will not help.
+    /// The agent returned a hard or fatal error.
     HardError,
     /// `on-fail=ban`.
     OnFailBan,

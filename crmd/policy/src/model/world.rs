@@ -1,4 +1,4 @@
-//! All tables together, and what is asked of them.
+//! The scheduler's tables and common queries on them.
 
 use rota_cib::constraint::Role;
 use rota_cib::{Cib, Text, options};
@@ -10,31 +10,31 @@ use super::{
 };
 use crate::values::Values;
 
-/// All that is read. It is written to until the history has been gone through, and then no more.
+/// The unpacked CIB. It is read-only once the history has been processed.
 pub(crate) struct World<'a> {
-    /// What it was all read from.
+    /// The source CIB.
     pub cib: &'a Cib,
-    /// Seconds since 1970. There is no other clock.
+    /// The current Unix time, which is the scheduler's only clock.
     pub now: i64,
     /// Resolves sets, rules and references.
     pub values: Values<'a>,
     /// Properties of the cluster.
     pub opts: Properties,
-    /// Whether this partition may begin anything.
+    /// Whether this partition has quorum.
     pub quorum: bool,
-    /// What the caller wants and knows.
+    /// The caller's options.
     pub asked: crate::asked::Options,
     /// Whether there is a fence device or a watchdog.
     pub has_fencer: bool,
     /// Every node, remote and guest nodes among them.
     pub nodes: Table<Nid, Node>,
-    /// Where a node stands in `nodes`.
+    /// Node indices by name.
     pub node_by_name: FxHashMap<Text, Nid>,
-    /// The same, by its id.
+    /// Node indices by id.
     pub node_by_id: FxHashMap<Text, Nid>,
     /// The scores that every resource begins with.
     pub initial_scores: Scores,
-    /// The node that leads.
+    /// The DC.
     pub dc: Option<Nid>,
     /// Definitions of primitives; instances share theirs.
     pub prims: Vec<PrimConf<'a>>,
@@ -42,33 +42,33 @@ pub(crate) struct World<'a> {
     pub rscs: Table<Rid, Rsc>,
     /// Resources without parent, in configured order, orphans last.
     pub top: Vec<Rid>,
-    /// Where a resource stands in `rscs`.
+    /// Resource indices by id.
     pub by_id: FxHashMap<Text, Rid>,
     /// For names of cloned primitives without instance number: the clone.
     pub clone_of: FxHashMap<Text, Rid>,
     /// Template id to the resources made from it; tags likewise.
     pub templates: FxHashMap<Text, Vec<Text>>,
-    /// Names for several resources.
+    /// The resource ids in each tag.
     pub tags: FxHashMap<Text, Vec<Text>>,
-    /// Tickets by name, also those that only constraints speak of.
+    /// Tickets by name, including those that appear only in constraints.
     pub tickets: FxHashMap<Text, TicketInfo>,
     /// All constraints, in terms of `rscs` and `nodes`.
     pub constraints: Constraints,
-    /// Lines for people that came up on the way (warnings of the configuration).
+    /// Configuration warnings found while unpacking.
     pub warnings: Vec<String>,
-    /// Pieces of status that ask for an action: cleared fail counts, deletions.
+    /// Housekeeping that the status requires, such as clearing fail counts.
     pub chores: Vec<Chore>,
     /// By resource: names of parameters recorded as needing a restart, and as secret.
     pub recorded_names: FxHashMap<Rid, (Option<Text>, Option<Text>)>,
-    /// Records of failures that count no more: what they watch for is begun anew.
+    /// Records of expired monitor failures. These monitors are rescheduled.
     pub lapsed: rustc_hash::FxHashSet<(Rid, Nid, Text)>,
-    /// Where a promotion has failed that still counts, by the id of the primitive: instances change places.
+    /// Unexpired promotion failures by primitive id and node, since instance numbers can change.
     pub failed_promotions: rustc_hash::FxHashSet<(Text, Nid)>,
     /// Histories as found, with the instance that each was given to.
     pub records: Vec<(Rid, Nid, &'a rota_cib::status::ResourceHistory)>,
     /// For members of anonymous clones: nodes whose state is known.
     pub known_by_name: FxHashMap<(Rid, Text), rustc_hash::FxHashSet<Nid>>,
-    /// Pairs that are together by nature: address and container.
+    /// Implicit colocations, such as a replica's IP address with its container.
     pub implied: Vec<(Rid, Rid)>,
     /// The connections of the remote nodes that connect themselves.
     pub connections: Vec<EnrolledConnection>,
@@ -102,18 +102,18 @@ impl EnrolledConnection {
 pub(crate) struct TicketInfo {
     /// Whether this site has it.
     pub granted: bool,
-    /// Whether it is about to be given up: nothing new begins, and nothing is fenced for it.
+    /// Whether the ticket is in standby: its resources may not run, but no node is fenced.
     pub standby: bool,
 }
 
-/// Something the history asks for beside starting and stopping.
+/// A housekeeping action that the history requires.
 #[derive(Clone, Debug)]
 pub(crate) enum Chore {
     /// The fail count has expired or its cause has changed.
     ClearFailures { rid: Rid, nid: Nid, why: &'static str },
-    /// A history that nobody needs.
+    /// The history is obsolete.
     DeleteHistory { rid: Rid, nid: Nid },
-    /// A lock on a node whose time is over.
+    /// A shutdown lock has expired or is obsolete.
     LiftLock { rid: Rid, nid: Nid },
 }
 
@@ -145,7 +145,7 @@ impl<'a> World<'a> {
         }
     }
 
-    /// Whether the instances of a clone or bundle each go with one of another.
+    /// Whether a clone or bundle has `interleave=true`.
     pub fn interleaves(&self, rid: Rid) -> bool {
         let meta = || options::INTERLEAVE.of(&self.rscs[rid].meta.pairs);
         self.rscs[rid].clone_conf().map_or_else(meta, |c| c.interleave)
@@ -161,7 +161,7 @@ impl<'a> World<'a> {
         self.conf(rid).is_some_and(PrimConf::is_fencing)
     }
 
-    /// Whether it is of those that wait for a node which was shut down (`shutdown-lock`).
+    /// Whether `shutdown-lock` applies to a resource.
     pub fn is_lockable(&self, rid: Rid) -> bool {
         let rsc = &self.rscs[rid];
         self.opts.shutdown_lock
@@ -171,7 +171,7 @@ impl<'a> World<'a> {
             && rsc.serves.is_none()
     }
 
-    /// Whether a node left, and is taken at its word, since there is no fencing.
+    /// Whether a node is offline and, with fencing disabled, assumed to run nothing.
     pub fn has_left(&self, nid: Nid) -> bool {
         let node = &self.nodes[nid];
         !node.found.online
@@ -180,7 +180,7 @@ impl<'a> World<'a> {
             && (!node.is_remote() || node.connects_itself())
     }
 
-    /// The state of a ticket; one that nobody has heard of is not granted.
+    /// The state of a ticket. An unknown ticket is not granted.
     pub fn ticket(&self, name: &str) -> TicketInfo {
         self.tickets.get(name).cloned().unwrap_or_default()
     }
@@ -192,7 +192,7 @@ impl<'a> World<'a> {
         out
     }
 
-    /// A resource and all that is in it, the outer before the inner.
+    /// A resource and its descendants, breadth first.
     pub fn tree(&self, rid: Rid) -> Vec<Rid> {
         let mut all = vec![rid];
         let mut at = 0;
@@ -212,7 +212,7 @@ impl<'a> World<'a> {
         }
     }
 
-    /// Nobody can be fenced: see [`crate::Options::alone`].
+    /// Cancels the fencing of online members; see [`crate::Options::alone`].
     pub fn leave_alone(&mut self) {
         for node in self.nodes.iter_mut().filter(|node| node.found.online && !node.is_remote()) {
             node.found.unclean = false;
@@ -227,7 +227,7 @@ impl<'a> World<'a> {
         }
         let node = &mut self.nodes[nid];
         if let (NodeSort::Guest, Some(container)) = (node.sort, node.container) {
-            // A guest dies with what it lives in: that is recovered instead.
+            // A guest is fenced by recovering its container.
             if !self.rscs[container].has_failed() && self.rscs[container].is_managed() {
                 node.found.remote_reset = true;
                 self.rscs[container].condition.add(Condition::Broken);
@@ -238,12 +238,12 @@ impl<'a> World<'a> {
         node.found.condemn(reason);
     }
 
-    /// Whether fencing is on, and nothing but the word of a person could prove a node off.
+    /// Whether fencing is enabled but possible only by manual confirmation.
     pub fn lacks_fencer(&self) -> bool {
         self.opts.fencing && !self.has_fencer && !self.opts.waits_for_watchdogs
     }
 
-    /// Whether what a node ran is known to be gone or can be made so.
+    /// Whether the configuration and quorum allow fencing a node.
     pub fn can_fence(&self, nid: Nid, presence: &Presence) -> bool {
         let sort = self.nodes[nid].sort;
         let may = self.quorum

@@ -1,5 +1,4 @@
-//! What there is, for people and monitors: nodes, and resources as the tree that they are
-//! configured in, with what is known of each. One picture for all displays.
+//! The status model shared by all displays: nodes, and the resource tree with its current state.
 
 mod take;
 pub mod text;
@@ -15,13 +14,13 @@ pub use take::take;
 pub struct Picture {
     /// All nodes, by name.
     pub nodes: Vec<Node>,
-    /// Resources in configured order; behind them what is no longer configured and still runs.
+    /// Resources in configured order, followed by orphans.
     pub resources: Vec<Shown>,
     /// How many instances there are.
     pub count: usize,
-    /// How many of them people want stopped.
+    /// The number of disabled instances.
     pub disabled: usize,
-    /// For how many of them nothing can be done.
+    /// The number of blocked instances.
     pub blocked: usize,
     /// Whether nothing is managed (`maintenance-mode`).
     pub maintenance: bool,
@@ -29,7 +28,7 @@ pub struct Picture {
     pub stop_all: bool,
 }
 
-/// What a node is.
+/// The type of a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Sort {
     /// A full member.
@@ -37,21 +36,21 @@ pub enum Sort {
     Member,
     /// Runs resources through a connection.
     Remote,
-    /// The same, inside a resource.
+    /// A remote node inside a container resource.
     Guest,
     /// Votes only.
     Ping,
 }
 
-/// How healthy a node says it is.
+/// The worst value among a node's health attributes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Health {
-    /// Well, or nothing is known.
+    /// Healthy, or not reported.
     #[default]
     Green,
-    /// Not quite.
+    /// Degraded.
     Yellow,
-    /// Ill.
+    /// Unhealthy.
     Red,
 }
 
@@ -61,59 +60,59 @@ pub enum Health {
 pub struct Node {
     /// Name.
     pub name: Text,
-    /// Identity.
+    /// The node id.
     pub id: Text,
-    /// What it is.
+    /// The node type.
     pub sort: Sort,
     /// Whether resources can run there now.
     pub online: bool,
     /// Whether it is about to become a member.
     pub pending: bool,
-    /// Whether it may still run something although it is lost, or has to be fenced.
+    /// Whether the node must be fenced.
     pub unclean: bool,
-    /// Whether it shall run nothing.
+    /// Whether the node is in standby.
     pub standby: bool,
-    /// Whether a failure put it there.
+    /// Whether `on-fail=standby` caused the standby.
     pub standby_by_failure: bool,
-    /// Whether nobody touches its resources.
+    /// Whether the node is in maintenance.
     pub maintenance: bool,
-    /// Whether it is leaving.
+    /// Whether the node is shutting down.
     pub shutdown: bool,
-    /// Whether it is expected to be there.
+    /// Whether the node is expected to be online.
     pub expected_up: bool,
     /// Its health.
     pub health: Health,
-    /// Whether the cluster looks at its health.
+    /// Whether a `node-health-strategy` is set.
     pub health_counts: bool,
     /// How many instances are active there.
     pub running: usize,
-    /// The resource that a guest lives in, and where that is.
+    /// A guest's container resource and its host.
     pub container: Option<(Text, Option<Text>)>,
 }
 
 /// A resource as it is shown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Shown {
-    /// A service.
+    /// A primitive.
     Primitive(Instance),
-    /// Services together.
+    /// A group.
     Group(Group),
-    /// The same several times.
+    /// A clone.
     Clone(CloneSet),
-    /// Containers with something inside.
+    /// A bundle.
     Bundle(Bundle),
 }
 
-/// What is true of a collective resource.
+/// The fields common to groups, clones and bundles.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Whole {
     /// Its id; with the number of an instance for a cloned group.
     pub id: Text,
     /// Whether it is managed.
     pub managed: bool,
-    /// Whether nobody touches it.
+    /// Whether it is in maintenance.
     pub maintenance: bool,
-    /// The role that people want.
+    /// The configured `target-role`.
     pub target_role: Option<Role>,
 }
 
@@ -131,17 +130,17 @@ pub struct Group {
 pub struct CloneSet {
     /// Id and state.
     pub whole: Whole,
-    /// The id of what is cloned.
+    /// The id of the cloned resource.
     pub child: Text,
     /// Whether it can be promoted.
     pub promotable: bool,
-    /// Whether instances differ.
+    /// Whether the clone is globally unique.
     pub unique: bool,
     /// How many instances there may be.
     pub max: usize,
-    /// The instances, services or groups.
+    /// The instances, which are primitives or groups.
     pub instances: Vec<Shown>,
-    /// Nodes where it might be and is not.
+    /// The candidate nodes without an active instance.
     pub stopped_on: Vec<Text>,
 }
 
@@ -160,18 +159,18 @@ pub struct Bundle {
     pub replicas: Vec<Replica>,
 }
 
-/// A container with what belongs to it.
+/// One replica of a bundle.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Replica {
     /// Its address, if it has one of its own.
     pub address: Option<Text>,
-    /// What holds the address.
+    /// The IP address resource.
     pub ip: Option<Instance>,
     /// The service inside.
     pub child: Option<Instance>,
     /// The container.
     pub container: Instance,
-    /// The connection to what is inside.
+    /// The connection to the container's guest node.
     pub remote: Option<Instance>,
 }
 
@@ -189,7 +188,7 @@ pub struct Instance {
     pub agent: Text,
     /// Its role.
     pub role: Role,
-    /// The role that people want.
+    /// The configured `target-role`.
     pub target_role: Option<Role>,
     /// Whether it can be promoted.
     pub promotable: bool,
@@ -201,25 +200,25 @@ pub struct Instance {
     pub on_unclean: bool,
     /// Whether the one node where it is active is a guest that is down.
     pub on_lost_guest: bool,
-    /// What is being done with it, and where.
+    /// The pending operation and its node.
     pub pending: Option<(Text, Text)>,
     /// Whether it failed.
     pub failed: bool,
-    /// Whether people want its failure ignored.
+    /// Whether a failure was ignored because of `on-fail=ignore`.
     pub failure_ignored: bool,
-    /// Why a probe could not tell anything.
+    /// Why a probe could not determine the state.
     pub probe_error: Option<&'static str>,
     /// Whether it is managed.
     pub managed: bool,
-    /// Whether nobody touches it, or the node where it is.
+    /// Whether it or its node is in maintenance.
     pub maintenance: bool,
-    /// Whether nothing can be done about it.
+    /// Whether it is blocked.
     pub blocked: bool,
     /// Whether it is no longer configured.
     pub orphan: bool,
     /// Whether it is the connection to a guest node.
     pub connects_guest: bool,
-    /// The node that it waits for after a clean shutdown.
+    /// The node that it is locked to (`shutdown-lock`).
     pub locked_to: Option<Text>,
 }
 
@@ -252,7 +251,7 @@ impl Default for Instance {
 }
 
 impl Instance {
-    /// Whether people want it stopped.
+    /// Whether it has `target-role=Stopped`.
     pub fn is_disabled(&self) -> bool {
         self.target_role == Some(Role::Stopped)
     }
@@ -262,21 +261,21 @@ impl Instance {
         !self.nodes.is_empty()
     }
 
-    /// The name that people know it by.
+    /// The name to display.
     pub fn name(&self) -> &Text {
         if self.numbered { &self.full_id } else { &self.id }
     }
 }
 
 impl Whole {
-    /// Whether people want it stopped.
+    /// Whether it has `target-role=Stopped`.
     pub fn is_disabled(&self) -> bool {
         self.target_role == Some(Role::Stopped)
     }
 }
 
 impl Replica {
-    /// What a replica is made of, in the order of its start.
+    /// The replica's resources in display order.
     pub fn parts(&self) -> impl Iterator<Item = &Instance> {
         self.ip.iter().chain(&self.child).chain([&self.container]).chain(&self.remote)
     }
@@ -303,7 +302,7 @@ impl Shown {
         }
     }
 
-    /// Whether anything of it is active.
+    /// Whether any of its instances is active.
     pub fn is_active(&self) -> bool {
         self.instances().iter().any(|one| one.is_active())
     }

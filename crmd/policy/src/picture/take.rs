@@ -1,4 +1,4 @@
-//! The picture, taken from the tables of the first stages of a plan.
+//! Builds the status model from the scheduler's tables.
 
 use rota_cib::constraint::Role;
 use rota_cib::{Cib, Text};
@@ -11,12 +11,12 @@ use crate::asked::Options;
 use crate::facts::state;
 use crate::model::{EnrolledConnection, Kind, Nid, NodeSort, Rid, World};
 
-/// What there is, as a Cib has it.
+/// Builds the status model of a CIB.
 pub fn take(cib: &Cib, now: WallTime, options: &Options) -> Picture {
     of(&state(cib, now, options))
 }
 
-/// The same, of tables that are there.
+/// Builds the status model from an unpacked CIB.
 pub(crate) fn of(world: &World<'_>) -> Picture {
     let counted: Vec<Rid> = world
         .rscs
@@ -41,7 +41,7 @@ pub(crate) fn of(world: &World<'_>) -> Picture {
     }
 }
 
-/// What is no longer configured is shown as long as there is something to see.
+/// An orphan is shown only while it is active or failed.
 fn is_shown(world: &World<'_>, rid: Rid) -> bool {
     let rsc = &world.rscs[rid];
     !rsc.orphan || !rsc.running_on.is_empty() || rsc.has_failed()
@@ -152,7 +152,7 @@ fn shown(world: &World<'_>, rid: Rid) -> Shown {
     }
 }
 
-/// An instance of a clone; one too many that is gone is none.
+/// A clone instance; `None` for an inactive orphan.
 fn cloned(world: &World<'_>, rid: Rid) -> Option<Shown> {
     let is_active = world.leaves(rid).iter().any(|&leaf| world.rscs[leaf].is_active());
     (is_active || !world.rscs[rid].orphan).then(|| shown(world, rid))
@@ -210,9 +210,8 @@ fn instance(world: &World<'_>, rid: Rid) -> Instance {
     }
 }
 
-/// The nodes that a clone is said to be stopped on: of those where it may be, or else those where
-/// something was heard of it, the ones that run nothing of it. One that is to be nowhere is so on
-/// all nodes there are.
+/// The nodes on which a clone is shown as stopped: its candidate and banned nodes, or the probed nodes if there are
+/// none, minus those with an active instance.
 fn stopped_on(world: &World<'_>, clone: Rid) -> Vec<Nid> {
     let mut listed: crate::model::Table<Nid, bool> =
         world.rscs[clone].candidates.iter().map(|c| c.present).collect();

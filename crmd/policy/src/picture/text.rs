@@ -1,4 +1,4 @@
-//! The picture as text, in the lines that people and scripts know from `crm_mon`.
+//! Renders the status model in `crm_mon`'s text format.
 
 use rota_cib::constraint::Role;
 
@@ -8,22 +8,22 @@ use crate::read::nodes::by_name;
 /// How much is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Show {
-    /// What is not active, too.
+    /// Whether to include inactive resources.
     pub inactive: bool,
-    /// Each instance on a line of its own, and what replicas are made of.
+    /// Whether to list each instance and each part of a replica on its own line.
     pub detail: bool,
-    /// Where each service is.
+    /// Whether to show each resource's node.
     pub places: bool,
-    /// In the words of Pacemaker 2.1.5, which does not tell maintenance from being unmanaged.
+    /// Whether to use the wording of Pacemaker 2.1.5, which shows maintenance as unmanaged.
     pub in_old_words: bool,
 }
 
 impl Show {
-    /// Everything, in short.
+    /// All resources, without detail.
     pub const ALL: Self = Self { inactive: true, detail: false, places: true, in_old_words: false };
 }
 
-/// A line with its depth: two blanks each.
+/// A bullet line, indented by two spaces per level.
 pub fn line(depth: usize, text: &str) -> String {
     format!("{}* {text}\n", "  ".repeat(depth))
 }
@@ -37,7 +37,7 @@ pub const fn title(node: &Node) -> &'static str {
     }
 }
 
-/// What a node is, in a word or two.
+/// A node's state as displayed.
 pub fn state(node: &Node) -> String {
     let text = match node {
         Node { unclean: true, online: true, .. } => "UNCLEAN (online)",
@@ -61,7 +61,7 @@ pub fn state(node: &Node) -> String {
     format!("{text}{health}")
 }
 
-/// The nodes: who is remarkable alone, the others together.
+/// The node list. Nodes in a special state get their own line, and the others are grouped.
 pub fn nodes(picture: &Picture, depth: usize) -> String {
     const LISTS: [(Sort, &str, &str); 5] = [
         (Sort::Member, "online", "Online"),
@@ -76,7 +76,7 @@ pub fn nodes(picture: &Picture, depth: usize) -> String {
         let state = state(node);
         match LISTS.iter().position(|(sort, word, _)| *sort == node.sort && *word == state) {
             Some(list) => lists[list].push(&node.name),
-            // A guest that is down is no news; what it lives in is shown as stopped.
+            // Omit an offline guest: its container is shown as stopped.
             None if node.sort == Sort::Guest && state == "OFFLINE" => {}
             None => out.push_str(&line(depth, &format!("{} {}: {state}", title(node), node.name))),
         }
@@ -89,7 +89,7 @@ pub fn nodes(picture: &Picture, depth: usize) -> String {
     out
 }
 
-/// A resource with all inside.
+/// Renders a resource and its descendants.
 pub fn resource(shown: &Shown, depth: usize, show: Show) -> String {
     match shown {
         // A guest's connection is shown as the guest.
@@ -110,7 +110,7 @@ fn flags(whole: &Whole, first: &[(bool, &'static str)], show: Show) -> String {
     if list.is_empty() { String::new() } else { format!(" ({})", list.join(", ")) }
 }
 
-/// Why the cluster leaves it alone.
+/// The "maintenance" or "unmanaged" flag, if one applies.
 fn hands_off(maintenance: bool, managed: bool, show: Show) -> Option<(bool, &'static str)> {
     match (maintenance, managed) {
         (true, _) if !show.in_old_words => Some((true, "maintenance")),
@@ -128,7 +128,7 @@ fn group(group: &Group, depth: usize, show: Show) -> String {
     out
 }
 
-/// The node of an instance about which there is nothing to say but that it runs there.
+/// The node and role of an instance that runs normally and needs no line of its own.
 fn plain(instance: &Shown) -> Option<(&str, Role)> {
     let all = instance.instances();
     let first = all.first()?;
@@ -153,7 +153,7 @@ fn clone(clone: &CloneSet, depth: usize, show: Show) -> String {
     let mut out = line(depth, &format!("Clone Set: {id} [{child}]{flags}:"));
     let mut lists: [Vec<&str>; 2] = Default::default();
     for instance in &clone.instances {
-        // With a guest that is down its instances are, too, whatever its history says.
+        // Instances on an offline guest count as stopped, regardless of the history.
         let is_active =
             instance.instances().iter().any(|one| one.is_active() && !one.on_lost_guest);
         if clone.unique || show.detail {
@@ -183,7 +183,7 @@ fn clone(clone: &CloneSet, depth: usize, show: Show) -> String {
         },
         &lists[1],
     );
-    // Those shown one by one do not count as instances that are there.
+    // Instances with their own line do not count towards `clone-max` here.
     let has_room = lists[0].len() + lists[1].len() < clone.max;
     if show.inactive && !show.detail && !clone.unique && has_room {
         let names: Vec<&str> = clone.stopped_on.iter().map(|name| name.as_str()).collect();
@@ -242,7 +242,7 @@ fn role(one: &Instance) -> &'static str {
     }
 }
 
-/// What is being done, in a word; none for what only looks.
+/// The state shown for a pending operation, such as "Starting"; `None` for a monitor.
 pub fn doing(task: &str) -> Option<&'static str> {
     Some(match task {
         "start" => "Starting",
@@ -260,7 +260,7 @@ fn described(one: &Instance, place: Option<&str>, show: Show) -> String {
     let orphaned = if one.orphan { "ORPHANED " } else { "" };
     let mut text = format!("({}):\t {orphaned}{role}", one.agent);
     let locked = one.locked_to.as_deref().filter(|_| !one.is_active());
-    // Of what runs nowhere, but has something under way, the place of that.
+    // For an inactive resource, show the node of its pending operation.
     let busy = one.pending.as_ref().filter(|_| !one.is_active());
     if let Some(node) = place.or(locked).or(busy.map(|(_, node)| node.as_str())) {
         text.push_str(&format!(" {node}"));

@@ -1,4 +1,4 @@
-//! Nodes that are reached through a resource, and those resources.
+//! Remote and guest nodes and their connection resources.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::model::{
 use crate::read::resources::{self, Instance, Maker, New};
 use crate::values::{Pairs, get};
 
-/// Adds a node that only the status knows of. Nothing is for it that does not name it.
+/// Adds a node that is not configured. By default it is no candidate for existing resources.
 pub(crate) fn add_node(world: &mut World<'_>, name: Text, sort: NodeSort) -> Nid {
     let nid = world.nodes.next_id();
     let mut node = crate::read::nodes::new(name.clone(), name.clone(), sort);
@@ -116,7 +116,7 @@ pub(crate) fn connect(world: &mut World<'_>) {
     }
 }
 
-/// A replica's inside is for its own instance only.
+/// Reserves each replica's guest node for its own bundled instance.
 fn close_replicas(world: &mut World<'_>) {
     let inside: Vec<(Nid, Option<Rid>)> = world
         .rscs
@@ -133,7 +133,7 @@ fn close_replicas(world: &mut World<'_>) {
     }
 }
 
-/// The connection to a guest, made of the meta attributes of what it lives in.
+/// Creates a guest's connection from the meta attributes of its container.
 fn guest_connection(world: &mut World<'_>, container: Rid, name: &Text) -> Rid {
     let meta = Arc::clone(&world.rscs[container].meta);
     let value = |n: &str| get(&meta.pairs, n).cloned();
@@ -159,7 +159,7 @@ fn guest_connection(world: &mut World<'_>, container: Rid, name: &Text) -> Rid {
     connection(world, name, made)
 }
 
-/// A connection that nobody configured as a resource.
+/// The definition of an implicit connection resource.
 pub(crate) struct Connection<'c> {
     /// Parameters that the connection gets.
     pub params: Pairs,
@@ -167,9 +167,9 @@ pub(crate) struct Connection<'c> {
     pub meta: Pairs,
     /// How long it may take to connect.
     pub start_timeout: &'c str,
-    /// What the node lives in.
+    /// The guest's container resource.
     pub container: Rid,
-    /// The bundle it is part of; none for a guest, whose connection stands for itself.
+    /// The parent bundle; `None` for an ordinary guest, whose connection is a top-level resource.
     pub bundle: Option<Rid>,
 }
 

@@ -1,4 +1,4 @@
-//! What was written down, as tables: nodes, resources, constraints, options. Nothing here decides.
+//! Unpacks the configuration into tables of nodes, resources, constraints and options. Makes no decisions.
 
 pub(crate) mod bundle;
 pub(crate) mod connection;

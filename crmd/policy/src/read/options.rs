@@ -1,4 +1,4 @@
-//! Properties that others ask for without a plan.
+//! Cluster properties that callers need without running the scheduler.
 
 use std::time::Duration;
 
@@ -8,15 +8,13 @@ use rota_ids::WallTime;
 
 use crate::values::Values;
 
-/// Whether nodes are fenced at all (`stonith-enabled`): else silence is taken for death. `zone` is where
-/// dates in rules are meant.
+/// Whether fencing is enabled (`stonith-enabled`). `zone` applies to dates in rules.
 pub fn fences(cib: &Cib, now: WallTime, zone: &Zone) -> bool {
     options::FENCING_ENABLED.of(&Values::cluster_properties(cib, now.0, zone))
 }
 
-/// How long a plan holds at most although nothing happens: `cluster-recheck-interval`, 15 minutes
-/// by default. None if it is 0: then only what happens or expires makes a new plan. `zone` is where
-/// dates in rules are meant.
+/// `cluster-recheck-interval`: the longest time between scheduler runs, 15 minutes by default. `None` if it is 0, which
+/// leaves only events and expiries as triggers. `zone` applies to dates in rules.
 pub fn recheck_interval(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Duration> {
     let interval =
         options::CLUSTER_RECHECK_INTERVAL.of(&Values::cluster_properties(cib, now.0, zone));

@@ -1,4 +1,4 @@
-//! The tables, as far as the configuration and the states of nodes fill them.
+//! Builds the tables from the configuration and the node states.
 
 use rota_cib::Cib;
 use rota_cib::resource::{Primitive, Resource};

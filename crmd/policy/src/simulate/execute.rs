@@ -12,9 +12,9 @@ use crate::asked::Options;
 /// Operations that are to fail: key such as `web_start_0`, node, exit code.
 pub type Failures = Vec<(String, String, i32)>;
 
-/// Carries out a graph: each action once all its inputs are complete, in passes.
+/// Simulates a graph in passes, running each action once its inputs are complete.
 ///
-/// Results go into the status of `cib`; returned is one line per action.
+/// Writes the results into the status of `cib` and returns one line per action.
 pub fn execute(cib: &mut Cib, graph: &Graph, failures: &Failures, now: WallTime) -> Vec<String> {
     let known = names_in_use(cib, now);
     let mut lines = Vec::new();
@@ -44,14 +44,13 @@ pub fn execute(cib: &mut Cib, graph: &Graph, failures: &Failures, now: WallTime)
     lines
 }
 
-/// The names that histories use, of those nodes whose histories count: a node that left in good
-/// order has none.
+/// The resource ids in the histories that the scheduler reads. A node that left gracefully has none.
 fn names_in_use(cib: &Cib, now: WallTime) -> FxHashSet<Text> {
     let world = crate::facts::state(cib, now, &Options::default());
     world.records.iter().map(|(_, _, history)| history.id.clone()).collect()
 }
 
-/// The name of a resource as the lines show it: as in the history, if that knows it.
+/// The resource name to print: the history's if there is one, otherwise the instance's.
 fn shown(known: &FxHashSet<Text>, op: &ResourceOp) -> Text {
     let instance = op.instance.as_ref().unwrap_or(&op.resource);
     if known.contains(&op.resource) { op.resource.clone() } else { instance.clone() }
@@ -124,7 +123,7 @@ fn carry_out(
                         })
                     });
                 }
-                // Older versions kept there what is no failure; it would be cleared for ever.
+                // Older versions stored successes as `last_failure`. Drop them, or clearing would repeat forever.
                 for history in state.history.iter_mut().filter(|h| h.id == *resource) {
                     history
                         .operations
@@ -221,7 +220,7 @@ fn record(
         format_smolstr!("{}_{}_{}", op.resource, op.operation, op.interval)
     };
     let failed = rc != op.expected_rc;
-    // What was under way is over.
+    // Remove the pending record of this operation.
     history.operations.retain(|o| {
         !(o.op_status == -1 && o.operation == op.operation && o.interval_ms == op.interval)
     });

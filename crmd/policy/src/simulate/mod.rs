@@ -16,8 +16,8 @@ use crate::facts::state;
 use crate::picture;
 use crate::plan::Plan;
 
-/// The cluster's status as `crm_simulate` prints it, from the node list on; and what it says
-/// first, if anything: that nothing is managed, how many resources are disabled and blocked.
+/// Returns the optional header (maintenance mode, disabled and blocked counts) and the cluster status, as
+/// `crm_simulate` prints them.
 pub fn status(cib: &Cib, now: WallTime, options: &Options) -> (Option<String>, String) {
     let picture = picture::take(cib, now, options);
     (render::head(&picture), render::status(&picture))
@@ -36,12 +36,11 @@ pub fn status_and_plan(
     ((render::head(&picture), render::status(&picture)), staying.map_or(first, |(plan, _)| plan))
 }
 
-/// The status after a simulated transition: what was under way when it began is not shown any
-/// more, as in `crm_simulate`.
+/// The status after a simulated transition. Operations that were pending are no longer shown, as in `crm_simulate`.
 pub fn status_after(cib: &Cib, now: WallTime, options: &Options) -> String {
     let mut world = state(cib, now, options);
     for rsc in world.rscs.iter_mut() {
-        // Of what runs nowhere the place of it is still known.
+        // An inactive resource still shows the node of its pending operation.
         let place = rsc.pending_task.take().filter(|_| rsc.running_on.is_empty());
         rsc.pending_task = place.map(|(_, nid)| (Text::default(), nid));
     }

@@ -1,4 +1,4 @@
-//! Changes of a Cib's status before planning: "what if".
+//! Injects events into a CIB's status before scheduling.
 
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory, TicketState};
@@ -68,11 +68,11 @@ pub enum InjectError {
     Resource(String),
 }
 
-/// Records an operation with a result of one's choice. A failure is counted, too; returned is
-/// one line for each attribute that was set for that.
+/// Records an operation with the given result. A failure also updates the fail count, and one line is returned for each
+/// attribute set.
 ///
 /// # Errors
-/// When the key cannot be read or the resource is not configured; the Cib is unchanged then.
+/// If the key is malformed or the resource is not configured. The CIB is then unchanged.
 pub fn inject(
     cib: &mut Cib,
     key: &str,
@@ -139,7 +139,7 @@ pub fn inject(
         history.operations.push(record);
         return Ok(Vec::new());
     }
-    // What succeeded before stays on record beside the failure.
+    // Keep the earlier successful record next to the failure.
     let failure = OperationRecord { id: format_smolstr!("{resource}_last_failure_0"), ..record };
     history.operations.retain(|o| o.id != failure.id);
     history.operations.push(failure);

@@ -3,7 +3,7 @@
 use crate::picture::Picture;
 use crate::picture::text::{Show, line, nodes, resource};
 
-/// What is said before all else.
+/// The header about maintenance mode and disabled or blocked resources.
 pub(super) fn head(picture: &Picture) -> Option<String> {
     let nothing = picture.maintenance.then(|| {
         "\n              *** Resource management is DISABLED ***\n  \

@@ -1,16 +1,16 @@
-//! What an ordering means beside the order itself: a set of named effects.
+//! Flags for the effects that an ordering has besides sequencing two actions.
 
 /// A set of effects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Effects(u16);
 
 impl Effects {
-    /// Whether it has any of these.
+    /// Whether any flag in `any` is set.
     pub fn has(self, any: Self) -> bool {
         self.0 & any.0 != 0
     }
 
-    /// The same but these.
+    /// Returns the set with `these` flags cleared.
     pub fn without(self, these: Self) -> Self {
         Self(self.0 & !these.0)
     }
@@ -30,33 +30,32 @@ impl std::ops::BitOrAssign for Effects {
     }
 }
 
-/// Nothing but order, if both happen.
+/// Only sequences the two actions, if both are scheduled.
 pub const ORDER: Effects = Effects(0);
-/// When the first happens, the second must.
+/// A required first action makes the second required.
 pub const FORCES: Effects = Effects(1);
-/// When the second happens, the first must have.
+/// A required second action makes the first required.
 pub const WANTS: Effects = Effects(1 << 1);
-/// When the first cannot happen, the second cannot.
+/// An unrunnable first action makes the second unrunnable.
 pub const NEEDS: Effects = Effects(1 << 2);
 /// A restart: first is the stop, second the start of one resource.
 pub const RESTART: Effects = Effects(1 << 3);
-/// Never both at once; the first first, unless that makes a circle.
+/// The actions never run concurrently. They keep the given order unless that creates a cycle.
 pub const SERIAL: Effects = Effects(1 << 4);
-/// One of several firsts is enough.
+/// The second action needs only some of its predecessors to be runnable.
 pub const ANY: Effects = Effects(1 << 5);
-/// The order as written has no opposite.
+/// The constraint is asymmetric (`symmetrical=false`).
 pub const ONEWAY: Effects = Effects(1 << 6);
-/// Says nothing about reasons.
+/// The ordering does not set the reason shown for an action.
 pub const QUIET: Effects = Effects(1 << 7);
-/// The first is the start of what the second must be together with.
+/// The first action starts the primary of a mandatory colocation, and the second starts the dependent.
 pub const TOGETHER: Effects = Effects(1 << 8);
-/// When both must happen and the first cannot, the second cannot.
+/// Like `NEEDS`, but only if both actions are required.
 pub const IF_ABLE: Effects = Effects(1 << 9);
-/// What keeps the first from happening, or calls for it, does so for the second: between a
-/// guest's connection and what is behind it.
+/// The second action inherits the first one's reason. Used between a guest's connection and actions on the guest.
 pub const SAME_REASON: Effects = Effects(1 << 10);
-/// Is no order after all, whatever else it means: one of the two is migrated instead, or
-/// need not be waited for.
+/// The ordering adds no edge to the graph, though its other effects apply. Used when a migration replaces one of the
+/// actions, or when there is no need to wait.
 pub const VOID: Effects = Effects(1 << 11);
-/// Between two resources by the user's constraint.
+/// The ordering comes from a configured constraint.
 pub const USER: Effects = Effects(1 << 12);

@@ -1,4 +1,4 @@
-//! What each effect of an ordering does to its two ends.
+//! Applies the effects of an ordering to its two actions.
 
 use super::{Act, Collect};
 use super::{Actions, Aid, Edge, Verb, edge};
@@ -6,17 +6,16 @@ use crate::assign::Assignment;
 use crate::model::Nid;
 use rota_cib::constraint::Role;
 
-/// The two ends of an ordering as they concern each other: of a clone only what is on the other
-/// action's node counts.
+/// The flags of an ordering's two actions. For a clone, only instances on the other action's node count.
 #[derive(Clone, Copy)]
 struct Ends {
-    /// Whether the first need not happen.
+    /// Whether the first action is optional.
     first_optional: bool,
-    /// Whether the first can happen.
+    /// Whether the first action is runnable.
     first_runnable: bool,
-    /// Whether the second need not happen.
+    /// Whether the second action is optional.
     then_optional: bool,
-    /// Whether the second can happen.
+    /// Whether the second action is runnable.
     then_runnable: bool,
 }
 
@@ -79,7 +78,7 @@ impl Actions {
         }
     }
 
-    /// Stop and start of one resource: the start must come or cannot, and the stop comes either way.
+    /// Links the stop and start of one resource. The stop is required if the start is required or unrunnable.
     fn restart(&mut self, world: &Assignment<'_>, edge: Edge, ends: Ends) {
         let rsc = self.acts[edge.first].rid.map(|r| &world.rscs[r]);
         let managed = rsc.is_none_or(|r| r.is_managed());
@@ -97,7 +96,7 @@ impl Actions {
         }
     }
 
-    /// A running second is not touched by what happens to the first.
+    /// Applies an asymmetric ordering, which blocks starts but never disturbs a running dependent.
     fn one_way(&mut self, world: &Assignment<'_>, edge: Edge, ends: Ends) {
         let starts = ends.then_runnable && !ends.then_optional;
         if edge.kind.has(edge::NEEDS) && !ends.first_runnable && starts {
@@ -106,7 +105,7 @@ impl Actions {
         }
     }
 
-    /// Forbids an action as far as something is to begin: of a group what runs already goes on.
+    /// Makes an action unrunnable, sparing the members of a group or clone that are already running.
     fn forbid_what_begins(&mut self, aid: Aid, why: &str) {
         let mut members = self.acts[aid].members.clone();
         let all = members.len();
@@ -119,10 +118,10 @@ impl Actions {
         }
     }
 
-    /// What must be with something that cannot start; whether that settles the ordering.
+    /// Blocks a dependent whose colocation primary cannot start. Returns whether it did.
     fn together(&mut self, world: &Assignment<'_>, edge: Edge, ends: Ends) -> bool {
         let first = &self.acts[edge.first];
-        // Of what is up already, and stays so, nothing starts.
+        // A group or clone that is active and stays active has no start to wait for.
         let is_up = first
             .rid
             .is_some_and(|r| !world.rscs[r].running_on.is_empty() && world.choice[r].is_to_run());
@@ -137,15 +136,15 @@ impl Actions {
         true
     }
 
-    /// A live migration touches nobody, unless something it builds on is started anew, or at
-    /// all if it is a member of the same group.
+    /// Replaces a live migration with a stop and start if a dependency restarts, or if an earlier member of the same
+    /// group starts.
     fn migration_builds_on(&mut self, world: &Assignment<'_>, edge: Edge) {
         let (first, then) = (&self.acts[edge.first], &self.acts[edge.then]);
         if !then.migratable || first.migratable {
             return;
         }
         let up = matches!(first.verb, Verb::Start | Verb::Promote | Verb::Running | Verb::Promoted)
-            // A clone that tells its instances has started when all have heard of it.
+            // The start of a clone with notifications is complete once they have been sent.
             || (first.verb == Verb::Notice && first.mirrors.is_some_and(|all| self.acts[all].verb == Verb::Start));
         let builds = up || (first.verb == Verb::Fence && edge.kind.has(edge::FORCES));
         let anew = first.rid.is_none_or(|r| {
@@ -170,7 +169,7 @@ impl Actions {
         }
     }
 
-    /// The first happens: so must the second.
+    /// Requires the second action because the first is required.
     fn forces(&mut self, world: &Assignment<'_>, edge: Edge) {
         if self.spares_some(edge.then) && !self.acts[edge.first].migratable {
             let quiet = edge.kind.has(edge::QUIET) || self.acts[edge.then].verb == Verb::Stop;
@@ -179,13 +178,13 @@ impl Actions {
         }
     }
 
-    /// The second happens: so must the first.
+    /// Requires the first action because the second is required.
     fn wants(&mut self, world: &Assignment<'_>, edge: Edge) {
-        // That some instances of a clone end or are demoted is no matter of what comes after it:
-        // only when none can be up any more, that stops.
+        // Stopping or demoting some clone instances does not affect dependents. They stop only when no instance can be
+        // active.
         let some_only =
             edge.kind.has(edge::USER) && matches!(self.acts[edge.then].collect, Collect::Least(_));
-        // A migration stops nobody, but it does not leave behind a later member that must not be touched.
+        // A migration stops no dependents, but must not leave a later, unmanaged group member behind.
         let is_tied = self.acts[edge.first].fixed && !edge.kind.has(edge::USER);
         if (self.acts[edge.then].migratable && !is_tied) || some_only {
             return;
@@ -197,14 +196,14 @@ impl Actions {
         self.require(edge.first, why);
     }
 
-    /// A stop that must and cannot happen keeps what comes after it from happening.
+    /// Blocks the action that follows a required but unrunnable stop.
     fn stuck_stop(&mut self, world: &Assignment<'_>, edge: Edge) {
         let (first, user) = (&self.acts[edge.first], edge.kind.has(edge::USER));
         let ordered = edge.kind.has(edge::FORCES) && user && first.verb == Verb::Stop;
         let stuck = (first.fixed && !user)
             || first.rid.is_some_and(|r| world.rscs[r].is_blocked())
             || (first.stuck && first.verb == Verb::Stop && first.collect == Collect::No);
-        // (Of a collective action members may go on, so its own word counts: once is enough.)
+        // Test the action's own flag so that this runs once: members of a collective action may stay runnable.
         if (edge.kind.has(edge::WANTS) || ordered) && self.acts[edge.then].runnable && stuck {
             self.accuse(edge.then, true, true);
             self.acts[edge.then].runnable = false;
@@ -213,7 +212,7 @@ impl Actions {
         }
     }
 
-    /// The resource is stopped and started like any other.
+    /// Replaces the migration with an ordinary stop and start.
     fn give_up_migration(&mut self, start: Aid, why: Option<String>) {
         let Some(rid) = self.acts[start].rid else { return };
         for aid in self.of_rsc[rid].clone() {
@@ -226,14 +225,13 @@ impl Actions {
         }
     }
 
-    /// Whether an action, or one that it stands for, is still optional.
+    /// Whether an action or any of its members is still optional.
     pub(super) fn spares_some(&self, aid: Aid) -> bool {
         let act = &self.acts[aid];
         act.optional || act.members.iter().any(|&m| self.spares_some(m))
     }
 
-    /// Whether an action stands for the stops or demotions of instances of which there are none:
-    /// it is as good as done.
+    /// Whether this is a clone's stop or demote with no instances to act on, which counts as complete.
     fn nothing_to_undo(&self, aid: Aid) -> bool {
         let act = &self.acts[self.acts[aid].mirrors.unwrap_or(aid)];
         matches!(act.verb, Verb::Stop | Verb::Demote)
@@ -241,8 +239,8 @@ impl Actions {
             && act.members.is_empty()
     }
 
-    /// Whether an action stands for the starts of instances of which none can start, while others are up:
-    /// who comes after them need not start anew.
+    /// Whether this is the start of an active clone in which no further instance starts. Dependents need no restart
+    /// then.
     fn begins_nothing(&self, aid: Aid) -> bool {
         let act = &self.acts[self.acts[aid].mirrors.unwrap_or(aid)];
         let starts = |&m: &Aid| !self.acts[m].optional && self.acts[m].runnable;
@@ -252,7 +250,7 @@ impl Actions {
             && !act.members.iter().any(starts)
     }
 
-    /// Whether an action, or one that it stands for, can still be carried out.
+    /// Whether an action or any of its members is still runnable.
     fn could_some(&self, aid: Aid) -> bool {
         let act = &self.acts[aid];
         act.runnable || act.members.iter().any(|&m| self.could_some(m))
@@ -291,7 +289,7 @@ impl Actions {
         })
     }
 
-    /// A point that needs some of its firsts.
+    /// Makes a one-or-more pseudo-action unrunnable if too few of its predecessors are runnable.
     fn enough(&mut self, then: Aid) {
         let able = self.ins[then]
             .iter()
@@ -304,7 +302,7 @@ impl Actions {
     }
 }
 
-/// Where an action takes place; a group starts in one place.
+/// The node of an action. A group's start counts as being on the group's assigned node.
 fn place(world: &Assignment<'_>, act: &Act) -> Option<Nid> {
     act.node.or_else(|| {
         let rsc = &world.rscs[act.rid?];

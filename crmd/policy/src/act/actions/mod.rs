@@ -1,8 +1,7 @@
-//! Actions and their orderings while it is still open which of them will happen.
+//! Candidate actions and their orderings, before it is decided which enter the graph.
 //!
-//! An action is *optional* until something requires it and *runnable* until something forbids
-//! it; both only ever change in one direction, so that [`settle`](Plan::settle) ends after a
-//! number of steps that is linear in actions and edges.
+//! An action is *optional* until something requires it and *runnable* until something forbids it. Both flags change in
+//! one direction only, so [`Actions::settle`] takes a number of steps that is linear in actions and edges.
 
 mod compared;
 pub(crate) mod edge;
@@ -18,7 +17,7 @@ use crate::assign::Assignment;
 use crate::model::{Nid, Rid, Table, id};
 
 id! {
-    /// An action.
+    /// The index of an action.
     Aid
 }
 
@@ -38,7 +37,7 @@ pub(crate) enum Verb {
     Promoted,
     Demoted,
     Notify,
-    /// `pre_notify_X`, `confirmed-post_notify_Y` …: the name says which.
+    /// A notification pseudo-action such as `pre_notify_X`, identified by its name.
     Notice,
     Cancel,
     Delete,
@@ -46,7 +45,7 @@ pub(crate) enum Verb {
     LiftLock,
     Shutdown,
     Fence,
-    /// Any other point in the graph: the name says which.
+    /// Any other pseudo-action, identified by its name.
     Point,
 }
 
@@ -76,7 +75,7 @@ impl Verb {
         }
     }
 
-    /// What a collective action is followed by when all of it is done.
+    /// The verb that marks completion of a collective action: `Running` for `Start`, and so on.
     pub fn done(self) -> Option<Self> {
         match self {
             Self::Start => Some(Self::Running),
@@ -87,7 +86,7 @@ impl Verb {
         }
     }
 
-    /// The collective action that a completion completes; any other verb itself.
+    /// The inverse of [`Self::done`]. Other verbs are returned unchanged.
     pub fn begun(self) -> Self {
         match self {
             Self::Running => Self::Start,
@@ -116,31 +115,31 @@ pub(crate) enum Collect {
     No,
     /// Runnable when all members are (groups).
     All,
-    /// Runnable when at least so many members are (clones).
+    /// Runnable when at least this many members are (clones).
     Least(usize),
 }
 
 /// An ordering.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Edge {
-    /// What comes first.
+    /// The earlier action.
     pub first: Aid,
-    /// What comes after it.
+    /// The later action.
     pub then: Aid,
-    /// What else follows from the one for the other.
+    /// The effects of the two actions on each other.
     pub kind: edge::Effects,
 }
 
-/// Further facts of certain actions.
+/// Fields that only some kinds of action use.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Extra {
     /// Exit code that a monitor expects.
     pub expected_rc: i32,
-    /// Whether it only looks: nothing is expected to run there.
+    /// Whether the monitor is a probe.
     pub probe: bool,
-    /// Partner node of a migration.
+    /// Source node of a migration.
     pub source: Option<Nid>,
-    /// Where a migration goes.
+    /// Target node of a migration.
     pub target: Option<Nid>,
     /// on / off / reboot.
     pub fence: Option<rota_transition::FenceAction>,
@@ -151,62 +150,62 @@ pub(crate) struct Extra {
 /// An action.
 #[derive(Clone, Debug)]
 pub(crate) struct Act {
-    /// What it is done to; none for nodes and points.
+    /// The resource; `None` for node actions and named pseudo-actions.
     pub rid: Option<Rid>,
-    /// What is done.
+    /// The kind of action.
     pub verb: Verb,
-    /// For monitors the operation's name; for points their whole key.
+    /// The operation name of a monitor, or the full key of a pseudo-action.
     pub name: Text,
-    /// How often it is repeated, in milliseconds; 0: it is not.
+    /// The interval in milliseconds; 0 for a non-recurring action.
     pub interval: u32,
-    /// Where.
+    /// The node that the action applies to.
     pub node: Option<Nid>,
-    /// Whether nothing has called for it yet.
+    /// True until something requires the action.
     pub optional: bool,
-    /// Whether nothing keeps it from happening yet.
+    /// True until something blocks the action.
     pub runnable: bool,
-    /// Whether nobody does anything: a point in time, or something that fencing does.
+    /// Whether no agent runs: the action is a synchronization point or is implied by fencing.
     pub pseudo: bool,
-    /// Why it is called for, or cannot be, as `crm_simulate` says it.
+    /// Why the action is required or blocked, in `crm_simulate`'s wording.
     pub reason: Option<String>,
     /// Members of a collective action.
     pub members: Vec<Aid>,
-    /// How it follows from its members.
+    /// How the action's flags derive from those of its members.
     pub collect: Collect,
     /// Collective actions it is a member of.
     pub owners: Vec<Aid>,
-    /// Same fate as this other action (running ~ start).
+    /// The action whose flags this one copies, as `running` copies `start`.
     pub mirrors: Option<Aid>,
-    /// Those that share its fate.
+    /// The actions that copy this one's flags.
     pub mirrored: Vec<Aid>,
-    /// Who comes first where not all can be done at once.
+    /// Execution priority when concurrency is limited.
     pub priority: i32,
     /// Whether it may become part of a live migration instead.
     pub migratable: bool,
-    /// What only some actions have.
+    /// Fields that only some kinds of action use.
     pub extra: Option<Box<Extra>>,
-    /// Runnable enough: how many firsts an any-of needs.
+    /// The number of runnable predecessors that a one-or-more pseudo-action needs.
     pub needed: usize,
     /// In the graph although nothing requires it.
     pub always: bool,
-    /// Whether `reason` says what keeps it from happening: that outranks what called for it.
+    /// Whether `reason` says why the action is blocked, which takes precedence over why it is required.
     pub why_blocked: bool,
-    /// Of a resource that is not managed.
+    /// Whether the action would change an unmanaged resource.
     pub fixed: bool,
-    /// The start of what runs there already and is not managed.
+    /// Whether this is the start of an unmanaged resource that already runs on the node.
     pub up: bool,
-    /// The same, outside of groups: nothing calls for it any more.
+    /// Like `up`, but outside a group. Such a start never becomes required.
     pub idle: bool,
-    /// A stop that waits for one that cannot be: it cannot be either.
+    /// Whether this stop is blocked by another blocked stop.
     pub stuck: bool,
-    /// Node or quorum rule it out, whatever becomes of other actions.
+    /// Whether node state or quorum rules the action out, regardless of other actions.
     pub never: bool,
 }
 
 /// All actions and orderings.
 #[derive(Default)]
 pub(crate) struct Actions {
-    /// Every action that was thought of.
+    /// All candidate actions.
     pub acts: Table<Aid, Act>,
     /// Every ordering.
     pub edges: Vec<Edge>,
@@ -214,27 +213,27 @@ pub(crate) struct Actions {
     pub of_rsc: Table<Rid, Vec<Aid>>,
     /// Actions on each node.
     pub of_node: FxHashMap<Nid, Vec<Aid>>,
-    /// Points by name.
+    /// Pseudo-actions by name.
     pub named: FxHashMap<Text, Aid>,
-    /// What ends each node, or lets it in.
+    /// The fencing or unfencing action of each node.
     pub fences: FxHashMap<Nid, Aid>,
-    /// Messages that tell the peers of what ended with its node.
+    /// Notifications about instances that were stopped by fencing.
     pub after_fencing: Vec<Aid>,
-    /// The first one that the comparison of history and configuration did not call for; see `sequence`.
+    /// The first action created after history and configuration were compared; see `sequence`.
     pub checked: Aid,
-    /// What that comparison found.
+    /// The differences between history and configuration.
     pub compared: Compared,
-    /// Orderings that each action is the first of, save those without consequences.
+    /// Outgoing edges of each action, except those without effects.
     outs: Table<Aid, Vec<u32>>,
-    /// Orderings that each action is the second of, likewise.
+    /// Incoming edges of each action, except those without effects.
     ins: Table<Aid, Vec<u32>>,
-    /// Of each action that another required (false) or forbade (true), that other.
+    /// For each action, the action that made it required (`false`) or unrunnable (`true`).
     pub blame: FxHashMap<(Aid, bool), Aid>,
-    /// The two ends of the ordering that is looked at, and the last one to blame.
+    /// The two actions of the ordering that is being applied.
     following: Option<(Aid, Aid)>,
-    /// Whom to blame for what is being followed.
+    /// The action that caused the change that is being propagated.
     suspect: Option<Aid>,
-    /// Actions of which something changed.
+    /// Actions whose changes have yet to be propagated.
     queue: Vec<Aid>,
     /// Whether an action is in `queue`.
     queued: Table<Aid, bool>,
@@ -267,12 +266,12 @@ impl Actions {
         self.of_rsc[rid].iter().copied().filter(|&a| self.acts[a].verb == verb).collect()
     }
 
-    /// Whether a resource must be down before it is anywhere.
+    /// Whether a resource must stop before it starts anywhere.
     pub fn must_stop(&self, world: &Assignment<'_>, rid: Rid) -> bool {
         world.rscs[rid].must_stop() || self.compared.replaced.contains(&rid)
     }
 
-    /// A point with a name of its own.
+    /// Finds or creates the pseudo-action named `key`.
     pub fn point(&mut self, key: Text, node: Option<Nid>) -> Aid {
         if let Some(&aid) = self.named.get(&key) {
             return aid;
@@ -292,14 +291,14 @@ impl Actions {
         }
     }
 
-    /// Makes `aid` collective over `member`.
+    /// Adds `member` to the collective action `aid`.
     pub fn join(&mut self, aid: Aid, member: Aid) {
         self.acts[aid].members.push(member);
         self.acts[member].owners.push(aid);
     }
 }
 
-/// An action about which nothing is decided yet.
+/// A new action that is optional and runnable.
 pub(crate) fn blank(rid: Option<Rid>, verb: Verb, node: Option<Nid>) -> Act {
     Act {
         rid,

@@ -1,4 +1,4 @@
-//! Consequences: what is required and what is forbidden because of other actions.
+//! Propagates the required and unrunnable flags along orderings.
 
 use super::{Actions, Aid, Collect, Verb, edge};
 use crate::assign::Assignment;
@@ -40,7 +40,7 @@ impl Actions {
             self.acts[aid].reason = reason;
         }
         if self.acts[aid].fixed && self.acts[aid].runnable {
-            // It would have to be touched, and must not be.
+            // The action is required, but the resource is unmanaged.
             self.acts[aid].runnable = false;
         }
         self.changed(aid);
@@ -65,7 +65,7 @@ impl Actions {
         self.changed(aid);
     }
 
-    /// Remembers whose consequence it is; members of a collective action share its fate.
+    /// Records which action caused this change. Members of a collective action get the same cause.
     pub(super) fn accuse(&mut self, aid: Aid, forbidden: bool, news: bool) {
         match self.following {
             Some((first, then)) if aid == then => self.suspect = Some(first),
@@ -83,7 +83,7 @@ impl Actions {
         self.enqueue(aid);
         for owner in self.acts[aid].owners.clone() {
             self.collect(owner);
-            // Of a clone only what is on the other's node counts: one more instance is news for those there.
+            // Orderings against a clone are evaluated per node, so revisit them whenever an instance changes.
             if matches!(self.acts[owner].collect, Collect::Least(_)) && !self.acts[owner].optional {
                 let ends = self.acts[owner].mirrored.iter().filter(|&&m| self.acts[m].pseudo);
                 for point in ends.copied().chain([owner]).collect::<Vec<_>>() {
@@ -94,7 +94,7 @@ impl Actions {
         for mirror in self.acts[aid].mirrored.clone() {
             self.mirror(mirror);
         }
-        // That a group will not be up is news for its clone.
+        // A cloned group that cannot finish starting affects the completion of its clone.
         if let (Verb::Running, Some(group)) = (self.acts[aid].verb, self.acts[aid].mirrors) {
             for clone in self.acts[group].owners.clone() {
                 self.acts[clone].mirrored.clone().into_iter().for_each(|done| self.mirror(done));
@@ -102,7 +102,7 @@ impl Actions {
         }
     }
 
-    /// A collective action follows its members.
+    /// Updates a collective action's flags from its members.
     pub fn collect(&mut self, aid: Aid) {
         let act = &self.acts[aid];
         let optional = act.optional && act.members.iter().all(|&m| self.acts[m].optional);
@@ -110,8 +110,7 @@ impl Actions {
         let runnable = act.runnable
             && match act.collect {
                 Collect::No => true,
-                // A group sets out if any member may be touched at all; that it is done is
-                // another thing, see `mirror`.
+                // A group action can begin if any member can be acted on. For its completion, see `mirror`.
                 Collect::All => act.members.iter().any(|&m| {
                     let member = &self.acts[m];
                     (!member.fixed || member.up) && !member.never && member.node.is_some()
@@ -143,7 +142,7 @@ impl Actions {
         if done && self.acts[of].collect == Collect::All {
             runnable &= self.acts[of].members.iter().all(|&m| self.acts[m].runnable);
         }
-        // A clone is up when an instance is, and one that is a group when all its members are.
+        // A clone is running once one instance is. A cloned group needs all of its members.
         let is_after =
             self.acts[aid].verb == Verb::Running || self.acts[aid].name.contains("post_notify");
         if is_after
@@ -156,8 +155,8 @@ impl Actions {
             runnable &= members.is_empty()
                 || members.iter().any(|&m| self.acts[m].mirrored.iter().all(is_done));
         }
-        // Instances are demoted though what should have come before cannot: whoever is promoted next
-        // must wait for them all the same, or there are two; and whoever follows must hear of it.
+        // Instances may be demoted even though a preceding action is blocked. The next promotion must still wait for
+        // them, or two would be promoted, and the notifications must still be sent.
         let tells = matches!(self.acts[aid].verb, Verb::Notice | Verb::Notify);
         if (self.acts[aid].verb == Verb::Demoted || tells && self.acts[of].verb == Verb::Demote)
             && matches!(self.acts[of].collect, Collect::Least(_))
@@ -173,7 +172,7 @@ impl Actions {
         }
     }
 
-    /// Follows all consequences until nothing changes.
+    /// Propagates flags until nothing changes.
     pub fn settle(&mut self, world: &Assignment<'_>) {
         self.link();
         for aid in self.acts.ids() {

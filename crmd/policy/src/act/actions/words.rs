@@ -1,11 +1,11 @@
-//! What an action says of the one that it follows from.
+//! Reason texts that name the action which caused another.
 
 use super::{Act, Actions, Aid, Edge, Verb, edge};
 use crate::assign::Assignment;
 use crate::model::Kind;
 
 impl Actions {
-    /// "unmigrateable web stop": what keeps others from being migrated is that it goes down first, or has yet to come up.
+    /// The reason for giving up a migration, such as "unmigrateable web stop": a dependency stops or has yet to start.
     pub(super) fn unmigrateable(&self, world: &Assignment<'_>, first: Aid) -> String {
         match self.acts[first].rid {
             Some(rid) => {
@@ -17,8 +17,8 @@ impl Actions {
         }
     }
 
-    /// Why the second of an edge cannot be, since the first cannot. Of two that run, a user's order first
-    /// calls for a restart, and that is what is said.
+    /// The reason for blocking an edge's second action. If both resources are running, an order constraint first
+    /// requires a restart, so the text says "required" instead of "unrunnable".
     pub(super) fn why_not(&self, world: &Assignment<'_>, edge: Edge) -> String {
         let running = |aid: Aid| {
             self.acts[aid].rid.map(|r| &world.rscs[r]).filter(|r| !r.running_on.is_empty())
@@ -34,8 +34,7 @@ impl Actions {
         self.reason_of(world, edge, if restarts { "required" } else { "unrunnable" })
     }
 
-    /// Of several things that call for a start the nearest is named: the member before it in its group, and
-    /// before all that its node is let in.
+    /// Picks the most direct of several reasons for a start: unfencing of the node, or else the previous group member.
     pub fn name_the_nearest(&mut self, world: &Assignment<'_>) {
         let is_called = |act: &Act| act.reason.as_ref().is_some_and(|r| r.starts_with("required"));
         for group in
@@ -71,8 +70,8 @@ impl Actions {
         {
             return own.clone();
         }
-        // What is made of instances waits for the action of a bundle, others for its completion; so do a
-        // clone and a group as a whole where it is a start.
+        // Instances and bundles name the bundle's action; other resources name its completion. A whole clone or group
+        // names the completion only for a start.
         let of_instances = |aid: Aid| {
             self.acts[aid].rid.is_some_and(|r| {
                 let is_whole = !world.rscs[r].is_primitive() && first.verb != Verb::Running;
@@ -87,7 +86,7 @@ impl Actions {
         }
     }
 
-    /// "required web start": what an action's reason says of another action.
+    /// Formats a reason that refers to another action, such as "required web start".
     pub fn words(&self, world: &Assignment<'_>, aid: Aid, word: &str) -> String {
         let act = &self.acts[aid];
         match act.rid {

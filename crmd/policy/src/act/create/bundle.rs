@@ -1,4 +1,4 @@
-//! A bundle's collective actions, and how its parts follow each other.
+//! A bundle's collective actions and the ordering of its parts.
 
 use smol_str::format_smolstr;
 
@@ -25,7 +25,7 @@ pub(super) fn actions(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, conf
         let done = acts.add(done);
         acts.acts[all].mirrored.push(done);
         for r in &conf.replicas {
-            // Its address comes and goes with the container.
+            // The replica's IP address starts and stops with its container.
             for member in acts.all(r.container, verb) {
                 acts.join(all, member);
                 acts.order(all, member, edge::ORDER);
@@ -53,11 +53,10 @@ pub(super) fn actions(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, conf
     }
 }
 
-/// Ties an action of a bundle, and the point after it, to those of the clone inside.
+/// Links a bundle's action and its completion to those of the bundled clone.
 fn inside(world: &Assignment<'_>, acts: &mut Actions, clone: Rid, all: Aid, done: Aid) {
     let (verb, done_verb) = (acts.acts[all].verb, acts.acts[done].verb);
-    // Coming and going is the containers' business; what is in them follows. The roles
-    // are those of what is inside.
+    // A bundle's start and stop are those of its containers. Its promote and demote are those of the bundled clone.
     let of_containers = matches!(verb, Verb::Start | Verb::Stop);
     for inner in acts.all(clone, verb) {
         acts.order(all, inner, edge::ORDER);

@@ -1,4 +1,4 @@
-//! Groups and clones: the points that stand for what their members or instances do.
+//! Pseudo-actions of groups and clones, which represent the actions of their members or instances.
 
 use rustc_hash::FxHashSet;
 
@@ -6,7 +6,7 @@ use crate::act::actions::{Act, Actions, Aid, Collect, Edge, Verb, blank, edge};
 use crate::assign::Assignment;
 use crate::model::Rid;
 
-/// A pseudo action that stands for those of the members, with the one that follows it.
+/// Creates the pseudo-action for the members' actions and the one that marks its completion.
 fn collective(
     world: &Assignment<'_>,
     acts: &mut Actions,
@@ -45,7 +45,7 @@ fn collective(
     for member in acts.acts[aid].members.clone() {
         acts.order(aid, member, edge::ORDER);
         acts.order(member, done, edge::ORDER);
-        // Instances that are groups: what follows their own completion.
+        // For a cloned group, also wait for the group's own completion.
         let inner = acts.acts[member].mirrored.clone();
         for i in inner {
             acts.order(i, done, edge::ORDER);
@@ -84,8 +84,7 @@ pub(super) fn group(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, ordere
         chain(acts, two[0], two[1], Verb::Promote, edge::NEEDS | edge::FORCES);
         chain(acts, two[1], two[0], Verb::Demote, edge::WANTS);
     }
-    // Inactive members in between do not cut the chain of stops, but what cannot be stopped
-    // beyond them holds up nothing.
+    // Inactive members in between do not break the stop order, but a blocked stop beyond them blocks nothing.
     for (i, &later) in members.iter().enumerate() {
         for &earlier in &members[..i] {
             if i > 0 && members[i - 1] != earlier {
@@ -125,8 +124,8 @@ pub(super) fn clone(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, promot
     }
 }
 
-/// An instance that is stopped while it is still starting: the clone is up again when that is done, and
-/// what comes after the clone waits for it, even if no other instance starts.
+/// Keeps a clone's start pseudo-actions if an instance is stopped while its start is pending, so that dependents wait
+/// even if no other instance starts.
 fn taken_back(world: &Assignment<'_>, acts: &mut Actions) {
     for rid in world.rscs.ids().filter(|&r| world.rscs[r].is_clone()) {
         let starting = |leaf: &Rid| {
@@ -141,9 +140,8 @@ fn taken_back(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// Instances or members go down though something that should have gone down before them cannot: the points
-/// around that are there all the same, so that nothing starts, nor stops beneath them, before all are down, and
-/// those who want to be told are. (`crm_simulate` calls its own plan invalid then.)
+/// Keeps the pseudo-actions of a blocked collective stop or demote if some members stop or demote anyway. Later actions
+/// then wait for those members, and notifications are sent. (`crm_simulate` reports an invalid transition here.)
 pub(crate) fn down_in_part(acts: &mut Actions) {
     for aid in acts.acts.ids() {
         let act = &acts.acts[aid];
@@ -172,8 +170,8 @@ pub(crate) fn await_members(acts: &mut Actions) {
     pairs.into_iter().for_each(|(member, done)| acts.order(member, done, edge::ORDER));
 }
 
-/// Instances of clones with `ordered` start one after the other and stop the other way round;
-/// those that have nothing to do are passed over, so it must be known who has.
+/// Starts the instances of `ordered` clones in sequence and stops them in reverse. Instances without actions are
+/// skipped, so this must run after the flags are settled.
 pub(crate) fn one_after_other(world: &Assignment<'_>, acts: &mut Actions) {
     for rid in world.rscs.ids() {
         if !world.rscs[rid].clone_conf().is_some_and(|c| c.ordered) {
@@ -203,8 +201,7 @@ pub(crate) fn one_after_other(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// The actions that say that a resource is done with something: its own, or the point that
-/// follows those of its members.
+/// The actions that complete `verb` for a resource: its own, or the completion pseudo-action of a collective.
 fn completed(world: &Assignment<'_>, acts: &Actions, rid: Rid, verb: Verb) -> Vec<Aid> {
     match verb.done() {
         Some(done) if !world.rscs[rid].is_primitive() => acts.all(rid, done),
@@ -212,8 +209,7 @@ fn completed(world: &Assignment<'_>, acts: &Actions, rid: Rid, verb: Verb) -> Ve
     }
 }
 
-/// Where others are ordered after enough instances of a clone (`clone-min`), a stop of any is
-/// followed by the point at which the clone is up again, even if none is started.
+/// For orders with `clone-min`, keeps the clone's start pseudo-actions after any instance stops, even if none starts.
 pub(crate) fn least_points(world: &Assignment<'_>, acts: &mut Actions) {
     taken_back(world, acts);
     for order in &world.constraints.orders {
@@ -236,8 +232,8 @@ pub(crate) fn least_points(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// A start that is under way is ordered again, and calls for nothing. What comes after its group or clone
-/// waits for it all the same.
+/// Makes dependents of a group or clone wait for a pending start in it. Such a start is in the graph again, but makes
+/// no other action required.
 pub(crate) fn under_way(acts: &mut Actions) {
     let is_again = |act: &Act| act.verb == Verb::Start && act.always && act.optional && !act.pseudo;
     let again: Vec<Aid> =
@@ -246,7 +242,7 @@ pub(crate) fn under_way(acts: &mut Actions) {
         return;
     }
     let waits = |e: &&Edge| {
-        // (What is migrated would wait for stops that wait for it.)
+        // Skip migrations: they would wait for stops that wait for them.
         let then = &acts.acts[e.then];
         !then.migratable
             && e.kind.has(edge::USER)

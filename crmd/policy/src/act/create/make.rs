@@ -1,4 +1,4 @@
-//! One action of a primitive, and whether its node and the quorum let it be.
+//! Creates one action of a primitive, and checks it against node state and quorum.
 
 use crate::act::actions::{Act, Actions, Aid, Verb, blank};
 use crate::assign::Assignment;
@@ -25,17 +25,17 @@ pub(crate) fn act(
     act.fixed = !world.rscs[rid].is_managed()
         && matches!(verb, Verb::Start | Verb::Stop | Verb::Promote | Verb::Demote);
     let runs = node.is_some_and(|nid| world.rscs[rid].running_on.contains(&nid));
-    // Members of a group go up and down one after the other: who is not managed holds up the rest.
+    // Group members start and stop in sequence, so an unmanaged member blocks the rest.
     let grouped = world.rscs[rid].parent.is_some_and(|p| world.rscs[p].is_group());
     act.up = act.fixed && verb == Verb::Start && runs && !world.rscs[rid].is_blocked();
     act.idle = act.up && !grouped;
     judge(world, &mut act, rid);
-    // Whatever would have to be done: what is not managed is not touched.
+    // A required action on an unmanaged resource is blocked.
     act.runnable &= optional || !act.fixed;
-    // Nor is it there for others when its node is fenced: nobody starts it again.
+    // An unmanaged resource is not restarted after fencing, so dependents cannot rely on it.
     let is_lost = runs && node.is_some_and(|nid| world.presence[nid].unclean);
     act.runnable &= !(act.fixed && verb == Verb::Start && is_lost);
-    // What ends with its node can be done after all, by fencing.
+    // Stops and demotes may still be implied by fencing.
     act.never = !act.runnable && matches!(verb, Verb::Start | Verb::Promote);
     let aid = acts.add(act);
     if let Some(nid) = node {
@@ -44,7 +44,7 @@ pub(crate) fn act(
     aid
 }
 
-/// Whether an action can be carried out at all, as far as its node and quorum say.
+/// Marks an action unrunnable if node state or quorum rules it out.
 fn judge(world: &Assignment<'_>, act: &mut Act, rid: Rid) {
     let Some(nid) = act.node else {
         act.runnable = false;
@@ -52,11 +52,10 @@ fn judge(world: &Assignment<'_>, act: &mut Act, rid: Rid) {
     };
     let node = &world.nodes[nid];
     let rsc = &world.rscs[rid];
-    // What would start in a guest that will not be there waits for its connection: see `remote`.
+    // A start on an offline guest waits for the guest's connection; see `remote`.
     let waits = act.verb == Verb::Start && node.sort == NodeSort::Guest;
     if !world.presence[nid].online && !waits {
-        // On a node that is off nothing can be done, but what runs there can be ended by
-        // fencing; see `fence`.
+        // No action can run on an offline node, but fencing can imply stops there; see `fence`.
         act.runnable = false;
         if act.verb == Verb::Stop && rsc.is_managed() && world.presence[nid].unclean {
             act.reason = None;
@@ -87,13 +86,13 @@ fn judge(world: &Assignment<'_>, act: &mut Act, rid: Rid) {
     }
 }
 
-/// Why something cannot begin without a quorum, if it cannot.
+/// The reason why loss of quorum blocks an action, if it does.
 fn without_quorum(world: &Assignment<'_>, verb: Verb, rid: Rid) -> Option<&'static str> {
     let rsc = &world.rscs[rid];
     match world.opts.no_quorum {
         NoQuorum::Stop | NoQuorum::Fence => Some("no quorum"),
         NoQuorum::Freeze => {
-            // Nothing is begun; what runs is not stopped for a promotion that cannot be.
+            // Block new starts and promotions, but do not stop a running resource because its promotion is blocked.
             let more =
                 verb != Verb::Start && world.choice[rid].next_role.is_some_and(|r| r > rsc.role);
             (rsc.running_on.is_empty() || more).then_some("quorum freeze")
@@ -103,7 +102,7 @@ fn without_quorum(world: &Assignment<'_>, verb: Verb, rid: Rid) -> Option<&'stat
     }
 }
 
-/// Whether a guest lives on a host that can neither be asked nor fenced.
+/// Whether a guest's host is unclean and cannot be fenced.
 fn out_of_reach(world: &Assignment<'_>, nid: Nid) -> bool {
     let Some(container) = world.nodes[nid].container else { return false };
     let hosts = &world.rscs[container].running_on;

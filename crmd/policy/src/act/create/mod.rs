@@ -14,7 +14,7 @@ pub(crate) use collective::{
 };
 pub(crate) use make::act;
 
-/// Makes the actions of everything.
+/// Creates the actions of all resources.
 pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
     for rid in world.turns.clone() {
         resource(world, acts, rid);

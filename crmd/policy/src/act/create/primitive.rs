@@ -15,7 +15,7 @@ pub(super) fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     clean_up(world, acts, rid);
     let places = world.rscs[rid].running_on.clone();
     let partial = continue_migration(world, rid, chosen, &places);
-    // Of several places the one where it should be counts as where it is.
+    // If the resource is active on several nodes, prefer the assigned one as its current node.
     let current = match partial {
         Some((source, _)) => Some(source),
         None => chosen.filter(|c| places.contains(c)).or_else(|| places.first().copied()),
@@ -29,16 +29,16 @@ pub(super) fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
         Some(_) | None => false,
     };
     let rsc = &world.rscs[rid];
-    // What failed and is not managed is not started anew.
+    // A failed unmanaged resource is not restarted.
     let need_stop = (acts.must_stop(world, rid) && current.is_some() && rsc.is_managed())
         || several == Several::StopAll
         || moving
         || rsc.is_blocked()
         || anew
-// What has no roles any more has no other way out of that one.
+// A resource that is no longer promotable can leave the promoted role only by restarting.
 || (rsc.role == Role::Promoted && !rsc.promotable && rsc.is_managed() && stays_up);
     let role = world.rscs[rid].role;
-    // A start that is under way is not stopped for that alone.
+    // A pending start alone is no reason to stop.
     let under_way = world.rscs[rid].start_pending
         && places.len() == 1
         && !moving
@@ -48,7 +48,7 @@ pub(super) fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
         if several == Several::StopStrays && stays_up {
             only_stray(world, acts, rid, &places, chosen);
         } else if need_stop && !under_way {
-            // Where a migration goes on to it is not stopped.
+            // Do not stop the resource on the target of a continuing migration.
             let leaving: Vec<Nid> = match partial {
                 Some((_, target)) => places.iter().copied().filter(|&n| n != target).collect(),
                 None => places.clone(),
@@ -57,7 +57,7 @@ pub(super) fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
             if several == Several::StopAll && chosen.is_some() {
                 name_strays(world, acts, rid);
             }
-            // What cannot be stopped is not started again either.
+            // A resource that cannot be stopped is not started again.
             if next > Role::Stopped && !world.rscs[rid].is_blocked() {
                 up(world, acts, rid, chosen, next);
             }
@@ -74,7 +74,7 @@ pub(super) fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     crate::act::recurring::create(world, acts, rid);
 }
 
-/// What was left behind by a migration is stopped.
+/// Stops the resource on the sources of dangling migrations.
 fn clean_up(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     for nid in world.rscs[rid].dangling.clone() {
         let stop = act(world, acts, rid, Verb::Stop, Some(nid), false);
@@ -82,23 +82,23 @@ fn clean_up(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     }
 }
 
-/// What becomes of a resource that is active in several places.
+/// The recovery of a resource that is active on several nodes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Several {
-    /// It is not, or it is left alone.
+    /// The resource is active at most once, or is unmanaged.
     No,
-    /// It ends everywhere.
+    /// Stop it on all nodes.
     StopAll,
-    /// It ends where it should not be.
+    /// Stop it on all nodes except the assigned one.
     StopStrays,
 }
 
 fn several(world: &Assignment<'_>, rid: Rid, chosen: Option<Nid>, places: &[Nid]) -> Several {
     let meta = &world.rscs[rid].meta;
-    // What needs no proof of fencing may run elsewhere before a node is off.
+    // A resource that does not require fencing may run elsewhere before an unclean node is fenced.
     let proof = matches!(meta.requires, Requires::Fencing | Requires::Unfencing);
     let counts = |n: &&Nid| proof || (world.presence[**n].online && !world.presence[**n].unclean);
-    // What is not managed is left where it is, even twice.
+    // An unmanaged resource is not stopped, even if it is active twice.
     if !world.rscs[rid].is_managed() || places.iter().filter(counts).count() <= 1 {
         return Several::No;
     }
@@ -112,8 +112,7 @@ fn several(world: &Assignment<'_>, rid: Rid, chosen: Option<Nid>, places: &[Nid]
     }
 }
 
-/// Makes the start in its place, whether or not it is needed; says whether another definition calls
-/// for it.
+/// Creates an optional start on the assigned node. Returns whether a definition change has already made it required.
 fn start_in_reserve(
     world: &Assignment<'_>,
     acts: &mut Actions,
@@ -123,13 +122,14 @@ fn start_in_reserve(
 ) -> bool {
     let start = act(world, acts, rid, Verb::Start, Some(there), true);
     if world.rscs[rid].start_pending && Some(there) == current && world.rscs[rid].is_managed() {
-        // Under way already; it is not stopped for that.
+        // Keep the pending start in the graph without causing a restart.
         acts.acts[start].always = true;
     }
     !acts.acts[start].optional
 }
 
-/// A migration that is under way goes on if its target is still the best place.
+/// Returns the source and target of a partial migration that can continue because the target is still the assigned
+/// node.
 fn continue_migration(
     world: &Assignment<'_>,
     rid: Rid,
@@ -143,14 +143,14 @@ fn continue_migration(
         && places.contains(&source)
         && places.contains(&target)
         && rsc.meta.allow_migrate
-        // Its arrival would say that it runs with the new ones.
+        // After a parameter change, `migrate_from` would wrongly record the new parameters.
         && !(world.asked.awaits_recovery() && was_sent_as_another(world, rid, source))
         && world.choice[rid].is_to_run())
     .then_some((source, target))
 }
 
-/// Of several places all but the chosen one are stopped. What depends on it starts anew, as
-/// after a restart, though it is not touched itself (`multiple-active=stop_unexpected`).
+/// Stops the resource on all nodes but the assigned one (`multiple-active=stop_unexpected`). Dependents restart,
+/// although the remaining instance does not.
 fn only_stray(
     world: &Assignment<'_>,
     acts: &mut Actions,
@@ -166,7 +166,7 @@ fn only_stray(
     acts.acts[start].pseudo = true;
 }
 
-/// With `multiple-active=stop_unexpected` all places are unexpected when another one is chosen.
+/// Sets the reason for all stops under `multiple-active=stop_unexpected` when the resource is assigned to a new node.
 fn name_strays(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     if world.rscs[rid].meta.multiple == Multiple::StopUnexpected {
         for stop in acts.all(rid, Verb::Stop) {
@@ -175,7 +175,7 @@ fn name_strays(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     }
 }
 
-/// Stays where it is: role changes, and a restart in reserve.
+/// Creates the role changes and an optional restart for a resource that does not move.
 fn steady(
     world: &Assignment<'_>,
     acts: &mut Actions,
@@ -191,13 +191,13 @@ fn steady(
     let here = chosen;
     let promoted = world.rscs[rid].role == Role::Promoted;
     if promoted {
-        // What failed is demoted and promoted again (on-fail=demote), if it may be touched.
+        // A failed managed resource is demoted and promoted again (`on-fail=demote`).
         let again = world.rscs[rid].has_failed() && world.rscs[rid].is_managed();
         act(world, acts, rid, Verb::Demote, here, next == Role::Promoted && !again);
     }
     let proof = matches!(world.rscs[rid].meta.requires, Requires::Fencing | Requires::Unfencing);
     for &nid in places {
-        // Elsewhere it is only on a node that is to be fenced, if that does no harm.
+        // A resource that does not require fencing needs no stop on another node that is to be fenced.
         let stray = world.rscs[rid].is_managed() && (proof || (world.presence[nid].is_sound()));
         if stray || Some(nid) == here {
             act(world, acts, rid, Verb::Stop, Some(nid), Some(nid) == here);
@@ -215,7 +215,7 @@ fn steady(
     }
 }
 
-/// Demote if need be, and stop, everywhere.
+/// Stops the resource on all given nodes, demoting it first if it is promoted.
 fn down(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, places: &[Nid]) {
     let promoted = world.rscs[rid].role == Role::Promoted;
     for &nid in places {
@@ -225,7 +225,7 @@ fn down(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, places: &[Nid]) {
                 acts.acts[demote].runnable = false;
             }
         }
-        // A migration's target that is not to be kept is stopped like any other place.
+        // This includes the target of an abandoned migration.
         let stop = act(world, acts, rid, Verb::Stop, Some(nid), false);
         if !world.rscs[rid].is_managed() || world.rscs[rid].is_blocked() {
             acts.acts[stop].runnable = false;
@@ -250,7 +250,7 @@ fn up(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, chosen: Option<Nid>,
 fn inside(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     let (starts, stops) = (acts.all(rid, Verb::Start), acts.all(rid, Verb::Stop));
     let (promotes, demotes) = (acts.all(rid, Verb::Promote), acts.all(rid, Verb::Demote));
-    // What watched it, and is configured no more, ends when it is down.
+    // A monitor that is no longer configured is cancelled after the stop.
     for cancel in acts.all(rid, Verb::Cancel) {
         for &stop in &stops {
             if acts.acts[stop].node == acts.acts[cancel].node {
@@ -260,7 +260,7 @@ fn inside(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     }
     for &stop in &stops {
         for &start in &starts {
-            // A stray instance elsewhere is ended without touching the one that may stay.
+            // Stopping a stray instance on another node must not restart the one that stays.
             let (there, here) = (acts.acts[stop].node, acts.acts[start].node);
             let left_over = world.rscs[rid].meta.multiple == Multiple::StopUnexpected
                 || there.is_some_and(|n| world.rscs[rid].dangling.contains(&n));

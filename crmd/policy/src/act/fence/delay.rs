@@ -1,4 +1,4 @@
-//! How long fencing waits, so that of two halves the more important one wins.
+//! `priority-fencing-delay`: lets the partition with the more important resources win a fence race.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,12 +12,11 @@ use crate::asked::Options;
 use crate::facts::state;
 use crate::model::{Nid, Node, NodeSort, Rid, World};
 
-/// Seconds to wait before a node is fenced, so that in a match of two halves the more important
-/// one wins (`priority-fencing-delay` in "Cluster-Wide Configuration" of Pacemaker Explained).
+/// Seconds to wait before fencing a node (`priority-fencing-delay` in "Cluster-Wide Configuration" of Pacemaker
+/// Explained).
 ///
-/// It counts for full members only, where this partition is no majority, for nodes of the
-/// highest total priority of what runs there, if not all are equal. A promoted instance of a
-/// resource that has a priority counts for one more.
+/// The delay applies only if this partition is not a majority, the target is a full member with the highest total
+/// resource priority, and the totals are not all equal. A promoted instance with a non-zero priority counts one more.
 pub(crate) fn delay_s(world: &World<'_>, nid: Nid) -> u32 {
     let delay = world.opts.priority_fencing_delay_s;
     if delay == 0 || world.nodes[nid].sort != NodeSort::Member {
@@ -33,16 +32,17 @@ pub(crate) fn delay_s(world: &World<'_>, nid: Nid) -> u32 {
     if top == least || Some(weight(world, &world.nodes[nid])) != top { 0 } else { delay }
 }
 
-/// `priority-fencing-delay`, and what it goes by.
+/// `priority-fencing-delay` and the node priorities that it compares.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PriorityFencing {
     /// Zero where it is not set.
     pub delay: Duration,
-    /// How important what runs on each node is.
+    /// The total priority of the resources on each node.
     pub weights: BTreeMap<NodeName, i64>,
 }
 
-/// The same for a match of two in which nobody plans. `zone` is where dates in rules are meant.
+/// Computes the priorities for a two-node fence race, in which the scheduler does not run. `zone` applies to dates in
+/// rules.
 pub fn priority_fencing(cib: &Cib, now: WallTime, zone: &Zone) -> PriorityFencing {
     let world = state(cib, now, &Options { zone: zone.clone(), ..Options::default() });
     let weigh = |node: &Node| (NodeName(node.name.clone()), weight(&world, node));
@@ -52,7 +52,7 @@ pub fn priority_fencing(cib: &Cib, now: WallTime, zone: &Zone) -> PriorityFencin
     }
 }
 
-/// How important what runs on a node is, all together.
+/// The total priority of the resources on a node.
 pub(super) fn weight(world: &World<'_>, node: &Node) -> i64 {
     let of = |rid: &Rid| {
         let rsc = &world.rscs[*rid];

@@ -1,10 +1,10 @@
-//! What the end of a node ends, and who waits for the proof.
+//! Actions that fencing implies, and actions that wait for it.
 
 use crate::act::actions::{Actions, Aid, Verb, edge};
 use crate::assign::Assignment;
 use crate::model::{Nid, Requires, Rid};
 
-/// Ends on a fenced node are done by the fencing.
+/// Turns stops and demotes on a fenced node into pseudo-actions that follow the fencing.
 pub(super) fn implied(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, fence: Aid) {
     for aid in acts.of_node.get(&nid).cloned().unwrap_or_default() {
         let act = &acts.acts[aid];
@@ -16,12 +16,12 @@ pub(super) fn implied(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, fenc
                 act.runnable = true;
                 act.optional = false;
                 let stops = act.verb == Verb::Stop;
-                // That a fence device is gone, too, need not be waited for.
+                // The implied stop of a fence device need not wait for the fencing.
                 let free = world.is_fencing(rid);
                 let device = if free { edge::VOID } else { edge::ORDER };
                 acts.order(fence, aid, edge::FORCES | edge::NEEDS | edge::QUIET | device);
-                // Where else it runs it is stopped when that is done, unless it has failed there
-                // itself and is to be recovered; and so is what it is part of.
+                // Stops on other nodes also follow the fencing, unless the resource failed there and is being
+                // recovered. So does the stop of its group or clone.
                 for stop in acts.all(rid, Verb::Stop).into_iter().filter(|_| stops && !free) {
                     let failed = &world.rscs[rid].stops_for_failure;
                     let hurries = |n: Nid| failed.contains(&n) && world.choice[rid].is_to_run();
@@ -39,7 +39,7 @@ pub(super) fn implied(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, fenc
                     crate::act::notify::fenced(world, acts, rid, fence);
                 }
             }
-            // A remote or guest node that comes back is watched again.
+            // A remote or guest node that comes back is monitored again.
             Verb::Monitor if act.interval > 0 && world.nodes[nid].is_remote() => {}
             Verb::Cancel | Verb::Delete | Verb::Monitor => {
                 acts.acts[aid].runnable = false;
@@ -49,14 +49,14 @@ pub(super) fn implied(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, fenc
     }
 }
 
-/// The clone or group that a resource is part of, the outermost one.
+/// The outermost clone or group that contains a resource.
 pub(super) fn whole(world: &Assignment<'_>, rid: Rid) -> Option<Rid> {
     let parent = |rid: Rid| world.rscs[rid].parent.filter(|&p| !world.rscs[p].is_bundle());
     let first = parent(rid)?;
     Some(parent(first).unwrap_or(first))
 }
 
-/// What needs the proof before it starts.
+/// Orders starts and promotions after the fencing, according to each resource's `requires`.
 pub(super) fn starts_wait(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, fence: Aid) {
     for rid in world.rscs.ids() {
         let rsc = &world.rscs[rid];

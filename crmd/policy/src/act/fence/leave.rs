@@ -1,4 +1,4 @@
-//! Nodes that want to leave.
+//! Graceful node shutdown.
 
 use rota_cib::constraint::Role;
 
@@ -6,7 +6,7 @@ use crate::act::actions::{Actions, Aid, Verb, blank, edge};
 use crate::assign::Assignment;
 use crate::model::{Nid, NodeSort};
 
-/// Nodes that want to leave may do so when nothing runs on them any more.
+/// Creates a shutdown action for each node that requested one, ordered after the stops on that node.
 pub(super) fn shutdowns(world: &Assignment<'_>, acts: &mut Actions, fences: &[(Nid, Aid)]) {
     let mut leaves: Vec<(Nid, Aid)> = Vec::new();
     for (nid, node) in world.nodes.each() {
@@ -24,7 +24,7 @@ pub(super) fn shutdowns(world: &Assignment<'_>, acts: &mut Actions, fences: &[(N
         for other in acts.of_node.get(&nid).cloned().unwrap_or_default() {
             let a = &acts.acts[other];
             if a.verb == Verb::Stop {
-                // What failed to stop holds the node up; what is left alone does not.
+                // A failed stop blocks the shutdown; an unmanaged resource does not.
                 let unmanaged = a.rid.is_some_and(|r| {
                     let rsc = &world.rscs[r];
                     let is_kept = rsc.maintenance || (node.maintenance && !rsc.has_failed());
@@ -42,7 +42,7 @@ pub(super) fn shutdowns(world: &Assignment<'_>, acts: &mut Actions, fences: &[(N
         }
         leaves.push((nid, aid));
     }
-    // The node that leads leaves last, so that the others are sure to.
+    // The DC shuts down last, so that the other shutdowns complete.
     let Some(&(_, dc)) = leaves.iter().find(|(n, _)| Some(*n) == world.dc) else { return };
     for &(_, aid) in &leaves {
         acts.order(aid, dc, edge::ORDER);

@@ -1,4 +1,4 @@
-//! Who must be fenced, and what waits for the proof; nodes that may leave.
+//! Fencing, unfencing and shutdown actions, and their orderings.
 
 mod delay;
 mod implied;
@@ -21,12 +21,11 @@ pub(crate) use self::unfence::lets_in;
 use self::unfence::unfence;
 pub(crate) use self::unproven::hold_back;
 
-/// Makes fencing actions and what hangs on them.
+/// Creates the fencing, unfencing and shutdown actions.
 pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
     guests(world, acts);
     let mut fences: Vec<(Nid, Aid)> = Vec::new();
-    // Nobody is fenced for the sake of resources that are all left alone: the fencing waits until
-    // there is something to manage.
+    // Defer fencing while all resources are unmanaged.
     let any_managed = world.rscs.iter().any(|rsc| rsc.is_managed());
     for nid in world.nodes.ids().filter(|_| any_managed) {
         let node = &world.nodes[nid];
@@ -58,7 +57,7 @@ pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
     shutdowns(world, acts, &fences);
 }
 
-/// The action that makes a node harmless.
+/// The configured fencing action: off or reboot.
 fn fence_action(world: &Assignment<'_>) -> FenceAction {
     if world.opts.fencing_action_off { FenceAction::Off } else { FenceAction::Reboot }
 }
@@ -76,7 +75,7 @@ fn fence(world: &Assignment<'_>, acts: &mut Actions, nid: Nid) -> Aid {
     aid
 }
 
-/// Guests are fenced by stopping what they live in.
+/// Fences guest nodes by stopping their containers.
 fn guests(world: &Assignment<'_>, acts: &mut Actions) {
     for nid in world.nodes.ids() {
         if world.nodes[nid].sort != NodeSort::Guest || !world.presence[nid].remote_reset {
@@ -92,7 +91,7 @@ fn guests(world: &Assignment<'_>, acts: &mut Actions) {
             }
         }
         let restarted = acts.all(container, Verb::Start).iter().any(|&a| !acts.acts[a].optional);
-        // Where the host can neither be asked nor fenced, nothing can be said of the guest.
+        // The guest's state is unknown if its host is unclean and cannot be fenced.
         let beyond = |nid: Nid| world.presence[nid].unclean && !world.is_fenceable(nid);
         if stop.and_then(|s| acts.acts[s].node).is_some_and(beyond) {
             continue;
@@ -119,8 +118,8 @@ fn guests(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// Remote nodes whose connection failed, or went down with its host, and will be nowhere, each with the
-/// reason: what they run can be ended by fencing only. Where the connection comes back nothing need be done.
+/// Remote nodes, with reasons, whose connection failed or was lost with its host and cannot be recovered. Only fencing
+/// can stop their resources.
 pub(crate) fn unrecoverable(world: &Assignment<'_>) -> Vec<(Nid, &'static str)> {
     let nodes = world.nodes.ids().filter(|_| !world.asked.alone);
     nodes.filter_map(|nid| Some((nid, why_unrecoverable(world, nid)?))).collect()
@@ -148,7 +147,7 @@ fn why_unrecoverable(world: &Assignment<'_>, nid: Nid) -> Option<&'static str> {
     (!known).then_some("resources are in unknown state and connection is unrecoverable")
 }
 
-/// Failures of a connection are forgotten when the node that it leads to is off.
+/// Clears a connection's failures only after its remote node is fenced.
 fn connections_after(world: &Assignment<'_>, acts: &mut Actions, fences: &[(Nid, Aid)]) {
     for &(nid, fence) in fences {
         let Some(connection) = world.nodes[nid].connection else { continue };
@@ -161,7 +160,7 @@ fn connections_after(world: &Assignment<'_>, acts: &mut Actions, fences: &[(Nid,
     }
 }
 
-/// The node that leads is fenced last, so that the others are sure to be.
+/// Fences the DC last, so that the other fencing actions complete.
 fn dc_last(world: &Assignment<'_>, acts: &mut Actions, fences: &[(Nid, Aid)]) {
     let Some(&(_, dc)) = fences.iter().find(|(n, _)| Some(*n) == world.dc) else { return };
     for &(nid, aid) in fences {
@@ -171,7 +170,7 @@ fn dc_last(world: &Assignment<'_>, acts: &mut Actions, fences: &[(Nid, Aid)]) {
     }
 }
 
-/// One node after the other as they came up, the one that leads last (`concurrent-fencing`).
+/// Serializes fencing in creation order, with the DC last (`concurrent-fencing=false`).
 fn one_by_one(world: &Assignment<'_>, acts: &mut Actions, fences: &[(Nid, Aid)]) {
     let mut order: Vec<(bool, Aid)> =
         fences.iter().map(|&(nid, aid)| (Some(nid) == world.dc, aid)).collect();

@@ -1,4 +1,4 @@
-//! Nodes that a device must let in before anything happens there.
+//! Unfencing actions and their orderings.
 
 use rota_transition::FenceAction;
 
@@ -7,7 +7,7 @@ use crate::assign::Assignment;
 use crate::model::{Nid, NodeSort, Requires, Rid};
 use crate::values::get;
 
-/// Nodes that a device must let in before anything is looked at or started there.
+/// Creates unfencing actions for the nodes that need one before probes and starts.
 pub(super) fn unfence(world: &Assignment<'_>, acts: &mut Actions) {
     if !world.opts.fencing {
         return;
@@ -32,7 +32,7 @@ pub(super) fn unfence(world: &Assignment<'_>, acts: &mut Actions) {
             continue;
         }
         let mut act = blank(None, Verb::Fence, Some(nid));
-        // Let in is a node only for something that is to be looked at or started there.
+        // A node is first unfenced only when a probe or start there needs it.
         act.optional = !done || again.is_none();
         act.reason = again.filter(|_| done).map(String::from);
         act.extra = Some(Box::new(Extra { fence: Some(FenceAction::On), ..Extra::default() }));
@@ -42,7 +42,7 @@ pub(super) fn unfence(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// Orders what happens on a node around the action that lets it in, and calls for that if need be.
+/// Orders a node's actions around its unfencing, and requires the unfencing if a probe or start needs it.
 fn before_all(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, aid: Aid) {
     for other in acts.of_node.get(&nid).cloned().unwrap_or_default() {
         let Some(rid) = acts.acts[other].rid else { continue };
@@ -52,7 +52,7 @@ fn before_all(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, aid: Aid) {
         }
         let probes = acts.acts[other].extra.as_ref().is_some_and(|e| e.probe);
         match verb {
-            // What runs there did so without: it goes through it.
+            // A resource that started before the unfencing is restarted.
             Verb::Start => {
                 acts.order(aid, other, edge::NEEDS | edge::FORCES | edge::WANTS);
             }
@@ -61,7 +61,7 @@ fn before_all(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, aid: Aid) {
             Verb::Monitor if probes => {
                 acts.order(aid, other, edge::NEEDS | edge::WANTS | edge::QUIET);
             }
-            // What watches follows the start.
+            // A recurring monitor is already ordered after the start.
             Verb::Monitor => acts.order(aid, other, edge::NEEDS | edge::QUIET | edge::VOID),
             Verb::Promote => acts.order(aid, other, edge::NEEDS | edge::QUIET),
             _ => continue,
@@ -75,7 +75,7 @@ fn before_all(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, aid: Aid) {
     }
 }
 
-/// Whether a resource is a device that lets nodes in.
+/// Whether a resource is a fence device that provides unfencing.
 pub(crate) fn lets_in(world: &Assignment<'_>, rid: Rid) -> bool {
     world.is_fencing(rid)
         && get(&world.rscs[rid].meta.pairs, "provides").is_some_and(|v| v == "unfencing")

@@ -1,7 +1,7 @@
-//! Fencing is on, and there is neither a device nor a watchdog: the proof comes when a person gives it.
+//! Fencing is enabled without a device or watchdog, so it needs manual confirmation.
 //!
-//! What is to start waits for that as always. So that a lost node costs no more than what ran there,
-//! nothing is stopped to make way meanwhile ("Deliberate differences" in `docs/compatibility.md`).
+//! Starts wait for the confirmation as usual. Meanwhile no resource is stopped to make room, so a lost node affects
+//! only its own resources ("Deliberate differences" in `docs/compatibility.md`).
 
 use rota_cib::constraint::Role;
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -11,7 +11,7 @@ use crate::assign::{Assignment, colocs_as_dependent};
 use crate::model::{Nid, Rid};
 use crate::score::INF;
 
-/// Lets all that goes down wait for the proofs, save what must for a reason of its own.
+/// Orders stops, demotes and migrations after the fencing, unless they are needed for an independent reason.
 pub(crate) fn hold_back(world: &Assignment<'_>, acts: &mut Actions) {
     if !world.lacks_fencer() || !world.quorum || world.opts.stop_all {
         return;
@@ -36,7 +36,7 @@ pub(crate) fn hold_back(world: &Assignment<'_>, acts: &mut Actions) {
         .filter(|&&(_, rid, nid)| is_due(world, rid, nid) || is_among(world, &unwanted, rid, nid));
     let free = with_all_before(acts, must.map(|&(aid, _, _)| aid).collect());
     let mut held: Vec<Aid> = ends.iter().map(|&(aid, _, _)| aid).collect();
-    // What keeps its role meanwhile is watched meanwhile. (A master failed, and nobody saw it.)
+    // Keep monitoring an instance while its role change waits, or a failure would go unnoticed.
     let changes_role = |rid: Rid| {
         [Verb::Promote, Verb::Demote]
             .into_iter()
@@ -53,7 +53,7 @@ pub(crate) fn hold_back(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// Whether a resource has to go down on a node for what it or the node is.
+/// Whether a resource must stop or demote on a node because of its own state or the node's.
 fn is_due(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     let rsc = &world.rscs[rid];
     let is_lowered =
@@ -69,7 +69,7 @@ fn is_due(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
         || !world.can_run(nid)
 }
 
-/// Whether it must be with something that is to run nowhere.
+/// Whether the resource has a mandatory colocation with a primary that will run nowhere.
 fn is_forsaken(world: &Assignment<'_>, rid: Rid) -> bool {
     let wholes = std::iter::successors(Some(rid), |&part| world.rscs[part].parent);
     let ties = wholes.flat_map(|whole| colocs_as_dependent(world, whole));
@@ -78,7 +78,7 @@ fn is_forsaken(world: &Assignment<'_>, rid: Rid) -> bool {
     musts.any(|tie| world.leaves(tie.primary).iter().all(|&leaf| !world.choice[leaf].is_to_run()))
 }
 
-/// What bans keep off a node, or missing tickets off all.
+/// Resources that are banned from a node, or from all nodes (`None`) for lack of a ticket.
 fn unwanted(world: &Assignment<'_>) -> FxHashSet<(Rid, Option<Nid>)> {
     let mut found = FxHashSet::default();
     for location in &world.constraints.locations {
@@ -94,7 +94,7 @@ fn unwanted(world: &Assignment<'_>) -> FxHashSet<(Rid, Option<Nid>)> {
     found
 }
 
-/// Whether a resource, or what it is part of, is in such a list for a node.
+/// Whether `list` contains the resource or one of its ancestors for this node.
 fn is_among(
     world: &Assignment<'_>,
     list: &FxHashSet<(Rid, Option<Nid>)>,
@@ -105,7 +105,7 @@ fn is_among(
     wholes.any(|whole| list.contains(&(whole, None)) || list.contains(&(whole, Some(nid))))
 }
 
-/// These actions, and all that they wait for.
+/// The given actions and their transitive predecessors.
 fn with_all_before(acts: &Actions, mut todo: Vec<Aid>) -> FxHashSet<Aid> {
     let mut inputs: FxHashMap<Aid, Vec<Aid>> = FxHashMap::default();
     for e in acts

@@ -1,4 +1,4 @@
-//! Orders of which some firsts are enough: `require-all=false`, `clone-min`.
+//! Orders that need only some of their first actions: `require-all=false` and `clone-min`.
 
 use std::collections::BTreeMap;
 
@@ -11,9 +11,8 @@ use crate::act::actions::{Actions, Aid, Verb, edge};
 use crate::assign::Assignment;
 use crate::model::{AnyOf, OrderC};
 
-/// How many instances of a clone are enough for what comes up after it, if not all count
-/// (`require-all=false`, `clone-min`). In Pacemaker that many are then needed, whatever kind of
-/// order it is.
+/// The number of clone instances that a dependent needs under `require-all=false` or `clone-min`. As in Pacemaker, they
+/// are required whatever the order's kind.
 pub(super) fn enough(
     world: &Assignment<'_>,
     order: &OrderC,
@@ -32,8 +31,8 @@ pub(super) fn enough(
     }
 }
 
-/// Whether an order is about the end of instances of a clone of which some are enough (`clone-min`): what
-/// starts after that waits for those that end, and is not started anew for them.
+/// Whether an order puts a start after the stop of a clone with `clone-min`. The start waits for stopping instances,
+/// but they cause no restart.
 pub(super) fn ends_in_part(
     world: &Assignment<'_>,
     order: &OrderC,
@@ -44,7 +43,7 @@ pub(super) fn ends_in_part(
     some && !order.inverse && first == Verb::Stop && then == Verb::Start
 }
 
-/// Enough instances of a clone, rather than all of them.
+/// Orders an action after at least `min` instances of a clone.
 pub(super) fn clone_any(
     world: &Assignment<'_>,
     acts: &mut Actions,
@@ -108,7 +107,7 @@ pub(super) fn any_of(world: &Assignment<'_>, acts: &mut Actions, set: &AnyOf) {
     }
 }
 
-/// A point at which enough of several is done is there when any of it is still to be done.
+/// Keeps a one-or-more pseudo-action in the graph only if one of its predecessors is scheduled.
 pub(crate) fn points(acts: &mut Actions) {
     let mut awaited: BTreeMap<Aid, bool> = BTreeMap::new();
     for e in acts.edges.iter().filter(|e| e.kind.has(edge::ANY)) {

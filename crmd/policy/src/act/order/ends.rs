@@ -1,4 +1,4 @@
-//! The actions at the two ends of an order, and what the order means between them.
+//! Resolves an order constraint to its actions and edge effects.
 
 use rota_cib::constraint::{OrderKind, Role};
 use smol_str::format_smolstr;
@@ -13,8 +13,8 @@ pub(super) fn strength(order: &OrderC) -> edge::Effects {
     match order.kind {
         OrderKind::Optional => edge::ORDER | edge::USER,
         OrderKind::Serialize => edge::SERIAL | edge::USER,
-        // On the way back what goes down waits for what was built on it; what was to go down
-        // first comes up last, but that it does is no reason to touch the other.
+        // In the inverse order, a stop waits for the stops of dependents. An inverse start is only sequenced and forces
+        // no action on the other resource.
         OrderKind::Mandatory if order.inverse && starts(order.then_action) => {
             edge::ORDER | edge::USER
         }
@@ -36,7 +36,7 @@ pub(super) fn strength(order: &OrderC) -> edge::Effects {
     }
 }
 
-/// The actions that come first; one that cannot be stands for "never" if need be.
+/// The first actions of an order. If one is `needed` but missing, an unrunnable placeholder is created.
 pub(super) fn firsts(
     world: &Assignment<'_>,
     acts: &mut Actions,
@@ -67,8 +67,8 @@ pub(super) fn firsts(
     vec![acts.add(never)]
 }
 
-/// The actions that come second: of a bundle also those of its containers, which have to do with
-/// it even where the bundle as a whole has something to do already.
+/// The second actions of an order. For a bundle this includes the containers' actions, which the order must affect even
+/// if the bundle's own action is already required.
 pub(super) fn thens(world: &Assignment<'_>, acts: &Actions, rid: Rid, verb: Verb) -> Vec<Aid> {
     let mut found = acts.all(rid, verb);
     if let Some(conf) = world.rscs[rid].bundle_conf()
@@ -81,7 +81,7 @@ pub(super) fn thens(world: &Assignment<'_>, acts: &Actions, rid: Rid, verb: Verb
     found
 }
 
-/// When all of it is done; if its instances are told, when they have been.
+/// The pseudo-actions that complete a collective action, including its notifications.
 pub(super) fn firsts_done(
     world: &Assignment<'_>,
     acts: &Actions,

@@ -1,4 +1,4 @@
-//! The user's orders become orderings of actions.
+//! Translates order constraints into orderings of actions.
 
 mod any;
 mod ends;
@@ -67,7 +67,7 @@ fn one(world: &Assignment<'_>, acts: &mut Actions, order: &OrderC, alone: &FxHas
 }
 
 impl Actions {
-    /// Forbids an action before consequences are followed.
+    /// Makes an action unrunnable before flags are propagated.
     pub(crate) fn forbid_early(&mut self, aid: Aid, why: String) {
         for member in self.acts[aid].members.clone() {
             self.forbid_early(member, why.clone());

@@ -1,4 +1,4 @@
-//! Interleaved clones: each instance with the one on its node.
+//! Orders between interleaved clones, which pair the instances on each node.
 
 use rustc_hash::FxHashSet;
 
@@ -43,8 +43,8 @@ pub(crate) fn unpaired(world: &Assignment<'_>) -> FxHashSet<Rid> {
     }
 }
 
-/// Whether instances are paired: the clone that depends on the other one says so (`interleave`),
-/// for the opposite order, too, unless any instances of the other are enough (`clone-min`).
+/// Whether an order is interleaved. The dependent clone's `interleave` decides, also for the inverse order, unless the
+/// other clone has `clone-min`.
 pub(super) fn interleaves(world: &Assignment<'_>, order: &OrderC) -> bool {
     let multi = |r: Rid| world.rscs[r].is_clone() || world.rscs[r].is_bundle();
     let dependent = if order.inverse { order.first } else { order.then };
@@ -55,13 +55,13 @@ pub(super) fn interleaves(world: &Assignment<'_>, order: &OrderC) -> bool {
     multi(order.first) && multi(order.then) && world.interleaves(dependent)
 }
 
-/// Whether an instance stays up on a node although its counterpart cannot start: where the order is not
-/// symmetrical, what runs is not touched ("Pacemaker Explained", "Ordering Properties").
+/// Whether an instance stays active although its counterpart cannot start. An asymmetric order does not affect running
+/// resources ("Pacemaker Explained", "Ordering Properties").
 fn stays(world: &Assignment<'_>, kind: edge::Effects, instance: Rid, nid: Nid) -> bool {
     kind.has(edge::ONEWAY) && world.rscs[instance].running_on.contains(&nid)
 }
 
-/// Instances of a clone, or of what a bundle runs in its replicas.
+/// The instances of a clone, or the containers of a bundle.
 pub(super) fn instances(world: &Assignment<'_>, rid: Rid) -> Vec<Rid> {
     match world.rscs[rid].bundle_conf() {
         Some(conf) => conf.replicas.iter().map(|r| r.container).collect(),
@@ -73,20 +73,20 @@ fn goes_up(verb: Verb) -> bool {
     matches!(verb, Verb::Start | Verb::Promote)
 }
 
-/// The node on which this is done to an instance.
+/// The node on which `verb` runs for an instance.
 fn place(world: &Assignment<'_>, instance: Rid, verb: Verb) -> Option<Nid> {
     let rsc = &world.rscs[instance];
     if goes_up(verb) { world.choice[instance].assigned } else { rsc.running_on.first().copied() }
 }
 
-/// Nothing of this can be done: what must come first in that clone is missing.
+/// Blocks the `then` actions because a prerequisite action of `clone` is missing.
 fn forbid(world: &Assignment<'_>, acts: &mut Actions, clone: Rid, missing: &str, then: &[Aid]) {
     for &action in then {
         acts.forbid_early(action, format!("unrunnable {} {missing}", world.rscs[clone].id));
     }
 }
 
-/// Instance by instance on the same node.
+/// Orders each instance after its counterpart on the same node.
 pub(super) fn interleaved(
     world: &Assignment<'_>,
     acts: &mut Actions,
@@ -99,7 +99,7 @@ pub(super) fn interleaved(
         instances(world, order.first).into_iter().filter(|f| !alone.contains(f)).collect();
     let kind = strength(order);
     let starting = goes_up(first);
-    // The collective points keep their order, without consequences.
+    // The collective pseudo-actions are only sequenced.
     for a in firsts_done(world, acts, order.first, first) {
         for b in acts.all(order.then, then) {
             acts.order(a, b, edge::ORDER);
@@ -109,7 +109,7 @@ pub(super) fn interleaved(
         let Some(here) = place(world, instance, then) else { continue };
         let stays = stays(world, kind, instance, here);
         let must_wait = kind.has(edge::NEEDS) && starting && !stays;
-        // Of instances the other one goes though what is built on it could not be stopped, as `crm_simulate` shows.
+        // An instance stops even if the stop of its dependent is blocked, as in `crm_simulate`.
         let is_stuck =
             |f: Rid| !starting && world.leaves(f).iter().any(|&l| world.rscs[l].is_blocked());
         let is_here = |f: Rid| place(world, f, first) == Some(here);

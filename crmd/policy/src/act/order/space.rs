@@ -1,4 +1,4 @@
-//! Who makes room for whom: colocations and capacity.
+//! Orderings implied by colocation and utilization.
 
 use std::collections::BTreeMap;
 
@@ -9,14 +9,14 @@ use crate::act::actions::{Actions, Aid, Verb, blank, edge};
 use crate::assign::Assignment;
 use crate::model::{Coloc, HoldsBack, Nid, Rid};
 
-/// Where capacity counts, a node is relieved of what leaves it before anything new starts.
+/// With a placement strategy, orders the stops on each node before the starts there, to free capacity.
 pub(super) fn relieve(world: &Assignment<'_>, acts: &mut Actions) {
     if world.opts.placement == crate::model::Placement::Default {
         return;
     }
     for rid in world.rscs.ids() {
         let rsc = &world.rscs[rid];
-        // The container of a replica needs what is needed inside.
+        // A replica's container inherits the utilization of the bundled resource.
         let inside = rsc.fillers.iter().filter(|_| world.in_bundle(rid)).copied();
         let needs = |r: Rid| world.conf(r).is_some_and(|c| !c.utilization.is_empty());
         if !rsc.is_managed()
@@ -26,7 +26,7 @@ pub(super) fn relieve(world: &Assignment<'_>, acts: &mut Actions) {
             continue;
         }
         let mut points = Vec::new();
-        // It may have to leave a node that it is not to be on, too.
+        // Include nodes where the resource is active but not allowed.
         for (nid, cand) in world.choice[rid].allowed.each() {
             if !cand.present && !rsc.running_on.contains(&nid) {
                 continue;
@@ -54,7 +54,7 @@ pub(super) fn relieve(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// What must be with another cannot start when that cannot.
+/// Blocks the start of a mandatory colocation's dependent if the primary cannot start.
 pub(super) fn together(world: &Assignment<'_>, acts: &mut Actions) {
     for coloc in &world.constraints.colocations {
         let kind = match coloc.holds_back {
@@ -69,12 +69,12 @@ pub(super) fn together(world: &Assignment<'_>, acts: &mut Actions) {
         };
         let primary = &world.rscs[coloc.primary];
         if (primary.is_blocked() || !primary.is_managed()) && !primary.running_on.is_empty() {
-            // It stays where it is, whatever ought to become of it.
+            // A blocked or unmanaged primary stays on its node.
             continue;
         }
         let mut firsts = acts.all(coloc.primary, verb(coloc.primary_role));
         if firsts.is_empty() && coloc.primary_role.is_none() {
-            // It will be nowhere: nobody starts to be with it.
+            // The primary will run nowhere, so the dependent cannot start.
             let mut never = blank(Some(coloc.primary), Verb::Start, None);
             never.runnable = false;
             firsts.push(acts.add(never));
@@ -87,9 +87,8 @@ pub(super) fn together(world: &Assignment<'_>, acts: &mut Actions) {
     }
 }
 
-/// Of two that must never be together one leaves a node before the other comes. Of what has
-/// several members or instances all have left by then, or have the other role if only one is
-/// ruled out.
+/// For a mandatory anti-colocation, orders one resource's stop before the other's start. For a group or clone, waits
+/// until all members have stopped or left the excluded role.
 pub(super) fn apart(world: &Assignment<'_>, acts: &mut Actions) {
     let never = |c: &&Coloc| c.score <= -crate::score::INF;
     for coloc in world.constraints.colocations.iter().filter(never) {

@@ -1,4 +1,4 @@
-//! After the primary has chosen: what is left for the dependent.
+//! Applies a colocation to the dependent after the primary is placed.
 
 use rota_cib::constraint::Role;
 
@@ -8,9 +8,9 @@ use crate::assign::{Assign, Assignment, settle, usable};
 use crate::model::{Coloc, Kind, Nid, Rid, Scores};
 use crate::score::{INF, sum};
 
-/// Assigns the primary and lets the dependent follow.
+/// Assigns the primary and applies the colocation to the dependent.
 ///
-/// A mere dislike, or a wish about promotion, that leaves the dependent no node is given up.
+/// A finite negative score or a promoted-role colocation is reverted if it leaves the dependent without a node.
 pub(crate) fn follow(world: &mut Assignment<'_>, state: &mut Assign, dependent: Rid, index: usize) {
     let coloc = world.constraints.colocations[index].clone();
     let revocable = coloc.dependent_role.is_some_and(|r| r >= Role::Promoted)
@@ -32,10 +32,10 @@ fn any_usable(world: &Assignment<'_>, list: &Scores) -> bool {
     list.each().any(|(n, c)| c.present && c.score >= 0 && usable(world, n))
 }
 
-/// The primary has its node: the dependent's scores follow.
+/// Updates the dependent's scores from the primary's assigned node.
 pub(crate) fn apply(world: &mut Assignment<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) {
     if let Kind::Group { colocated, .. } = world.rscs[dependent].kind {
-        // An instance of a clone: its first member decides for all.
+        // For a cloned group, the first member determines the node of all.
         let members = world.rscs[dependent].children.clone();
         let count = if colocated { 1 } else { members.len() };
         if world.choice[dependent].is_provisional() {
@@ -57,7 +57,8 @@ pub(crate) fn apply(world: &mut Assignment<'_>, dependent: Rid, primary: Rid, co
     }
 }
 
-/// One place for all: the last member stands for the group, the first when it is but a wish.
+/// Colocates with a group. A colocated group is represented by its last member if the score is INFINITY, otherwise by
+/// its first.
 fn to_group(
     world: &mut Assignment<'_>,
     dependent: Rid,
@@ -69,7 +70,7 @@ fn to_group(
         return;
     }
     if !colocated && coloc.score >= INF {
-        // Its members are in several places, and nobody can be in all of them.
+        // The members may be on different nodes, so the colocation cannot be satisfied.
         return;
     }
     let members = world.rscs[group].children.clone();
@@ -109,7 +110,7 @@ fn location(world: &mut Assignment<'_>, dependent: Rid, primary: Rid, coloc: &Co
     }
 }
 
-/// Whether the dependent may be promoted, and how gladly.
+/// Applies a colocation to the dependent's promotion score.
 fn role(world: &mut Assignment<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) {
     let (Some(d), Some(promotion)) =
         (world.choice[dependent].assigned, world.choice[dependent].promotion)
@@ -132,7 +133,7 @@ fn role(world: &mut Assignment<'_>, dependent: Rid, primary: Rid, coloc: &Coloc)
         && is_stranded(world, primary)
         && world.rscs[dependent].role != Role::Promoted
     {
-        // Nothing is promoted beside it. (`crm_simulate` also demotes what is so, and leaves no master.)
+        // Do not promote next to it. (`crm_simulate` also demotes the current instance, leaving none promoted.)
         -INF
     } else {
         sum(promotion, if promoted { coloc.score } else { -coloc.score })
@@ -140,7 +141,7 @@ fn role(world: &mut Assignment<'_>, dependent: Rid, primary: Rid, coloc: &Coloc)
     world.choice[dependent].promotion = Some(new);
 }
 
-/// Whether a resource is where it must not be, only because nobody may touch it.
+/// Whether a resource is assigned to a banned node, which happens only if it is unmanaged.
 fn is_stranded(world: &Assignment<'_>, rid: Rid) -> bool {
     let choice = &world.choice[rid];
     choice.assigned.is_some_and(|nid| choice.allowed[nid].score <= -INF)
@@ -160,10 +161,9 @@ fn to_clone(world: &mut Assignment<'_>, dependent: Rid, primary: Rid, coloc: &Co
         }
         return;
     }
-    // Those that chose first come first: where each would leave the dependent no place, the first counts.
+    // Use assignment order: if applying all instances would leave the dependent no node, the first wins.
     let instances = world.ranked.get(&primary).unwrap_or(&world.rscs[primary].children).clone();
     if interleaved(world, dependent, primary) {
-        // Instance with instance.
         match compatible(world, dependent, &instances, coloc.primary_role) {
             Some(instance) => apply(world, dependent, instance, coloc),
             None if coloc.score >= INF => nowhere(world, dependent),
@@ -201,7 +201,7 @@ fn blocked(world: &Assignment<'_>, rid: Rid) -> bool {
     world.leaves(rid).iter().any(|&l| world.rscs[l].is_blocked())
 }
 
-/// The dependent cannot run at all.
+/// Assigns a resource and its descendants to no node.
 fn nowhere(world: &mut Assignment<'_>, rid: Rid) {
     for child in world.rscs[rid].children.clone() {
         nowhere(world, child);
@@ -211,7 +211,7 @@ fn nowhere(world: &mut Assignment<'_>, rid: Rid) {
     }
 }
 
-/// The dependent is to be where instances have a certain role.
+/// Colocates the dependent with the instances that have the role `wanted`.
 fn to_promoted(
     world: &mut Assignment<'_>,
     dependent: Rid,
@@ -226,7 +226,7 @@ fn to_promoted(
             continue;
         }
         let Some(place) = world.choice[instance].assigned else { continue };
-        // What must not be touched is there, whether or not it is to be.
+        // An unmanaged instance stays on its node regardless of its score.
         let score = if rsc.is_managed() { world.choice[instance].allowed[place].score } else { 0 };
         places.push((place, score));
         if coloc.score >= INF {
@@ -239,7 +239,7 @@ fn to_promoted(
             }
         }
     }
-    // Between promoted instances nothing else is known to be impossible: others may start.
+    // A colocation between promoted roles does not limit where instances start.
     let both = coloc.dependent_role == Some(Role::Promoted) && wanted == Role::Promoted;
     if coloc.score < INF || both {
         return;
@@ -250,14 +250,14 @@ fn to_promoted(
             continue;
         }
         let there = |(p, _): &&(Nid, i32)| same_place(world, Some(coloc), *p, nid);
-        // Of several on a node the last one speaks for it.
+        // If a node has several instances, the last one's score counts.
         let found = places.iter().rfind(there);
         world.choice[dependent].allowed[nid].score =
             found.map_or(-INF, |(_, score)| sum(cand.score, *score));
     }
 }
 
-/// The dependent has its node: whether it may be promoted there.
+/// Updates the promotion score of an assigned dependent that is colocated with a role of a clone.
 fn promoted_with(
     world: &mut Assignment<'_>,
     dependent: Rid,
@@ -306,7 +306,7 @@ fn to_bundle(world: &mut Assignment<'_>, dependent: Rid, primary: Rid, coloc: &C
     if world.choice[primary].is_provisional()
         || (by_role && world.in_bundle(dependent) && world.choice[dependent].is_provisional())
     {
-        // Roles are taken by what is in containers, not by them.
+        // Roles apply to bundled resources, not to their containers.
         return;
     }
     let has_role = |child: Option<Rid>| {
@@ -337,7 +337,7 @@ fn to_bundle(world: &mut Assignment<'_>, dependent: Rid, primary: Rid, coloc: &C
     }
 }
 
-/// The dependent has its node: how gladly it is promoted there, with what is in these places.
+/// Updates the promotion score of an assigned dependent whose primary is on `places`.
 fn promoted_where(world: &mut Assignment<'_>, dependent: Rid, coloc: &Coloc, places: &[Nid]) {
     let d = &world.rscs[dependent];
     let (Some(promotion), Some(at)) =
@@ -357,8 +357,7 @@ fn promoted_where(world: &mut Assignment<'_>, dependent: Rid, coloc: &Coloc, pla
     });
 }
 
-/// The instance that can be together with a resource: on its node, or on the best of its
-/// candidates.
+/// Finds an instance to pair with a resource: on its assigned node, or else on its best candidate node.
 fn compatible(
     world: &Assignment<'_>,
     rid: Rid,

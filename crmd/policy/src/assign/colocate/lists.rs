@@ -6,10 +6,10 @@ use crate::assign::Assignment;
 use crate::model::{Kind, Rid};
 use crate::score::INF;
 
-/// Colocations in which a resource depends on others, its parents' included.
+/// The colocations in which a resource or one of its ancestors is the dependent.
 ///
-/// The first member of a group speaks for the group: it takes the group's colocations, and the
-/// mandatory ones of the other members with resources outside, because all will be together.
+/// All members of a group share a node, so the first one takes the group's colocations and the other members' mandatory
+/// colocations with outside resources.
 pub(crate) fn colocs_as_dependent(world: &Assignment<'_>, rid: Rid) -> Vec<usize> {
     let mut list = Vec::new();
     let mut at = rid;
@@ -30,7 +30,7 @@ pub(crate) fn colocs_as_dependent(world: &Assignment<'_>, rid: Rid) -> Vec<usize
             }
             Kind::Group { .. } | Kind::Clone(_) | Kind::Primitive => {}
             Kind::Bundle(b) => {
-                // A bundle's wishes are those of its containers.
+                // A bundle's colocations apply only to its containers.
                 if !b.replicas.iter().any(|r| r.container == at) {
                     break;
                 }
@@ -41,8 +41,8 @@ pub(crate) fn colocs_as_dependent(world: &Assignment<'_>, rid: Rid) -> Vec<usize
     list
 }
 
-/// Whether a member takes the colocations of its group. One that is not managed stays whatever they say:
-/// where the group must be with something, the first that is managed takes them, too.
+/// Whether a member takes its group's colocations. An unmanaged first member cannot follow them, so the first managed
+/// member also takes them if any is mandatory.
 fn speaks_for(world: &Assignment<'_>, group: Rid, member: Rid) -> bool {
     let members = &world.rscs[group].children;
     let must = || {
@@ -53,7 +53,7 @@ fn speaks_for(world: &Assignment<'_>, group: Rid, member: Rid) -> bool {
         || (members.iter().find(|&&m| world.rscs[m].is_managed()) == Some(&member) && must())
 }
 
-/// The mandatory colocations of a group's members, except one, with what is not in the group.
+/// Adds the mandatory colocations of all members but `except` with resources outside the group.
 fn members_wishes(world: &Assignment<'_>, group: Rid, except: Rid, list: &mut Vec<usize>) {
     for &member in world.rscs[group].children.iter().filter(|&&m| m != except) {
         let Some(own) = world.constraints.depends.get(&member) else { continue };
@@ -69,9 +69,9 @@ fn members_wishes(world: &Assignment<'_>, group: Rid, except: Rid, list: &mut Ve
     }
 }
 
-/// Colocations in which others depend on a resource, its parents' included.
+/// The colocations in which a resource or one of its ancestors is the primary.
 ///
-/// What is with a group is with its last member, which is there when all are.
+/// A colocation with a group applies to its last member, which is active only if all are.
 pub(crate) fn colocs_as_primary(world: &Assignment<'_>, rid: Rid) -> Vec<usize> {
     let mut list = Vec::new();
     let mut at = rid;
@@ -98,7 +98,7 @@ pub(crate) fn colocs_as_primary(world: &Assignment<'_>, rid: Rid) -> Vec<usize> 
     list
 }
 
-/// Adds colocations to a list; what was defined later goes first where nothing else decides.
+/// Inserts colocations into a sorted list. In a tie, the one defined later comes first.
 fn add(world: &Assignment<'_>, list: &mut Vec<usize>, own: &[usize], end: End) {
     let mut own: Vec<usize> = own.iter().rev().copied().collect();
     own.sort_by(|&a, &b| compare(world, a, b, end));
@@ -112,7 +112,7 @@ fn add(world: &Assignment<'_>, list: &mut Vec<usize>, own: &[usize], end: End) {
     }
 }
 
-/// The resource by whose weight colocations are sorted.
+/// The end of a colocation to sort by.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum End {
     Primary,

@@ -1,7 +1,7 @@
-//! Colocation: what the place of one resource means for another, before and after the choice.
+//! Colocation scores.
 //!
-//! `lists` says which colocations count for a resource, `wishes` what dependents would like
-//! before the primary chooses, `follow` what is left for the dependent once it has chosen.
+//! `lists` selects the colocations that apply to a resource. `wishes` adds the dependents' preferences before the
+//! primary is placed, and `follow` restricts the dependent afterwards.
 
 mod follow;
 mod lists;
@@ -17,7 +17,7 @@ pub(crate) use follow::{apply, follow};
 pub(crate) use lists::{colocs_as_dependent, colocs_as_primary};
 pub(crate) use wishes::{Wish, add_dependents, influences, merge, share, wanted};
 
-/// What a colocation is about, given what is decided.
+/// The part of the dependent's placement that a colocation can still affect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Affects {
     Nothing,
@@ -25,10 +25,9 @@ pub(crate) enum Affects {
     Role,
 }
 
-/// What a colocation with a primary that has its node can still change.
+/// Determines what a colocation with an assigned primary can still change.
 ///
-/// A dependent that has a node as well can only be given another role; roles that are not (yet)
-/// those of the constraint take it out of force.
+/// An assigned dependent can only change its role. The constraint has no effect while the roles do not match it.
 pub(crate) fn affects(
     world: &Assignment<'_>,
     dependent: Rid,
@@ -56,11 +55,11 @@ pub(crate) fn affects(
     Affects::Location
 }
 
-/// The value that must be equal: an attribute of the node, or the node itself.
+/// Whether two nodes are the same, or have the same value of the colocation's `node-attribute`.
 pub(super) fn same_place(world: &Assignment<'_>, coloc: Option<&Coloc>, a: Nid, b: Nid) -> bool {
     match coloc.and_then(|c| c.attribute.as_ref()) {
         None => a == b,
-        // As in rules, `A` and `a` are the same.
+        // Values are case-insensitive, as in rules.
         Some(name) => match (attribute(world, a, name), attribute(world, b, name)) {
             (Some(a), Some(b)) => a.eq_ignore_ascii_case(b),
             (a, b) => a == b,
@@ -68,8 +67,7 @@ pub(super) fn same_place(world: &Assignment<'_>, coloc: Option<&Coloc>, a: Nid, 
     }
 }
 
-/// Whether a node will do for what must be with an instance on another one: nodes that both lack the attribute
-/// are no site.
+/// Like [`same_place`], but two nodes that both lack the attribute do not match.
 pub(super) fn shares_place(world: &Assignment<'_>, coloc: &Coloc, a: Nid, b: Nid) -> bool {
     let is_named = coloc.attribute.as_ref().is_some_and(|name| attribute(world, a, name).is_some());
     a == b || is_named && same_place(world, Some(coloc), a, b)

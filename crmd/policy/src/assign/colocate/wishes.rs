@@ -1,4 +1,4 @@
-//! Before the primary chooses: where those who depend on it would like to be.
+//! Adds the preferences of dependents to a primary's scores before it is placed.
 
 use std::sync::Arc;
 
@@ -8,26 +8,26 @@ use crate::assign::{Assign, Assignment, usable};
 use crate::model::{Cand, Coloc, Kind, Nid, Rid, Scores, Table};
 use crate::score::{INF, sum};
 
-/// How wishes are added.
+/// Parameters for merging another resource's preferences.
 #[derive(Clone, Copy)]
 pub(crate) struct Wish<'c> {
-    /// The colocation that says what counts as the same place; none: the node itself.
+    /// The colocation whose `node-attribute` is compared; `None` compares the nodes themselves.
     pub coloc: Option<&'c Coloc>,
-    /// Share of the score that counts; single precision, as the rounding of others has it.
+    /// The weight of the merged scores. Single precision, to round as Pacemaker does.
     pub factor: f32,
-    /// Dislikes do not make a good node a bad one (clones, which need many nodes).
+    /// Whether negative preferences must leave a node usable. Set for clones, which need many nodes.
     pub keep_positive: bool,
-    /// Whose wishes are followed further.
+    /// The direction in which further colocations are followed.
     pub toward: Toward,
 }
 
-/// A colocation's score as a share.
+/// A colocation's score as a fraction of INFINITY.
 pub(crate) fn share(coloc: &Coloc) -> f32 {
     coloc.score as f32 / INF as f32
 }
 
-/// Whether the dependent's wishes count: always, unless the constraint (or the dependent's
-/// `critical`) says that an active primary is left alone.
+/// Whether the dependent's preferences affect the primary. With `influence=false` (or `critical=false` on the
+/// dependent), they do not affect an active primary.
 pub(crate) fn influences(world: &Assignment<'_>, coloc: &Coloc) -> bool {
     coloc.influence || world.rscs[coloc.primary].running_on.is_empty()
 }
@@ -54,8 +54,7 @@ pub(crate) fn add_dependents(
     world.choice[primary].allowed = work;
 }
 
-/// What a resource would like itself, together with those it depends on: one score for each
-/// node.
+/// A resource's score on each node, including the preferences of its primaries.
 pub(crate) fn wanted(world: &Assignment<'_>, state: &mut Assign, rid: Rid) -> Table<Nid, i32> {
     let wish = Wish { coloc: None, factor: 1.0, keep_positive: false, toward: Toward::Primaries };
     let source = speaker(world, rid, wish);
@@ -72,13 +71,13 @@ fn any_usable(world: &Assignment<'_>, list: &Scores) -> bool {
     list.each().any(|(n, c)| c.present && c.score >= 0 && usable(world, n))
 }
 
-/// Marks a good node that somebody dislikes while wishes are still being added: it is no longer
-/// counted as usable, and ends as a node that is just acceptable.
+/// Marks a positive score that turned negative during a merge. The node counts as unusable until the merge ends, then
+/// gets a score of 1.
 const SPENT: i32 = -100 * INF;
 
-/// Adds the wishes of `source`, and of those who are tied to it, to a table of candidates.
+/// Merges the preferences of `source` and of the resources colocated with it into `work`.
 ///
-/// Wishes that would leave no usable node are not added, and nothing that follows from them.
+/// Preferences that would leave no usable node are skipped, along with those reached through them.
 pub(crate) fn merge(
     world: &Assignment<'_>,
     state: &mut Assign,
@@ -94,17 +93,16 @@ pub(crate) fn merge(
     }
 }
 
-/// How many wishes may be asked for in one go.
+/// The maximum number of resources visited in one merge.
 ///
-/// They are followed along every path of colocations, of which there are more than anybody can
-/// walk where each resource is tied to each (60 that avoid each other: 10^80).
+/// A merge follows every path of colocations, which is infeasible in a dense graph: 60 mutually anti-colocated
+/// resources have 10^80 paths.
 const STEPS_MAX: u32 = 4000;
 
-/// How far wishes are followed where all paths are too many: those of the resource itself, and of
-/// those who are tied to it directly.
+/// The depth limit after [`STEPS_MAX`] is exceeded: the resource itself and those directly colocated with it.
 const HOPS_MAX: u32 = 2;
 
-/// Adds wishes by all paths from a resource, or where those are too many by the short ones alone.
+/// Runs a merge over all paths, or only over the short ones if there are too many.
 fn bounded(
     state: &mut Assign,
     source: Rid,
@@ -140,9 +138,8 @@ fn add(world: &Assignment<'_>, state: &mut Assign, source: Rid, work: &mut Score
     }
 }
 
-/// Who speaks for a resource: from the first member of a group all that follow are reached,
-/// from the last all before it. Who wishes to be with something as a member of a group speaks
-/// for the group.
+/// The resource whose scores represent `source`. For a group, the first member reaches all dependents and the last all
+/// primaries. A member's colocation with another resource counts for its whole group.
 fn speaker(world: &Assignment<'_>, source: Rid, wish: Wish<'_>) -> Rid {
     let group = match world.rscs[source].parent {
         Some(parent)
@@ -186,7 +183,7 @@ fn add_own(
     *work = next;
 }
 
-/// Adds the wishes of those who are tied to `source`.
+/// Merges the preferences of the resources colocated with `source`.
 fn further(
     world: &Assignment<'_>,
     state: &mut Assign,
@@ -194,7 +191,7 @@ fn further(
     work: &mut Scores,
     wish: Wish<'_>,
 ) {
-    // Beyond the last hop nobody is heard, and there may be hundreds at each.
+    // Return early at the depth limit: a resource may have hundreds of colocations.
     if state.walk.hops + 1 >= state.walk.hops_max {
         return;
     }
@@ -217,8 +214,8 @@ fn further(
     state.merging[source] = false;
 }
 
-/// The colocations by which others are tied to `source`. They are asked for again and again, and
-/// stay as they are while nodes are chosen.
+/// The colocations of `source` in one direction. Cached, because they are needed often and do not change during
+/// placement.
 fn tied(world: &Assignment<'_>, state: &mut Assign, source: Rid, toward: Toward) -> Arc<[usize]> {
     let known = state.tied.entry((source, toward)).or_insert_with(|| {
         let list = match toward {
@@ -232,7 +229,7 @@ fn tied(world: &Assignment<'_>, state: &mut Assign, source: Rid, toward: Toward)
 
 /// For each candidate: the best score of `source` in the same place, times the factor.
 fn add_matching(world: &Assignment<'_>, source: Rid, work: &mut Scores, wish: Wish<'_>) {
-    // (A clone has more than one place to choose.)
+    // A clone needs more than one node, so it never counts.
     let choosy = !world.rscs[source].is_clone() && only_one(&world.choice[source].allowed);
     for (nid, cand) in work.all_mut().each_mut() {
         if !cand.present || cand.score == SPENT {
@@ -240,22 +237,22 @@ fn add_matching(world: &Assignment<'_>, source: Rid, work: &mut Scores, wish: Wi
         }
         let score = best_in_place(world, source, wish.coloc, nid);
         if wish.factor < 0.0 && score < 0 && !choosy {
-            // Two resources that avoid each other need not share what they dislike; but one
-            // that has a single node left is given way.
+            // Anti-colocation ignores the other resource's negative scores, unless that resource has only one node
+            // left.
             continue;
         }
         let new = sum(rounded(wish.factor, score), cand.score);
         if wish.keep_positive && new < 0 && cand.score > 0 {
             cand.score = SPENT;
         } else if wish.keep_positive && new < 0 && cand.score == 0 {
-            // Others' dislikes alone do not empty a node of a clone.
+            // Negative preferences of other resources alone do not ban a clone from a node.
         } else {
             cand.score = new;
         }
     }
 }
 
-/// A share of a score, rounded away from zero so that small wishes are not lost.
+/// Scales and rounds a score, but never to zero, so that small preferences are not lost.
 fn rounded(factor: f32, score: i32) -> i32 {
     let product = factor * score as f32;
     let whole = if product < 0.0 { product - 0.5 } else { product + 0.5 } as i32;

@@ -7,7 +7,7 @@ use rota_cib::value::lenient_integer;
 use crate::read::resources::INSTANCES_MAX;
 use crate::values::{Pairs, boolean, get};
 
-/// The port at which the inside of a container listens.
+/// The port of the executor inside the container.
 pub(super) fn control_port(bundle: &Bundle) -> String {
     bundle
         .network
@@ -16,7 +16,7 @@ pub(super) fn control_port(bundle: &Bundle) -> String {
         .map_or_else(|| "3121".to_owned(), ToString::to_string)
 }
 
-/// How the engine is called.
+/// The parameters of a replica's container resource.
 pub(super) fn container_params(
     bundle: &Bundle,
     n: usize,
@@ -63,7 +63,7 @@ pub(super) fn container_params(
     params
 }
 
-/// Mounts the storage; gives the directories that are the replica's own.
+/// Appends the volume options. Returns the per-replica host directories.
 fn mounts(bundle: &Bundle, replica: &str, has_child: bool, opts: &mut String) -> Vec<String> {
     let mut points: Vec<String> = Vec::new();
     let mut mount = |source: String, target: &str, options: Option<&Text>, own: bool| {
@@ -91,7 +91,7 @@ fn mounts(bundle: &Bundle, replica: &str, has_child: bool, opts: &mut String) ->
     points
 }
 
-/// Opens the ports, that of the connection among them.
+/// Appends the port mappings, including the control port.
 fn ports(bundle: &Bundle, control: Option<&str>, address: Option<&Text>, opts: &mut String) {
     let mut ports: Vec<(Text, Text)> = Vec::new();
     for mapping in bundle.network.iter().flat_map(|net| &net.ports) {
@@ -113,7 +113,7 @@ fn ports(bundle: &Bundle, control: Option<&str>, address: Option<&Text>, opts: &
     }
 }
 
-/// Tells a replica the addresses of all.
+/// Appends an `--add-host` option for every replica.
 fn hosts(bundle: &Bundle, addresses: &[Option<Text>], opts: &mut String) {
     let add_hosts = bundle
         .network
@@ -134,7 +134,7 @@ fn count(bundle: &Bundle, name: &str) -> Option<usize> {
     get(&bundle.container, name).and_then(|v| lenient_integer(v)).map(|n| n.max(0) as usize)
 }
 
-/// How many replicas may have a promoted instance, as far as the container says.
+/// The container element's `promoted-max`.
 pub(super) fn promoted_count(bundle: &Bundle) -> usize {
     count(bundle, "promoted-max").or_else(|| count(bundle, "masters")).unwrap_or(0)
 }

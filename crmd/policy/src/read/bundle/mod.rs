@@ -1,6 +1,6 @@
-//! Bundles: a service in containers, each a replica with a node of its own inside.
+//! Bundles: a service in containers, where each replica is a guest node.
 //!
-//! `replicas` makes the resources of a bundle, `engine` says how a container is run.
+//! `replicas` creates a bundle's resources, and `engine` builds the container parameters.
 
 mod engine;
 

@@ -18,9 +18,9 @@ use crate::values::{Pairs, boolean, get};
 
 /// What all replicas of a bundle have in common.
 struct Shape<'a> {
-    /// As it is configured.
+    /// The bundle's configuration.
     bundle: &'a Bundle,
-    /// Its row.
+    /// The bundle's index.
     rid: Rid,
     /// Its meta attributes, which its parts get.
     pairs: Pairs,
@@ -82,7 +82,7 @@ pub(crate) fn unpack<'a>(maker: &mut Maker<'_, 'a>, bundle: &'a Bundle) -> Rid {
     rid
 }
 
-/// Consecutive addresses from the first one, one a replica.
+/// Consecutive addresses from `ip-range-start`, one per replica.
 fn addresses(bundle: &Bundle, max: usize) -> Vec<Option<Text>> {
     let first = bundle.network.as_ref().and_then(|n| get(&n.attributes, "ip-range-start"));
     let Some(first) = first else { return vec![None; max] };
@@ -102,7 +102,7 @@ fn addresses(bundle: &Bundle, max: usize) -> Vec<Option<Text>> {
         .collect()
 }
 
-/// What runs inside, as a clone with an instance a replica.
+/// Creates the clone of the bundled primitive, with one instance per replica.
 fn inner_clone<'a>(
     maker: &mut Maker<'_, 'a>,
     bundle: &'a Bundle,
@@ -139,7 +139,7 @@ fn inner_clone<'a>(
         interleave: options::INTERLEAVE.of(&inner),
         min: options::CLONE_MIN.of(&inner).value().max(0) as usize,
     };
-    // A service inside that wants to be told says so itself.
+    // The bundled primitive may set `notify` itself.
     let own = p.meta.iter().find_map(|s| s.get("notify")).and_then(|v| boolean(v));
     let notify = options::NOTIFY.of(&inner) || own.unwrap_or(false);
     let meta = Arc::new(resources::meta(inner, &maker.world.opts, false, false, true));
@@ -163,7 +163,7 @@ fn inner_clone<'a>(
     rid
 }
 
-/// One replica.
+/// Creates the resources of replica `n`.
 fn replica(world: &mut World<'_>, shape: &Shape<'_>, n: usize) -> Replica {
     let bundle = shape.bundle;
     let ipaddr = shape.addresses.get(n).cloned().flatten();
@@ -184,7 +184,7 @@ fn replica(world: &mut World<'_>, shape: &Shape<'_>, n: usize) -> Replica {
     Replica { container, ip, remote: Some(remote), child: Some(child), node: Some(nid), ipaddr }
 }
 
-/// The node that the container of a replica is, and the connection to it.
+/// Creates a replica's guest node and its connection.
 fn inside(world: &mut World<'_>, shape: &Shape<'_>, n: usize, container: Rid) -> (Nid, Rid) {
     let name: Text = format!("{}-{n}", shape.bundle.id).into();
     let nid = match world.node_by_name.get(&name) {
@@ -205,7 +205,7 @@ fn inside(world: &mut World<'_>, shape: &Shape<'_>, n: usize, container: Rid) ->
     node.container = Some(container);
     node.connection = Some(rid);
     world.rscs[rid].serves = Some(nid);
-    // Wherever the container may be there is a way to it.
+    // Allow the connection on every member, since the container may run on any.
     for (cand, node) in world.rscs[rid].candidates.all_mut().iter_mut().zip(world.nodes.iter()) {
         if node.sort == NodeSort::Member && !cand.present {
             *cand = Cand::OPEN;
@@ -227,7 +227,7 @@ fn address_resource(world: &mut World<'_>, shape: &Shape<'_>, address: &Text) ->
     implicit(world, shape, &id, "IPaddr2", params)
 }
 
-/// A primitive that nobody configured but the bundle.
+/// Creates an implicit primitive of a bundle.
 fn implicit(
     world: &mut World<'_>,
     shape: &Shape<'_>,

@@ -1,4 +1,4 @@
-//! Colocations, of two or of sets.
+//! Unpacks colocation constraints, with or without resource sets.
 
 use rota_cib::constraint::{Colocation, Role};
 
@@ -30,7 +30,7 @@ pub(super) fn colocation(world: &mut World<'_>, c: &Colocation) {
     of_sets(world, c, score);
 }
 
-/// Within each set, then from set to set.
+/// Adds the colocations within each set, then between consecutive sets.
 fn of_sets(world: &mut World<'_>, c: &Colocation, score: i32) {
     let sets = spelled(world, &c.sets);
     for set in &sets {
@@ -39,7 +39,7 @@ fn of_sets(world: &mut World<'_>, c: &Colocation, score: i32) {
             continue;
         }
         if score < 0 {
-            // Against each other: each pair once.
+            // Anti-colocate every pair of members.
             if set.sequential {
                 for (i, &d) in set.rids.iter().enumerate() {
                     for &p in &set.rids[..i] {
@@ -56,7 +56,7 @@ fn of_sets(world: &mut World<'_>, c: &Colocation, score: i32) {
     }
     for two in sets.windows(2) {
         let (dep, pri) = (&two[0], &two[1]);
-        // A set's own score is about its members among themselves.
+        // A set's own score applies only among its members.
         let dependents: Vec<Rid> = if dep.sequential {
             dep.rids.first().copied().into_iter().collect()
         } else {
@@ -86,12 +86,12 @@ fn pair(
         return;
     }
     let influence = c.influence.unwrap_or(world.rscs[dependent].meta.critical);
-    // A role means nothing to what has none.
+    // Roles are ignored for resources that are not promotable.
     let has_roles = |rid: Rid| {
         world.rscs[rid].promotable
             || world.rscs[rid].bundle_conf().is_some_and(|b| b.promoted_max > 0)
     };
-    // Nor does one, or a group of them, ever have the role of somebody who is promoted.
+    // A top-level primitive or group is never promoted.
     let is_never_so = |rid: Rid, role: Option<Role>| {
         let is_single = matches!(world.rscs[rid].kind, Kind::Primitive | Kind::Group { .. });
         role == Some(Role::Promoted)
@@ -105,7 +105,7 @@ fn pair(
             c.id, world.rscs[primary].id
         ));
     }
-    // Nobody is stopped for a promotion that is none.
+    // Do not stop a dependent because of the promoted role of a clone that is not promotable.
     let is_none = primary_role == Some(Role::Promoted) && !has_roles(primary);
     let holds_back = if is_none { HoldsBack::Starts } else { HoldsBack::All };
     let dependent_role = dependent_role.filter(|_| has_roles(dependent));

@@ -1,4 +1,4 @@
-//! Colocations that nobody wrote down.
+//! Implicit colocations.
 
 use rota_cib::Text;
 
@@ -16,15 +16,15 @@ pub(super) fn add(world: &mut World<'_>) {
         primary_role: None,
         attribute: None,
         influence: true,
-        // Members have their order, and the address of a replica may wait for its container.
+        // Orderings already cover group members, and a replica's IP address may start before its container.
         holds_back: HoldsBack::Nothing,
     };
     for &(dependent, primary) in &world.implied {
         world.constraints.colocate(tie("#ip-with-container", dependent, primary));
     }
     for node in world.nodes.iter() {
-        // A guest's connection goes where the guest is. That of a replica would like to, and so
-        // a replica would rather be where its connection can be.
+        // A guest's connection must run with its container. For a replica this is only a preference, which also draws
+        // the container to nodes that can run the connection.
         if let (Some(dependent), Some(primary)) = (node.connection, node.container) {
             let score = if world.in_bundle(dependent) { 10_000 } else { INF };
             let coloc = tie("#resource-with-container", dependent, primary);

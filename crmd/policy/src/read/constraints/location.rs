@@ -1,4 +1,4 @@
-//! Locations: which nodes a resource likes, and how much.
+//! Unpacks location constraints.
 
 use rota_cib::Text;
 use rota_cib::constraint::{Constraint, Location, Role};
@@ -48,7 +48,7 @@ fn by_pattern(world: &mut World<'_>, c: &Location, pattern: &Text) {
     };
     let regex = match Pattern::new(pattern) {
         Ok(regex) => regex,
-        // Refused at the door; one that stands there already says so.
+        // Validation rejects new invalid patterns. Warn about one that is already configured.
         Err(why) => {
             let what =
                 format!("constraint {} has no effect: '{pattern}' is not a valid pattern", c.id);
@@ -56,7 +56,7 @@ fn by_pattern(world: &mut World<'_>, c: &Location, pattern: &Text) {
         }
     };
     for rid in world.rscs.ids() {
-        // Patterns are for what stands by itself: "all but this group" is not about its members.
+        // Patterns match only top-level resources, so that "all but this group" does not match its members.
         if world.rscs[rid].orphan || world.rscs[rid].parent.is_some() {
             continue;
         }
@@ -68,15 +68,14 @@ fn by_pattern(world: &mut World<'_>, c: &Location, pattern: &Text) {
     }
 }
 
-/// Whether a name is that of what is inside of a globally unique clone, each instance of which is a
-/// resource of its own (or should be: services of systemd cannot be told apart).
+/// Whether an id names the child of a clone with `globally-unique`, even if its agent class cannot support that.
 fn is_inside_of_unique(world: &World<'_>, id: &Text) -> bool {
     let conf = world.clone_of.get(id).and_then(|&clone| world.rscs[clone].clone_conf());
     conf.is_some_and(|conf| conf.wants_unique)
 }
 
-/// Such a name is that of no resource, and Pacemaker hears nothing of what is said of it. A ban holds all
-/// the same: somebody relies on it.
+/// Reduces constraints on the child of a unique clone to their bans. Pacemaker ignores them entirely, but the user may
+/// rely on a ban.
 fn only_bans(world: &mut World<'_>, from: usize, id: &Text) {
     let mut is_heard = true;
     for location in &mut world.constraints.locations[from..] {
@@ -106,7 +105,7 @@ fn locate(
         world.constraints.locations.push(LocationC {
             id: c.id.clone(),
             rid,
-            // What is promoted runs as unpromoted first: only "promoted" is a role of its own.
+            // An instance runs unpromoted before it is promoted, so only Promoted is treated as a separate role.
             role: role.filter(|r| *r == Role::Promoted),
             nodes,
             discover,
@@ -117,7 +116,7 @@ fn locate(
         let alike = || world.nodes.ids().find(|&n| world.nodes[n].name.eq_ignore_ascii_case(node));
         let found = world.node_by_name.get(node).or_else(|| world.node_by_id.get(node)).copied();
         let found = found.or_else(alike);
-        // What is said of a node that is not there says nothing of the others.
+        // A constraint on an unknown node has no effect on other nodes.
         if let Some(nid) = found {
             push(world, vec![(nid, score)], role);
         }

@@ -1,4 +1,4 @@
-//! Constraints by index; sets, tags and templates spelled out.
+//! Unpacks constraints into table indices, expanding sets, tags and templates.
 
 mod colocation;
 mod implied;

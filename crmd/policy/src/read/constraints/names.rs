@@ -1,11 +1,11 @@
-//! What the names in constraints stand for: resources, sets of them, actions.
+//! Resolves the resources, sets and actions that constraints name.
 
 use rota_cib::Text;
 use rota_cib::constraint::{Constraint, OrderKind, ResourceSet, Role};
 
 use crate::model::{Rid, World};
 
-/// The resource that a constraint names: a clone stands for what is in it.
+/// The resource that a constraint names. A cloned resource resolves to its clone.
 pub(super) fn find(world: &World<'_>, id: &str) -> Option<Rid> {
     if let Some(&rid) = world.by_id.get(id) {
         let mut result = rid;
@@ -53,7 +53,7 @@ pub(super) fn resolve<'a>(
     set
 }
 
-/// A set with templates and tags spelled out.
+/// A resource set with templates and tags expanded.
 pub(super) struct Set {
     /// Its members, as listed.
     pub rids: Vec<Rid>,
@@ -61,11 +61,11 @@ pub(super) struct Set {
     pub sequential: bool,
     /// Whether all of them are needed, or one is enough.
     pub require_all: bool,
-    /// The role that it is about.
+    /// The role that the set applies to.
     pub role: Option<Role>,
     /// The score among its members.
     pub score: Option<i32>,
-    /// The action that it is about.
+    /// The action that the set applies to.
     pub action: Option<&'static str>,
     /// Whether each depends on the next (`ordering=listed`), not on the one before.
     pub listed: bool,
@@ -94,7 +94,7 @@ pub(super) fn spelled(world: &World<'_>, sets: &[ResourceSet]) -> Vec<Set> {
         .collect()
 }
 
-/// The action of a name.
+/// Parses an action name.
 pub(super) fn action(name: &str) -> Option<&'static str> {
     match name {
         "start" => Some("start"),

@@ -1,4 +1,4 @@
-//! Orders, of two or of sets, and their opposites.
+//! Unpacks order constraints, with or without resource sets, and adds their inverses.
 
 use rota_cib::constraint::{Order, OrderKind, opposite_action};
 
@@ -27,7 +27,7 @@ pub(super) fn order(world: &mut World<'_>, c: &Order) {
     for set in &sets {
         inside_set(world, c, set, set.kind.unwrap_or(kind), symmetrical);
     }
-    // The kind of a set is about what is in it.
+    // A set's own kind applies only among its members.
     for two in sets.windows(2) {
         between_sets(world, c, &two[0], &two[1], kind, symmetrical);
     }
@@ -47,7 +47,7 @@ fn simple_order(world: &mut World<'_>, c: &Order, kind: OrderKind, symmetrical: 
     }
 }
 
-/// A resource and what it does.
+/// A resource and its action.
 type End = (Rid, &'static str);
 
 /// How strict an order is.
@@ -55,13 +55,13 @@ type End = (Rid, &'static str);
 struct Strictness {
     /// See [`OrderC::kind`].
     kind: OrderKind,
-    /// Whether its opposite holds as well.
+    /// Whether the inverse order also applies.
     symmetrical: bool,
     /// See [`OrderC::require_all`].
     require_all: bool,
 }
 
-/// See [`OrderC::least`]. That one instance is needed every order says; in a set `clone-min=1` says no more.
+/// See [`OrderC::least`]. Every order needs one instance, so `clone-min=1` adds nothing in a set.
 fn least(world: &World<'_>, c: &Order, first: Rid) -> usize {
     let min = world.rscs[first].clone_conf().map_or(0, |conf| conf.min);
     if min == 1 && !c.sets.is_empty() { 0 } else { min }
@@ -93,7 +93,7 @@ fn push(
     if !symmetrical {
         return;
     }
-    // Of a clone of which any instance will do none makes others stop when it does.
+    // With `require-all=false`, a stopping instance does not force dependents to stop.
     let loose = !require_all && world.rscs[first].is_clone();
     let back = if loose { OrderKind::Optional } else { kind };
     if let (Some(undo_first), Some(undo_then)) =
@@ -114,14 +114,13 @@ fn push(
     }
 }
 
-/// What the members of a set do: by default what the constraint says, not what the set before it does
-/// ("Pacemaker Explained", "Resource Sets").
+/// The action of a set. It defaults to the constraint's, not the previous set's ("Pacemaker Explained", "Resource
+/// Sets").
 fn action_of(c: &Order, set: &Set) -> &'static str {
     set.action.or_else(|| action(c.first_action.as_deref()?)).unwrap_or("start")
 }
 
-/// Within a set each comes after the one before it. What is serialized is so with everything
-/// listed before it, whether the set says that it is a sequence or not.
+/// Orders each member of a set after the previous one. `Serialize` applies to all pairs, even in a non-sequential set.
 fn inside_set(world: &mut World<'_>, c: &Order, set: &Set, kind: OrderKind, symmetrical: bool) {
     let act = action_of(c, set);
     let how = Strictness { kind, symmetrical, require_all: true };
@@ -137,8 +136,7 @@ fn inside_set(world: &mut World<'_>, c: &Order, set: &Set, kind: OrderKind, symm
     }
 }
 
-/// All of a set come after all of the set before it, so that the order holds as well where some
-/// of them have nothing to do.
+/// Orders every member of a set after every member of the previous set, so that the order holds if some have no action.
 fn between_sets(
     world: &mut World<'_>,
     c: &Order,
@@ -164,7 +162,7 @@ fn between_sets(
         kind,
     });
     if symmetrical {
-        // On the way back all of them wait, and nobody has to stop for one of those that were enough.
+        // The inverse order is optional: stopping one of the alternatives forces no other stop.
         undo_sets(world, c, before, after, OrderKind::Optional);
     }
 }

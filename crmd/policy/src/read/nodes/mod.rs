@@ -86,7 +86,7 @@ pub(crate) fn unpack<'a>(cib: &'a Cib, opts: &Properties, values: &Values<'a>) -
     nodes.into_iter().collect()
 }
 
-/// Adds the nodes that resources bring along.
+/// Adds the remote, guest and bundle nodes that resources define.
 fn add_remote<'a>(nodes: &mut Vec<Node>, cib: &'a Cib, opts: &Properties, values: &Values<'a>) {
     let mut places: FxHashMap<Text, usize> =
         nodes.iter().enumerate().rev().map(|(at, node)| (node.name.clone(), at)).collect();
@@ -103,7 +103,7 @@ fn add_remote<'a>(nodes: &mut Vec<Node>, cib: &'a Cib, opts: &Properties, values
         } else {
             let sort = if guest { NodeSort::Guest } else { NodeSort::Remote };
             let mut node = new(name.clone(), name, sort);
-            // Nothing is known of it until its connection is to come (or its state is found).
+            // A remote node is unseen until its connection is assigned or its state is found.
             node.unseen = !guest;
             node.found.unclean = !guest && opts.fencing && opts.startup_fencing;
             nodes.push(node);
@@ -159,7 +159,7 @@ pub(crate) fn new(id: Text, name: Text, sort: NodeSort) -> Node {
     }
 }
 
-/// Names of remote nodes (false) and guest nodes (true) that resources bring along.
+/// The names of the remote nodes (`false`) and guest nodes (`true`) that resources define.
 fn remote_names<'a>(cib: &'a Cib, values: &Values<'a>) -> Vec<(Text, bool)> {
     let mut found = Vec::new();
     let mut look = |p: &'a Primitive| {
@@ -190,7 +190,7 @@ fn remote_names<'a>(cib: &'a Cib, values: &Values<'a>) -> Vec<(Text, bool)> {
     found
 }
 
-/// Names of the nodes that the replicas of bundles are.
+/// The guest node names of all bundle replicas.
 fn bundle_names(cib: &Cib) -> Vec<Text> {
     let mut found = Vec::new();
     for resource in &cib.config.resources {

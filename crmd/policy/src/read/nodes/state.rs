@@ -1,4 +1,4 @@
-//! What state a node is in.
+//! Derives a node's state from the status section.
 
 use rota_cib::Text;
 use rota_cib::status::NodeState;
@@ -13,7 +13,7 @@ pub(super) fn truth(node: &Node, name: &str) -> bool {
     node.attributes.get(name).is_some_and(|value| boolean(value) == Some(true))
 }
 
-/// Member or time: since when the membership layer has it; none when unknown.
+/// Parses a membership attribute that is a boolean or a timestamp. Zero means down.
 pub(super) fn since(text: Option<&Text>, yes: &str) -> Option<i64> {
     let text = text?;
     if text.eq_ignore_ascii_case(yes) {
@@ -26,7 +26,7 @@ pub(super) fn since(text: Option<&Text>, yes: &str) -> Option<i64> {
     }
 }
 
-/// What state a full member is in.
+/// Sets a node's state and health.
 pub(super) fn settle(
     node: &mut Node,
     state: Option<&NodeState>,
@@ -87,8 +87,8 @@ pub(super) fn member_state(
     let in_cluster = member.unwrap_or(0) > 0;
     if !opts.fencing {
         if in_cluster && peer > 0 {
-            // Pacemaker takes one that has not joined for stopped. It is there, and so is what
-            // ran on it: nothing is started there or recovered from it.
+            // Pacemaker treats a node that has not joined as offline. Its resources may still run, so Rota neither
+            // starts anything there nor recovers from it.
             node.found.online = true;
             node.pending = !joined;
         } else if in_cluster && !node.found.shutdown && expected_up {
@@ -98,8 +98,7 @@ pub(super) fn member_state(
     }
     node.found.online = if node.found.shutdown { peer > 0 } else { in_cluster };
     let complaint = complaint(node, state, member, peer);
-    // Who is said to have joined, but has no process that could be told anything, is only on its
-    // way, too.
+    // A joined node without a running daemon is also pending.
     let ready = joined && peer > 0;
     if complaint.is_none() && (in_cluster || peer > 0) && !ready && !node.found.shutdown {
         if opts.node_pending_timeout_s > 0
@@ -120,7 +119,8 @@ pub(super) fn member_state(
     }
 }
 
-/// Why a member is to be fenced, if it is; `member` and `peer` are since when it and its process are there.
+/// Why a member must be fenced, if it must. `member` and `peer` are the times since which the node and its daemon are
+/// up.
 fn complaint(
     node: &Node,
     state: &NodeState,

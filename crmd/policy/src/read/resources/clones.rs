@@ -11,13 +11,11 @@ use super::{New, add, mark_orphan, meta};
 use crate::model::{CloneConf, Kind, Node, NodeSort, Rid};
 use crate::values::Pairs;
 
-/// How many instances a clone can have, and replicas a bundle. Any number may be written, and for
-/// each a resource is made.
+/// Limit on clone instances and bundle replicas. The configuration accepts any number, and each needs a table row.
 pub(crate) const INSTANCES_MAX: usize = 1000;
 
 impl<'a> Maker<'_, 'a> {
-    /// How many nodes a clone may count on: those of bundles that are configured after it are
-    /// not known yet.
+    /// The default `clone-max`. It excludes the nodes of bundles that are configured after the clone.
     pub(super) fn known_nodes(&self) -> usize {
         let known =
             |n: &&Node| n.sort != NodeSort::Ping && !(n.from_bundle && n.container.is_none());
@@ -50,7 +48,7 @@ impl<'a> Maker<'_, 'a> {
         for name in names {
             self.world.clone_of.insert(name, rid);
         }
-        // With clone-max=0 one instance stands for what may be left running.
+        // With `clone-max=0`, keep one orphan instance to represent anything still running.
         for n in 0..max.max(1) {
             let instance = Instance { number: Some(n), unique, notify, promotable };
             let child = match &c.child {
@@ -76,7 +74,7 @@ impl<'a> Maker<'_, 'a> {
         let wants_unique = options::GLOBALLY_UNIQUE.said(pairs).unwrap_or(per_node > 1);
         let unique = wants_unique && !self.has_plain_service(&c.child);
         let members = self.known_nodes().max(1);
-        // Those that cannot be told apart after all are one a node at most.
+        // A clone that falls back to anonymous has at most one instance per node.
         let most = if wants_unique && !unique { members } else { INSTANCES_MAX.max(members) };
         let max = options::CLONE_MAX.said(pairs).map_or(members, count).min(most);
         CloneConf {

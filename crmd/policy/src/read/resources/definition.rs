@@ -23,7 +23,7 @@ impl<'a> Maker<'_, 'a> {
         let class: Text = class.map_or("", AgentClass::as_str).into();
         let provider = p.provider.clone().or(template.and_then(|t| t.provider.clone()));
         let agent = p.agent.clone().or(template.and_then(|t| t.agent.clone())).unwrap_or_default();
-        // The last one counts: its own, else those of the template.
+        // Later sets win, so the primitive's values override the template's.
         let mut params: Vec<&'a NvSet> = Vec::new();
         let mut meta_util: Vec<&'a NvSet> = Vec::new();
         if let Some(t) = template {
@@ -114,7 +114,7 @@ impl<'a> Maker<'_, 'a> {
 }
 
 fn add<'a>(ops: &mut Vec<OpConf<'a>>, mut op: OpConf<'a>) {
-    // Two of the same name and interval cannot be told apart on record.
+    // The history cannot distinguish two operations with the same name and interval.
     for other in ops.iter_mut() {
         if other.name == op.name && other.interval_ms == op.interval_ms {
             other.ambiguous = true;

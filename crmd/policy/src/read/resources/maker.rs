@@ -1,4 +1,4 @@
-//! Primitives and groups, with what is handed down to them.
+//! Creates primitives and groups with their inherited attributes.
 
 use std::sync::Arc;
 
@@ -11,12 +11,12 @@ use super::table::{Instance, New, add};
 use crate::model::{Kind, Rid, World};
 use crate::values::{Context, Pairs, boolean, get};
 
-/// What an element hands down to those inside.
+/// The attributes that a resource inherits from its ancestors.
 #[derive(Clone, Default)]
 pub(crate) struct Inherited<'a> {
-    /// Meta attributes of what it is part of, without the defaults.
+    /// Meta attributes, without the defaults.
     pub meta: Pairs,
-    /// Parameters, likewise: the innermost first.
+    /// Parameter sets, the nearest ancestor's first.
     pub params: Vec<Vec<&'a NvSet>>,
 }
 
@@ -69,7 +69,7 @@ impl<'a> Maker<'_, 'a> {
         instance: Instance,
     ) -> Rid {
         let said = self.said(&g.meta, None, &inherited.meta, None);
-        // Whether members are in order or together is the group's own affair.
+        // Members do not inherit `ordered` and `collocated`.
         let own = |name: &str| name == "ordered" || name == "collocated";
         let handed: Pairs = said.iter().filter(|(n, _)| !own(n)).cloned().collect();
         let pairs = self.with_defaults(said, None);
@@ -88,7 +88,7 @@ impl<'a> Maker<'_, 'a> {
 }
 
 impl<'a> Maker<'_, 'a> {
-    /// Meta attributes that somebody gave it: itself or its template, else what it is part of.
+    /// The explicitly set meta attributes: the resource's and its template's, then the inherited ones.
     pub fn said(
         &self,
         own: &'a [NvSet],
@@ -98,7 +98,7 @@ impl<'a> Maker<'_, 'a> {
     ) -> Pairs {
         let mut pairs = Pairs::new();
         let context = Context { agent, ..Context::default() };
-        // The scores of sets count among all of these; of the same score the own ones are first.
+        // Set scores apply across both. In a tie, the resource's own sets win.
         let sets: Vec<_> = template.iter().flat_map(|t| &t.meta).chain(own).collect();
         self.world.values.collect(&sets, None, &context, &mut pairs);
         for (name, value) in inherited {
@@ -109,7 +109,7 @@ impl<'a> Maker<'_, 'a> {
         pairs
     }
 
-    /// Adds the defaults. They are not handed down: a rule may give other ones to those inside.
+    /// Adds `rsc_defaults`. They are not inherited, because a rule may select different ones for the children.
     pub fn with_defaults(
         &self,
         mut pairs: Pairs,

@@ -1,4 +1,4 @@
-//! Meta attributes: what they mean.
+//! Parses resource meta attributes.
 
 use rota_cib::constraint::Role;
 use rota_cib::{Score, options};
@@ -7,7 +7,7 @@ use crate::model::{Discover, Meta, Multiple, Properties, Requires};
 use crate::score;
 use crate::values::{Pairs, whole_millis};
 
-/// Reads the meta attributes that count.
+/// Parses the meta attributes that the scheduler uses.
 pub(crate) fn meta(
     pairs: Pairs,
     opts: &Properties,
@@ -33,13 +33,13 @@ pub(crate) fn meta(
     Meta {
         priority: options::PRIORITY.of(given).value(),
         target_role: options::TARGET_ROLE.said(given).filter(|r| *r != Role::Started),
-        // Only what is said to be managed is: a typo must not start or stop anything.
+        // An invalid value means unmanaged: a typo must not start or stop anything.
         managed: match options::IS_MANAGED.text(given) {
             Some(_) => options::IS_MANAGED.said(given) == Some(true),
             None => opts.managed_default,
         },
         maintenance: options::MAINTENANCE.of(given),
-        // Below 0 it would move with every plan.
+        // Negative stickiness would move the resource in every transition.
         stickiness: options::RESOURCE_STICKINESS
             .said(given)
             .map_or(stickiness, Score::value)
@@ -61,7 +61,7 @@ pub(crate) fn meta(
     }
 }
 
-/// How instances of a candidate look to probes (kept beside the scores).
+/// Parses `resource-discovery`.
 pub(crate) fn discover(text: Option<&str>) -> Discover {
     match text {
         Some("never") => Discover::Never,

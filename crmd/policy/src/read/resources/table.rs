@@ -8,8 +8,8 @@ use smol_str::format_smolstr;
 
 use crate::model::{Cand, Condition, Control, Kind, Meta, Node, NodeSort, Rid, Rsc, Scores, World};
 
-/// Marks a resource or an instance, and what is in it, as configured no more. `stop-orphan-resources=false`
-/// leaves alone what was deleted, and not an instance beyond `clone-max`: that limit would mean nothing.
+/// Marks a resource and its descendants as orphans. `stop-orphan-resources=false` spares deleted resources, but not
+/// instances beyond `clone-max`, or that limit would have no effect.
 pub(crate) fn mark_orphan(world: &mut World<'_>, rid: Rid) {
     world.rscs[rid].orphan = true;
     if !world.opts.stop_orphans && world.rscs[rid].parent.is_none() {
@@ -20,15 +20,15 @@ pub(crate) fn mark_orphan(world: &mut World<'_>, rid: Rid) {
     }
 }
 
-/// What a resource is, before it has a row.
+/// A resource to add to the table.
 pub(crate) struct New<'t> {
     /// Its configured name.
     pub id: &'t Text,
-    /// What it is made of.
+    /// The resource type.
     pub kind: Kind,
     /// Its definition in `World::prims`, if it is a primitive.
     pub prim: Option<usize>,
-    /// What it is part of.
+    /// The parent resource.
     pub parent: Option<Rid>,
     /// Its meta attributes.
     pub meta: Arc<Meta>,
@@ -104,14 +104,14 @@ fn initial_scores(world: &mut World<'_>) -> Scores {
     world.initial_scores.clone()
 }
 
-/// What instance of what clone is being made.
+/// The clone-related properties of a new resource.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Instance {
-    /// Which instance it is; none: it is none.
+    /// The instance number; `None` outside a clone.
     pub number: Option<usize>,
-    /// Whether its number matters.
+    /// Whether the clone is globally unique.
     pub unique: bool,
-    /// Whether it is told of what happens to the others.
+    /// Whether clone notifications are enabled.
     pub notify: bool,
     /// Whether it can be promoted.
     pub promotable: bool,
