@@ -1,4 +1,4 @@
-//! Says what applying changes costs: `cargo run --release --example apply_speed RESOURCES NODES`.
+//! Measures how long changes take to apply: `cargo run --release --example apply_speed RESOURCES NODES`.
 
 use std::time::Instant;
 

@@ -1,4 +1,4 @@
-//! Says what is wrong with CIB documents: `cargo run --example findings FILE…`.
+//! Prints the validation findings for CIB files: `cargo run --example findings FILE…`.
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     for file in std::env::args().skip(1) {

@@ -1,4 +1,4 @@
-//! Says how fast a CIB document is read: `cargo run --release --example read_speed FILE…`.
+//! Measures CIB parsing speed: `cargo run --release --example read_speed FILE…`.
 
 use std::time::Instant;
 

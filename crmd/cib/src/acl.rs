@@ -1,4 +1,4 @@
-//! Access rules and alerts: kept faithfully, acted upon elsewhere.
+//! The configuration types for ACLs and alerts. Other crates act on them.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,7 +7,7 @@ use crate::options::{CLUSTER, Known, find};
 use crate::value::parse_bool;
 use crate::{Config, Text};
 
-/// Whether a configuration wants its access rules to be enforced (`enable-acl`).
+/// Whether ACLs are enabled (`enable-acl`).
 pub fn are_enforced(config: &Config) -> bool {
     let names = find(CLUSTER, "enable-acl").into_iter().flat_map(Known::names);
     let sets = &config.properties;
@@ -15,7 +15,7 @@ pub fn are_enforced(config: &Config) -> bool {
     values.next().and_then(|value| parse_bool(value)) == Some(true)
 }
 
-/// Who may do what.
+/// The `acls` section.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Acls {
@@ -25,13 +25,13 @@ pub struct Acls {
     pub subjects: Vec<AclSubject>,
 }
 
-/// A named bundle of permissions.
+/// A named set of permissions.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AclRole {
     /// Unique id.
     pub id: Text,
-    /// A sentence for people.
+    /// A free-form description.
     pub description: Option<Text>,
     /// Attributes of each permission: id, kind, xpath, reference, object-type, attribute …
     pub permissions: Vec<Vec<(Text, Text)>>,
@@ -51,7 +51,7 @@ pub struct AclSubject {
     pub roles: Vec<Text>,
 }
 
-/// A program to be told of events.
+/// An alert agent, which is called on cluster events.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Alert {
@@ -59,19 +59,19 @@ pub struct Alert {
     pub id: Text,
     /// The program.
     pub path: Text,
-    /// A sentence for people.
+    /// A free-form description.
     pub description: Option<Text>,
     /// Options such as timeout.
     pub meta: Vec<NvSet>,
     /// Environment for the program.
     pub parameters: Vec<NvSet>,
-    /// Which events, if not all.
+    /// The event filter, if any.
     pub select: Option<Select>,
-    /// Addressees.
+    /// The recipients.
     pub recipients: Vec<Recipient>,
 }
 
-/// An addressee of an alert.
+/// A recipient of an alert.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Recipient {
@@ -79,7 +79,7 @@ pub struct Recipient {
     pub id: Text,
     /// Address, handed to the program.
     pub value: Text,
-    /// A sentence for people.
+    /// A free-form description.
     pub description: Option<Text>,
     /// Options such as timeout.
     pub meta: Vec<NvSet>,
@@ -95,7 +95,7 @@ pub struct Select {
     pub attributes: Option<Vec<SelectedAttribute>>,
     /// Fencing.
     pub fencing: bool,
-    /// Nodes that come and go.
+    /// Nodes joining and leaving.
     pub nodes: bool,
     /// Actions on resources.
     pub resources: bool,

@@ -29,54 +29,53 @@ use crate::{Cib, Config, Header, Text, Version};
 /// A change of the cluster's state.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Change {
-    /// People change the configuration.
+    /// Edits the configuration.
     Configure(Configure),
-    /// People put another configuration in place of all.
+    /// Replaces the whole configuration.
     ReplaceConfig(ReplaceConfig),
-    /// People raise the first part of the version, to win against everything else.
+    /// Raises `admin_epoch`, so that this CIB supersedes all other versions.
     RaiseAdminEpoch(u64),
-    /// Who decides, and whether with quorum, changed.
+    /// The DC or the quorum state changed.
     Leader {
-        /// Identity of the deciding node.
+        /// The node id of the DC.
         dc_uuid: Option<Text>,
-        /// Whether it has quorum; none leaves what is known.
+        /// Whether the DC has quorum; `None` keeps the current value.
         have_quorum: Option<bool>,
     },
-    /// Something became known of a node.
+    /// Updates a node's state.
     NodeState(NodeUpdate),
-    /// A node was removed from the cluster: its state goes.
+    /// Deletes the state of a node that was removed from the cluster.
     NodeGone {
-        /// Identity of the node.
+        /// The node id.
         node: Text,
     },
-    /// A node left or was fenced: what lasted until then goes. Histories locked by a clean
-    /// shutdown stay.
+    /// Clears the transient state of a node that left or was fenced. Histories with a shutdown lock are kept.
     ClearTransient {
-        /// Identity of the node.
+        /// The node id.
         node: Text,
-        /// Whether its transient attributes go.
+        /// Whether to delete its transient attributes.
         attributes: bool,
-        /// Whether its operation history goes.
+        /// Whether to delete its operation history.
         history: bool,
     },
     /// An operation began or ended.
     RecordOperation(Box<Recorded>),
-    /// Operation records go.
+    /// Deletes operation records.
     ForgetOperations {
         /// The resource; its name without instance number means all instances.
         resource: Text,
-        /// Identity of the node; every node, if none.
+        /// The node id; `None` means all nodes.
         node: Option<Text>,
         /// Which records.
         filter: OperationFilter,
     },
     /// A node attribute changes.
     SetAttribute(AttributeChange),
-    /// Something happens to a ticket.
+    /// Changes a ticket's state.
     Ticket {
         /// The ticket.
         id: Text,
-        /// What.
+        /// The change.
         action: TicketAction,
     },
 }
@@ -88,22 +87,22 @@ impl Change {
     }
 }
 
-/// Edits of the configuration, all or none of them.
+/// An atomic list of configuration edits.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Configure {
-    /// The version that the edits were made for: they are refused if the configuration has changed
-    /// since then. None takes the risk.
+    /// The version that the edits are based on. They are refused if the configuration has changed since. `None` skips
+    /// the check.
     pub base: Option<Version>,
     /// The edits in order.
     pub edits: Vec<Edit>,
-    /// Whether errors that the edits bring in are accepted.
+    /// Whether to accept validation errors that the edits introduce.
     pub force: bool,
-    /// Who asked.
+    /// The requester.
     pub author: Author,
 }
 
-/// Another configuration in place of all.
+/// A replacement for the whole configuration.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ReplaceConfig {
@@ -111,19 +110,19 @@ pub struct ReplaceConfig {
     pub base: Option<Version>,
     /// The new configuration.
     pub config: Box<Config>,
-    /// The schema that it follows; none leaves the one that there is.
+    /// The new schema name; `None` keeps the current one.
     pub validate_with: Option<Text>,
     /// As in [`Configure`].
     pub force: bool,
-    /// Who asked.
+    /// The requester.
     pub author: Author,
 }
 
-/// Who asked for a change of the configuration; written into the document's header.
+/// The requester of a configuration change, as recorded in the CIB header.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Author {
-    /// The node on which it was asked.
+    /// The node that received the request.
     pub origin: Text,
     /// The program.
     pub client: Text,
@@ -131,7 +130,7 @@ pub struct Author {
     pub user: Text,
 }
 
-/// What [`Refused::Stale`] begins with; by this it is known when all that is left of it is text.
+/// The prefix of the [`Refused::Stale`] message, which identifies the error where only its text is available.
 pub const STALE: &str = "the configuration has changed since it was read";
 
 /// A change that was refused; the Cib is as before.
@@ -145,16 +144,16 @@ pub enum Refused {
     Stale {
         /// The version that the edits were made for.
         base: Version,
-        /// The version that there is.
+        /// The current version.
         current: Version,
     },
     /// The edits would bring errors into the configuration.
     #[error("the change would make the configuration invalid: {}", summary(.0))]
     Invalid(Vec<Finding>),
-    /// A text that no document can hold.
+    /// The change contains text that XML cannot represent.
     #[error("the change cannot be stored as XML: {0}")]
     Unwritable(crate::xml::Unwritable),
-    /// What nobody would act upon, whether forced or not.
+    /// The change uses an unsupported feature. Forcing does not override this.
     #[error("the change cannot be applied, even with --force: {}", summary(.0))]
     NotBuilt(Vec<Finding>),
     /// An item that was to be removed is not there.
@@ -181,16 +180,15 @@ fn summary(findings: &[Finding]) -> String {
 enum Effect {
     Nothing,
     Status,
-    /// An attribute of a node, for ever.
+    /// A permanent node attribute.
     NodeAttribute,
     Config(Author),
 }
 
-/// Applies a change; `at` is the time at which it was proposed. Gives the version after it, which
-/// is the one before it if nothing changed.
+/// Applies a change that was proposed at time `at`. Returns the resulting version, which is unchanged after a no-op.
 ///
 /// # Errors
-/// [`Refused`]; the Cib is unchanged then.
+/// [`Refused`], which leaves the CIB unchanged.
 pub fn apply(cib: &mut Cib, change: &Change, at: WallTime) -> Result<Version, Refused> {
     apply_with(cib, change, at, Rules::File)
 }
@@ -267,11 +265,11 @@ pub fn apply_with(
     Ok(version)
 }
 
-/// The same for a living cluster, which also refuses what nobody in it would act upon
-/// ([`crate::validate::closed`]). In a file it may stand: other programs plan with it.
+/// [`apply`] for a live cluster, which also refuses unsupported features ([`crate::validate::closed`]). A file may
+/// contain them, because other programs may use it.
 ///
 /// # Errors
-/// [`Refused`]; the Cib is unchanged then.
+/// [`Refused`], which leaves the CIB unchanged.
 pub fn apply_live(cib: &mut Cib, change: &Change, at: WallTime) -> Result<Version, Refused> {
     apply_with(cib, change, at, Rules::Live)
 }
@@ -279,7 +277,7 @@ pub fn apply_live(cib: &mut Cib, change: &Change, at: WallTime) -> Result<Versio
 fn check_base(cib: &Cib, base: Option<Version>) -> Result<(), Refused> {
     let current = cib.header.version;
     match base {
-        // Changes of the status do not matter to people who edit the configuration.
+        // Status updates do not conflict with configuration edits.
         Some(base) if (base.admin_epoch, base.epoch) != (current.admin_epoch, current.epoch) => {
             Err(Refused::Stale { base, current })
         }
@@ -287,8 +285,8 @@ fn check_base(cib: &Cib, base: Option<Version>) -> Result<(), Refused> {
     }
 }
 
-/// Agents write attributes of nodes for ever and all the time (promotion scores): who edits something
-/// else is not overtaken by them, or would never come to an end.
+/// Like [`check_base`], but permanent node attribute updates conflict only with edits of nodes. Agents write promotion
+/// scores constantly, so other edits might never succeed otherwise.
 fn check_base_of_edits(cib: &Cib, asked: &Configure) -> Result<(), Refused> {
     let current = cib.header.version;
     let only_attributes = asked.base.zip(cib.header.edited).is_some_and(|(base, edited)| {

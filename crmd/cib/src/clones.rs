@@ -1,4 +1,4 @@
-//! What kind of clone a clone is, for those who have no planner at hand to evaluate rules.
+//! Clone options without rule evaluation, for callers that do not run the scheduler.
 
 use crate::Config;
 use crate::nvset::NvSet;
@@ -15,8 +15,8 @@ impl Config {
         clone.meta.iter().chain(child).chain(&self.rsc_defaults)
     }
 
-    /// Whether any of the option sets of a clone says so, whatever its rule. To wait where a rule would have said
-    /// otherwise costs a moment.
+    /// Whether any of a clone's sets enables a boolean option, ignoring rules. A false positive costs only a short
+    /// wait.
     pub fn clone_says(&self, clone: &Clone_, name: &str) -> bool {
         let says = |set: &NvSet| set.get(name).and_then(|word| parse_bool(word)).unwrap_or(false);
         self.clone_sets(clone).any(says)

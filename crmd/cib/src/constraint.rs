@@ -1,4 +1,4 @@
-//! Constraints: where, with whom, in which order, under which ticket.
+//! Location, colocation, order and ticket constraints.
 
 pub(crate) mod spelling;
 
@@ -10,13 +10,13 @@ use crate::{Score, Text};
 /// One constraint.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Constraint {
-    /// Where a resource likes to run.
+    /// A location constraint.
     Location(Location),
-    /// Which resources like each other's node.
+    /// A colocation constraint.
     Colocation(Colocation),
-    /// Which action comes before which.
+    /// An order constraint.
     Order(Order),
-    /// Which ticket a resource needs.
+    /// A ticket constraint.
     Ticket(Ticket),
 }
 
@@ -39,14 +39,14 @@ pub enum Role {
     Stopped,
     /// Running; of a promotable clone: in any role.
     Started,
-    /// Running, not promoted (Slave of old).
+    /// Running and not promoted (formerly Slave).
     Unpromoted,
-    /// Running, promoted (Master of old).
+    /// Running and promoted (formerly Master).
     Promoted,
 }
 
 impl Role {
-    /// The role that a word means, without regard to case; Master and Slave are the old words.
+    /// Parses a role name case-insensitively, including the old names Master and Slave.
     pub fn parse(word: &str) -> Option<Self> {
         let is = |name: &str| word.eq_ignore_ascii_case(name);
         match () {
@@ -58,7 +58,7 @@ impl Role {
         }
     }
 
-    /// The word for the role in documents.
+    /// The value as written in XML.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Stopped => "Stopped",
@@ -69,7 +69,7 @@ impl Role {
     }
 }
 
-/// Where a resource likes to run.
+/// A resource's preference for nodes (`rsc_location`).
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Location {
@@ -81,25 +81,25 @@ pub struct Location {
     pub rsc_pattern: Option<Text>,
     /// Sets of resources.
     pub sets: Vec<ResourceSet>,
-    /// The role that it is about.
+    /// The role that the constraint applies to.
     pub role: Option<Role>,
     /// The node, when there is no rule.
     pub node: Option<Text>,
-    /// Its score, as written (a number, an infinity, perhaps nonsense of an old schema).
+    /// The score on that node.
     pub score: Option<Score>,
-    /// Where to look whether it runs: always, never, exclusive.
+    /// `resource-discovery`: always, never or exclusive.
     pub discovery: Option<Text>,
     /// Rules instead of a node.
     pub rules: Vec<Rule>,
-    /// When the constraint counts at all (the old `lifetime` element); always, if empty.
+    /// Rules that limit when the constraint applies (the obsolete `lifetime` element). Empty means always.
     pub lifetime: Vec<Rule>,
     /// Attributes without a field here, or with a value that the field cannot hold, as written.
     pub other: Vec<(Text, Text)>,
 }
 
 impl Location {
-    /// Whether it says `resource-discovery=never` without a ban. Where a resource may run, a living cluster looks
-    /// for it all the same.
+    /// Whether it sets `resource-discovery=never` without a ban. A live cluster still probes a resource wherever it may
+    /// run.
     pub fn forbids_looks_in_vain(&self) -> bool {
         let mut scores = self.rules.iter().map(|rule| rule.score).chain([self.score]);
         self.discovery.as_deref() == Some("never")
@@ -113,17 +113,17 @@ impl Location {
 pub struct ResourceSet {
     /// Unique id.
     pub id: Option<Text>,
-    /// The id of the set that stands here instead.
+    /// The id of the referenced set.
     pub id_ref: Option<Text>,
-    /// Whether order within the set counts.
+    /// Whether the constraint also applies among the members.
     pub sequential: Option<bool>,
-    /// Whether all of the set must be there.
+    /// Whether all members must be active.
     pub require_all: Option<bool>,
     /// Deprecated within sets: ordering of colocated sets ("group" or "listed").
     pub ordering: Option<Text>,
-    /// The action that order is about.
+    /// The action, in an order constraint.
     pub action: Option<Text>,
-    /// The role that it is about.
+    /// The role that the set applies to.
     pub role: Option<Role>,
     /// Score of this set.
     pub score: Option<Score>,
@@ -135,33 +135,33 @@ pub struct ResourceSet {
     pub other: Vec<(Text, Text)>,
 }
 
-/// Which resources like each other's node.
+/// A preference of resources for the same node or different nodes (`rsc_colocation`).
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Colocation {
     /// Unique id.
     pub id: Text,
-    /// Who depends.
+    /// The dependent resource.
     pub rsc: Option<Text>,
-    /// In which role.
+    /// The dependent's role.
     pub rsc_role: Option<Role>,
-    /// Which instance of a clone (old).
+    /// The clone instance number (obsolete).
     pub rsc_instance: Option<Text>,
-    /// On whom.
+    /// The primary resource.
     pub with_rsc: Option<Text>,
-    /// In which role.
+    /// The primary's role.
     pub with_rsc_role: Option<Role>,
-    /// Which instance of a clone (old).
+    /// The clone instance number (obsolete).
     pub with_rsc_instance: Option<Text>,
     /// Sets of resources instead.
     pub sets: Vec<ResourceSet>,
-    /// How much.
+    /// The score; negative for anti-colocation.
     pub score: Option<Score>,
     /// Equal value of this node attribute, rather than the same node.
     pub node_attribute: Option<Text>,
-    /// Whether the dependent's wishes may move the other.
+    /// Whether the dependent's preferences may move an active primary.
     pub influence: Option<bool>,
-    /// When the constraint counts at all (the old `lifetime` element); always, if empty.
+    /// Rules that limit when the constraint applies (the obsolete `lifetime` element). Empty means always.
     pub lifetime: Vec<Rule>,
     /// Attributes without a field here (score-attribute of old), or with a value that the field
     /// cannot hold (`influence="perhaps"`), as written.
@@ -171,16 +171,15 @@ pub struct Colocation {
 /// How strict an order is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum OrderKind {
-    /// Only when both happen at once.
+    /// Applies only if both actions are in the same transition.
     Optional,
-    /// Always.
+    /// Always applies.
     Mandatory,
     /// Never at the same time.
     Serialize,
 }
 
-/// The action that undoes another: what a symmetrical ordering reverses ("Pacemaker Explained",
-/// symmetrical). None for actions that nothing undoes.
+/// The inverse action in a symmetrical order ("Pacemaker Explained", symmetrical), if there is one.
 pub fn opposite_action(action: &str) -> Option<&'static str> {
     match action {
         "start" => Some("stop"),
@@ -192,7 +191,7 @@ pub fn opposite_action(action: &str) -> Option<&'static str> {
 }
 
 impl OrderKind {
-    /// The kind that a word means.
+    /// Parses the XML attribute value.
     pub fn parse(word: &str) -> Option<Self> {
         match word {
             "Optional" => Some(Self::Optional),
@@ -202,7 +201,7 @@ impl OrderKind {
         }
     }
 
-    /// The word for the kind in documents.
+    /// The value as written in XML.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Optional => "Optional",
@@ -212,7 +211,7 @@ impl OrderKind {
     }
 }
 
-/// Which action comes before which.
+/// An order between resource actions (`rsc_order`).
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Order {
@@ -222,17 +221,17 @@ pub struct Order {
     pub first: Option<Text>,
     /// Its action: start, stop, promote, demote.
     pub first_action: Option<Text>,
-    /// Which instance of a clone (old).
+    /// The clone instance number (obsolete).
     pub first_instance: Option<Text>,
     /// The resource whose action follows.
     pub then: Option<Text>,
     /// Its action; that of `first`, if absent.
     pub then_action: Option<Text>,
-    /// Which instance of a clone (old).
+    /// The clone instance number (obsolete).
     pub then_instance: Option<Text>,
     /// Sets of resources instead.
     pub sets: Vec<ResourceSet>,
-    /// How strict.
+    /// The kind of order.
     pub kind: Option<OrderKind>,
     /// A kind that this version does not know, as written.
     pub unknown_kind: Option<Text>,
@@ -240,15 +239,15 @@ pub struct Order {
     pub score: Option<Score>,
     /// Whether the reverse order holds for the opposite actions.
     pub symmetrical: Option<bool>,
-    /// Whether one active instance of `first` is enough (of a clone).
+    /// If false, one active instance of the clone `first` is enough.
     pub require_all: Option<bool>,
-    /// When the constraint counts at all (the old `lifetime` element); always, if empty.
+    /// Rules that limit when the constraint applies (the obsolete `lifetime` element). Empty means always.
     pub lifetime: Vec<Rule>,
     /// Attributes without a field here, or with a value that the field cannot hold, as written.
     pub other: Vec<(Text, Text)>,
 }
 
-/// Which ticket a resource needs.
+/// A resource's dependency on a ticket (`rsc_ticket`).
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Ticket {
@@ -282,7 +281,7 @@ pub enum LossPolicy {
 }
 
 impl LossPolicy {
-    /// The policy that a word means.
+    /// Parses the XML attribute value.
     pub fn parse(word: &str) -> Option<Self> {
         match word {
             "stop" => Some(Self::Stop),
@@ -293,7 +292,7 @@ impl LossPolicy {
         }
     }
 
-    /// The word for the policy in documents.
+    /// The value as written in XML.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Stop => "stop",

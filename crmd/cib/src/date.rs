@@ -1,7 +1,6 @@
-//! Dates and times as rules write them (ISO 8601), and calendars such as "weekdays 1-5".
+//! ISO 8601 dates in rules, and date specifications such as "weekdays 1-5".
 //!
-//! All moments are seconds since 1970-01-01T00:00:00Z. A date without a zone is meant in the
-//! zone of whoever asks ([`Zone`]).
+//! All times are Unix times. A date without a zone is interpreted in the caller's [`Zone`].
 
 use time::{Date, Month, Weekday};
 
@@ -10,9 +9,8 @@ use crate::zone::Zone;
 
 const DAY_S: i64 = 86_400;
 
-/// The moment that an ISO 8601 text means: a calendar date (`2024-05-01`, `20240501`), an ordinal
-/// date (`2024-122`) or a week date (`2024-W18-3`), perhaps with a time (`T12:30:00`, after a `T`
-/// or a blank) and a zone (`Z`, `+02:00`, `-0500`).
+/// Parses an ISO 8601 calendar date (`2024-05-01`, `20240501`), ordinal date (`2024-122`) or week date (`2024-W18-3`)
+/// into Unix time. A time (after `T` or a space) and a zone (`Z`, `+02:00`, `-0500`) are optional.
 pub fn parse(text: &str, zone_meant: &Zone) -> Option<i64> {
     let text = text.trim();
     let (date, rest) = match text.find(['T', ' ']) {
@@ -102,14 +100,14 @@ fn parse_zone(text: &str) -> Option<i64> {
     Some(sign * parse_clock(clock.trim())?)
 }
 
-/// The moment at which a day starts, if it is meant in UTC.
+/// The Unix time of midnight UTC on a date.
 fn day_start(date: Date) -> i64 {
     i64::from(
         date.to_julian_day() - Date::from_ordinal_date(1970, 1).map_or(0, Date::to_julian_day),
     ) * DAY_S
 }
 
-/// The day of a moment, and the seconds since its start; both in UTC.
+/// Splits a Unix time into its UTC date and the seconds since midnight.
 fn split(moment: i64) -> Option<(Date, i64)> {
     let days = i32::try_from(moment.div_euclid(DAY_S)).ok()?;
     let epoch = Date::from_ordinal_date(1970, 1).ok()?.to_julian_day();
@@ -140,7 +138,7 @@ pub fn add(moment: i64, duration: &[(Text, Text)]) -> Option<i64> {
         .try_fold(shifted, |sum, (name, unit)| sum.checked_add(part(name)?.checked_mul(*unit)?))
 }
 
-/// A moment as `Fri Jul 13 13:51:17 2012`, in UTC; none if it is beyond the calendar.
+/// Formats a Unix time as `Fri Jul 13 13:51:17 2012` in UTC; `None` if it is out of range.
 pub fn ctime(moment: i64) -> Option<String> {
     let (date, clock) = split(moment)?;
     let (weekday, month) = (date.weekday().to_string(), date.month().to_string());
@@ -156,19 +154,19 @@ pub fn ctime(moment: i64) -> Option<String> {
     ))
 }
 
-/// A moment as `2012-07-13 13:51:17Z`; none if it is beyond the calendar.
+/// Formats a Unix time as `2012-07-13 13:51:17Z`; `None` if it is out of range.
 pub fn iso(moment: i64) -> Option<String> {
     let (date, clock) = split(moment)?;
     let (hours, minutes, seconds) = (clock / 3600, clock / 60 % 60, clock % 60);
     Some(format!("{date} {hours:02}:{minutes:02}:{seconds:02}Z"))
 }
 
-/// A calendar: which moments fit all of its ranges.
+/// A parsed `date_spec`, which matches the times that are within all of its ranges.
 pub struct Calendar {
     ranges: Vec<(Field, i64, i64)>,
 }
 
-/// What a range of a calendar is about, from the finest to the coarsest.
+/// The unit of a range, from the finest to the coarsest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Field {
     Second,
@@ -183,7 +181,7 @@ enum Field {
     Year,
 }
 
-/// How many steps [`Calendar::next_change`] makes before it answers with "look again then".
+/// The number of steps after which [`Calendar::next_change`] stops searching.
 const CALENDAR_STEPS_MAX: usize = 20_000;
 
 impl Calendar {
@@ -202,7 +200,7 @@ impl Calendar {
                 "months" => Field::Month,
                 "weekyears" => Field::Weekyear,
                 "years" => Field::Year,
-                // The id; and the phase of the moon, which Pacemaker dropped.
+                // Skip the id and `moon`, which Pacemaker dropped.
                 _ => continue,
             };
             let (low, high) = parse_range(value)?;
@@ -211,12 +209,12 @@ impl Calendar {
         Some(Self { ranges })
     }
 
-    /// Whether a moment fits, by the clocks of a zone.
+    /// Whether a time matches in the given zone.
     pub fn holds(&self, moment: i64, zone: &Zone) -> bool {
         split(zone.local(moment)).is_some_and(|(date, clock)| self.misfit(date, clock).is_none())
     }
 
-    /// The coarsest field that does not fit.
+    /// The coarsest field that does not match.
     fn misfit(&self, date: Date, clock: i64) -> Option<Field> {
         let (iso_year, week, weekday) = date.to_iso_week_date();
         let value = |field| match field {
@@ -238,8 +236,7 @@ impl Calendar {
         misfits.map(|(field, ..)| *field).max()
     }
 
-    /// A moment after `moment` until which the answer of [`Self::holds`] stays as it is; none if
-    /// it stays for ever (or for decades).
+    /// The next time at which the result of [`Self::holds`] may change; `None` if it is constant for decades.
     pub fn next_change(&self, moment: i64, zone: &Zone) -> Option<i64> {
         let finest = self.ranges.iter().map(|(field, ..)| *field).min()?;
         let (mut at, mut unit) = (moment, 0);
@@ -251,13 +248,13 @@ impl Calendar {
             if misfit.is_none() != held {
                 return Some(at);
             }
-            // While a coarse field misfits, nothing changes before that field does.
+            // While a coarse field does not match, nothing changes until that field does.
             unit = step(misfit.unwrap_or(finest));
             let next = at.checked_add(unit - local.rem_euclid(unit))?;
-            // Where clocks are moved, hours are left out, or come again.
+            // Stop at daylight saving changes, where hours are skipped or repeated.
             at = zone.next_change(at).map_or(next, |moved| moved.min(next));
         }
-        // Fine steps end soon in time: ask again there. Coarse ones have covered decades.
+        // Fine steps cover little time, so recheck at the point reached. Coarse steps have covered decades.
         (unit < DAY_S).then_some(at)
     }
 }
@@ -293,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn dates_of_all_three_calendars_parse() {
+    fn calendar_ordinal_and_week_dates_parse() {
         // 2024-05-01 is day 122 and the Wednesday of week 18.
         let midnight = Some(1_714_521_600);
         for text in ["2024-05-01", "20240501", "2024-122", "2024122", "2024-W18-3", "2024W183"] {
@@ -313,14 +310,14 @@ mod tests {
     }
 
     #[test]
-    fn moments_are_written_as_they_are_read() {
+    fn timestamps_round_trip() {
         assert_eq!(iso(1_342_187_477).as_deref(), Some("2012-07-13 13:51:17Z"));
         assert_eq!(parse("2012-07-13 13:51:17Z", &Zone::fixed(99)), Some(1_342_187_477));
         assert_eq!(ctime(1_342_187_477).as_deref(), Some("Fri Jul 13 13:51:17 2012"));
     }
 
     #[test]
-    fn months_keep_the_day_or_take_the_last() {
+    fn adding_months_clamps_to_the_last_day_of_the_month() {
         let at = |text| parse(text, &UTC).unwrap();
         let months = spec(&[("id", "d"), ("months", "1")]);
         assert_eq!(add(at("2024-01-31"), &months), Some(at("2024-02-29")));
@@ -346,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn a_year_that_is_over_never_changes() {
+    fn past_and_open_ended_years_have_no_next_change() {
         let past = Calendar::parse(&spec(&[("years", "2020")])).unwrap();
         assert_eq!(past.next_change(parse("2024-05-03", &UTC).unwrap(), &UTC), None);
         let open = Calendar::parse(&spec(&[("years", "2020-")])).unwrap();
@@ -355,8 +352,8 @@ mod tests {
     }
 
     #[test]
-    fn clocks_that_are_moved_move_the_hours() {
-        // Central Europe in 2026; hours meant by the clock there, moments given in UTC.
+    fn date_specs_follow_daylight_saving_time() {
+        // Central Europe in 2026. The hours are local, and the times are UTC.
         let zone = Zone::new(3600, vec![(1_774_746_000, 7200), (1_792_890_000, 3600)]);
         let at = |text| parse(text, &UTC).unwrap();
         let hour = |hours| Calendar::parse(&spec(&[("hours", hours)])).unwrap();
@@ -366,7 +363,7 @@ mod tests {
         // Across the change: eight o'clock comes an hour earlier, by UTC.
         let evening = at("2026-03-28 22:00");
         assert_eq!(hour("8").next_change(evening, &zone), Some(at("2026-03-29 06:00")));
-        // The hour that is left out does not come on that day; the one that is there twice does.
+        // The skipped hour never matches on that day, and the repeated hour matches twice.
         assert_eq!(hour("2").next_change(evening, &zone), Some(at("2026-03-30 00:00")));
         let autumn = at("2026-10-24 22:30");
         assert_eq!(hour("2").next_change(autumn, &zone), Some(at("2026-10-25 00:00")));
@@ -374,7 +371,7 @@ mod tests {
             hour("2").next_change(at("2026-10-25 00:00"), &zone),
             Some(at("2026-10-25 02:00"))
         );
-        // Dates without a zone are meant there, in winter and in summer.
+        // Dates without a zone are local time, in winter and in summer.
         assert_eq!(parse("2026-01-15 12:00", &zone), Some(at("2026-01-15 11:00")));
         assert_eq!(parse("2026-07-15 12:00", &zone), Some(at("2026-07-15 10:00")));
         assert_eq!(parse("2026-07-15 12:00Z", &zone), Some(at("2026-07-15 12:00")));

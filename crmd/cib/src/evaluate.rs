@@ -20,14 +20,14 @@ use crate::{Score, Text};
 /// A source of values by name.
 pub type Lookup<'a> = &'a dyn Fn(&str) -> Option<&'a str>;
 
-/// What rules are asked against. What is absent makes the conditions about it fail.
+/// The inputs of rule evaluation. A condition on a missing input is false.
 #[derive(Clone, Copy)]
 pub struct RuleContext<'a> {
     /// The time.
     pub now: WallTime,
-    /// Where dates without a zone, hours and weekdays are meant.
+    /// The time zone for hours, weekdays and dates without a zone.
     pub zone: &'a Zone,
-    /// For references from rule to rule, set to set, pair to pair.
+    /// Resolves `id-ref` references to rules, sets and pairs.
     pub index: &'a Index<'a>,
     /// The node's attributes, with the built-in ones (`#uname`, `#kind` …).
     pub attribute: Option<Lookup<'a>>,
@@ -72,10 +72,10 @@ impl<'a> RuleContext<'a> {
     }
 }
 
-/// Rules that refer to rules that refer to rules … end here.
+/// The limit on nested and referenced rules.
 const RULE_DEPTH_MAX: usize = 64;
 
-/// The answers of referenced rules, by id and depth.
+/// The cached results of referenced rules, by id and depth.
 type Answers<T> = FxHashMap<(crate::Text, usize), T>;
 
 /// Evaluates a reference once per depth. Rules that each refer twice to the next would otherwise take
@@ -121,8 +121,7 @@ impl Rule {
         }
     }
 
-    /// The next time after now at which the answer may be another one; none if no date is
-    /// involved, or all of them have passed.
+    /// The next time at which the result may change; `None` if the rule has no future dates.
     pub fn next_change(&self, context: &RuleContext<'_>) -> Option<WallTime> {
         self.next_change_at(context, 0, &mut Answers::default()).map(WallTime)
     }
@@ -209,11 +208,11 @@ impl AttributeTest {
             ValueKind::Number => compare_parsed::<f64>(actual, wanted),
             ValueKind::Version => Some(compare_versions(actual, wanted)),
         }
-        // What is no number compares as text.
+        // Values that are not numbers compare as strings.
         .or_else(|| Some(compare_texts(actual, wanted)))
     }
 
-    /// Without a type, sizes compare as numbers and all else as text.
+    /// The default type: numeric for ordering comparisons, otherwise string.
     fn guessed_kind(&self, actual: &str, wanted: &str) -> ValueKind {
         match self.operation {
             Comparison::Lt | Comparison::Lte | Comparison::Gt | Comparison::Gte => {
@@ -281,7 +280,7 @@ fn with_captures<'n>(name: &'n str, captures: &[&str]) -> std::borrow::Cow<'n, s
 }
 
 impl DateTest {
-    /// Start and end as moments; none if one is written and not understood.
+    /// The start and end in Unix time; `None` if either is invalid.
     fn limits(&self, context: &RuleContext<'_>) -> Option<(Option<i64>, Option<i64>)> {
         let parse = |text: &Option<Text>| match text {
             None => Some(None),
@@ -332,7 +331,7 @@ impl DateTest {
 pub struct Resolved<'a> {
     /// Names and values, in the order in which they were found; each name once.
     pub pairs: Vec<(&'a Text, &'a Text)>,
-    /// When a rule of one of the sets may change its mind.
+    /// When the result of one of the sets' rules may next change.
     pub next_change: Option<WallTime>,
 }
 
@@ -356,7 +355,7 @@ pub fn resolve<'a>(
     resolve_among(sets, first, context)
 }
 
-/// The same as [`resolve`], of sets that stand in several places.
+/// Like [`resolve`], for sets that are not in one slice.
 pub fn resolve_among<'a>(
     sets: impl IntoIterator<Item = &'a NvSet, IntoIter: DoubleEndedIterator>,
     first: Option<&str>,

@@ -1,5 +1,5 @@
-//! As much of a configuration as is needed to change the meta attributes of a few resources. Among thousands,
-//! writing and reading all the others takes longer than the change.
+//! The part of a configuration needed to change the meta attributes of a few resources. With thousands of resources,
+//! transferring the rest takes longer than the change.
 
 use crate::nvset::NvSet;
 use crate::resource::Resource;
@@ -7,9 +7,9 @@ use crate::validate::ids::{all_in_use, each_read};
 use crate::{Config, Text};
 
 impl Config {
-    /// The resources of these ids with what is around them, templates, defaults and properties. None where that
-    /// will not do in place of the whole: an id is no resource's, something in it refers to what may be left
-    /// out, or an id that is made of one of its own may be in use already.
+    /// The top-level resources that contain these ids, plus templates, defaults and properties. `None` if the whole
+    /// configuration is needed: an id is unknown, the excerpt may refer to omitted elements, or a generated id could
+    /// collide with an omitted one.
     pub fn excerpt(&self, ids: &[Text]) -> Option<Self> {
         let mut resources: Vec<Resource> = Vec::new();
         for id in ids {
@@ -31,7 +31,8 @@ impl Config {
         (!refers).then_some(excerpt)
     }
 
-    /// New ids are those of their owners with a dash and more ([`crate::fresh`]).
+    /// Whether a generated id could collide with an omitted one. New ids extend their owner's id with a dash
+    /// ([`crate::fresh`]).
     fn has_namesakes_in(&self, whole: &Self) -> bool {
         let own = all_in_use(self);
         let is_made_of_own =
@@ -42,7 +43,7 @@ impl Config {
     }
 }
 
-/// A rule may hold references, however deep.
+/// Whether a set may contain an `id-ref`. Any rule counts, since references can be nested in it.
 fn may_refer(set: &NvSet) -> bool {
     set.id_ref.is_some() || set.rule.is_some() || set.pairs.iter().any(|pair| pair.id_ref.is_some())
 }

@@ -9,7 +9,7 @@ use crate::status::NodeState;
 
 /// The attribute that counts failures of an operation: `fail-count-vip#monitor_10000`.
 ///
-/// `resource` is the name without instance number for clones whose instances are alike.
+/// For an anonymous clone, `resource` has no instance number.
 pub fn count_name(resource: &str, operation: &str, interval_ms: u32) -> Text {
     format!("fail-count-{resource}#{operation}_{interval_ms}").into()
 }
@@ -19,10 +19,10 @@ pub fn time_name(resource: &str, operation: &str, interval_ms: u32) -> Text {
     format!("last-failure-{resource}#{operation}_{interval_ms}").into()
 }
 
-/// What a failure attribute is about.
+/// The parsed name of a failure attribute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FailureName<'a> {
-    /// Whether it is the time of the last failure, and not their number.
+    /// True for `last-failure`, false for `fail-count`.
     pub is_time: bool,
     /// The resource.
     pub resource: &'a str,
@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_read_as_they_are_written() {
+    fn failure_attribute_names_round_trip() {
         let name = count_name("my#vip", "migrate_to", 0);
         assert_eq!(name, "fail-count-my#vip#migrate_to_0");
         let read = parse_name(&name).unwrap();

@@ -1,4 +1,4 @@
-//! Fencing topology: which devices make which node harmless, and in which order.
+//! Fencing topology: which devices fence which node, and in which order.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,7 +9,7 @@ use crate::Text;
 pub struct Level {
     /// Unique id.
     pub id: Text,
-    /// Whom it is about.
+    /// The nodes that the level applies to.
     pub target: LevelTarget,
     /// 1 to 9; lower ones are tried first. Other numbers are legal to write and never used.
     pub index: u32,
@@ -17,7 +17,7 @@ pub struct Level {
     pub devices: Vec<Text>,
 }
 
-/// Whom a level is about.
+/// The nodes that a level applies to.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum LevelTarget {
     /// A node by name.

@@ -1,4 +1,4 @@
-//! New ids, as pcs makes them: a name that says what it is, with a number if that is taken.
+//! Generates ids as pcs does: a descriptive name, with a numeric suffix if it is taken.
 
 use std::cell::OnceCell;
 
@@ -9,15 +9,14 @@ use crate::{Config, Text};
 
 /// Ids that are in use, and those given out since.
 pub struct Ids {
-    /// Whose ids are looked up when the first one is wanted: most changes want none.
+    /// Its ids are collected lazily, because most changes need no new id.
     config: Config,
     in_use: for<'c> fn(&'c Config) -> FxHashSet<&'c str>,
     known: OnceCell<FxHashSet<Text>>,
 }
 
 impl Ids {
-    /// The ids of a configuration, as changes go by them that every member of a cluster applies: groups of
-    /// access rules are left out there, as older members do.
+    /// The ids in use, for changes that every replica applies. ACL groups are omitted to match older members.
     pub fn new(config: &Config) -> Self {
         Self { config: config.clone(), in_use: ids::in_use, known: OnceCell::new() }
     }

@@ -1,4 +1,4 @@
-//! What ids in a configuration stand for, where an `id-ref` can stand instead of a copy.
+//! Resolves `id-ref` references in a configuration.
 
 use rustc_hash::FxHashMap;
 

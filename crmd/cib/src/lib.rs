@@ -1,17 +1,16 @@
-//! The cluster information base (CIB): what people configured and what the cluster knows.
+//! The cluster information base (CIB): the configuration and the status.
 //!
-//! [`Cib`] is typed all through; XML exists only in `xml`. A Cib changes in exactly one way:
-//! `change::apply` with a `change::Change`, which on a live cluster is a committed log entry.
+//! [`Cib`] is fully typed, and XML exists only in `xml`. A CIB changes only through `change::apply`. On a live cluster
+//! each `change::Change` is a committed Raft log entry.
 //!
-//! Where to look: the types of the configuration in `resource`, `constraint`, `nvset`, `rule`, `node`,
-//! `fencing`, `tag`, `acl`, those of the status in `status`; `xml` reads and writes documents;
-//! `change` is how a Cib changes, `validate` what is wrong with it; `evaluate` resolves rules and
-//! sets with `index` and `date`; `options` knows every option, `value` every kind of value, `pattern` those of names;
-//! `fresh` makes new ids, `walk` visits resources and sets wherever they are, `excerpt` leaves most out,
-//! `near` guesses what was meant.
+//! - Types: `resource`, `constraint`, `nvset`, `rule`, `node`, `fencing`, `tag`, `acl` and `status`.
+//! - Changes: `change` applies them, `validate` checks the result, and `fresh` generates ids.
+//! - Rules: `evaluate` resolves rules and sets, using `index` and `date`.
+//! - Values: `options` lists the known options, and `value` and `pattern` parse values.
+//! - Helpers: `walk` visits resources and sets, `excerpt` extracts a few resources, and `near` suggests names.
 //!
-//! Words and meaning are Pacemaker's ("Pacemaker Explained"); strings become enums and numbers
-//! here, at the edge. What a value means to the placement of resources is decided in `rota-policy`.
+//! Terms and semantics are Pacemaker's ("Pacemaker Explained"). Strings are parsed into enums and numbers here.
+//! `rota-policy` decides how they affect placement.
 
 pub mod acl;
 pub mod change;
@@ -53,7 +52,7 @@ pub use rota_ids::Text;
 pub use score::Score;
 pub use shared::Shared;
 
-/// The release of Pacemaker in whose words programs are answered: compatible tools, alert agents.
+/// The Pacemaker version reported to compatible tools and alert agents.
 pub const AS_PACEMAKER: &str = "2.1.5";
 
 /// Everything that the cluster agrees on: configuration and status.
@@ -62,9 +61,9 @@ pub const AS_PACEMAKER: &str = "2.1.5";
 pub struct Cib {
     /// Versions and the attributes of the document itself.
     pub header: Header,
-    /// The part that people write.
+    /// The configuration section.
     pub config: Config,
-    /// The part that the cluster finds out.
+    /// The status section.
     pub status: status::Status,
 }
 
@@ -83,13 +82,13 @@ impl Cib {
     }
 }
 
-/// A position in the history of a Cib; compared field by field, in this order.
+/// The version of a CIB, compared field by field in this order.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 #[serde(default)]
 pub struct Version {
-    /// Raised by people only, to win against everything else.
+    /// Raised only by an administrator, to supersede all other versions.
     pub admin_epoch: u64,
     /// Raised by each change of the configuration.
     pub epoch: u64,
@@ -101,7 +100,7 @@ pub struct Version {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Header {
-    /// Position in the history.
+    /// The version.
     pub version: Version,
     /// Schema that the document says it follows, for example `pacemaker-3.9`.
     pub validate_with: Text,
@@ -111,16 +110,15 @@ pub struct Header {
     pub have_quorum: Option<bool>,
     /// Identity of the node that was DC.
     pub dc_uuid: Option<Text>,
-    /// Seconds since 1970 at which the document asks to be evaluated (scheduler cases use it).
+    /// The Unix time at which to evaluate the CIB. Scheduler test cases use it.
     pub execution_date: Option<i64>,
-    /// The epoch in which anything but attributes of nodes was configured last; none if that is not
-    /// known. It stands in no document.
+    /// The last epoch that changed more than node attributes, if known. It is not written to XML.
     pub edited: Option<u64>,
     /// Attributes kept only to be written back: `cib-last-written`, `update-origin` …
     pub other: Vec<(Text, Text)>,
 }
 
-/// The part that people write.
+/// The configuration section of a CIB.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
@@ -142,8 +140,8 @@ pub struct Config {
     pub op_defaults: Vec<nvset::NvSet>,
     /// Names for groups of objects.
     pub tags: Vec<tag::Tag>,
-    /// Who may do what.
+    /// Access control lists.
     pub acls: acl::Acls,
-    /// Programs to be told of events.
+    /// Alert agents.
     pub alerts: Vec<acl::Alert>,
 }

@@ -1,10 +1,10 @@
-//! The known name that was probably meant.
+//! Suggests corrections for misspelled names.
 
-/// The name closest to `word`, if it is close enough to be a slip of the fingers: at most a third
-/// of its letters differ. Letters' case counts little; of equals the first one is given.
+/// The name closest to `word`, if at most a third of the letters differ. Case is ignored, and the first name wins a
+/// tie.
 pub fn nearest<'n>(word: &str, names: impl IntoIterator<Item = &'n str>) -> Option<&'n str> {
     let length = word.chars().count();
-    // In a word of one letter nothing is a slip.
+    // A one-letter word gets no correction.
     let limit = (length / 3).clamp(1, 4).min(length.saturating_sub(1));
     let best = names
         .into_iter()
@@ -13,8 +13,7 @@ pub fn nearest<'n>(word: &str, names: impl IntoIterator<Item = &'n str>) -> Opti
     (best.0 <= limit).then_some(best.1)
 }
 
-/// How many letters must be added, removed, replaced or swapped with their neighbour; `limit + 1`
-/// if the lengths alone say that it is more.
+/// The edit distance, with transpositions. Returns `limit + 1` if the lengths alone exceed the limit.
 fn distance(a: &str, b: &str, limit: usize) -> usize {
     let lower = |text: &str| text.chars().map(|c| c.to_ascii_lowercase()).collect::<Vec<_>>();
     let (a, b) = (lower(a), lower(b));
@@ -42,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn slips_are_recognised_and_strangers_are_not() {
+    fn only_close_names_are_suggested() {
         let names = ["stonith-enabled", "stonith-action", "maintenance-mode"];
         assert_eq!(nearest("stonith-enabeld", names), Some("stonith-enabled"));
         assert_eq!(nearest("Maintenance-Mode", names), Some("maintenance-mode"));

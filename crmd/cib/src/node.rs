@@ -1,4 +1,4 @@
-//! Nodes as people configure them.
+//! Node entries in the configuration.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,30 +9,30 @@ use crate::nvset::NvSet;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Node {
-    /// Identity; for our own full nodes the number as text.
+    /// The node id. For a Rota member, this is its node number.
     pub id: Text,
     /// Name.
     pub uname: Text,
     /// Full member, remote executor or quorum-only peer.
     pub kind: Option<NodeKind>,
-    /// A sentence for people.
+    /// A free-form description.
     pub description: Option<Text>,
     /// Preference added to every score of this node (an old, undocumented attribute).
     pub score: Option<crate::Score>,
     /// Permanent attributes.
     pub attributes: Vec<NvSet>,
-    /// What the node has to offer.
+    /// The node's capacity.
     pub utilization: Vec<NvSet>,
     /// Attributes of the element that have no field here, as written.
     pub other: Vec<(Text, Text)>,
 }
 
-/// The id of the set of attributes that keeps a witness in standby, without the node's number: who reads the
-/// configuration sees by it why the node is.
+/// The id prefix of the attribute set that keeps a witness in standby. It shows readers of the configuration why the
+/// node is in standby.
 pub const WITNESS: &str = "witness-";
 
 impl Node {
-    /// Whether it is there for its vote alone.
+    /// Whether the node is a witness, which only votes.
     pub fn is_witness(&self) -> bool {
         let mut ids = self.attributes.iter().filter_map(|set| set.id.as_deref());
         ids.any(|id| id.starts_with(WITNESS))
@@ -51,7 +51,7 @@ pub enum NodeKind {
 }
 
 impl NodeKind {
-    /// The kind that a word means (`normal` is the old word for a member).
+    /// Parses the node type. `normal` is the old name for `member`.
     pub fn parse(word: &str) -> Option<Self> {
         match word {
             "member" | "normal" => Some(Self::Member),
@@ -61,7 +61,7 @@ impl NodeKind {
         }
     }
 
-    /// The word for the kind in documents.
+    /// The value as written in XML.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Member => "member",

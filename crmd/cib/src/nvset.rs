@@ -6,20 +6,19 @@ use crate::fresh::Ids;
 use crate::rule::Rule;
 use crate::{Score, Text};
 
-/// A set of names and values, perhaps under a rule.
+/// A set of name-value pairs with an optional rule.
 ///
-/// Of several sets in one place the one with the highest score is asked first, and the first
-/// value found for a name counts.
+/// An element's sets are searched by descending score, and the first value found for a name wins.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct NvSet {
     /// Unique id, unless this is a reference.
     pub id: Option<Text>,
-    /// The id of the set that stands here instead.
+    /// The id of the referenced set.
     pub id_ref: Option<Text>,
-    /// Precedence among the sets of one place.
+    /// Precedence among the sets of one element.
     pub score: Option<Score>,
-    /// When the set counts; always, if there is none.
+    /// The condition under which the set applies; `None` means always.
     pub rule: Option<Rule>,
     /// The pairs in written order.
     pub pairs: Vec<NvPair>,
@@ -31,7 +30,7 @@ pub struct NvSet {
 pub struct NvPair {
     /// Unique id, unless this is a reference.
     pub id: Option<Text>,
-    /// The id of the pair that stands here instead.
+    /// The id of the referenced pair.
     pub id_ref: Option<Text>,
     /// Name; a reference may leave it to its target.
     pub name: Option<Text>,
@@ -46,8 +45,7 @@ impl NvSet {
     }
 }
 
-/// Gives names their values in the first set; an empty value removes the name. A set that is
-/// needed and not there is made, with `base` as its id.
+/// Sets values in the first set, creating it with the id `base` if needed. An empty value removes the name.
 pub fn set_values(sets: &mut Vec<NvSet>, base: &str, pairs: &[(&str, &str)], ids: &mut Ids) {
     for (name, value) in pairs {
         if value.is_empty() {
@@ -73,7 +71,7 @@ pub fn set_values(sets: &mut Vec<NvSet>, base: &str, pairs: &[(&str, &str)], ids
     }
 }
 
-/// Removes a name from all sets; whether it was there.
+/// Removes a name from all sets and returns whether it was present.
 pub fn remove_value(sets: &mut [NvSet], name: &str) -> bool {
     let mut removed = false;
     for set in sets {

@@ -25,15 +25,15 @@ pub struct Known {
     pub name: &'static str,
     /// Other names of the same option.
     pub aliases: &'static [&'static str],
-    /// What its values look like.
+    /// The value type.
     pub kind: Kind,
-    /// The value that counts if there is none; empty for "none".
+    /// The default value; empty if there is none.
     pub default: &'static str,
     /// What it does, in a sentence.
     pub meaning: &'static str,
 }
 
-/// What the values of an option look like.
+/// The value type of an option.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// true or false.
@@ -59,7 +59,7 @@ impl Kind {
             Self::Truth => parse_bool(value).is_some(),
             Self::Integer => value.trim().parse::<i64>().is_ok(),
             Self::Score => parse_score(value).is_some(),
-            // Some durations have -1 for "decide yourself" or "never".
+            // Some durations use -1 for "automatic" or "never".
             Self::Duration => is_tidy_duration(value) || value.trim() == "-1",
             Self::Percentage => {
                 value.trim().strip_suffix('%').unwrap_or(value).parse::<f64>().is_ok()
@@ -69,7 +69,7 @@ impl Kind {
         }
     }
 
-    /// What to give, for a message.
+    /// Describes the valid values, for error messages.
     pub fn expected(self) -> String {
         match self {
             Self::Truth => "'true' or 'false'".to_owned(),
@@ -102,7 +102,7 @@ impl Known {
         std::iter::once(self.name).chain(self.aliases.iter().copied())
     }
 
-    /// The value among resolved sets, under whichever name it stands; none if it is not set.
+    /// The option's value in resolved sets, under its name or any alias.
     pub fn value_in<'a>(&self, resolved: &Resolved<'a>) -> Option<&'a Text> {
         self.names().find_map(|name| resolved.get(name))
     }
@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_unique_and_defaults_are_of_their_kind() {
+    fn option_names_are_unique_and_defaults_are_valid() {
         for table in [CLUSTER, META, OPERATION, FENCE_DEVICE] {
             let mut names: Vec<&str> = table.iter().flat_map(Known::names).collect();
             let count = names.len();

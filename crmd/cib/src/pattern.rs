@@ -1,18 +1,17 @@
-//! Patterns of resource and node names (`rsc-pattern`, `target-pattern`): extended regular
-//! expressions, as POSIX and the C library have them, found anywhere in a name.
+//! Patterns of resource and node names (`rsc-pattern`, `target-pattern`): unanchored POSIX extended regular
+//! expressions.
 //!
-//! They are matched in time linear in the name, whatever they say. Back-references, which would
-//! cost that, are no pattern here.
+//! Matching takes linear time, so backreferences are not supported.
 
 use regex::{Regex, RegexBuilder};
 
 use crate::Text;
 
-/// A pattern that can be looked for.
+/// A compiled pattern.
 #[derive(Clone, Debug)]
 pub struct Pattern(Regex);
 
-/// Why a text is no pattern.
+/// Why a pattern is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PatternError {
     /// A group, a bracket or an interval is not closed.
@@ -21,25 +20,25 @@ pub enum PatternError {
     /// `*`, `+`, `?` or an interval has nothing before it.
     #[error("nothing to repeat")]
     NothingToRepeat,
-    /// An interval, a range or the name of a class means nothing.
+    /// An interval, range or character class is invalid.
     #[error(
         "the regular expression has an invalid repetition count, character range or character \
          class"
     )]
     Meaningless,
-    /// `\1` and its like.
+    /// A backreference such as `\1`.
     #[error("backreferences are not supported")]
     BackReference,
-    /// It would take too much room.
+    /// The compiled pattern exceeds the size limit.
     #[error("it is too large")]
     TooLarge,
 }
 
 impl Pattern {
-    /// Reads a pattern.
+    /// Compiles a pattern.
     ///
     /// # Errors
-    /// When it is none.
+    /// If the pattern is invalid.
     pub fn new(text: &str) -> Result<Self, PatternError> {
         let translated = Translator::new(text).run()?;
         RegexBuilder::new(&translated)
@@ -56,18 +55,18 @@ impl Pattern {
     }
 }
 
-/// Whether a pattern is found in a text; one that is none is found nowhere. Validation names those.
+/// Whether a pattern matches anywhere in `text`. An invalid pattern never matches; validation reports it.
 pub fn is_found(pattern: &str, text: &str) -> bool {
     Pattern::new(pattern).is_ok_and(|pattern| pattern.0.is_match(text))
 }
 
-/// Says in the words of the `regex` crate what a POSIX expression says.
+/// Translates a POSIX expression into the syntax of the `regex` crate.
 struct Translator<'t> {
     rest: std::iter::Peekable<std::str::Chars<'t>>,
     out: String,
-    /// Where the piece before begins, if it can be repeated.
+    /// The offset of the previous atom, if it can be repeated.
     piece: Option<usize>,
-    /// Where the groups that are open begin.
+    /// The offsets of the open groups.
     groups: Vec<usize>,
 }
 
@@ -89,7 +88,7 @@ impl<'t> Translator<'t> {
                     self.groups.push(self.out.len());
                     self.between('(');
                 }
-                // One that closes nothing stands for itself.
+                // An unmatched parenthesis is a literal.
                 ')' => match self.groups.pop() {
                     Some(begin) => {
                         self.out.push(')');
@@ -111,7 +110,7 @@ impl<'t> Translator<'t> {
         if self.groups.is_empty() { Ok(self.out) } else { Err(PatternError::Open) }
     }
 
-    /// Something after which nothing can be repeated yet.
+    /// Appends an operator that a quantifier cannot follow.
     fn between(&mut self, c: char) {
         self.out.push(c);
         self.piece = None;
@@ -126,7 +125,7 @@ impl<'t> Translator<'t> {
         self.push(&regex::escape(&c.to_string()));
     }
 
-    /// Two repetitions of one piece are one of the other (`a+?` is no lazy `a+`).
+    /// Applies a quantifier. Consecutive ones nest, so `a+?` is not a lazy `a+`.
     fn repeat(&mut self, how: &str) -> Result<(), PatternError> {
         let begin = self.piece.ok_or(PatternError::NothingToRepeat)?;
         self.out.insert_str(begin, "(?:");
@@ -163,7 +162,7 @@ impl<'t> Translator<'t> {
     fn escape(&mut self) -> Result<(), PatternError> {
         match self.rest.next().ok_or(PatternError::Open)? {
             '1'..='9' => return Err(PatternError::BackReference),
-            // What the GNU C library adds to POSIX.
+            // GNU extensions.
             c @ ('w' | 'W' | 's' | 'S' | 'b' | 'B' | '<' | '>') => self.push(&format!("\\{c}")),
             '`' => self.push("\\A"),
             '\'' => self.push("\\z"),
@@ -201,7 +200,7 @@ impl<'t> Translator<'t> {
         }
     }
 
-    /// The end of a range, if what stands next makes one; a `-` before the `]` is itself.
+    /// The end of a range, if one follows. A `-` before the `]` is a literal.
     fn range_end(&mut self) -> Result<Option<char>, PatternError> {
         let mut ahead = self.rest.clone();
         if ahead.next() != Some('-') || matches!(ahead.next(), Some(']') | None) {
@@ -212,7 +211,7 @@ impl<'t> Translator<'t> {
         self.member(c).map(Some)
     }
 
-    /// One character of a bracket: itself, or `[.x.]` and `[=x=]`, which stand for it.
+    /// Parses one character in a bracket expression, including the forms `[.x.]` and `[=x=]`.
     fn member(&mut self, c: char) -> Result<char, PatternError> {
         let Some(mark) = self.rest.next_if(|n| c == '[' && matches!(n, '.' | '=')) else {
             return Ok(c);
@@ -250,9 +249,9 @@ mod tests {
         assert_eq!(pattern.find("rsc-web-12").expect("found"), ["rsc-web-12", "web", "12"]);
     }
 
-    /// What `regcomp` and `regexec` of the GNU C library say.
+    /// The expected results come from glibc's `regcomp` and `regexec`.
     #[test]
-    fn it_is_found_where_the_c_library_finds_it() {
+    fn matching_agrees_with_glibc() {
         for (pattern, text) in [
             ("a|b", "xxb"),
             (r"\bA", "A"),
@@ -287,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_pattern_says_why() {
+    fn invalid_patterns_report_the_cause() {
         use PatternError::{BackReference, Meaningless, NothingToRepeat, Open, TooLarge};
         for (text, why) in [
             ("*a", NothingToRepeat),

@@ -9,7 +9,7 @@ use crate::value::parse_duration;
 /// Anything that the cluster can be asked to run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Resource {
-    /// One service. There may be thousands, and a change of one copies no other.
+    /// A primitive. It is shared so that changing one of thousands copies no other.
     Primitive(crate::Shared<Primitive>),
     /// Services that run together, started in order.
     Group(Group),
@@ -55,7 +55,7 @@ pub enum AgentClass {
 }
 
 impl AgentClass {
-    /// The class that a word means.
+    /// Parses the XML attribute value.
     pub fn parse(word: &str) -> Self {
         match word {
             "ocf" => Self::Ocf,
@@ -67,7 +67,7 @@ impl AgentClass {
         }
     }
 
-    /// The word for the class in documents.
+    /// The value as written in XML.
     pub fn as_str(&self) -> &str {
         match self {
             Self::Ocf => "ocf",
@@ -93,13 +93,13 @@ pub struct Primitive {
     pub agent: Option<Text>,
     /// The template that fills what is absent here.
     pub template: Option<Text>,
-    /// A sentence for people.
+    /// A free-form description.
     pub description: Option<Text>,
     /// Parameters of the agent.
     pub parameters: Vec<NvSet>,
-    /// Options of the cluster for this resource.
+    /// Meta attributes.
     pub meta: Vec<NvSet>,
-    /// What the service needs of its node.
+    /// The node capacity that the resource consumes.
     pub utilization: Vec<NvSet>,
     /// Configured operations.
     pub operations: Operations,
@@ -111,7 +111,7 @@ pub struct Primitive {
 pub struct Operations {
     /// Its own id, if it has one.
     pub id: Option<Text>,
-    /// The id of the operations that stand here instead.
+    /// The id of the referenced `operations` element.
     pub id_ref: Option<Text>,
     /// The operations in written order.
     pub ops: Vec<Operation>,
@@ -125,7 +125,7 @@ pub struct Operation {
     pub id: Text,
     /// start, stop, monitor …
     pub name: Text,
-    /// As written ("10s", "PT1M", "0"); parsed by [`crate::nvset`]'s users where it is needed.
+    /// The unparsed interval, such as "10s", "PT1M" or "0".
     pub interval: Text,
     /// All further attributes of the element as written: timeout, on-fail, role, enabled,
     /// record-pending, start-delay, interval-origin, requires, description.
@@ -142,8 +142,8 @@ impl Operation {
         parse_duration(&self.interval).is_some_and(|interval| !interval.is_zero())
     }
 
-    /// Whether it counts for nothing: it has an interval, and is a step that only a plan may take. A promotion that
-    /// is repeated makes a master of each replica. (Pacemaker 2.1.5 passes over the same ones.)
+    /// Whether the operation is ignored because it changes state and has an interval. A recurring promote would promote
+    /// every replica. Pacemaker 2.1.5 ignores the same operations.
     pub fn is_void(&self) -> bool {
         const STEPS: [&str; 7] =
             ["start", "stop", "promote", "demote", "migrate_to", "migrate_from", "reload-agent"];
@@ -157,7 +157,7 @@ impl Operation {
 pub struct Group {
     /// Unique id.
     pub id: Text,
-    /// A sentence for people.
+    /// A free-form description.
     pub description: Option<Text>,
     /// Parameters for all members.
     pub parameters: Vec<NvSet>,
@@ -174,17 +174,17 @@ pub struct Clone_ {
     pub id: Text,
     /// Whether it was written as the old `master` element (promotable whatever its meta says).
     pub written_as_master: bool,
-    /// A sentence for people.
+    /// A free-form description.
     pub description: Option<Text>,
     /// Parameters for the instances.
     pub parameters: Vec<NvSet>,
-    /// Options.
+    /// Meta attributes.
     pub meta: Vec<NvSet>,
-    /// What is cloned.
+    /// The cloned resource.
     pub child: CloneChild,
 }
 
-/// What a clone multiplies.
+/// The resource inside a clone.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum CloneChild {
     /// One service.
@@ -199,11 +199,11 @@ pub enum CloneChild {
 pub struct Bundle {
     /// Unique id.
     pub id: Text,
-    /// A sentence for people.
+    /// A free-form description.
     pub description: Option<Text>,
     /// Parameters (the schema allows them; nothing reads them).
     pub parameters: Vec<NvSet>,
-    /// Options.
+    /// Meta attributes.
     pub meta: Vec<NvSet>,
     /// Engine: docker, podman, rkt.
     pub engine: Text,
@@ -218,7 +218,7 @@ pub struct Bundle {
     pub primitive: Option<Primitive>,
 }
 
-/// How a bundle is reached.
+/// A bundle's network settings.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct BundleNetwork {

@@ -7,13 +7,13 @@ use serde::{Deserialize, Serialize};
 use crate::constraint::Role;
 use crate::{Score, Text};
 
-/// A condition, with what it gives when it holds.
+/// A rule: a combination of conditions, with a score if it is in a location constraint.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Rule {
     /// Unique id.
     pub id: Option<Text>,
-    /// The id of the rule that stands here instead.
+    /// The id of the referenced rule.
     pub id_ref: Option<Text>,
     /// Score given where it holds (location).
     pub score: Option<Score>,
@@ -39,7 +39,7 @@ pub enum BooleanOp {
 }
 
 impl BooleanOp {
-    /// The combination that a word means.
+    /// Parses the XML attribute value.
     pub fn parse(word: &str) -> Option<Self> {
         match word {
             "and" => Some(Self::And),
@@ -48,7 +48,7 @@ impl BooleanOp {
         }
     }
 
-    /// The word for the combination in documents.
+    /// The value as written in XML.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::And => "and",
@@ -62,28 +62,28 @@ impl BooleanOp {
 pub enum Condition {
     /// A rule inside the rule.
     Rule(Rule),
-    /// About a node attribute.
+    /// A node attribute expression.
     Attribute(AttributeTest),
-    /// About the time.
+    /// A date expression.
     Date(DateTest),
-    /// About the resource's agent.
+    /// An expression on the resource's agent.
     Resource {
         /// Unique id.
         id: Text,
-        /// Class, if it matters.
+        /// The class to match, if any.
         class: Option<Text>,
-        /// Provider, if it matters.
+        /// The provider to match, if any.
         provider: Option<Text>,
-        /// Agent's name, if it matters.
+        /// The agent name to match, if any.
         agent: Option<Text>,
     },
-    /// About the operation.
+    /// An expression on the operation.
     Operation {
         /// Unique id.
         id: Text,
         /// Name of the operation.
         name: Text,
-        /// Interval, if it matters, as written.
+        /// The unparsed interval to match, if any.
         interval: Option<Text>,
     },
 }
@@ -97,11 +97,11 @@ pub struct AttributeTest {
     pub attribute: Text,
     /// How to compare.
     pub operation: Comparison,
-    /// With what.
+    /// The value to compare with.
     pub value: Option<Text>,
     /// Where the value comes from: literal, param, meta.
     pub value_source: Option<Text>,
-    /// How values compare; as written by the user or guessed from the values.
+    /// The comparison type. If absent, it is inferred from the operator and values.
     pub kind: Option<ValueKind>,
 }
 
@@ -127,7 +127,7 @@ pub enum Comparison {
 }
 
 impl Comparison {
-    /// The comparison that a word means.
+    /// Parses the XML attribute value.
     pub fn parse(word: &str) -> Option<Self> {
         match word {
             "lt" => Some(Self::Lt),
@@ -142,7 +142,7 @@ impl Comparison {
         }
     }
 
-    /// The word for the comparison in documents.
+    /// The value as written in XML.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Lt => "lt",
@@ -171,7 +171,7 @@ pub enum ValueKind {
 }
 
 impl ValueKind {
-    /// The kind that a word means.
+    /// Parses the XML attribute value.
     pub fn parse(word: &str) -> Option<Self> {
         match word {
             "string" => Some(Self::String),
@@ -182,7 +182,7 @@ impl ValueKind {
         }
     }
 
-    /// The word for the kind in documents.
+    /// The value as written in XML.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::String => "string",

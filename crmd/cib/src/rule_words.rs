@@ -1,9 +1,9 @@
-//! Rules as people write them: `rack eq a and date gt 2030-01-01`.
+//! Formats rules in command-line syntax: `rack eq a and date gt 2030-01-01`.
 
 use crate::Text;
 use crate::rule::{BooleanOp, Comparison, Condition, Rule};
 
-/// A rule as people write it, on one line.
+/// Formats a rule on one line.
 pub fn to_words(rule: &Rule) -> String {
     let joint = match rule.boolean_op {
         Some(BooleanOp::Or) => " or ",
@@ -15,7 +15,7 @@ pub fn to_words(rule: &Rule) -> String {
 
 fn condition_words(condition: &Condition) -> String {
     let text = |text: &Option<Text>| text.as_ref().map(ToString::to_string).unwrap_or_default();
-    // One word, so that it is understood when it is typed again.
+    // Keep a date in one word, so that the output can be parsed again.
     let date = |date: &Option<Text>| text(date).trim().replace(' ', "T");
     let options = |list: &Option<Vec<(Text, Text)>>| {
         let pairs = list.iter().flatten().filter(|(name, _)| name != "id");

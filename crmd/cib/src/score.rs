@@ -1,4 +1,4 @@
-//! Scores: whole numbers with an infinity that absorbs.
+//! Scores: integers that saturate at plus and minus INFINITY.
 
 use std::fmt;
 use std::ops::{Add, Neg, Sub};
@@ -17,12 +17,12 @@ pub struct Score(i32);
 impl Score {
     /// One million: more than any sum of finite scores may be.
     pub const INFINITY: Self = Self(1_000_000);
-    /// Never.
+    /// A ban.
     pub const NEG_INFINITY: Self = Self(-1_000_000);
     /// No preference.
     pub const ZERO: Self = Self(0);
 
-    /// A score of this value, held within the two infinities.
+    /// Creates a score, clamped to plus and minus INFINITY.
     pub const fn new(value: i32) -> Self {
         if value >= 1_000_000 {
             Self::INFINITY

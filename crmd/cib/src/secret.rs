@@ -1,7 +1,6 @@
-//! Which parameters are nobody's business.
+//! Detects parameters that hold secrets.
 
-/// Parts of the names of secrets, as agents have them: `passwd`, `snmp_priv_passwd`, `secret_key`,
-/// `hexadecimal_kg`, SNMP's `community` …
+/// Substrings of secret parameter names, as in `passwd`, `snmp_priv_passwd`, `secret_key` or SNMP's `community`.
 const SECRETS: [&str; 10] = [
     "passw",
     "passphrase",
@@ -15,21 +14,21 @@ const SECRETS: [&str; 10] = [
     "hexadecimal_kg",
 ];
 
-/// Ends of names that only say where a secret is to be found.
+/// Suffixes of parameters that hold only the location of a secret.
 const ELSEWHERE: [&str; 3] = ["_script", "_file", "_path"];
 
-/// What stands in the place of a secret wherever it is shown.
+/// The placeholder for a redacted secret.
 pub const VEIL: &str = "********";
 
-/// Whether a parameter's name says that its value is nobody's business.
+/// Whether a parameter's name marks it as a secret.
 pub fn is_secret(name: &str) -> bool {
     let name = name.to_ascii_lowercase().replace('-', "_");
     SECRETS.iter().any(|part| name.contains(part))
         && !ELSEWHERE.iter().any(|end| name.ends_with(end))
 }
 
-/// Whether a parameter is nobody's business: by its name, or since its value sets a secret, as the options of
-/// a container (`-e DB_PASSWORD=x`) or a mount (`username=u,password=x`) do.
+/// Whether a parameter is secret by name or its value assigns a secret, as container options (`-e DB_PASSWORD=x`) and
+/// mount options (`username=u,password=x`) can.
 pub fn is_private(name: &str, value: &str) -> bool {
     let is_part = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-');
     let sets_one = |(at, _): (usize, &str)| {

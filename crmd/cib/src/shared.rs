@@ -1,12 +1,12 @@
-//! Large parts that copies of a document have in common until one of them is changed.
+//! Copy-on-write sharing of the large parts of a CIB.
 
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// A value that is copied when it is first changed, and not before. Each plan, each change and each question
-/// works on a copy of the whole document; with thousands of resources that was most of what a change cost.
+/// A copy-on-write value. Every scheduler run, change and query clones the CIB, and with thousands of resources a deep
+/// copy would dominate the cost.
 #[derive(Debug, Default)]
 pub struct Shared<T>(Arc<T>);
 

@@ -11,7 +11,7 @@ use crate::nvset::NvSet;
 use crate::{Shared, Text};
 pub use legacy::Mark;
 
-/// What the cluster found out.
+/// The status section of a CIB.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Status {
@@ -42,20 +42,20 @@ impl Status {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct NodeState {
-    /// Identity, as in the node's configuration.
+    /// The node id, as in the configuration.
     pub id: Text,
     /// Name.
     pub uname: Text,
-    /// Whether the membership layer has it.
+    /// Whether the node is in the cluster membership.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_ccm: Option<Text>,
-    /// Whether its controller is there.
+    /// Whether its controller is online.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub crmd: Option<Text>,
-    /// How far it has joined: down, pending, member, nack.
+    /// The join state: down, pending, member or nack.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub join: Option<Text>,
-    /// What it is expected to be: member or down.
+    /// The expected join state: member or down.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expected: Option<Text>,
     /// Further attributes as written: remote_node, node_fenced, node_in_maintenance, ha, shutdown
@@ -83,13 +83,13 @@ pub struct NodeState {
     /// Histories of resources on this node.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub history: Shared<Vec<ResourceHistory>>,
-    /// Where each resource stands in `history`.
+    /// A cache of each resource's position in `history`.
     #[serde(skip)]
     pub positions: Positions,
 }
 
 impl NodeState {
-    /// A copy that knows nothing of resources.
+    /// A copy without the resource histories.
     #[must_use]
     pub fn without_history(&self) -> Self {
         Self {
@@ -108,7 +108,7 @@ impl NodeState {
     }
 }
 
-/// What was done with one resource on one node.
+/// The operation history of one resource on one node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ResourceHistory {
@@ -162,22 +162,22 @@ pub struct OperationRecord {
     /// `op-status:rc;transition-key`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub transition_magic: Option<Text>,
-    /// Node that the record speaks of.
+    /// The node that ran the operation.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub on_node: Option<Text>,
-    /// What the agent said of a failure.
+    /// The agent's exit reason.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exit_reason: Option<Text>,
-    /// Seconds since 1970.
+    /// The Unix time of the last run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_run: Option<i64>,
     /// Seconds since 1970 of the last change of the result.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_rc_change: Option<i64>,
-    /// Milliseconds.
+    /// The execution time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exec_time_ms: Option<i64>,
-    /// Milliseconds.
+    /// The queue time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub queue_time_ms: Option<i64>,
     /// Digest of all parameters.
@@ -189,7 +189,7 @@ pub struct OperationRecord {
     /// Names of parameters that need a restart (or, in old records, do not).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub force_restart: Option<Text>,
-    /// Digest of the parameters that are no secrets.
+    /// Digest of the non-secret parameters.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub secure_digest: Option<Text>,
     /// Names of secret parameters.
@@ -209,19 +209,19 @@ pub struct OperationRecord {
     pub other: Vec<(Text, Text)>,
 }
 
-/// What is known of a ticket.
+/// The state of a ticket.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TicketState {
     /// The ticket.
     pub id: Text,
-    /// Whether this cluster has it.
+    /// Whether it is granted to this cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub granted: Option<bool>,
-    /// Whether it is about to be given up.
+    /// Whether it is in standby.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub standby: Option<bool>,
-    /// Seconds since 1970.
+    /// The Unix time of the last grant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_granted: Option<Text>,
     /// Further attributes as written.
@@ -229,8 +229,8 @@ pub struct TicketState {
     pub other: Vec<(Text, Text)>,
 }
 
-/// Remembers where things stand in a list, as a hint that is checked at each use: the list is the
-/// truth, and may be changed by anybody. Not part of the content: all are equal, copies start empty.
+/// A cache of list positions, verified on each use because the list can be changed directly. It is not content: all
+/// caches compare equal, and clones start empty.
 #[derive(Debug, Default)]
 pub struct Positions(rustc_hash::FxHashMap<Text, usize>);
 
@@ -247,19 +247,18 @@ impl PartialEq for Positions {
 }
 
 impl NodeState {
-    /// The history of a resource or instance, if there is one; costs the same however many there
-    /// are, except after histories were removed.
+    /// The history of a resource or instance. Takes constant time, except after histories were removed.
     pub fn history_of(&mut self, resource: &str) -> Option<&mut ResourceHistory> {
         let at = self.position_of(resource)?;
         self.history.get_mut(at)
     }
 
-    /// Where the history of a resource stands.
+    /// The position of a resource in `history`.
     pub(crate) fn position_of(&mut self, resource: &str) -> Option<usize> {
         let fits = |at: usize| self.history.get(at).is_some_and(|h| h.id == resource);
         match self.positions.0.get(resource) {
             Some(&at) if fits(at) => return Some(at),
-            // Complete and without this resource: it has no history.
+            // The cache is complete, so the resource has no history.
             None if self.positions.0.len() == self.history.len() => return None,
             Some(_) | None => {}
         }
@@ -281,21 +280,20 @@ impl NodeState {
 pub const DONE: i32 = 0;
 /// The operation has not ended yet.
 pub const PENDING: i32 = -1;
-/// The repeated operation was cancelled.
+/// The recurring operation was cancelled.
 pub const CANCELLED: i32 = 1;
-/// The agent could not be executed, or nobody knows how it ended.
+/// The agent could not be executed, or its result is unknown.
 pub const ERROR: i32 = 4;
 
-/// An exit code ([`OperationRecord::rc`]): it runs.
+/// The exit code ([`OperationRecord::rc`]) for a running resource.
 const RUNNING: i32 = 0;
-/// It does not run.
+/// The exit code for a stopped resource.
 const STOPPED: i32 = 7;
-/// It runs and is promoted.
+/// The exit code for a promoted resource.
 const PROMOTED: i32 = 8;
 
-/// What an exit code says of the state of the resource: degraded (190) is running, degraded and
-/// promoted (191) is promoted (OCF resource agent API 1.1, "Exit status codes"; Pacemaker counts
-/// neither as a failure). Every other code says what it says.
+/// Maps the degraded exit codes 190 and 191 to running and promoted, and leaves others unchanged (OCF resource agent
+/// API 1.1, "Exit status codes"). Pacemaker counts neither as a failure.
 pub const fn state_of_exit(rc: i32) -> i32 {
     match rc {
         190 => RUNNING,
@@ -311,39 +309,37 @@ impl OperationRecord {
         key.split(':').nth(2).and_then(|rc| rc.parse().ok()).unwrap_or(0)
     }
 
-    /// Whether it was a look whether something runs.
+    /// Whether the operation is a probe (a non-recurring monitor).
     pub fn is_probe(&self) -> bool {
         self.operation == "monitor" && self.interval_ms == 0
     }
 
-    /// Whether the operation ended otherwise than expected. A probe that finds something has not
-    /// failed, whatever was expected; what is degraded works ([`state_of_exit`]).
+    /// Whether the operation failed. A probe that determines the state has not, and neither has a degraded result
+    /// ([`state_of_exit`]).
     pub fn has_failed(&self) -> bool {
         let state = state_of_exit(self.rc);
         match self.op_status {
             PENDING | CANCELLED => false,
             DONE if self.is_probe() => !matches!(state, RUNNING | STOPPED | PROMOTED),
             DONE => state != self.expected_rc(),
-            // Older versions wrote so of agents that ran.
+            // Older versions recorded degraded results with this status.
             ERROR if self.rc != state => state != self.expected_rc(),
             _ => true,
         }
     }
 
-    /// Whether it is a probe on a node that has no agent for the resource. Services need not be installed
-    /// everywhere: it cannot run there, and that is nobody's failure.
+    /// Whether a probe found the agent not installed. Services need not be installed everywhere, so this only rules out
+    /// the node.
     pub fn finds_no_agent(&self) -> bool {
         const NOT_INSTALLED: i32 = 5;
         self.is_probe() && self.op_status == DONE && self.rc == NOT_INSTALLED
     }
 
-    /// Ids under which the outcome of an operation of `resource` is kept; each replaces what
-    /// stood there before.
+    /// The record ids under which this result is stored, replacing earlier records.
     ///
-    /// The last operation that is not repeated has `R_last_0`, a repeated one the slot of its
-    /// interval (`R_monitor_10000`), the last failure `R_last_failure_0`. A failed operation that is
-    /// not repeated stands in both of its slots; a failed repeated one leaves the success before
-    /// it in place. Migrations (`R_migrate_to_0`) and notifications have slots of their own.
+    /// The last non-recurring operation is `R_last_0`, a recurring one is named by its interval (`R_monitor_10000`),
+    /// and the last failure is `R_last_failure_0`. A failed non-recurring operation takes both of its ids. A failed
+    /// recurring one keeps the previous success. Migrations (`R_migrate_to_0`) and notifications have their own ids.
     pub fn slots(&self, resource: &str) -> Vec<Text> {
         self.slots_if(resource, self.has_failed())
     }

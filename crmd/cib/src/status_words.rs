@@ -1,6 +1,6 @@
-//! The words that Pacemaker has for how an agent ended; monitors and alert agents read them.
+//! Pacemaker's names for exit codes and execution statuses. Monitoring tools and alert agents depend on them.
 
-/// The words for an agent's exit code.
+/// The name of an agent's exit code.
 pub fn rc_text(rc: i32) -> &'static str {
     match rc {
         0 => "ok",
@@ -20,7 +20,7 @@ pub fn rc_text(rc: i32) -> &'static str {
     }
 }
 
-/// The words for an execution status.
+/// The name of an execution status.
 pub fn status_text(status: i32) -> &'static str {
     match status {
         -1 => "pending",

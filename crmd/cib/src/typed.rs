@@ -11,7 +11,7 @@ use crate::options::{CLUSTER, Kind, Known, META, OPERATION};
 use crate::value::{lenient_integer, lenient_score, parse_bool, parse_duration, parse_limit};
 use crate::{Score, Text};
 
-/// Names with values, sets and rules having been resolved.
+/// Name-value pairs after sets and rules have been resolved.
 pub trait Given {
     /// The value of a name.
     fn given(&self, name: &str) -> Option<&Text>;
@@ -33,9 +33,9 @@ impl Given for Vec<(Text, Text)> {
 pub struct Typed<T> {
     /// Its row in a table.
     known: &'static Known,
-    /// The names that count; of several that are given the first, which is the newest.
+    /// The accepted names in order of precedence, the newest first.
     names: &'static [&'static str],
-    /// What a text means.
+    /// The value parser.
     read: fn(&Known, &str) -> Option<T>,
 }
 
@@ -46,7 +46,7 @@ impl<T> Typed<T> {
         read: fn(&Known, &str) -> Option<T>,
     ) -> Self {
         let mut row = 0;
-        // Past the end of the table is an error of the compiler.
+        // An unknown name runs past the end of the table, which is a compile-time error.
         while !is_among(table[row].name, names) {
             row += 1;
         }
@@ -58,7 +58,7 @@ impl<T> Typed<T> {
         self.names.iter().find_map(|name| given.given(name))
     }
 
-    /// The value; none if there is none, or none that can be read.
+    /// The parsed value; `None` if it is unset or invalid.
     pub fn said(&self, given: &impl Given) -> Option<T> {
         (self.read)(self.known, self.text(given)?)
     }
@@ -105,13 +105,13 @@ fn role(_: &Known, text: &str) -> Option<Role> {
     Role::parse(text)
 }
 
-/// One of the choices as the table spells it; case is no matter, as at the door.
+/// Matches a choice case-insensitively, as validation does, and returns the table's spelling.
 fn word(known: &Known, text: &str) -> Option<&'static str> {
     let Kind::Choice(words) = known.kind else { return None };
     words.iter().copied().find(|word| word.eq_ignore_ascii_case(text))
 }
 
-// Of the cluster.
+// Cluster properties.
 
 /// `no-quorum-policy`.
 pub const NO_QUORUM_POLICY: Typed<&'static str> = Typed::new(CLUSTER, &["no-quorum-policy"], word);
@@ -185,7 +185,7 @@ pub const CLUSTER_DELAY: Typed<Duration> = Typed::new(CLUSTER, &["cluster-delay"
 pub const CLUSTER_RECHECK_INTERVAL: Typed<Duration> =
     Typed::new(CLUSTER, &["cluster-recheck-interval"], duration);
 
-// Of resources.
+// Resource meta attributes.
 
 /// `priority`.
 pub const PRIORITY: Typed<Score> = Typed::new(META, &["priority"], score);
@@ -233,7 +233,7 @@ pub const ORDERED: Typed<bool> = Typed::new(META, &["ordered"], truth);
 /// `interleave`.
 pub const INTERLEAVE: Typed<bool> = Typed::new(META, &["interleave"], truth);
 
-// Of operations.
+// Operation attributes.
 
 /// `timeout`.
 pub const TIMEOUT: Typed<Duration> = Typed::new(OPERATION, &["timeout"], limit);
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_said_or_cannot_be_read_is_the_default() {
+    fn unset_or_invalid_option_uses_the_default() {
         let hour = given(&[("failure-timeout", "1H"), ("timeout", "0"), ("critical", "maybe")]);
         assert_eq!(FAILURE_TIMEOUT.of(&hour), Duration::from_secs(3600));
         assert_eq!(TIMEOUT.of(&hour), Duration::from_secs(20));
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newer_name_counts_and_a_choice_in_any_case() {
+    fn newer_name_wins_and_choices_ignore_case() {
         let old = [("stonith-enabled", "false"), ("no-quorum-policy", "Freeze")];
         assert!(!FENCING_ENABLED.of(&given(&old)));
         assert!(FENCING_ENABLED.of(&given(&[old[0], ("fencing-enabled", "true")])));

@@ -1,6 +1,6 @@
-//! What is wrong with a configuration: all of it, not only the first thing.
+//! Validates a configuration and reports all findings.
 //!
-//! Errors keep a configuration from being used as meant; warnings are probably mistakes.
+//! Errors keep the configuration from working as intended. Warnings are probable mistakes.
 
 pub mod closed;
 pub mod corosync;
@@ -17,10 +17,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Config, Text};
 
-/// Something wrong, or probably wrong.
+/// A validation error or warning.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// How bad it is.
+    /// The severity.
     pub severity: Severity,
     /// The id of the element that it is about.
     pub id: Text,
@@ -28,10 +28,10 @@ pub struct Finding {
     pub problem: Problem,
 }
 
-/// How bad a finding is.
+/// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Severity {
-    /// The element will not do what it says.
+    /// The element will not work as configured.
     Error,
     /// It is legal, and probably a mistake.
     Warning,
@@ -44,7 +44,7 @@ pub enum Problem {
     DuplicateId,
     /// The id has characters that ids must not have.
     BadId,
-    /// Something refers to an id that nothing has.
+    /// A reference to an id that does not exist.
     Dangling {
         /// What kind of thing is missing.
         kind: Text,
@@ -53,33 +53,33 @@ pub enum Problem {
         /// The id that was probably meant.
         near: Option<Text>,
     },
-    /// An element that cannot be what it should be without another one.
+    /// An element lacks something that it requires.
     Missing {
         /// What is missing.
         what: Text,
     },
-    /// A value means nothing.
+    /// An invalid value.
     BadValue {
         /// Name of the option.
         name: Text,
         /// Its value.
         value: Text,
-        /// What it takes.
+        /// A description of the valid values.
         expected: Text,
     },
-    /// Something that may be written and that nobody would act upon.
+    /// A feature that the schema allows but Rota does not support.
     NotBuilt {
-        /// What it is.
+        /// A description of the feature.
         what: Text,
     },
-    /// An option that nobody knows.
+    /// An unknown option.
     UnknownOption {
         /// Its name.
         name: Text,
         /// The name that was probably meant.
         near: Option<Text>,
     },
-    /// An order that waits for itself.
+    /// Order constraints form a cycle.
     OrderCycle {
         /// The resources in the order in which each waits for the one before.
         resources: Vec<Text>,
@@ -88,7 +88,7 @@ pub enum Problem {
     Conflict {
         /// The other one's id.
         with: Text,
-        /// In which way.
+        /// A description of the conflict.
         why: Text,
     },
 }
@@ -162,8 +162,8 @@ pub fn validate(config: &Config) -> Vec<Finding> {
     findings
 }
 
-/// What stands in a configuration in spite of all checks, and spoils more than itself: ids that stand
-/// twice, and operations of one name and interval, neither of which is carried out.
+/// Problems that may already be in a configuration and affect more than one element: duplicate ids, and recurring
+/// operations with the same name and interval, of which neither runs.
 pub fn spoiling(config: &Config) -> Vec<Finding> {
     let mut findings = Findings(ids::doubled(config));
     for primitive in config.all_primitives() {

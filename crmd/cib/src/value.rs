@@ -1,13 +1,11 @@
-//! Values as people write them: truth, scores, durations.
-//!
-//! One reading of each kind for all: documents, command line, policy.
+//! Parsers for booleans, scores and durations, shared by XML, the CLI and the scheduler.
 
 pub use rota_ids::duration::parse_limit;
 pub use rota_ids::duration::{is_tidy as is_tidy_duration, parse as parse_duration};
 
 use crate::Score;
 
-/// What a word of truth means: true, on, yes, y, 1 and false, off, no, n, 0, in any case.
+/// Parses a boolean case-insensitively: true, on, yes, y, 1 or false, off, no, n, 0.
 pub fn parse_bool(word: &str) -> Option<bool> {
     const TRUE: [&str; 5] = ["true", "on", "yes", "y", "1"];
     const FALSE: [&str; 5] = ["false", "off", "no", "n", "0"];
@@ -21,9 +19,9 @@ pub fn parse_bool(word: &str) -> Option<bool> {
     }
 }
 
-/// What a score means: a whole number, or an infinity with an optional sign, in any case.
+/// Parses an integer or a case-insensitive INFINITY, with an optional sign.
 ///
-/// Numbers beyond the infinities are infinities.
+/// Out-of-range numbers saturate.
 pub fn parse_score(word: &str) -> Option<Score> {
     let word = word.trim();
     let (negative, size) = match word.as_bytes().first() {
@@ -39,11 +37,9 @@ pub fn parse_score(word: &str) -> Option<Score> {
     Some(if negative { -score } else { score })
 }
 
-/// The score that a text counts as where it must count as something: as [`parse_score`], else the
-/// whole number that it begins with (`5x` and `5.5` are 5).
+/// Like [`parse_score`], but falls back to the leading integer: `5x` and `5.5` are 5.
 ///
-/// So do values of options and attributes count in Pacemaker (2.1.5, asked); those of
-/// constraints must be scores.
+/// Pacemaker 2.1.5 was observed to read option and attribute values this way. Constraint scores must be valid.
 pub fn lenient_score(word: &str) -> Option<Score> {
     parse_score(word).or_else(|| {
         let word = word.trim();
@@ -69,7 +65,7 @@ pub fn lenient_integer(text: &str) -> Option<i64> {
     Some(if negative { -value } else { value })
 }
 
-/// A number of decimal digits only; larger ones than fit are the largest.
+/// Parses decimal digits, saturating on overflow.
 fn parse_digits(digits: &str) -> Option<u64> {
     if digits.is_empty() || !digits.bytes().all(|b| b.is_ascii_digit()) {
         return None;
@@ -82,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_of_options_count_as_far_as_they_are_numbers() {
+    fn lenient_score_uses_the_leading_integer() {
         let score = |word| lenient_score(word).map(Score::value);
         for word in ["5", "5x", " 5 ", "5.5", "5e3", "+5"] {
             assert_eq!(score(word), Some(5), "{word}");
@@ -96,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn words_of_truth_are_pacemakers() {
+    fn booleans_parse_as_in_pacemaker() {
         for word in ["true", "TRUE", "on", "Yes", "y", "1"] {
             assert_eq!(parse_bool(word), Some(true), "{word}");
         }

@@ -6,7 +6,7 @@ use crate::nvset::NvSet;
 use crate::resource::{CloneChild, Group, Primitive, Resource};
 
 impl Resource {
-    /// The primitives inside, in order; a primitive is inside itself.
+    /// The primitives in this resource, in order. A primitive returns itself.
     pub fn primitives(&self) -> &[Primitive] {
         match self {
             Self::Primitive(p) => std::slice::from_ref(p),
@@ -19,7 +19,7 @@ impl Resource {
         }
     }
 
-    /// As [`Self::primitives`], to be changed.
+    /// Mutable version of [`Self::primitives`].
     pub fn primitives_mut(&mut self) -> Vec<&mut Primitive> {
         match self {
             Self::Primitive(p) => vec![p],
@@ -54,7 +54,7 @@ impl Resource {
         }
     }
 
-    /// Its meta attributes, to be changed.
+    /// Mutable access to its meta attributes.
     pub fn meta_mut(&mut self) -> &mut Vec<NvSet> {
         match self {
             Self::Primitive(p) => &mut p.meta,
@@ -69,7 +69,7 @@ impl Resource {
         self.each_id().collect()
     }
 
-    /// The same for a walk over all resources: nothing is allocated.
+    /// Like [`Self::ids`], without allocating.
     pub(crate) fn each_id(&self) -> impl Iterator<Item = &str> {
         let cloned = self.group().filter(|_| matches!(self, Self::Clone(_))).map(|group| &group.id);
         let inside = if matches!(self, Self::Primitive(_)) { &[] } else { self.primitives() };
@@ -107,7 +107,7 @@ impl Config {
         self.templates.iter().chain(self.resources.iter().flat_map(Resource::primitives))
     }
 
-    /// The resource of this id that stands alone, or holds the one of this id.
+    /// The top-level resource that has or contains this id.
     pub fn resource_holding(&self, id: &str) -> Option<&Resource> {
         self.resources.iter().find(|resource| resource.each_id().any(|own| own == id))
     }

@@ -1,7 +1,6 @@
-//! The zone in which hours, weekdays and dates without a zone are meant: pure data, read by
-//! whoever may ask the system.
+//! Time zones for date rules, as plain data. The caller reads the zone from the system.
 
-/// What clocks on the wall show: the offset from UTC, and when it changes (summer time).
+/// A time zone: its UTC offset and daylight saving transitions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Zone {
     /// Seconds east of UTC before the first change.
@@ -23,7 +22,7 @@ impl Default for Zone {
 }
 
 impl Zone {
-    /// A zone that is so many seconds east of UTC all year.
+    /// A zone with a constant offset, in seconds east of UTC.
     pub const fn fixed(offset_s: i32) -> Self {
         Self { first: offset_s, changes: Vec::new() }
     }
@@ -42,13 +41,13 @@ impl Zone {
         before.map_or(self.first, |(_, offset)| *offset)
     }
 
-    /// What a clock on the wall shows at a moment, as seconds since it showed 1970-01-01T00:00:00.
+    /// Converts Unix time to local seconds since 1970-01-01T00:00:00.
     pub fn local(&self, moment: i64) -> i64 {
         moment.saturating_add(i64::from(self.offset_at(moment)))
     }
 
-    /// The moment at which clocks show this; the first of the two where the hour is there twice,
-    /// and as if they had not been moved on yet where it is left out.
+    /// Converts local time to Unix time. A repeated hour resolves to its first occurrence, and a skipped hour uses the
+    /// offset before the change.
     pub fn moment(&self, local: i64) -> i64 {
         let as_of = |near: i64| i64::from(self.offset_at(near));
         let (before, after) =
@@ -75,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn an_hour_is_left_out_in_spring_and_comes_twice_in_autumn() {
+    fn an_hour_is_skipped_in_spring_and_repeated_in_autumn() {
         let (zone, spring, autumn) = (berlin(), 1_774_746_000, 1_792_890_000);
         assert_eq!(zone.offset_at(spring - 1), 3600);
         assert_eq!(zone.offset_at(spring), 7200);
@@ -93,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn every_moment_that_clocks_show_once_comes_back() {
+    fn unambiguous_local_times_round_trip() {
         let zone = berlin();
         for day in 0..365 {
             let moment = 1_767_225_600 + day * DAY_S + 12 * 3600;

@@ -1,4 +1,4 @@
-//! What changes do to a configuration, and that edits between two of them make one of the other.
+//! Applying changes and diffs to a configuration.
 
 use proptest::prelude::*;
 use rota_cib::change::{
@@ -16,7 +16,7 @@ use crate::common;
 use crate::small::{NOW, attribute, cib, record, version};
 
 #[test]
-fn a_configuration_that_changed_meanwhile_refuses_edits_made_for_the_old_one() {
+fn edits_based_on_a_stale_version_are_refused() {
     let mut cib = cib();
     let base = Some(cib.header.version);
     apply(&mut cib, &record("start", 0, 0, 0), NOW).unwrap();
@@ -38,10 +38,9 @@ fn a_configuration_that_changed_meanwhile_refuses_edits_made_for_the_old_one() {
     assert_eq!(apply(&mut cib, &configure("n4", None), NOW), Ok(version(7, 0)));
 }
 
-/// Agents write promotion scores for ever, many a second: whoever edits a resource meanwhile would
-/// never be fast enough.
+/// Agents write permanent promotion scores many times a second, which must not starve other edits.
 #[test]
-fn attributes_of_nodes_overtake_only_who_edits_nodes() {
+fn node_attribute_updates_conflict_only_with_node_edits() {
     let mut cib = cib();
     let node =
         |name: &str| Item::Node(Node { id: name.into(), uname: name.into(), ..Node::default() });
@@ -82,7 +81,7 @@ fn edits_that_break_the_configuration_are_refused_unless_forced() {
     assert!(matches!(&findings[0].problem, Problem::Dangling { target, .. } if target == "vip"));
     assert_eq!(cib, before);
     apply(&mut cib, &configure(true), NOW).unwrap();
-    // What is wrong already does not keep people from changing something else.
+    // An existing error does not block unrelated changes.
     let mut other = cib.config.clone();
     other.nodes.pop();
     let replace = ReplaceConfig { config: Box::new(other.clone()), ..ReplaceConfig::default() };
@@ -121,7 +120,7 @@ fn changes_and_cibs_survive_messagepack_with_names() {
 }
 
 #[test]
-fn ten_thousand_records_are_found_without_search() {
+fn history_position_cache_survives_many_records_and_reordering() {
     let mut cib = cib();
     let of = |n: usize| {
         let resource = ResourceHistory { id: format!("r{n}").into(), ..Default::default() };
@@ -148,7 +147,7 @@ fn configurations() -> Vec<Config> {
 }
 
 #[test]
-fn edits_make_one_configuration_of_another() {
+fn applying_a_diff_reproduces_the_target_configuration() {
     let all = configurations();
     for pair in all.windows(2) {
         let [a, b] = pair else { continue };
@@ -163,7 +162,7 @@ fn edits_make_one_configuration_of_another() {
 proptest! {
     /// Any order and choice of nodes can be reached from any other.
     #[test]
-    fn edits_keep_order(a in nodes(), b in nodes()) {
+    fn diff_preserves_item_order(a in nodes(), b in nodes()) {
         let (a, b) = (config(&a), config(&b));
         let mut cib = Cib { config: a.clone(), ..Cib::default() };
         let edits = diff(&a, &b);
@@ -264,10 +263,9 @@ fn any_change() -> impl Strategy<Value = Change> {
 }
 
 proptest! {
-    /// The version says whether anything changed, and what is known to change nothing does not.
-    /// What is refused is never called that: it must be refused.
+    /// The version changes exactly when the CIB does. A refused change is never reported as a no-op.
     #[test]
-    fn what_changes_nothing_is_known_before(changes in prop::collection::vec(any_change(), 1..25)) {
+    fn is_noop_predicts_the_result_of_apply(changes in prop::collection::vec(any_change(), 1..25)) {
         let mut cib = cib();
         for change in changes {
             let before = cib.clone();
@@ -280,7 +278,7 @@ proptest! {
             if noop {
                 prop_assert!(same && applied.is_ok(), "{:?}", &change);
             } else if same && applied.is_ok() {
-                // Only what depends on the time, or is always news, is not known before.
+                // Only ticket grants and operation results cannot be predicted.
                 let is_news = matches!(
                     change,
                     Change::RecordOperation(_)

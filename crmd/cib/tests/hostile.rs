@@ -55,24 +55,28 @@ const PIECES: [&str; 24] = [
 
 proptest! {
     #[test]
-    fn any_bytes(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
+    fn arbitrary_bytes_are_refused_or_round_trip(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
         survives(&bytes)?;
     }
 
     #[test]
-    fn any_text_as_attribute(value in "\\PC*", name in "[a-z-]{1,8}") {
+    fn arbitrary_attributes_are_refused_or_round_trip(value in "\\PC*", name in "[a-z-]{1,8}") {
         let document = format!("<cib {name}=\"{value}\"/>");
         survives(document.as_bytes())?;
     }
 
     #[test]
-    fn pieces_in_any_order(pieces in prop::collection::vec(prop::sample::select(&PIECES[..]), 0..20)) {
+    fn shuffled_fragments_are_refused_or_round_trip(
+        pieces in prop::collection::vec(prop::sample::select(&PIECES[..]), 0..20)
+    ) {
         survives(pieces.concat().as_bytes())?;
     }
 
-    /// Values are read or refused, whatever they are; dates at the ends of time too.
+    /// Includes extreme dates.
     #[test]
-    fn any_value(text in "\\PC{0,12}", dates in "[0-9TZW:+ -]{0,24}", now in any::<i64>(), offset in any::<i32>()) {
+    fn value_parsers_never_panic(
+        text in "\\PC{0,12}", dates in "[0-9TZW:+ -]{0,24}", now in any::<i64>(), offset in any::<i32>()
+    ) {
         value::parse_bool(&text);
         value::parse_score(&text);
         value::parse_duration(&text);
@@ -94,7 +98,7 @@ proptest! {
 
     /// The document that uses the whole schema, with bytes changed, cut out and doubled.
     #[test]
-    fn damaged_documents(
+    fn damaged_documents_are_refused_or_round_trip(
         changes in prop::collection::vec((any::<prop::sample::Index>(), any::<u8>()), 0..4),
         cut in any::<Option<(prop::sample::Index, u8)>>(),
         twice in any::<Option<(prop::sample::Index, u8)>>(),

@@ -121,8 +121,8 @@ fn value(element: &str, name: &str, value: &str) -> String {
     }
 }
 
-/// What may differ: order of kinds within an element, empty optional sections, sections that are
-/// always written, words for the same truth, score or role.
+/// Removes the allowed differences: the order of element types, empty optional sections, mandatory sections, and
+/// synonyms for booleans, scores and roles.
 fn normalise(tree: &mut Tree) {
     for (name, v) in &mut tree.attributes {
         *v = value(&tree.name, name, v);
@@ -182,7 +182,7 @@ fn loss(document: &str) -> Result<(), String> {
 }
 
 #[test]
-fn nothing_is_lost() {
+fn documents_round_trip_without_loss() {
     let mut failures = Vec::new();
     let own = common::own_documents().into_iter().filter(|path| !path.ends_with("old.xml"));
     for path in own.chain(common::shared_documents()) {

@@ -1,5 +1,4 @@
-//! Documents of others are read without loss of anything, and hostile ones are refused with a
-//! place and advice.
+//! Third-party documents parse, and invalid ones are refused with a location and advice.
 
 use rota_cib::xml::{self, Problem};
 
@@ -31,7 +30,7 @@ fn with_resources(resources: &str) -> String {
 }
 
 #[test]
-fn a_duplicate_id_is_refused_where_it_stands() {
+fn duplicate_id_is_refused_with_its_location() {
     let dummy = |id| format!("<primitive id=\"{id}\" class=\"ocf\" provider=\"p\" type=\"t\"/>");
     let document = with_resources(&[dummy("a"), dummy("b"), dummy("a")].join("\n"));
     let (line, path, problem) = refusal(&document);
@@ -41,7 +40,7 @@ fn a_duplicate_id_is_refused_where_it_stands() {
 }
 
 #[test]
-fn an_unknown_attribute_is_refused_where_it_stands() {
+fn unknown_attribute_is_refused_with_its_location() {
     let document = with_resources("<group id=\"g\">\n<primitive id=\"p\" klass=\"ocf\"/></group>");
     let (line, path, problem) = refusal(&document);
     assert_eq!((line, path.as_str()), (5, "cib/configuration/resources/group[g]/primitive[p]"));
@@ -50,7 +49,7 @@ fn an_unknown_attribute_is_refused_where_it_stands() {
 }
 
 #[test]
-fn entities_beyond_xmls_own_are_refused() {
+fn custom_entities_are_refused() {
     let laughs =
         "<!DOCTYPE cib [<!ENTITY a \"ha\"><!ENTITY b \"&a;&a;\">]>\n<cib dc-uuid=\"&b;\"/>";
     assert_eq!(refusal(laughs).2, Problem::Doctype);
@@ -60,7 +59,7 @@ fn entities_beyond_xmls_own_are_refused() {
 }
 
 #[test]
-fn xmls_own_entities_and_white_space_are_decoded() {
+fn predefined_entities_and_whitespace_are_decoded() {
     let cib = xml::read(b"<cib dc-uuid=\"&lt;&#65;&amp;&quot;&#10;\n>\"/>").unwrap();
     assert_eq!(cib.header.dc_uuid.as_deref(), Some("<A&\"\n >"));
 }
@@ -76,7 +75,7 @@ fn deep_nesting_is_refused() {
 }
 
 #[test]
-fn bytes_that_are_no_utf8_are_refused_with_their_line() {
+fn invalid_utf8_is_refused_with_its_line() {
     let error = xml::read(b"<cib\n dc-uuid=\"\xff\"/>").expect_err("bad utf-8");
     assert_eq!((error.line, error.problem), (2, Problem::NotUtf8(15)));
 }
@@ -89,7 +88,7 @@ fn control_characters_are_refused_however_written() {
 }
 
 #[test]
-fn what_is_no_whole_cib_is_refused() {
+fn incomplete_or_malformed_documents_are_refused() {
     assert_eq!(refusal("").2, Problem::Empty);
     assert_eq!(refusal("<!-- nothing -->").2, Problem::Empty);
     assert_eq!(refusal("<resources/>").2, Problem::NotACib("resources".into()));
@@ -104,7 +103,7 @@ fn what_is_no_whole_cib_is_refused() {
 }
 
 #[test]
-fn a_document_that_asks_for_no_validation_may_hold_strangers() {
+fn validate_with_none_accepts_unknown_content() {
     let document = "<cib validate-with=\"none\"><configuration><strange><x/></strange><resources>\
                     <group id=\"g\" odd=\"1\"/><group id=\"g\"/></resources></configuration></cib>";
     let cib = xml::read(document.as_bytes()).unwrap();

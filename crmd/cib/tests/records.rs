@@ -1,4 +1,4 @@
-//! What becomes of the status: records of operations, attributes, nodes, tickets.
+//! Status changes: operation records, attributes, nodes and tickets.
 
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Lifetime, NewValue, NodeUpdate, OperationFilter,
@@ -10,7 +10,7 @@ use rota_cib::{Cib, Text};
 use crate::small::{NOW, attribute, cib, ids, record, records, version};
 
 #[test]
-fn records_replace_each_other_as_pacemakers_do() {
+fn operation_records_replace_each_other_as_in_pacemaker() {
     let mut cib = cib();
     for (operation, interval, rc, expected) in
         [("monitor", 0, 7, 7), ("start", 0, 0, 0), ("monitor", 10_000, 0, 0)]
@@ -18,11 +18,11 @@ fn records_replace_each_other_as_pacemakers_do() {
         apply(&mut cib, &record(operation, interval, rc, expected), NOW).unwrap();
     }
     assert_eq!(ids(&cib), ["vip_last_0", "vip_monitor_10000"]);
-    // A repeated monitor that fails leaves the success before it.
+    // A failed recurring monitor keeps the previous success.
     apply(&mut cib, &record("monitor", 10_000, 7, 0), NOW).unwrap();
     let expected = [("vip_last_0", 0), ("vip_monitor_10000", 0), ("vip_last_failure_0", 7)];
     assert_eq!(records(&cib), expected.map(|(id, rc)| (id.to_owned(), rc)));
-    // Stopping ends what is repeated.
+    // A stop removes the recurring operations.
     apply(&mut cib, &record("stop", 0, 0, 0), NOW).unwrap();
     assert_eq!(ids(&cib), ["vip_last_0", "vip_last_failure_0"]);
     // A failed start is the last operation and the last failure.
@@ -31,10 +31,9 @@ fn records_replace_each_other_as_pacemakers_do() {
     assert_eq!(cib.header.version, version(5, 6));
 }
 
-/// A node without quorum tries again by itself. When the others heard of both, they fenced it for the
-/// first try, long after.
+/// A node without quorum retries the stop itself. It must not be fenced later for the first attempt.
 #[test]
-fn a_stop_that_ends_well_is_the_end_of_one_that_failed() {
+fn successful_stop_removes_the_record_of_a_failed_stop() {
     let mut cib = cib();
     apply(&mut cib, &record("stop", 0, 1, 0), NOW).unwrap();
     assert_eq!(ids(&cib), ["vip_last_failure_0", "vip_last_0"]);
@@ -76,7 +75,7 @@ fn cleanup_forgets_failures_and_their_counts_and_refresh_forgets_all() {
 }
 
 #[test]
-fn a_failed_stop_that_is_forgotten_leaves_nothing_to_rely_on() {
+fn clearing_a_failed_stop_also_clears_the_earlier_history() {
     let failures = Change::ForgetOperations {
         resource: "vip".into(),
         node: None,
@@ -106,9 +105,9 @@ fn a_failed_stop_that_is_forgotten_leaves_nothing_to_rely_on() {
     assert_eq!(ids(&recovered), ["vip_last_0", "vip_monitor_10000"], "what came later stands");
 }
 
-/// The failure of a monitor was ignored, the service lay dead, and a cleanup left it so.
+/// Regression: after an ignored monitor failure, a cleanup left the service down.
 #[test]
-fn cleanup_leaves_nothing_of_what_has_failed_and_all_of_what_has_not() {
+fn cleanup_deletes_the_whole_history_only_after_a_failure() {
     let cleanup = Change::ForgetOperations {
         resource: "vip".into(),
         node: None,
@@ -126,7 +125,7 @@ fn cleanup_leaves_nothing_of_what_has_failed_and_all_of_what_has_not() {
 }
 
 #[test]
-fn counting_stops_at_infinity() {
+fn fail_count_saturates_at_infinity() {
     let mut cib = cib();
     let name = "fail-count-vip#start_0";
     let set = NewValue::Set("INFINITY".into());
@@ -167,7 +166,7 @@ fn permanent_attributes_are_configuration_and_transient_ones_status() {
 }
 
 #[test]
-fn node_states_are_updated_field_by_field_and_go_whole() {
+fn node_state_is_updated_by_field_and_deleted_as_a_whole() {
     let mut cib = cib();
     let update = NodeUpdate {
         id: "1".into(),

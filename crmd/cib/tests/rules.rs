@@ -48,7 +48,7 @@ fn expression(operation: &str, value: &str, more: &str) -> String {
 }
 
 #[test]
-fn sizes_compare_as_numbers_and_equality_as_text_without_case() {
+fn ordering_is_numeric_and_equality_is_case_insensitive_by_default() {
     assert!(holds(&expression("lt", "10", ""), &[("a", "9")]));
     assert!(!holds(&expression("lt", "10", "type=\"string\""), &[("a", "9")]));
     assert!(holds(&expression("lt", "1.25", ""), &[("a", "1.2")]));
@@ -60,7 +60,7 @@ fn sizes_compare_as_numbers_and_equality_as_text_without_case() {
 }
 
 #[test]
-fn a_missing_attribute_is_not_equal_and_has_no_size() {
+fn missing_attribute_matches_only_ne_and_not_defined() {
     assert!(!holds(&expression("eq", "x", ""), &[]));
     assert!(holds(&expression("ne", "x", ""), &[]));
     assert!(!holds(&expression("lt", "5", ""), &[]));
@@ -80,7 +80,7 @@ fn a_value_may_come_from_a_parameter_and_a_name_from_a_pattern() {
 }
 
 #[test]
-fn conditions_combine_with_and_unless_told_otherwise() {
+fn conditions_combine_with_and_by_default() {
     let inner = |op: &str| {
         format!(
             "<rule id=\"inner\" boolean-op=\"{op}\">\
@@ -95,7 +95,7 @@ fn conditions_combine_with_and_unless_told_otherwise() {
 }
 
 #[test]
-fn agents_and_operations_are_tested_by_what_is_given() {
+fn resource_and_operation_expressions_match_only_the_given_fields() {
     assert!(holds("<rsc_expression id=\"e\" class=\"ocf\" type=\"IPaddr2\"/>", &[]));
     assert!(!holds("<rsc_expression id=\"e\" provider=\"pacemaker\"/>", &[]));
     assert!(holds("<op_expression id=\"e\" name=\"monitor\"/>", &[]));
@@ -162,7 +162,7 @@ fn dates_agree_with_crm_rule() {
                 Some(0) => true,
                 // Expired, not yet in effect, undetermined.
                 Some(110..=112) => false,
-                // It does not evaluate some kinds of rules.
+                // `crm_rule` cannot evaluate some kinds of rules.
                 _ => continue,
             };
             let ours = date_holds(rule, date::parse(moment, &rota_cib::zone::UTC).unwrap());
@@ -175,7 +175,7 @@ fn dates_agree_with_crm_rule() {
 }
 
 #[test]
-fn the_next_change_is_where_the_answer_changes() {
+fn next_change_is_the_time_at_which_the_result_flips() {
     for rule in DATES {
         let cib = read(&document(rule));
         let index = Index::new(&cib.config);
@@ -212,7 +212,7 @@ fn pair(id: &str, value: &str) -> String {
 }
 
 #[test]
-fn of_several_sets_the_highest_score_counts_then_the_later_one() {
+fn highest_scoring_set_wins_and_then_the_later_one() {
     let a = set("a", "", &pair("a1", "a"));
     let b = set("b", "", &pair("b1", "b"));
     let c = set("c", "score=\"5\"", &pair("c1", "c"));
@@ -225,7 +225,7 @@ fn of_several_sets_the_highest_score_counts_then_the_later_one() {
 }
 
 #[test]
-fn references_stand_for_what_they_name() {
+fn id_refs_resolve_to_their_targets() {
     let sets = format!(
         "{}{}",
         set("a", "", "<nvpair id=\"a1\" name=\"m\" value=\"x\"/>"),

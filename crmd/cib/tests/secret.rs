@@ -3,7 +3,7 @@
 use rota_cib::secret::{is_private, is_secret};
 
 #[test]
-fn what_the_fence_agents_of_the_field_keep_to_themselves() {
+fn common_fence_agent_secrets_are_recognized_by_name() {
     let secrets = [
         "password",
         "passwd",
@@ -30,7 +30,7 @@ fn what_the_fence_agents_of_the_field_keep_to_themselves() {
 }
 
 #[test]
-fn a_value_may_set_a_secret() {
+fn value_that_assigns_a_secret_is_private() {
     for value in ["-e POSTGRES_PASSWORD=x", "username=u,password=x,vers=3", "--token=abc"] {
         assert!(is_private("options", value), "{value}");
     }

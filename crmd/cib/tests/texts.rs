@@ -1,4 +1,4 @@
-//! What is taken in can be read back: texts that no document can hold, ids that would stand twice.
+//! Accepted changes can be read back as XML: no unrepresentable text and no duplicate ids.
 
 use proptest::prelude::*;
 use rota_cib::acl::AclSubject;
@@ -11,7 +11,7 @@ use rota_cib::{Text, xml};
 
 use crate::small::{NOW, attribute, cib, record};
 
-/// Any text, rich in what documents, terminals and tools stumble over.
+/// Arbitrary text, biased towards characters that break XML, terminals and tools.
 fn any_text() -> impl Strategy<Value = Text> {
     let odd = prop::sample::select(vec![
         '\0', '\u{1b}', '\u{7f}', '\u{9b}', '\n', '\t', '\r', '\u{c}', '\u{fffe}', '\u{ffff}', '<',
@@ -72,9 +72,9 @@ fn change_with_texts() -> impl Strategy<Value = Change> {
 }
 
 proptest! {
-    /// One ESC in the Cib, and no tool could read it any more.
+    /// A single ESC character would make the CIB unreadable for every tool.
     #[test]
-    fn what_is_accepted_is_read_back(changes in prop::collection::vec(change_with_texts(), 1..6)) {
+    fn accepted_changes_round_trip_through_xml(changes in prop::collection::vec(change_with_texts(), 1..6)) {
         let mut cib = cib();
         for change in changes {
             let accepted = apply(&mut cib, &change, NOW);
@@ -88,7 +88,7 @@ proptest! {
 }
 
 #[test]
-fn what_no_document_can_hold_is_refused_with_its_place() {
+fn unrepresentable_text_is_refused_with_its_location() {
     let mut cib = cib();
     let set = NewValue::Set("\u{1b}[31mred".into());
     let refused = apply(&mut cib, &attribute("foo", set, Lifetime::UntilReboot), NOW);
@@ -101,7 +101,7 @@ fn what_no_document_can_hold_is_refused_with_its_place() {
 }
 
 #[test]
-fn a_reason_is_one_short_line() {
+fn exit_reason_is_reduced_to_one_short_line() {
     let of = |reason: &str| rota_cib::change::readable_reason(reason).to_string();
     assert_eq!(of("\u{1b}[31mbad\nworse\u{9b}"), " [31mbad worse ");
     let long = of(&"ä".repeat(9_000));
@@ -109,7 +109,7 @@ fn a_reason_is_one_short_line() {
 }
 
 #[test]
-fn a_cib_that_was_poisoned_before_can_be_read_and_repaired() {
+fn cib_with_forbidden_characters_can_be_read_and_repaired() {
     let mut cib = cib();
     let set = |value: &str| NewValue::Set(value.into());
     apply(&mut cib, &attribute("foo", set("bad"), Lifetime::UntilReboot), NOW).unwrap();
@@ -122,15 +122,14 @@ fn a_cib_that_was_poisoned_before_can_be_read_and_repaired() {
     repaired.nodes[1].description = None;
     let replace = ReplaceConfig { config: Box::new(repaired), ..ReplaceConfig::default() };
     apply(&mut cib, &Change::ReplaceConfig(replace), NOW).unwrap();
-    // That stands in no document.
+    // This field is not written to XML.
     cib.header.edited = None;
     assert_eq!(xml::read(xml::write(&cib).as_bytes()).unwrap(), cib);
 }
 
-/// A group of the access rules that is called like a resource: older members took that in, and nobody could
-/// read the document any more.
+/// Older members accepted an ACL group with the id of a resource, which made the CIB unreadable.
 #[test]
-fn no_id_comes_to_stand_twice_and_what_does_can_be_read_and_mended() {
+fn duplicate_ids_are_detected_and_existing_ones_can_be_repaired() {
     let mut cib = cib();
     let group = AclSubject { is_group: true, id: "vip".into(), ..AclSubject::default() };
     let item = Box::new(Item::AclSubject(group));
@@ -143,7 +142,7 @@ fn no_id_comes_to_stand_twice_and_what_does_can_be_read_and_mended() {
     assert!(xml::read(document.as_bytes()).is_err());
     let seen = xml::read_known(document.as_bytes()).unwrap();
     assert_eq!(seen.config, cib.config);
-    // What stands there keeps nobody from changing something else, and from mending it.
+    // An existing duplicate blocks neither unrelated changes nor its repair.
     let other = attribute("rack", NewValue::Set("a".into()), Lifetime::Forever);
     assert_eq!(doubled(&cib, &other), []);
     let edits = vec![Edit::Remove { list: List::AclSubjects, id: "vip".into() }];

@@ -1,4 +1,4 @@
-//! Documents of older schemas say the same in today's words.
+//! Upgrading documents with older schemas.
 
 use rota_cib::constraint::{Constraint, Role};
 use rota_cib::resource::Resource;
@@ -32,7 +32,7 @@ fn properties_move_to_defaults_and_take_their_new_names() {
 }
 
 #[test]
-fn roles_and_requirements_are_understood() {
+fn old_roles_and_operation_requires_are_upgraded() {
     let cib = old();
     let Resource::Clone(clone) = &cib.config.resources[0] else { panic!("no clone") };
     assert!(clone.written_as_master);

@@ -1,4 +1,4 @@
-//! Validation finds all that is wrong, says where, and finds nothing wrong with what is right.
+//! Validation reports every problem with its location, and accepts valid configurations.
 
 use rota_cib::validate::{Severity, validate};
 use rota_cib::{Cib, Config, xml};
@@ -24,7 +24,7 @@ fn constraint(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn a_reference_to_nothing_is_an_error_with_the_nearest_name() {
+fn dangling_reference_is_an_error_with_a_suggestion() {
     let found = constraint("<rsc_location id=\"l\" rsc=\"wbe\" node=\"n1\" score=\"1\"/>");
     assert_eq!(
         found,
@@ -48,7 +48,7 @@ fn ids_are_unique_and_legal() {
 }
 
 #[test]
-fn an_order_that_waits_for_itself_is_shown_as_a_circle() {
+fn order_cycle_is_reported() {
     let found = constraint(
         "<rsc_order id=\"o1\" first=\"web\" then=\"db\"/><rsc_order id=\"o2\" first=\"db\" then=\"web\"/>",
     );
@@ -61,7 +61,7 @@ fn an_order_that_waits_for_itself_is_shown_as_a_circle() {
 }
 
 #[test]
-fn an_order_against_that_of_a_group_is_a_circle() {
+fn order_against_group_order_is_reported_as_a_cycle() {
     let found = |meta: &str, orders: &[(&str, &str)]| {
         let order = |(first, then): &(&str, &str)| {
             format!("<rsc_order id=\"{first}-{then}\" first=\"{first}\" then=\"{then}\"/>")
@@ -84,7 +84,7 @@ fn an_order_against_that_of_a_group_is_a_circle() {
 }
 
 #[test]
-fn options_are_known_and_their_values_make_sense() {
+fn unknown_options_and_invalid_values_are_reported() {
     let found = findings(
         "<primitive id=\"web\" class=\"ocf\" provider=\"p\" type=\"Dummy\">\
          <meta_attributes id=\"m\"><nvpair id=\"m1\" name=\"migration-treshold\" value=\"3\"/>\
@@ -137,9 +137,9 @@ fn a_fencing_level_names_fence_devices() {
     );
 }
 
-/// Corosync ends when a cluster is brought over, and what is mounted over DLM freezes with it.
+/// Migration stops Corosync, which freezes file systems that use DLM.
 #[test]
-fn who_needs_corosync_is_named() {
+fn agents_that_need_corosync_are_reported() {
     let found = findings(
         "<clone id=\"dlm-clone\"><primitive id=\"dlm\" class=\"ocf\" provider=\"pacemaker\" \
          type=\"controld\"/></clone><primitive id=\"disk\" class=\"stonith\" type=\"fence_sbd\"/>",
@@ -151,14 +151,14 @@ fn who_needs_corosync_is_named() {
 }
 
 #[test]
-fn a_class_that_nobody_runs_is_told() {
+fn unknown_agent_class_is_reported() {
     let found = findings("<primitive id=\"a\" class=\"sytemd\" type=\"x\"/>", "");
     let told = "Warning 'a': 'sytemd' is not a valid value for 'class', give ocf, systemd, lsb, service or stonith";
     assert_eq!(found, [told]);
 }
 
 #[test]
-fn what_pacemaker_accepts_has_no_errors() {
+fn documents_that_pacemaker_accepts_have_no_errors() {
     let documents = common::own_documents().into_iter().chain(common::shared_documents());
     for path in documents {
         let cib = xml::read(&std::fs::read(&path).unwrap()).unwrap();
@@ -168,7 +168,7 @@ fn what_pacemaker_accepts_has_no_errors() {
     }
 }
 
-/// What nobody would act upon, one each.
+/// Configurations with one unsupported feature each, and the id of the offending element.
 fn doors() -> [(&'static str, String); 5] {
     let configuration = |properties: &str, resources: &str, rest: &str| {
         format!(
@@ -202,7 +202,7 @@ fn doors() -> [(&'static str, String); 5] {
 }
 
 #[test]
-fn doors_that_lead_nowhere_are_shut_and_what_came_in_before_is_told() {
+fn unsupported_features_are_refused_when_new_and_reported_when_existing() {
     use rota_cib::change::{Change, Configure, Refused, ReplaceConfig, apply_live, diff};
     for (id, document) in doors() {
         let closed = xml::read(document.as_bytes()).unwrap();
@@ -219,7 +219,7 @@ fn doors_that_lead_nowhere_are_shut_and_what_came_in_before_is_told() {
             assert!(matches!(refused, Err(Refused::NotBuilt(_))), "{id}: {refused:?}");
             assert_eq!(cib, Cib::default());
         }
-        // What is there already does not keep people from changing something else.
+        // An existing unsupported feature does not block unrelated changes.
         let mut cib = closed;
         let mut other = cib.config.clone();
         other.tags.push(rota_cib::tag::Tag { id: "z".into(), references: Vec::new() });

@@ -13,7 +13,7 @@ use crate::{Cib, Score, Text};
 pub enum Lifetime {
     /// It is part of the configuration.
     Forever,
-    /// It goes when the node leaves the cluster.
+    /// It is deleted when the node leaves the cluster.
     #[default]
     UntilReboot,
 }
@@ -24,16 +24,16 @@ pub enum AttributeKind {
     /// For rules and agents.
     #[default]
     Plain,
-    /// What the node has to offer.
+    /// Node capacity.
     Utilization,
 }
 
-/// What a node attribute becomes.
+/// The new value of a node attribute.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum NewValue {
     /// This value.
     Set(Text),
-    /// Its value, or 0, plus this; infinities stay.
+    /// Adds to the current value, or to 0. An infinite value is unchanged.
     Add(i32),
     /// No value.
     Unset,
@@ -42,11 +42,11 @@ pub enum NewValue {
 /// A node attribute to be changed.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct AttributeChange {
-    /// Identity of the node.
+    /// The node id.
     pub node: Text,
     /// Name of the attribute.
     pub name: Text,
-    /// What it becomes.
+    /// The new value.
     pub value: NewValue,
     /// How long it lasts.
     #[serde(default)]
@@ -54,13 +54,13 @@ pub struct AttributeChange {
     /// Which kind it is.
     #[serde(default)]
     pub kind: AttributeKind,
-    /// The set that it is put into; the node's usual one, if none.
+    /// The id of the target set; `None` means the node's default set.
     #[serde(default)]
     pub set: Option<Text>,
 }
 
 impl AttributeChange {
-    /// The sets in which the attribute stands or would be put; none when the node has none.
+    /// The sets that hold this kind of attribute; `None` if the node is unknown.
     pub(super) fn sets<'c>(&self, cib: &'c Cib) -> Option<&'c [NvSet]> {
         match self.lifetime {
             Lifetime::Forever => {
@@ -94,14 +94,13 @@ impl AttributeChange {
     }
 }
 
-/// A value that something is added to.
+/// Adds `number` to a value with score arithmetic.
 pub(super) fn added(old: Option<&str>, number: i32) -> Text {
     let old = old.and_then(parse_score).unwrap_or(Score::ZERO);
     Text::from((old + Score::new(number)).to_string())
 }
 
-/// Changes a node attribute; whether it was another one before. The error is a node that the
-/// configuration does not have.
+/// Updates a node attribute and returns whether it changed. The error holds the id of an unconfigured node.
 pub(super) fn change(cib: &mut Cib, change: &AttributeChange, rules: Rules) -> Result<bool, Text> {
     let (prefix, sets) = match change.lifetime {
         Lifetime::Forever => {
@@ -112,7 +111,7 @@ pub(super) fn change(cib: &mut Cib, change: &AttributeChange, rules: Rules) -> R
                 AttributeKind::Utilization => ("nodes-utilization", &mut node.utilization),
             }
         }
-        // A node of which nothing is known is not made known by that.
+        // Deleting a missing attribute must not create a node state.
         Lifetime::UntilReboot if rules != Rules::Unversioned && change.is_unset_already(cib) => {
             return Ok(false);
         }
@@ -163,8 +162,8 @@ fn set_pair(sets: &mut Vec<NvSet>, set_id: Text, change: &AttributeChange, rules
     true
 }
 
-/// The same, or with a number: names that differ only in what ids must not have would share one, and
-/// nobody could read the document any more.
+/// Returns `base`, with a numeric suffix if it is taken. Names that differ only in illegal characters would otherwise
+/// share an id and make the document unreadable.
 fn free_id(set: &NvSet, base: Text) -> Text {
     let is_free = |id: &Text| set.pairs.iter().all(|pair| pair.id.as_ref() != Some(id));
     let numbered = (1..).map(|number| Text::from(format!("{base}-{number}")));

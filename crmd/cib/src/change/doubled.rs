@@ -1,4 +1,4 @@
-//! Ids that a change would give to two elements: no reader would take the document any more.
+//! Detects duplicate ids, which would make the CIB unreadable as XML.
 
 use std::borrow::Cow;
 
@@ -8,9 +8,9 @@ use crate::fresh::Ids;
 use crate::validate::{Finding, ids};
 use crate::{Cib, Config, Text};
 
-/// The ids that would stand twice after a change and do not yet. Whoever takes a change from people asks
-/// this before handing it in, forced or not. It is no part of [`super::apply`]: all members must apply alike,
-/// and older ones do not look at all ids.
+/// The duplicate ids that a change would introduce. Check this before proposing a user's change, even a forced one. It
+/// is not part of [`super::apply`], because all members must apply changes identically and older ones do not check
+/// every id.
 pub fn doubled(cib: &Cib, change: &Change) -> Vec<Finding> {
     let Some(after) = config_after(cib, change) else { return Vec::new() };
     let mut found = ids::doubled(&after);
@@ -21,7 +21,7 @@ pub fn doubled(cib: &Cib, change: &Change) -> Vec<Finding> {
     found
 }
 
-/// The configuration after a change that may bring ids; none, if the change will be refused anyway.
+/// The configuration after a change that can add ids; `None` for other changes and for those that will be refused.
 fn config_after<'c>(cib: &Cib, change: &'c Change) -> Option<Cow<'c, Config>> {
     match change {
         Change::Configure(asked) => {
@@ -35,7 +35,7 @@ fn config_after<'c>(cib: &Cib, change: &'c Change) -> Option<Cow<'c, Config>> {
             Some(Cow::Borrowed(&asked.config))
         }
         Change::SetAttribute(asked) if asked.lifetime == Lifetime::Forever => {
-            // A value for what is there brings no id; agents write such all the time.
+            // Updating an existing attribute adds no id, and agents do it constantly.
             asked.sets(cib).filter(|sets| asked.found_in(sets).is_none())?;
             let mut after = Cib { config: cib.config.clone(), ..Cib::default() };
             attribute::change(&mut after, asked, super::Rules::Live).ok()?;
@@ -46,8 +46,8 @@ fn config_after<'c>(cib: &Cib, change: &'c Change) -> Option<Cow<'c, Config>> {
 }
 
 impl AttributeChange {
-    /// The set for an attribute that the node does not have yet, where the usual one, `usual`, belongs to
-    /// another node: after an import nodes may have other numbers than their sets say.
+    /// An alternative set id if the default one, `usual`, belongs to another node. After an import, node ids may not
+    /// match the ids of their sets.
     pub fn free_set(&self, cib: &Cib, usual: &str) -> Option<Text> {
         let own = self.sets(cib).filter(|_| self.lifetime == Lifetime::Forever)?;
         let is_own = own.iter().any(|set| set.id.as_deref() == Some(usual));

@@ -18,11 +18,11 @@ use crate::{Config, Text};
 /// One edit of the configuration.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Edit {
-    /// Puts an item; the one with the same id, if there is any, gives way.
+    /// Inserts an item, replacing any with the same id.
     Put {
-        /// What to put, whole.
+        /// The complete item.
         item: Box<Item>,
-        /// Where.
+        /// Its position in the list.
         place: Place,
     },
     /// Removes an item.
@@ -32,20 +32,19 @@ pub enum Edit {
         /// The item's id.
         id: Text,
     },
-    /// Gives cluster properties their values, whatever the configuration is by then: it needs to
-    /// be worked out on none.
+    /// Sets cluster properties. This edit does not depend on the current configuration.
     SetProperties {
-        /// The set in which they stand; made if there is none.
+        /// The id of the property set, which is created if missing.
         set: Text,
-        /// Names and values; an empty value takes the property away.
+        /// Names and values. An empty value removes the property.
         values: Vec<(Text, Text)>,
     },
-    /// Puts another configuration in place of all.
+    /// Replaces the whole configuration.
     ReplaceAll(Box<Config>),
 }
 
 impl Edit {
-    /// Whether it would undo what was written into entries of nodes meanwhile.
+    /// Whether the edit could overwrite concurrent changes to node entries.
     pub(crate) fn concerns_nodes(&self) -> bool {
         match self {
             Self::Put { item, .. } => matches!(**item, Item::Node(_)),
@@ -64,7 +63,7 @@ pub enum Place {
     Same,
     /// At the front.
     First,
-    /// Behind the item with this id; at the end, if there is none.
+    /// After the item with this id, or at the end if there is none.
     After(Text),
 }
 
@@ -80,7 +79,7 @@ pub enum Item {
     OperationDefaults(NvSet),
     /// A node.
     Node(Node),
-    /// A resource that stands alone, with all inside.
+    /// A top-level resource with its children.
     Resource(Resource),
     /// A template.
     Template(Primitive),
@@ -99,7 +98,7 @@ pub enum Item {
 }
 
 impl Item {
-    /// In which list it stands, and by which id it is known there.
+    /// The item's list and its id in that list.
     pub fn key(&self) -> (List, Text) {
         let (list, key) = match self {
             Self::Properties(item) => (List::Properties, item.key()),
@@ -203,7 +202,7 @@ macro_rules! with_list_of {
     };
 }
 
-/// Makes the edits in order. Gives the first item that was to be removed and is not there.
+/// Applies the edits in order. Fails with the first item to remove that does not exist.
 pub(super) fn apply(config: &mut Config, edits: &[Edit]) -> Result<(), (List, Text)> {
     for edit in edits {
         match edit {
@@ -222,7 +221,7 @@ pub(super) fn apply(config: &mut Config, edits: &[Edit]) -> Result<(), (List, Te
     Ok(())
 }
 
-/// A property that has several names stands under the one that is given, and no other.
+/// Sets each property under the given name and removes its aliases.
 fn set_properties(config: &mut Config, id: &Text, values: &[(Text, Text)]) {
     let mut ids = Ids::new(config);
     let list = &mut config.properties;
@@ -290,7 +289,7 @@ fn remove<T: Identified>(list: &mut Vec<T>, id: &str) -> bool {
     at.map(|at| list.remove(at)).is_some()
 }
 
-/// The edits that make `b` of `a`, exactly and in order.
+/// The edits that turn `a` into `b`, including the order of items.
 pub fn diff(a: &Config, b: &Config) -> Vec<Edit> {
     let mut edits = Some(Vec::new());
     let e = &mut edits;
@@ -351,7 +350,7 @@ fn lists<T: Identified + Clone + PartialEq>(
     }
 }
 
-/// A longest strictly rising subsequence.
+/// A longest strictly increasing subsequence.
 fn longest_rising(numbers: &[usize]) -> Vec<usize> {
     // `tails[n]` is where the best run of length n + 1 ends; `before` links each end backwards.
     let mut tails: Vec<usize> = Vec::new();
@@ -380,7 +379,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_longest_rising_run_is_found() {
+    fn longest_increasing_subsequence_is_found() {
         assert_eq!(longest_rising(&[]), Vec::<usize>::new());
         assert_eq!(longest_rising(&[3, 0, 1, 2]), vec![0, 1, 2]);
         assert_eq!(longest_rising(&[2, 1, 0]).len(), 1);

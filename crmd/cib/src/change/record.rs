@@ -10,13 +10,13 @@ use crate::nvset::NvPair;
 use crate::status::{CANCELLED, DONE, NodeState, OperationRecord, ResourceHistory, TicketState};
 use crate::{Cib, Text};
 
-/// What became known of a node; fields that are none stay as they are.
+/// A partial update of a node's state. Fields that are `None` are unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct NodeUpdate {
-    /// Identity.
+    /// The node id.
     pub id: Text,
-    /// Name; none leaves it.
+    /// The node name.
     pub uname: Option<Text>,
     /// See [`NodeState::in_ccm`].
     pub in_ccm: Option<Text>,
@@ -26,7 +26,7 @@ pub struct NodeUpdate {
     pub join: Option<Text>,
     /// See [`NodeState::expected`].
     pub expected: Option<Text>,
-    /// Further attributes; no value removes one.
+    /// Other attributes. A value of `None` removes the attribute.
     pub other: Vec<(Text, Option<Text>)>,
 }
 
@@ -39,14 +39,14 @@ pub struct Recorded {
     /// The resource or instance, with class, provider, agent and container.
     /// Its list of operations is ignored.
     pub resource: ResourceHistory,
-    /// What happened. Its id is made by [`OperationRecord::slots`].
+    /// The operation record. Its id is set from [`OperationRecord::slots`].
     pub record: OperationRecord,
 }
 
-/// Which operation records are forgotten.
+/// Selects the operation records to delete.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum OperationFilter {
-    /// The whole history, so that the resource is looked for anew (refresh).
+    /// The whole history, so that the resource is probed again (refresh).
     All,
     /// Failures only, with their counts (they have expired).
     Failures,
@@ -57,7 +57,7 @@ pub enum OperationFilter {
         /// Its interval; every one, if none.
         interval_ms: Option<u32>,
     },
-    /// The record of one repeated operation (it was cancelled).
+    /// The record of one cancelled recurring operation.
     Repeated {
         /// Name of the operation.
         operation: Text,
@@ -69,22 +69,22 @@ pub enum OperationFilter {
     Failed,
 }
 
-/// What happens to a ticket.
+/// A change to a ticket's state.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum TicketAction {
-    /// This cluster gets it.
+    /// Grants the ticket to this cluster.
     Grant,
-    /// This cluster loses it.
+    /// Revokes the ticket.
     Revoke,
-    /// It is about to be given up, or no longer is.
+    /// Puts the ticket in standby or activates it.
     Standby(bool),
-    /// Another attribute of it gets a value, or none.
+    /// Sets or removes another attribute.
     Attribute(Text, Option<Text>),
-    /// Nothing is known of it any more.
+    /// Deletes the ticket's state.
     Forget,
 }
 
-/// The state of a node; made if there is none.
+/// Finds or creates the state of a node.
 pub(super) fn node_state<'c>(cib: &'c mut Cib, node: &str) -> &'c mut NodeState {
     let (known, nodes) = (cib.status.position(node), &mut cib.status.nodes);
     let at = match known {
@@ -103,14 +103,14 @@ fn existing<'c>(cib: &'c mut Cib, node: &str) -> Option<&'c mut NodeState> {
     cib.status.position(node).map(|at| &mut cib.status.nodes[at])
 }
 
-/// Gives a field its new value; whether that changed anything.
+/// Sets a field and returns whether it changed.
 pub(super) fn replace<T: PartialEq>(field: &mut T, value: T) -> bool {
     let changed = *field != value;
     *field = value;
     changed
 }
 
-/// What is known of a node changes. All functions here say whether anything changed.
+/// Applies a node update. Like the other functions here, returns whether anything changed.
 pub(super) fn node_update(cib: &mut Cib, update: &NodeUpdate) -> bool {
     let is_new = cib.status.node(&update.id).is_none();
     let state = node_state(cib, &update.id);
@@ -151,15 +151,14 @@ pub(super) fn set_other(other: &mut Vec<(Text, Text)>, name: &str, value: Option
     }
 }
 
-/// A node's state goes.
+/// Deletes a node's state.
 pub(super) fn node_gone(cib: &mut Cib, node: &str) -> bool {
     let before = cib.status.nodes.len();
     cib.status.nodes.retain(|state| state.id != node);
     cib.status.nodes.len() != before
 }
 
-/// What lasted until the node left goes: attributes, history, or both. Histories locked by a
-/// clean shutdown stay.
+/// Deletes a node's transient attributes, its history, or both. Histories with a shutdown lock are kept.
 pub(super) fn clear(
     cib: &mut Cib,
     node: &str,
@@ -189,7 +188,7 @@ pub(super) fn clear(
     changed
 }
 
-/// An operation began or ended.
+/// Records a pending or completed operation.
 pub(super) fn record(cib: &mut Cib, recorded: &Recorded, rules: Rules) -> bool {
     let state = node_state(cib, &recorded.node);
     let resource = &recorded.resource;
@@ -224,8 +223,8 @@ fn add_record(history: &mut ResourceHistory, record: &OperationRecord, rules: Ru
     let stopped =
         record.operation == "stop" && record.op_status == DONE && !rules.has_failed(record);
     if stopped {
-        // What was repeated has ended with the service; the last failure is still of interest, but for that
-        // of a stop: a node would be fenced for a service that it has got rid of since.
+        // A stop ends the recurring operations. Keep the last failure, unless it is a failed stop, which would get the
+        // node fenced for a resource that has since stopped.
         let is_over = |old: &OperationRecord| match old.operation.as_str() {
             "stop" if rules != Rules::Unversioned => rules.has_failed(old),
             _ => old.interval_ms > 0 && !rules.has_failed(old),
@@ -241,7 +240,7 @@ fn add_record(history: &mut ResourceHistory, record: &OperationRecord, rules: Ru
     }
 }
 
-/// Operation records go, and with failures their counts.
+/// Deletes the matching operation records and fail counts.
 pub(super) fn forget(
     cib: &mut Cib,
     resource: &str,
@@ -258,7 +257,7 @@ pub(super) fn forget(
     changed
 }
 
-/// Forgets on one node; whether there was anything to forget.
+/// Deletes the matching records on one node and returns whether there were any.
 pub(super) fn forgets(
     state: &mut NodeState,
     resource: &str,
@@ -287,7 +286,7 @@ pub(super) fn forgets(
             for history in state.history.iter_mut().filter(|history| is_meant(&history.id)) {
                 changed |= forget_in(&mut history.operations, filter, rules);
             }
-            // A history without records would claim that the resource was looked for.
+            // An empty history would imply that the resource was probed.
             let before = state.history.len();
             state.history.retain(|h| !(is_meant(&h.id) && h.operations.is_empty()));
             changed |= state.history.len() != before;
@@ -301,10 +300,9 @@ pub(super) fn forgets(
     changed
 }
 
-/// What an operation that failed left behind nobody knows: when that is forgotten, what was known
-/// before it holds no more, and the resource must be looked for ("entire history is always cleared,
-/// to allow current state to be rechecked", crm_resource(8) on --cleanup). After a failed look
-/// (monitor) the one before stands; if it fails again, that will be told.
+/// Deletes the matching records of one history. If the newest was a failed action, the state is unknown, so all are
+/// deleted to force a probe (as for `--cleanup` in crm_resource(8)). After a failed monitor the earlier records stay,
+/// because a repeated failure will be reported.
 fn forget_in(records: &mut Vec<OperationRecord>, filter: &OperationFilter, rules: Rules) -> bool {
     let before = records.len();
     let mut unsure = None;
@@ -325,7 +323,7 @@ fn forget_in(records: &mut Vec<OperationRecord>, filter: &OperationFilter, rules
 fn is_forgotten(record: &OperationRecord, filter: &OperationFilter, rules: Rules) -> bool {
     match filter {
         OperationFilter::All => true,
-        // Older versions kept there what is no failure.
+        // Older versions also stored successes as `last_failure`.
         OperationFilter::Failures | OperationFilter::Failed => {
             rules.has_failed(record)
                 || rules != Rules::Unversioned && record.id.ends_with("_last_failure_0")
@@ -359,7 +357,7 @@ fn is_forgotten_count(pair: &NvPair, resource: &str, filter: &OperationFilter) -
     }
 }
 
-/// Something happens to a ticket at a time.
+/// Applies a ticket action at time `at`.
 pub(super) fn ticket(
     cib: &mut Cib,
     id: &Text,

@@ -1,4 +1,4 @@
-//! Whether a change would change anything: what does not needs no entry of the log and no plan.
+//! Detects no-op changes, which need no Raft log entry and no scheduler run.
 
 use super::attribute::{AttributeChange, Lifetime, NewValue, added};
 use super::record::{NodeUpdate, OperationFilter, TicketAction, forgets};
@@ -6,8 +6,7 @@ use super::{Change, check_base, check_base_of_edits, edit};
 use crate::status::NodeState;
 use crate::{Cib, Config, Text};
 
-/// Whether [`super::apply`] would leave everything as it is. In doubt, and for what would be
-/// refused, it is not.
+/// Whether [`super::apply`] would change nothing. Returns false in doubt, and for a change that would be refused.
 pub fn is_noop(cib: &Cib, change: &Change) -> bool {
     match change {
         Change::Configure(asked) => {
@@ -38,7 +37,7 @@ pub fn is_noop(cib: &Cib, change: &Change) -> bool {
         }
         Change::SetAttribute(asked) => has_value(cib, asked),
         Change::Ticket { id, action } => is_ticket_so(cib, id, action),
-        // A version can only be raised; what an agent did is always news.
+        // Raising the epoch changes it or fails, and operation results are always recorded.
         Change::RaiseAdminEpoch(_) | Change::RecordOperation(_) => false,
     }
 }
@@ -66,7 +65,7 @@ fn is_known(state: &NodeState, update: &NodeUpdate) -> bool {
 }
 
 fn forgets_some(state: &NodeState, resource: &str, filter: &OperationFilter) -> bool {
-    // Only what the name can mean, so that a long history need not be copied.
+    // Copy only the histories that can match, since there may be many.
     let histories = state.history.iter().filter(|history| history.id.starts_with(resource));
     let mut part = NodeState {
         id: state.id.clone(),
@@ -99,7 +98,7 @@ fn is_ticket_so(cib: &Cib, id: &Text, action: &TicketAction) -> bool {
     let known = cib.status.tickets.iter().find(|ticket| ticket.id == *id);
     match (action, known) {
         (TicketAction::Forget, known) => known.is_none(),
-        // The time at which it was granted is part of it.
+        // A grant also updates `last-granted`.
         (TicketAction::Grant, _) | (_, None) => false,
         (TicketAction::Revoke, Some(ticket)) => ticket.granted == Some(false),
         (TicketAction::Standby(standby), Some(ticket)) => ticket.standby == Some(*standby),

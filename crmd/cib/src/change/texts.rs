@@ -1,5 +1,4 @@
-//! What enters must come out: a text that no document can hold would make the whole Cib unreadable
-//! for every tool, for good.
+//! Rejects text that XML cannot represent, which would make the CIB permanently unreadable for every tool.
 
 use super::record::{node_update, record, ticket};
 use super::{Change, Refused, Rules, attribute, edit};
@@ -8,10 +7,10 @@ use crate::xml::{Unwritable, unwritable, unwritable_config};
 use crate::{Cib, Config, Text};
 use rota_ids::WallTime;
 
-/// The longest reason that is kept, in characters. Agents give a line; some give a file.
+/// The maximum stored length of an exit reason, in characters. Some agents print a whole file.
 pub const REASON_CHARS_MAX: usize = 200;
 
-/// A reason that an agent gave as it is kept: one line that every tool and terminal can show.
+/// Reduces an agent's exit reason to one printable line.
 pub fn readable_reason(given: &str) -> Text {
     let is_long = given.chars().nth(REASON_CHARS_MAX).is_some();
     let is_odd = |c: char| c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}');
@@ -19,17 +18,16 @@ pub fn readable_reason(given: &str) -> Text {
     kept.chain(is_long.then_some('…')).collect()
 }
 
-/// # Errors
-/// When a document could not hold what the change brings in.
+/// Fails if the change introduces text that XML cannot represent.
 pub(super) fn check(cib: &Cib, change: &Change) -> Result<(), Refused> {
-    // What a change brings in is what it leaves in a Cib that has nothing.
+    // Apply the change to an empty CIB to isolate the text that it introduces.
     let mut only = Cib::default();
     let found = match change {
         Change::Configure(asked) => {
             let is_new = |edit: &&edit::Edit| !matches!(edit, edit::Edit::Remove { .. });
             let new: Vec<edit::Edit> = asked.edits.iter().filter(is_new).cloned().collect();
             let mut config = Config::default();
-            // Nothing is removed, so that nothing can be missing.
+            // Cannot fail: the removals were filtered out.
             let _ = edit::apply(&mut config, &new);
             author(&mut only, &asked.author);
             unwritable_config(&config).or_else(|| unwritable(&only))
@@ -53,7 +51,7 @@ pub(super) fn check(cib: &Cib, change: &Change) -> Result<(), Refused> {
         }
         Change::SetAttribute(asked) => {
             only.config.nodes.push(Node { id: asked.node.clone(), ..Node::default() });
-            // It is the node that it asks for.
+            // Cannot fail: the node was just added.
             let _ = attribute::change(&mut only, asked, Rules::File);
             unwritable(&only)
         }
@@ -67,7 +65,7 @@ pub(super) fn check(cib: &Cib, change: &Change) -> Result<(), Refused> {
         | Change::ForgetOperations { .. } => None,
     };
     match found {
-        // What is there already may stay: nobody could repair anything else before.
+        // Tolerate existing bad text, or it would block every other repair.
         Some(found) if !is_there_already(cib, change, &found) => Err(Refused::Unwritable(found)),
         _ => Ok(()),
     }
@@ -81,7 +79,7 @@ fn author(cib: &mut Cib, author: &super::Author) {
     ];
 }
 
-/// Whether the same text stands in the configuration that is edited as a whole.
+/// Whether this is an edit and the configuration already contains the same bad text.
 fn is_there_already(cib: &Cib, change: &Change, found: &Unwritable) -> bool {
     matches!(change, Change::Configure(_)) && unwritable_config(&cib.config).as_ref() == Some(found)
 }

@@ -1,20 +1,19 @@
-//! Agents that are nothing without Corosync. Whoever brings a cluster over has to hear of them before
-//! Corosync ends.
+//! Warns about agents that require Corosync, which users must know before they migrate a cluster.
 //!
-//! They are warnings, not doors ([`super::closed`]): those belong to what all members make of the log,
-//! and must be the same in every program of a cluster that is being upgraded.
+//! These are warnings rather than refusals ([`super::closed`]), because all members must refuse the same changes during
+//! a rolling upgrade.
 
 use super::{Findings, Problem};
 use crate::Config;
 
-/// What an agent needs that only Corosync has, and what follows.
+/// Describes an agent's dependency on Corosync and its consequences, if it has one.
 pub fn needed_by(provider: Option<&str>, agent: &str) -> Option<&'static str> {
     match (provider, agent) {
         (Some("pacemaker"), "controld" | "o2cb") => Some(
             "Corosync itself: it cannot start here, and the file systems and volumes that depend on it (GFS2, OCFS2, \
              shared LVM) freeze without it",
         ),
-        // Its "status" reads the order that its own "off" has left on the disk.
+        // Its "status" only reads back the message that its own "off" wrote to the disk.
         (None, "fence_sbd") => Some(
             "the sbd daemon on each host, which runs only with Corosync: its fencing messages would have no effect, \
              so it cannot confirm fencing",

@@ -78,7 +78,7 @@ pub fn is_legal(id: &str) -> bool {
         && chars.all(|c| c.is_alphanumeric() || matches!(c, '-' | '_' | '.'))
 }
 
-/// To let a set grow takes as long as to fill it.
+/// A preallocated id set. Growing one takes as long as filling it.
 fn room_for_ids(config: &Config) -> FxHashSet<&str> {
     let likely = 64 + 4 * config.resources.len() + config.constraints.len();
     FxHashSet::with_capacity_and_hasher(likely, rustc_hash::FxBuildHasher)
@@ -97,9 +97,8 @@ pub(super) fn check(config: &Config, findings: &mut Findings) {
     });
 }
 
-/// Ids that stand twice for whoever reads the document. [`check`] does not know those of groups in access
-/// rules, and is not taught them: it decides which changes are applied, and all members must decide alike,
-/// whatever their version.
+/// All ids that the XML reader would reject as duplicates. Unlike `check`, this includes ACL groups. `check` cannot be
+/// extended, because members of all versions must accept the same changes.
 pub fn doubled(config: &Config) -> Vec<Finding> {
     let (mut findings, mut seen) = (Findings::default(), room_for_ids(config));
     each_read(config, &mut |id| {
@@ -110,7 +109,7 @@ pub fn doubled(config: &Config) -> Vec<Finding> {
     findings.0
 }
 
-/// All ids that a reader of the document wants to be unique.
+/// All ids that the XML reader requires to be unique.
 pub fn all_in_use(config: &Config) -> FxHashSet<&str> {
     let mut seen = room_for_ids(config);
     each_read(config, &mut |id| {
@@ -126,7 +125,7 @@ pub(crate) fn each_read<'a>(config: &'a Config, visit: &mut dyn FnMut(&'a str)) 
     groups.for_each(|group| visit(&group.id));
 }
 
-/// All ids that are in use, but for those of nodes, which are a world of their own.
+/// The ids in use, except those of ACL groups and of nodes, which have their own namespace.
 pub fn in_use(config: &Config) -> FxHashSet<&str> {
     let mut seen = room_for_ids(config);
     each(config, &mut |id| {
@@ -164,7 +163,7 @@ fn each<'a>(config: &'a Config, visit: &mut dyn FnMut(&'a str)) {
     }
 }
 
-/// Ids and names of nodes are a world of their own: they may be numbers.
+/// Checks node ids and names, which have their own namespace and may be numeric.
 fn check_nodes(config: &Config, findings: &mut Findings) {
     let (mut ids, mut names) = (FxHashSet::default(), FxHashSet::default());
     for node in &config.nodes {

@@ -1,4 +1,4 @@
-//! Orders that wait for themselves.
+//! Detects cycles among order constraints.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,11 +8,11 @@ use crate::resource::{Group, Resource};
 use crate::value::parse_bool;
 use crate::{Config, Score, Text};
 
-/// For each resource: what starts after it, and by which constraint; by none, if a group says so.
+/// The successors of each resource, with the constraint id, or `None` for the order within a group.
 type After<'a> = BTreeMap<&'a Text, Vec<(&'a Text, Option<&'a Text>)>>;
 
-/// Finds circles among mandatory orders of starts; where they make none alone, those that they close with the
-/// order inside groups. Sets are left out.
+/// Finds cycles among mandatory start orders. If there are none, also includes the order within groups. Resource sets
+/// are ignored.
 pub(super) fn check(config: &Config, findings: &mut Findings) {
     let orders = config.constraints.iter().filter_map(|constraint| match constraint {
         Constraint::Order(order) if counts(order) => {
@@ -49,7 +49,7 @@ fn is_ordered(group: &Group) -> bool {
     said.and_then(|said| parse_bool(said)).unwrap_or(true)
 }
 
-/// Tells of each circle.
+/// Reports each cycle and returns whether there was one.
 fn has_circles(after: &After<'_>, findings: &mut Findings) -> bool {
     let (mut done, mut circles) = (BTreeSet::new(), Vec::new());
     for start in after.keys() {
@@ -73,8 +73,7 @@ fn counts(order: &Order) -> bool {
     mandatory && order.unknown_kind.is_none() && first == "start" && then == "start"
 }
 
-/// Depth first; what is on the path and comes again closes a circle. Does not recurse: a chain of
-/// orders may be as long as a configuration.
+/// Depth-first search for cycles. It is iterative because a chain of orders can be arbitrarily long.
 fn follow<'a>(
     start: &'a Text,
     after: &After<'a>,
@@ -96,7 +95,7 @@ fn follow<'a>(
         if let Some(at) = path.iter().position(|(on_path, _)| on_path == then) {
             let circle = path[at..].iter().map(|(r, _)| (*r).clone());
             let resources = circle.chain([(*then).clone()]).collect();
-            // What somebody can delete: the last constraint on the way.
+            // Report the last constraint in the cycle, since the user can delete that.
             let taken = |(on, next): &(&Text, usize)| after.get(*on)?.get(next - 1)?.1;
             circles.extend(path[at..].iter().rev().find_map(taken).map(|id| (id, resources)));
         } else if !done.contains(*then) {

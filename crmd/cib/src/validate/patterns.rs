@@ -1,4 +1,4 @@
-//! Patterns of names: one that cannot be read would be found nowhere, and a ban with it be none.
+//! Checks name patterns. An invalid one never matches, which would silently disable a ban.
 //!
 //! Old Raft logs replay through `check`: see `frozen` before changing what it reports as an error.
 
@@ -13,7 +13,7 @@ pub(super) fn check(config: &Config, findings: &mut Findings) {
         if let Constraint::Location(location) = constraint
             && let Some(pattern) = &location.rsc_pattern
         {
-            // A leading '!' turns it round.
+            // A leading '!' inverts the match.
             let plain = pattern.strip_prefix('!').unwrap_or(pattern);
             one(&location.id, "rsc-pattern", plain, findings);
         }

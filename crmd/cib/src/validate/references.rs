@@ -188,7 +188,7 @@ fn check_levels(config: &Config, checker: &mut Checker<'_, '_>) {
                     let problem = Problem::Conflict { with: device.clone(), why };
                     checker.findings.error(&level.id, problem);
                 }
-                // Pacemaker keeps such levels, and they fail; a warning leaves that to people.
+                // Pacemaker accepts such levels, which fail when used, so only warn.
                 None => {
                     let near = nearest_of(&checker.names, device).map(Text::from);
                     let kind = "fence device".into();

@@ -1,4 +1,4 @@
-//! Values of options: known names, and values of their kind.
+//! Checks option names and values.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use crate::{Config, Text};
 /// Checks the values of all known options.
 pub(super) fn check(config: &Config, findings: &mut Findings) {
     config.all_sets(|kind, owner, set| match kind {
-        // Others keep options of their own there, such as replication facts of agents.
+        // Other sets hold third-party data, such as agents' replication state.
         SetKind::Properties if set.id.as_deref() != Some("cib-bootstrap-options") => {}
         SetKind::Properties => set_of(CLUSTER, owner, set, findings),
         SetKind::ResourceDefaults | SetKind::Meta => set_of(META, owner, set, findings),

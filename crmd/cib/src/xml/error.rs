@@ -1,4 +1,4 @@
-//! What can be wrong with a document, where, and what to do about it.
+//! XML parse errors with their location.
 
 use std::fmt;
 
@@ -13,8 +13,7 @@ use crate::Text;
 pub struct Error {
     /// Line of the document, counted from 1.
     pub line: u32,
-    /// The elements around the place, outermost first, such as
-    /// `cib/configuration/resources/primitive[vip]`.
+    /// The enclosing elements, outermost first, such as `cib/configuration/resources/primitive[vip]`.
     pub path: String,
     /// What is wrong, and what to do.
     #[source]
@@ -38,13 +37,13 @@ pub enum Problem {
     #[error("the CIB document has {0} bytes, and the limit is {max}; remove old operation records from its <status> \
      section", max = DOCUMENT_BYTES_MAX)]
     TooLarge(usize),
-    /// More elements within elements than [`DEPTH_MAX`].
+    /// Elements are nested deeper than [`DEPTH_MAX`].
     #[error("elements are nested more than {max} deep; no CIB needs that", max = DEPTH_MAX)]
     TooDeep,
     /// More attributes in one element than [`ATTRIBUTES_MAX`].
     #[error("the element has more than {max} attributes; no CIB needs that", max = ATTRIBUTES_MAX)]
     TooManyAttributes,
-    /// Bytes that are no UTF-8.
+    /// Invalid UTF-8.
     #[error("byte {0} is not UTF-8; save the document in UTF-8")]
     NotUtf8(usize),
     /// An encoding other than UTF-8 is declared.
@@ -70,13 +69,13 @@ pub enum Problem {
     /// Text between elements.
     #[error("unexpected text '{0}' between elements; remove it or make it a comment")]
     StrayText(Text),
-    /// The root is something else.
+    /// The root element is not `cib`.
     #[error("the root element is '{0}' and not 'cib'; give a whole CIB document")]
     NotACib(Text),
-    /// Nothing is there.
+    /// The document has no root element.
     #[error("the XML document is empty; give a CIB document")]
     Empty,
-    /// Something stands after the root's end.
+    /// Content follows the root element.
     #[error("there is content after the end of the root element; remove it")]
     AfterTheEnd,
     /// An element that does not belong there.
@@ -84,7 +83,7 @@ pub enum Problem {
     UnknownElement {
         /// The element.
         name: Text,
-        /// Around it.
+        /// The parent element.
         parent: Text,
         /// What belongs there instead.
         expected: &'static str,
@@ -102,7 +101,7 @@ pub enum Problem {
         /// The attribute.
         name: Text,
     },
-    /// An attribute that is needed and not there.
+    /// A required attribute is missing.
     #[error("element '{element}' needs the attribute '{name}'; add it")]
     MissingAttribute {
         /// The element.
@@ -110,22 +109,22 @@ pub enum Problem {
         /// The attribute.
         name: &'static str,
     },
-    /// An element that is needed and not there.
+    /// A required child element is missing.
     #[error("element '{element}' needs an element '{child}' inside; add it")]
     MissingElement {
         /// The element.
         element: Text,
-        /// What it lacks.
+        /// The missing child.
         child: &'static str,
     },
-    /// A value that means nothing.
+    /// An invalid attribute value.
     #[error("'{value}' is not a valid value for '{name}'; give {expected}")]
     BadValue {
         /// The attribute.
         name: Text,
         /// Its value.
         value: Text,
-        /// What it takes.
+        /// A description of the valid values.
         expected: &'static str,
     },
     /// An id that another element has already.
@@ -140,7 +139,7 @@ pub enum Problem {
 pub(super) struct Fault(Box<(usize, Problem)>);
 
 impl Fault {
-    /// A problem with whatever stands at byte `at`.
+    /// A problem at byte offset `at`.
     pub(super) fn new(at: usize, problem: Problem) -> Self {
         Self(Box::new((at, problem)))
     }

@@ -1,7 +1,7 @@
 //! Names of attributes.
 
-/// Whether a character can stand in one: the writer leaves out what cannot, so that a document that
-/// was read with it would not be the one that is written.
+/// Whether a character is allowed in an attribute name. The writer drops the others, so accepting them would break the
+/// round trip.
 pub(super) fn may_stand_in_name(c: char) -> bool {
     !(c.is_whitespace() || c.is_control() || "=<>/\"'&".contains(c))
 }
@@ -16,7 +16,7 @@ const USUAL: [bool; 256] = {
     usual
 };
 
-/// How long the name is with which a text begins, as far as it is made of the usual bytes.
+/// The length of the leading name in `text`, counting only the usual bytes.
 pub(super) fn usual_name(text: &str) -> Option<usize> {
     text.bytes().position(|byte| !USUAL[usize::from(byte)]).filter(|length| *length > 0)
 }

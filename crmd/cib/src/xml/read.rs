@@ -28,8 +28,7 @@ pub fn read(document: &[u8]) -> Result<Cib, Error> {
     read_with(document, Ids::Unique)
 }
 
-/// Reads the document that a running cluster gives of itself. That two elements have one id keeps nobody
-/// from seeing what is there, and so from mending it.
+/// Reads the CIB of a running cluster. Duplicate ids are accepted, so that the user can view and repair them.
 ///
 /// # Errors
 /// As [`read`].
@@ -71,7 +70,7 @@ fn check_text(text: &str) -> Read<()> {
     Ok(())
 }
 
-/// Whether a text has such a byte. It seldom has: all are looked at, which the processor does many at a time.
+/// Whether any byte matches. Matches are rare, so this does not short-circuit, which lets it vectorize.
 fn has_byte(text: &str, is_it: impl Fn(u8) -> bool) -> bool {
     text.bytes().fold(false, |found, byte| found | is_it(byte))
 }

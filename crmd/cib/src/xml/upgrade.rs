@@ -1,15 +1,14 @@
-//! Documents that follow schemas before 3.0 say some things elsewhere, or by other names.
+//! Upgrades documents with schemas before 3.0.
 //!
-//! Words that changed without moving (Master, Slave, `read` permissions, `master` elements) are
-//! understood while reading, whatever the schema. What moved is moved here. ("Changes in Pacemaker
-//! 2.0" in Pacemaker's release notes.)
+//! The reader accepts plain renames (Master, Slave, `read` permissions, `master` elements) under any schema. This
+//! module relocates the settings that moved ("Changes in Pacemaker 2.0" in Pacemaker's release notes).
 
 use crate::change::xml_id;
 use crate::nvset::{NvPair, NvSet};
 use crate::resource::{Operation, Primitive, Resource};
 use crate::{Cib, Config, Text};
 
-/// Moves what stands where schemas before 3.0 had it; other documents stay as they are.
+/// Upgrades a CIB with a schema before 3.0, and leaves others unchanged.
 pub(super) fn upgrade(cib: &mut Cib) {
     if !is_old(&cib.header.validate_with) {
         return;
@@ -36,7 +35,7 @@ fn is_old(schema: &str) -> bool {
     matches!(version, Some("0" | "1" | "2")) || schema == "transitional-0.6"
 }
 
-/// Properties that became defaults: name of old, list, name of today.
+/// Properties that became defaults: old name, section, new name.
 const BECAME_DEFAULTS: [(&str, Defaults, &str); 4] = [
     ("default-action-timeout", Defaults::Operations, "timeout"),
     ("default-resource-stickiness", Defaults::Resources, "resource-stickiness"),
@@ -50,7 +49,7 @@ enum Defaults {
     Operations,
 }
 
-/// Properties with another name.
+/// Renamed properties: old name, new name.
 const RENAMED: [(&str, &str); 4] = [
     ("crmd-finalization-timeout", "join-finalization-timeout"),
     ("crmd-integration-timeout", "join-integration-timeout"),
@@ -109,7 +108,7 @@ fn dashed(name: &str) -> Text {
     name.chars().map(|c| if c == '_' { '-' } else { c }).collect()
 }
 
-/// Meta attributes were once written with underscores, and master-max was promoted-max.
+/// Replaces underscores with dashes in the names of known meta attributes.
 fn meta_names(sets: &mut [NvSet]) {
     for name in sets.iter_mut().flat_map(|set| &mut set.pairs).filter_map(|p| p.name.as_mut()) {
         let is_meta = |name: &str| crate::options::find(crate::options::META, name).is_some();
@@ -135,7 +134,7 @@ fn primitive(primitive: &mut Primitive) {
     }
 }
 
-/// What a start operation requires is now an option of the resource.
+/// Removes `requires` from a start operation. It is now a resource meta attribute.
 fn take_requires(op: &mut Operation) -> Option<Text> {
     if op.name != "start" {
         return None;

@@ -32,7 +32,7 @@ pub fn write_config(config: &Config) -> String {
     out.into_text()
 }
 
-/// The first text of a Cib that no document can hold. [`write()`] writes something else instead.
+/// The first text in a CIB that XML cannot represent. [`write()`] substitutes such text.
 pub fn unwritable(cib: &Cib) -> Option<Unwritable> {
     let mut out = Out::trial();
     header(&mut out, &cib.header);
@@ -42,7 +42,7 @@ pub fn unwritable(cib: &Cib) -> Option<Unwritable> {
     out.unwritable()
 }
 
-/// The same of a configuration.
+/// Like [`unwritable`], for a configuration.
 pub fn unwritable_config(config: &Config) -> Option<Unwritable> {
     let mut out = Out::trial();
     configuration(&mut out, config);

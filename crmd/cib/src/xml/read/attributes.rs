@@ -15,16 +15,16 @@ use crate::xml::limits::ATTRIBUTES_MAX;
 use crate::xml::names::{may_stand_in_name, usual_name};
 use crate::{Score, Text};
 
-/// Attributes that a recorded operation has at most, as a rule; other elements have fewer.
+/// The typical maximum number of attributes, reached by operation records.
 const USUAL: usize = 20;
 
-/// One bit that equal names have in common, and few others: most need not be compared.
+/// A one-bit hash of a name, which avoids most comparisons in the duplicate check.
 fn mark(name: &str) -> u64 {
     let last = name.as_bytes().last().copied().unwrap_or_default();
     1 << ((name.len() * 7 + usize::from(last)) % 64)
 }
 
-/// Whether a text means what it says: it has no entities, and no white space but blanks.
+/// Whether text needs no decoding: it has no entities and no whitespace other than spaces.
 fn is_plain(raw: &str) -> bool {
     !super::has_byte(raw, |b| (b == b'&') | (b < b' '))
 }
@@ -32,8 +32,8 @@ fn is_plain(raw: &str) -> bool {
 /// Names and values.
 type List<'e> = Vec<(&'e str, Cow<'e, str>)>;
 
-/// Attributes that are written as programs write them, ` name="value"`, with nothing to decode or to object to.
-/// A large document has a million of them, and [`any`] takes twice as long to find the same.
+/// Fast path for valid attributes of the form ` name="value"` that need no decoding. A large document has a million,
+/// and [`any`] takes twice as long.
 fn as_usual(mut raw: &str) -> Option<List<'_>> {
     let (mut list, mut seen): (List<'_>, _) = (Vec::with_capacity(USUAL), 0);
     is_plain(raw).then_some(())?;
@@ -53,7 +53,7 @@ fn as_usual(mut raw: &str) -> Option<List<'_>> {
     Some(list)
 }
 
-/// The attributes of an element however they are written, or what is wrong with them.
+/// Parses attributes in any valid syntax, or reports the error.
 fn any<'e>(element: &'e Element<'_>) -> Read<List<'e>> {
     let mut list = List::new();
     let mut attributes = element.start.attributes();
@@ -114,7 +114,7 @@ pub(super) struct Attrs<'e> {
 }
 
 impl<'e> Attrs<'e> {
-    /// Those of an element, values decoded.
+    /// Parses and decodes an element's attributes.
     pub(super) fn of(element: &'e Element<'_>, strict: bool) -> Read<Self> {
         let list = as_usual(element.start.attributes_raw()).map_or_else(|| any(element), Ok)?;
         Ok(Self { list, element: element.name(), at: element.at, strict })
@@ -155,7 +155,7 @@ impl<'e> Attrs<'e> {
         Ok(id)
     }
 
-    /// Takes out the value of `name` with a meaning; an error if it has none.
+    /// Removes and parses the value of `name`. An invalid value is an error.
     pub(super) fn word<T>(
         &mut self,
         name: &str,
@@ -180,7 +180,7 @@ impl<'e> Attrs<'e> {
         parse(&value).ok_or_else(|| self.bad_value(name, &value, expected))
     }
 
-    /// Takes out the value of `name` if it has a meaning; one without stays for [`Self::rest`].
+    /// Removes and parses the value of `name`. An invalid value is left for [`Self::rest`].
     pub(super) fn word_if<T>(
         &mut self,
         name: &str,
@@ -209,7 +209,7 @@ impl<'e> Attrs<'e> {
         self.word("score", "a whole number, INFINITY or -INFINITY", parse_score)
     }
 
-    /// Takes out a truth; a value that is none stays for [`Self::rest`].
+    /// Removes and parses a boolean. An invalid value is left for [`Self::rest`].
     pub(super) fn truth(&mut self, name: &str) -> Option<bool> {
         self.word_if(name, parse_bool)
     }
@@ -219,7 +219,7 @@ impl<'e> Attrs<'e> {
         Fault::new(self.at, Problem::BadValue { name, value, expected })
     }
 
-    /// What was not taken, in written order.
+    /// The remaining attributes, in document order.
     pub(super) fn rest(self) -> Vec<(Text, Text)> {
         self.list.into_iter().map(|(name, value)| (name.into(), value.into())).collect()
     }
@@ -240,9 +240,9 @@ impl<'e> Attrs<'e> {
 mod tests {
     use super::*;
 
-    /// Every text of up to five pieces.
+    /// Tries every concatenation of up to five fragments.
     #[test]
-    fn the_quick_way_finds_what_the_library_does_or_nothing() {
+    fn fast_path_agrees_with_the_xml_library_or_declines() {
         let pieces = [" ", "a", "=", "\"", "'", "é", " a=\"", " b=\"x\"", "&amp;"];
         let (mut texts, mut found) = (vec![String::new()], 0);
         for _ in 0..5 {

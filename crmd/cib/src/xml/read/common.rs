@@ -92,14 +92,14 @@ fn nv_pair<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<NvPair> {
     Ok(pair)
 }
 
-/// One rule with all inside.
+/// Reads a rule and its conditions.
 pub(super) fn rule<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Rule> {
     let mut rule = location_rule(doc, element)?;
     rule.other.retain(|(name, value)| !is_old_role_name(name, value));
     Ok(rule)
 }
 
-/// The same for a rule of a location constraint, whose role reads back as written.
+/// Reads a rule of a location constraint, keeping the spelling of its role.
 pub(super) fn location_rule<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Rule> {
     let mut a = doc.attributes(element)?;
     let mut rule = Rule {

@@ -108,7 +108,7 @@ fn order<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Order> {
         require_all: a.truth("require-all"),
         ..Order::default()
     };
-    // What is left of it is a kind that has no meaning.
+    // The attribute is still present only if its value was invalid.
     order.unknown_kind = a.text("kind");
     order.other = a.rest();
     doc.children(element, |doc, child| {

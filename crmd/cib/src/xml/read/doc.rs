@@ -11,7 +11,7 @@ use super::super::limits::DEPTH_MAX;
 use super::attributes::Attrs;
 use crate::Text;
 
-/// What reading a part gives.
+/// The result type of the readers.
 pub(super) type Read<T> = Result<T, Fault>;
 
 /// A document being read.
@@ -48,7 +48,7 @@ impl Element<'_> {
     }
 }
 
-/// Slots for long texts that come again and again, such as digests.
+/// The size of the cache for repeated long strings, such as digests.
 const LONG_TEXT_SLOTS: usize = 4096;
 
 /// Texts up to this length are stored in place, so sharing them gains nothing.
@@ -137,7 +137,7 @@ impl<'a> Doc<'a> {
         self.children(element, |doc, child| doc.skip(&child))
     }
 
-    /// The next tag; text that is not blank, document types and entities are errors.
+    /// The next tag. Non-blank text, DOCTYPE declarations and entities are errors.
     fn next(&mut self) -> Read<Next<'a>> {
         loop {
             let at = self.position();
@@ -192,7 +192,7 @@ impl<'a> Doc<'a> {
         }
         let mut hasher = FxBuildHasher.build_hasher();
         hasher.write(text.as_bytes());
-        // The upper bits are the good ones of this hash.
+        // The upper bits of this hash are better distributed.
         let slot = (hasher.finish() >> 32) as usize % LONG_TEXT_SLOTS;
         match self.long_texts.get_mut(slot) {
             Some(known) if known == text => known.clone(),

@@ -74,7 +74,7 @@ fn level<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Level> {
         (Some(node), None, None) => LevelTarget::Node(node),
         (None, Some(pattern), None) => LevelTarget::Pattern(pattern),
         (None, None, Some(name)) => LevelTarget::Attribute(name, a.required("target-value")?),
-        // None of the three, or several: ask for the usual one.
+        // Not exactly one target attribute: report `target` as missing.
         _ => LevelTarget::Node(a.required("target")?),
     };
     let index = a.required_word("index", "a number from 1 to 9", |v| v.parse().ok())?;

@@ -1,5 +1,4 @@
-//! The `status` section. Its schema allows anything: elements that nobody knows are passed over,
-//! attributes that nobody knows are kept.
+//! Reads the `status` section. Its schema allows anything, so unknown elements are skipped and unknown attributes kept.
 
 use super::common::nv_set;
 use super::doc::{Doc, Element, Read};
@@ -161,7 +160,7 @@ fn set<T>(field: &mut T, value: T) -> bool {
     true
 }
 
-/// Sets a number that every record has; a value that is none counts as absent.
+/// Sets a numeric field. An invalid value leaves the default.
 fn number<T: std::str::FromStr>(field: &mut T, value: &str) -> bool {
     if let Ok(number) = value.parse() {
         *field = number;

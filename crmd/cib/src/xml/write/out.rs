@@ -17,20 +17,21 @@ pub(super) struct Out {
     element: String,
     id: String,
     tag_at: usize,
-    /// Only the present tag's names are kept, for [`Self::unwritable`]: every change is tried that way.
+    /// Whether this is a dry run for [`Self::unwritable`], which keeps only the current tag's names. Every change is
+    /// checked this way.
     is_trial: bool,
-    /// The first text that had to be written otherwise.
+    /// The first text that had to be substituted.
     unwritable: Option<Unwritable>,
 }
 
-/// Where a text stands that no document can hold.
+/// The location of text that XML cannot represent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unwritable {
     /// The element, with its id if it has one.
     pub element: String,
     /// The attribute.
     pub attribute: String,
-    /// The character, or the name that is none.
+    /// A description of the invalid character or name.
     pub what: String,
 }
 
@@ -42,7 +43,7 @@ impl Display for Unwritable {
 }
 
 impl Out {
-    /// One that gives no text, and says what could not be written.
+    /// A writer that only checks for unrepresentable text.
     pub(super) fn trial() -> Self {
         Self { is_trial: true, text: String::with_capacity(512), ..Self::default() }
     }
@@ -52,7 +53,7 @@ impl Out {
         self.text
     }
 
-    /// The first text that the document does not hold as it was given.
+    /// The first text that could not be written unchanged.
     pub(super) fn unwritable(self) -> Option<Unwritable> {
         self.unwritable
     }
@@ -106,7 +107,7 @@ impl Out {
 
     /// An attribute.
     pub(super) fn attr(&mut self, name: &str, value: &str) {
-        // Nearly all that is written.
+        // Fast path for nearly all attributes.
         if is_plain_name(name) && value.bytes().fold(true, |all, byte| all & is_plain(byte)) {
             if name == "id" {
                 value.clone_into(&mut self.id);
@@ -171,7 +172,7 @@ impl Out {
         }
     }
 
-    /// A truth, if there is one.
+    /// Writes a boolean attribute, if there is a value.
     pub(super) fn opt_bool(&mut self, name: &str, value: Option<bool>) {
         self.opt_number(name, value);
     }
@@ -181,10 +182,10 @@ impl Out {
         self.opt_number("score", score);
     }
 
-    /// Attributes kept as they were. One that the element has already would make two of it.
+    /// Writes preserved attributes, skipping any that the element already has.
     pub(super) fn attrs(&mut self, attributes: &[(Text, Text)]) {
         for (name, value) in attributes {
-            // Within a value quotes are escaped.
+            // This cannot match inside a value, where quotes are escaped.
             if self.text[self.tag_at..].contains(&format!(" {name}=\"")) {
                 self.note(name, "the element already has an attribute of that name".to_owned());
                 continue;
@@ -222,20 +223,19 @@ impl Out {
     }
 }
 
-/// Whether this is a name beyond all doubt.
+/// Fast check for a simple ASCII attribute name.
 fn is_plain_name(name: &str) -> bool {
     let goes_on = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-');
     matches!(name.as_bytes(), [first, rest @ ..] if first.is_ascii_alphabetic()
         && rest.iter().all(goes_on))
 }
 
-/// Whether this stands in a value as it is.
+/// Whether a byte needs no escaping in an attribute value.
 fn is_plain(byte: u8) -> bool {
     matches!(byte, b' '..=b'~') && !matches!(byte, b'<' | b'>' | b'&' | b'"')
 }
 
-/// Whether this can be the name of an attribute (XML 1.0 §2.3, without the letters that nobody
-/// uses there).
+/// Whether this is a valid attribute name (XML 1.0 §2.3, omitting rarely used characters).
 fn is_name(name: &str) -> bool {
     let mut chars = name.chars();
     let is_first = |c: char| c.is_alphabetic() || matches!(c, '_' | ':');

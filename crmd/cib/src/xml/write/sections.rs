@@ -32,7 +32,7 @@ pub(super) fn nv_sets(out: &mut Out, name: &str, sets: &[NvSet]) {
     }
 }
 
-/// One rule with all inside.
+/// Writes a rule and its conditions.
 pub(super) fn rule(out: &mut Out, rule: &Rule) {
     out.start("rule");
     out.opt("id", &rule.id);

@@ -30,7 +30,7 @@ fn ticket_state(out: &mut Out, ticket: &TicketState) {
     out.end("ticket_state");
 }
 
-/// An attribute that may be missing where Pacemaker always has it.
+/// Writes an attribute unless it is empty, which means that the input lacked it.
 fn unless_empty(out: &mut Out, name: &str, value: &str) {
     if !value.is_empty() {
         out.attr(name, value);
@@ -46,7 +46,7 @@ fn node_state(out: &mut Out, node: &NodeState) {
     out.opt("join", &node.join);
     out.opt("expected", &node.expected);
     out.attrs(&node.other);
-    // What was made in memory has no element of its own to name, and must not be lost for that.
+    // State built in memory has no element id, so fall back to the node id.
     let attributes = (!node.attributes.is_empty()).then_some(&node.id);
     if let Some(id) = node.attributes_id.as_ref().or(attributes) {
         out.start("transient_attributes");
