@@ -1,26 +1,25 @@
-//! Why a running graph must stop.
+//! Reasons for aborting a transition.
 
 use std::fmt;
 
 use rota_ids::{NodeId, Text};
 
-/// What made the plan behind a graph stale.
+/// Why a transition was aborted.
 ///
-/// A stopped graph hands out nothing more; what is in flight goes on and is known to the next
-/// plan. There is no urgency to choose: planning again is cheap, and never waits for the old
-/// graph to drain.
+/// An aborted transition begins no new work. In-flight actions continue, and the next transition accounts for them.
+/// Reasons have no priority, because scheduling is cheap and never waits for the old graph to drain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AbortReason {
     /// The configuration changed.
     Configuration,
-    /// Somebody joined, left or was lost.
+    /// A node joined, left or was lost.
     Membership,
-    /// An action ended otherwise than the plan expected.
+    /// An action failed or returned an unexpected result.
     ActionFailed {
         /// Its key, such as `vip_start_0`.
         key: Text,
     },
-    /// A first look did not find a resource stopped, which need be no failure.
+    /// A probe found a resource active or failed.
     Found {
         /// The resource.
         resource: Text,
@@ -32,11 +31,11 @@ pub enum AbortReason {
     },
     /// A node attribute, a ticket or a fail count changed.
     Status,
-    /// A node was proven off, though this graph did not ask for it.
+    /// A node was fenced outside this transition.
     Fenced(NodeId),
-    /// The time for which the plan was made is over: a failure expired, a rule's date came.
+    /// The recheck time was reached, for example because a failure expired or a date rule changed.
     Time,
-    /// Another node is the DC now, or nobody is.
+    /// This node is no longer the DC.
     NotLeader,
 }
 

@@ -1,30 +1,29 @@
-//! How far one action of a running graph is.
+//! The execution state of an action.
 
-/// The life of an action within its graph.
+/// The state of an action in a running transition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Progress {
     /// Some of its inputs are not complete.
     Waiting {
-        /// How many.
+        /// The number of incomplete inputs.
         inputs: u32,
     },
-    /// All inputs are complete; a limit holds it back, or the graph was stopped.
+    /// All inputs are complete, but the action has not been dispatched yet.
     Ready,
-    /// Handed out, no outcome yet.
+    /// Dispatched, with no result yet.
     InFlight,
-    /// Complete, as the log says.
+    /// The Raft log records its success.
     Done,
-    /// It failed, as the log says. Those behind it never begin, unless it was allowed to fail.
+    /// The Raft log records its failure. Its successors never begin, unless it was allowed to fail.
     Failed,
-    /// No agent will say how it ended, if it began at all. For those behind it that is a failure.
+    /// No result will arrive, whether or not it began. Its successors treat this as a failure.
     WrittenOff,
-    /// It has not begun and will not: its plan was replaced, and it is part of no unit of work
-    /// that has begun.
+    /// It will never begin: the transition was aborted, and the action is in no unit of work that has begun.
     Dropped,
 }
 
 impl Progress {
-    /// Whether its end is known, or it will never begin.
+    /// Whether the state is final.
     pub const fn is_over(self) -> bool {
         matches!(self, Self::Done | Self::Failed | Self::WrittenOff | Self::Dropped)
     }

@@ -1,8 +1,7 @@
-//! What of a graph goes on when its plan is replaced: the units of work that have begun.
+//! Carries units of work that have begun over to completion when a transition is replaced.
 //!
-//! Two promises of a unit that has begun: nobody's action begins unless everything that the plan
-//! put before it is complete or carried, too; and whoever is to hear of what was tried does hear of
-//! it, with the words of the plan that began it, whatever is planned meanwhile.
+//! A carried action begins only if all of its inputs are complete or also carried. Post notifications for an attempted
+//! action are always sent, with the lists of the original transition.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,18 +9,18 @@ use crate::action::Progress;
 use crate::executor::Executor;
 use crate::graph::{Action, ActionId, FenceAction, Graph, Part, Task, UnitId};
 
-/// The rest of a graph whose plan was replaced.
+/// The remainder of a replaced transition.
 #[derive(Clone, Debug)]
 pub struct Carried {
-    /// Walks what is left.
+    /// The executor of the remaining actions.
     pub executor: Executor,
-    /// The ids that its actions had in the whole graph, and have now.
+    /// Maps action ids in the original graph to ids in the remainder.
     pub ids: BTreeMap<ActionId, ActionId>,
 }
 
 impl Executor {
-    /// For each action whether it is in flight or still to be done although the plan is replaced, if those
-    /// that are `awaited` come to a good end.
+    /// For each action, whether it is in flight or will still run after an abort, assuming that the `awaited` actions
+    /// succeed.
     pub(crate) fn carried(&self, awaited: &BTreeSet<ActionId>) -> Vec<bool> {
         let begun = &self.begun_units() | &self.units_done_by_fencing(awaited);
         let unit_of = |action: &Action| action.unit.map(|place| place.unit);
@@ -60,11 +59,11 @@ impl Executor {
         }
     }
 
-    /// The fencing in flight, and the points outside of units that are passed with its proof.
+    /// The in-flight fencing actions, and the pseudo-actions outside units that complete with them.
     ///
-    /// A stale plan waits for these until it is replaced. A plan that is made before the proof has the fencing again,
-    /// and who is to hear of it; one that is made after it has neither. (The view came a moment before the proof, and
-    /// nobody heard that an instance had stopped.)
+    /// An aborted transition waits for these until it is replaced. A transition computed before the confirmation
+    /// contains the fencing and its notifications again. One computed after it has neither, so the notifications would
+    /// be lost.
     pub(crate) fn awaiting_proof(&self) -> BTreeSet<ActionId> {
         let is_point = |action: &Action| {
             matches!(action.task, Task::Pseudo { .. })
@@ -109,7 +108,7 @@ impl Executor {
                 is_alive
                     && action.inputs.iter().all(|input| {
                         let before = &self.graph.actions[input.index()];
-                        // That others have heard of a step does not make it one that went well.
+                        // Completed post notifications do not make a failed step successful.
                         let ends_a_failure = before.unit.is_some_and(|place| {
                             place.part == Part::After && failed.contains(&place.unit)
                         });
@@ -119,7 +118,7 @@ impl Executor {
         }
     }
 
-    /// Units in which an agent has failed at something that had to go well.
+    /// Units with a failed main action that was not allowed to fail.
     fn failed_units(&self) -> BTreeSet<UnitId> {
         let has_failed = |action: &&Action| {
             self.progress[action.id.index()] == Progress::Failed && !action.can_fail
@@ -128,7 +127,7 @@ impl Executor {
         places.filter(|place| place.part == Part::Main).map(|place| place.unit).collect()
     }
 
-    /// Units of which an agent has been asked for something.
+    /// Units in which a resource action has been dispatched.
     fn begun_units(&self) -> BTreeSet<UnitId> {
         let has_begun = |action: &&Action| {
             matches!(action.task, Task::Resource(_))
@@ -142,7 +141,8 @@ impl Executor {
         actions.filter_map(|action| Some(action.unit?.unit)).collect()
     }
 
-    /// Units whose whole step a fencing has done. The next plan finds nothing on that node, and would tell nobody.
+    /// Units whose main actions are all implied by fencing. The next transition finds nothing on that node and would
+    /// send no notifications.
     fn units_done_by_fencing(&self, awaited: &BTreeSet<ActionId>) -> BTreeSet<UnitId> {
         let proves = |id: &ActionId| {
             let fences = matches!(self.graph.actions[id.index()].task, Task::Fence { .. });
@@ -160,13 +160,13 @@ impl Executor {
         &done - &open
     }
 
-    /// Whether an action is a fencing that has been done.
+    /// Whether an action is a confirmed fencing.
     fn is_proof(&self, id: ActionId) -> bool {
         matches!(self.graph.actions[id.index()].task, Task::Fence { .. })
             && self.progress[id.index()] == Progress::Done
     }
 
-    /// Units of which something is or will be done that others must hear of.
+    /// Units with a past or future main action that requires notifications.
     fn units_with_something_done(&self, carried: &[bool]) -> BTreeSet<UnitId> {
         let counts = |action: &&Action| {
             let index = action.id.index();
@@ -179,7 +179,7 @@ impl Executor {
         actions.filter_map(|action| Some(action.unit?.unit)).collect()
     }
 
-    /// The operations that are in flight, or will be although the plan is replaced.
+    /// The resource actions that are in flight or will still run after an abort.
     pub fn under_way(&self) -> impl Iterator<Item = &Action> {
         let carried = self.carried(&BTreeSet::new());
         let is_it = move |action: &&Action| {
@@ -188,10 +188,9 @@ impl Executor {
         self.graph.actions.iter().filter(is_it)
     }
 
-    /// What is carried on when the plan is replaced, if anything is. The rest of the graph, which
-    /// may be large, is let go.
+    /// Extracts the actions that continue after the transition is replaced, if any, and drops the rest of the graph.
     pub fn into_carried(mut self) -> Option<Carried> {
-        // Not a step: what it would hand out would be lost.
+        // Do not call `step`: the effects that it returns would be lost.
         self.drain_awaiting(&BTreeSet::new());
         let carried = self.carried(&BTreeSet::new());
         if !carried.contains(&true) {
@@ -206,8 +205,8 @@ impl Executor {
             .collect();
         let is_kept = |action: &Action| {
             let is_of_one = action.unit.is_some_and(|place| units.contains(&place.unit));
-            // Without its proof a unit that a fencing has done would look as if it had not begun. (Nobody heard of
-            // the stop of a master that was lost, when another plan came while they heard of its demotion.)
+            // Keep confirmed fencing, or a unit that it completed would appear not to have begun and would lose its
+            // notifications.
             carried[action.id.index()]
                 || self.is_proof(action.id)
                 || (is_of_one && self.progress[action.id.index()] != Progress::Dropped)
@@ -222,7 +221,7 @@ impl Executor {
         Some(self.only(&kept, ids))
     }
 
-    /// This executor with these actions alone.
+    /// Restricts the executor to the `kept` actions and renumbers them.
     fn only(self, kept: &[usize], ids: BTreeMap<ActionId, ActionId>) -> Carried {
         let mut graph =
             Graph { actions: Vec::with_capacity(kept.len()), ..self.graph.clone_head() };
@@ -240,17 +239,16 @@ impl Executor {
     }
 }
 
-/// Whether the instances of a clone hear of the end of this step also when it has failed.
+/// Whether post notifications are sent even if this operation fails.
 ///
-/// Pacemaker 2.1.5 tells them of every one, and agents count on it: the demotion of a primary that has crashed fails,
-/// and its end is when MariaDB's replicas apply what they have received and stop following. But nobody is told
-/// that something has stopped which may still run: that they hear after the fencing.
+/// Pacemaker 2.1.5 always sends them, and agents rely on it: the demote of a crashed MariaDB primary fails, and its
+/// post notification makes the replicas apply their backlog and stop replicating. A failed stop is announced only after
+/// fencing, because the instance may still run.
 pub fn is_told_if_it_fails(operation: &str) -> bool {
     matches!(operation, "start" | "promote" | "demote")
 }
 
-/// Whether an action is something that a node does for this plan alone. A look is anybody's: the
-/// next plan may wait for the same one.
+/// Whether an action belongs to this transition alone. A probe does not: the next transition may adopt it.
 fn is_work(action: &Action) -> bool {
     match &action.task {
         Task::Resource(op) => !(op.is_look() && op.interval == 0),

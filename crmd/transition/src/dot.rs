@@ -1,4 +1,4 @@
-//! A graph as a picture (Graphviz), for people and for golden files.
+//! Renders a graph in Graphviz format, for viewing and for golden files.
 
 use std::fmt::Write;
 
@@ -34,7 +34,7 @@ fn escaped(name: &str) -> String {
     name.replace('\\', "\\\\").replace('"', "\\\"")
 }
 
-/// A unique name of an action for pictures: its key and its node.
+/// A unique label for an action: its key and its node.
 pub fn name(action: &Action) -> String {
     let what = match &action.task {
         Task::Pseudo { key } => key.to_string(),

@@ -1,4 +1,4 @@
-//! Walks a graph: hands out what is ready, takes in what the log says of the outcome.
+//! Executes a graph: dispatches ready actions and consumes their results from the Raft log.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,20 +12,20 @@ use crate::ready::Ready;
 /// What the loss of a node means for a graph.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Loss {
-    /// Anything but notifications was to be done there.
+    /// Whether the node had unfinished resource actions other than notifications.
     pub is_missed: bool,
-    /// Something that was to be carried to its end, perhaps elsewhere, will not be done.
+    /// Whether a carried action, on any node, was dropped as a result.
     pub is_broken: bool,
 }
 
-/// What is in flight beside this graph: it counts against the same limits.
+/// Operations in flight outside this graph, which count against the same limits.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Burden {
     /// Operations in flight on each node.
     pub per_node: BTreeMap<NodeName, u32>,
     /// Live migrations among them, on each node.
     pub migrations: BTreeMap<NodeName, u32>,
-    /// All of them.
+    /// The total number in flight.
     pub total: u32,
 }
 
@@ -37,64 +37,61 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// Twice the cores that even a small controller has; what a loaded host can start at once
-    /// without its agents running into their timeouts.
+    /// Twice the core count of a small controller. A loaded host can run this many agents without timeouts.
     pub const DEFAULT: Self = Self { per_node: 8 };
 }
 
-/// What the executor is told. Outcomes come from the log, never from a node directly.
+/// An event for the executor. Results come from the Raft log, never directly from a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// Hand out what can begin.
+    /// Dispatch the actions that are ready.
     Begin,
-    /// This action is in flight already, from an earlier graph: do not hand it out again. Given
-    /// before [`Input::Begin`]; it has no effects.
+    /// An earlier transition already dispatched this action. Must precede [`Input::Begin`], and produces no effects.
     Adopt(ActionId),
-    /// The log holds this action's good end.
+    /// The Raft log records this action's success.
     Confirmed(ActionId),
-    /// The log holds this action's failure.
+    /// The Raft log records this action's failure.
     Failed(ActionId),
-    /// The log will hold no end of this action.
+    /// No result will be recorded for this action.
     WriteOff(ActionId),
-    /// The plan is stale: hand out nothing more but what belongs to units of work that have begun.
+    /// The transition is aborted: dispatch only actions in units of work that have begun.
     Drain,
 }
 
-/// What the executor wants done.
+/// An output of the executor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
     /// Carry out this action of the graph.
     Perform(ActionId),
     /// Nothing is in flight and nothing more can begin.
     Finished {
-        /// Whether every action came to a good end.
+        /// Whether every action succeeded.
         complete: bool,
     },
 }
 
-/// One graph being carried out.
+/// The state of one running transition.
 ///
-/// It leaves nothing to choose: an action begins when its inputs are complete and the limits
-/// allow it; among those, higher priority and lower id first. It never improvises: a failure
-/// only keeps those behind it from beginning, and a new plan is somebody else's business.
+/// An action begins when its inputs are complete and the limits allow it, by descending priority and then ascending id.
+/// A failure only blocks its successors. Scheduling a new transition is the caller's job.
 #[derive(Clone, Debug)]
 pub struct Executor {
     pub(crate) graph: Graph,
     pub(crate) outputs: Vec<Vec<ActionId>>,
     pub(crate) progress: Vec<Progress>,
     ready: Ready,
-    /// The actions that fence: they are asked for at every step, and are few.
+    /// The fencing actions, indexed separately because they are queried on every step.
     fences: Vec<ActionId>,
     pub(crate) in_flight: BTreeMap<NodeName, u32>,
     pub(crate) migrations: BTreeMap<NodeName, u32>,
     pub(crate) in_flight_total: u32,
-    /// Those of them that fence.
+    /// The number of in-flight fencing actions.
     pub(crate) fencing: u32,
-    /// Those that only wait for their time.
+    /// The number of in-flight monitors with a `start-delay`.
     pub(crate) delayed: u32,
     pub(crate) limits: Limits,
     pub(crate) burden: Burden,
-    /// What was written off before anybody was asked for it.
+    /// Actions that were written off before they were dispatched.
     pub(crate) skipped: BTreeSet<ActionId>,
     pub(crate) draining: bool,
     finished: bool,
@@ -137,7 +134,7 @@ impl Executor {
         executor
     }
 
-    /// An executor that goes on with a graph, of which this much has been done.
+    /// A draining executor for `graph`, resuming from `progress`.
     pub(crate) fn over(self, graph: Graph, progress: Vec<Progress>) -> Self {
         let mut executor = Self { draining: true, ..Self::new(graph, self.limits) };
         executor.ready.clear();
@@ -158,7 +155,7 @@ impl Executor {
         &self.graph
     }
 
-    /// How far an action is; none for an id that is not of this graph.
+    /// The state of an action; `None` for an unknown id.
     pub fn progress(&self, id: ActionId) -> Option<Progress> {
         self.progress.get(id.index()).copied()
     }
@@ -168,7 +165,7 @@ impl Executor {
         self.finished
     }
 
-    /// How many actions have come to a good end, and how many there are.
+    /// The number of successful actions and the total number.
     pub fn count(&self) -> (usize, usize) {
         let done = self.progress.iter().filter(|p| matches!(p, Progress::Done)).count();
         (done, self.progress.len())
@@ -184,14 +181,14 @@ impl Executor {
         self.graph.actions.iter().filter(|a| self.is_waiting(a.id))
     }
 
-    /// Those [in flight](Self::in_flight) that fence.
+    /// The fencing actions that are [in flight](Self::in_flight).
     pub fn fencing_in_flight(&self) -> impl Iterator<Item = &Action> {
         let fences =
             self.fences.iter().filter(|id| self.progress(**id) == Some(Progress::InFlight));
         fences.filter_map(|id| self.graph.action(*id))
     }
 
-    /// Those [waiting](Self::waiting) that fence.
+    /// The fencing actions that are [waiting](Self::waiting).
     pub fn fencing_waiting(&self) -> impl Iterator<Item = &Action> {
         self.fences
             .iter()
@@ -204,18 +201,17 @@ impl Executor {
             && matches!(self.progress(id), Some(Progress::Waiting { .. } | Progress::Ready))
     }
 
-    /// What is in flight beside this graph from now on.
+    /// Sets the operations that are in flight outside this graph.
     pub fn set_burden(&mut self, burden: Burden) {
         self.burden = burden;
     }
 
-    /// Takes in one event and says what must be done now.
+    /// Processes one event and appends the resulting effects to `todo`.
     pub fn step(&mut self, input: Input, todo: &mut Vec<Effect>) {
         self.step_holding(input, &|_| false, todo);
     }
 
-    /// The same, but leaves alone for now what is `held` by something outside of this graph. It
-    /// begins at a later step at which it is not.
+    /// Like [`Self::step`], but defers the actions for which `held` is true to a later step.
     pub fn step_holding(
         &mut self,
         input: Input,
@@ -224,7 +220,7 @@ impl Executor {
     ) {
         match input {
             Input::Begin => {}
-            // Nothing is handed out for it: the graph has not begun.
+            // Dispatch nothing: the transition has not begun.
             Input::Adopt(id) => return self.enter_in_flight(id),
             Input::Confirmed(id) => self.enter_ended(id, Progress::Done),
             Input::Failed(id) => self.enter_ended(id, Progress::Failed),
@@ -238,13 +234,12 @@ impl Executor {
         self.look_for_the_end(todo);
     }
 
-    /// What belongs to no unit of work that has begun will not be done. Whether that takes away
-    /// anything that an agent was to do.
+    /// Drops the actions outside units of work that have begun. Returns whether a unit lost a main action.
     pub(crate) fn drain(&mut self) -> bool {
         self.drain_awaiting(&self.awaiting_proof())
     }
 
-    /// The same, with what may yet be waited for beside such units.
+    /// Like `drain`, but keeps the `awaited` actions.
     pub(crate) fn drain_awaiting(&mut self, awaited: &BTreeSet<ActionId>) -> bool {
         let mut is_broken = false;
         self.draining = true;
@@ -329,8 +324,8 @@ impl Executor {
 
     pub(crate) fn enter_ended(&mut self, id: ActionId, end: Progress) {
         let Some(action) = self.graph.actions.get(id.index()) else { return };
-        // The log may speak of an action twice (a result told again after a change of DC), and
-        // of one that was held back here but had been done by an older order.
+        // A result may be logged twice after a DC change, or come from an earlier request for an action that has not
+        // been dispatched here.
         match self.progress[id.index()] {
             Progress::Done | Progress::Failed | Progress::WrittenOff | Progress::Dropped => return,
             Progress::InFlight => {

@@ -1,4 +1,4 @@
-//! Graph, Action, Task: a plan with nothing left to choose.
+//! The data types of a transition graph.
 
 use std::fmt;
 
@@ -26,12 +26,12 @@ impl fmt::Display for ActionId {
 /// A repetition interval in milliseconds; 0 for once.
 pub type Interval = u32;
 
-/// Names and values in the order of the names.
+/// Name-value pairs, sorted by name.
 pub type Params = Vec<(Text, Text)>;
 
-/// All that is to be done, and in which order.
+/// The actions of a transition and their dependencies.
 ///
-/// The graph has no cycles. `actions[i].id` is `i`; inputs name actions of this graph only.
+/// The graph has no cycles. `actions[i].id` is `i`, and inputs refer only to actions of this graph.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Graph {
     /// The actions; the index of each is its id.
@@ -74,7 +74,7 @@ impl Graph {
         outputs
     }
 
-    /// The same limits and times, and nothing to do.
+    /// A copy of the limits and timeouts without the actions.
     pub fn clone_head(&self) -> Self {
         Self {
             actions: Vec::new(),
@@ -101,7 +101,7 @@ pub struct Action {
     pub id: ActionId,
     /// What is done.
     pub task: Task,
-    /// The node it is about; absent for actions of the whole cluster.
+    /// The target node; `None` for cluster-wide actions.
     pub node: Option<NodeName>,
     /// The full member that carries it out, when that is not `node` itself (remote and guest
     /// nodes: the member that holds the connection).
@@ -110,11 +110,11 @@ pub struct Action {
     pub inputs: Vec<ActionId>,
     /// Higher ones go first where there is a choice.
     pub priority: i32,
-    /// Whether the graph goes on when this fails.
+    /// Whether successors may run if this action fails.
     pub can_fail: bool,
-    /// Index of the note that says why, in the plan that made this graph.
+    /// The index of the action's explanation in the plan.
     pub note: Option<u32>,
-    /// The step of one resource that it is part of, when that has more parts than this one.
+    /// The unit of work that the action belongs to, if any.
     #[serde(default)]
     pub unit: Option<InUnit>,
 }
@@ -125,15 +125,15 @@ impl Action {
         self.router.as_ref().or(self.node.as_ref())
     }
 
-    /// Whether it is a notification: what it answers is of no consequence.
+    /// Whether this is a notification, whose result is ignored.
     pub fn is_notification(&self) -> bool {
         matches!(&self.task, Task::Resource(op) if op.is_notification())
     }
 }
 
-/// A unit of work within its graph: what belongs to one step of one resource. For a clone that
-/// wants notifications these are the notifications before, the actions of all its instances, and
-/// the notifications afterwards; for a live migration its three actions.
+/// Identifies a unit of work: the actions that make up one step of one resource. For a clone with notifications, these
+/// are the pre notifications, the instances' actions and the post notifications. For a live migration, they are its
+/// three actions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct UnitId(pub u32);
@@ -150,18 +150,18 @@ pub struct InUnit {
 /// The parts of a unit of work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Part {
-    /// Leads to what is done: notifications before it.
+    /// The pre notifications.
     Before,
-    /// What is done.
+    /// The actions that change the resource's state.
     Main,
-    /// Follows from what was done: notifications of it.
+    /// The post notifications.
     After,
 }
 
 /// What is done.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Task {
-    /// Nothing: a point that others wait for or wait to be passed. Complete at once.
+    /// A pseudo-action: a synchronization point that completes immediately.
     Pseudo {
         /// Its name, such as `web_running_0`, `all_stopped` or `load_stopped_n1`.
         key: Text,
@@ -169,7 +169,7 @@ pub enum Task {
     /// An operation of a resource agent: start, stop, promote, demote, monitor (also as a
     /// probe), notify, migrate_to, migrate_from, reload-agent …
     Resource(Box<ResourceOp>),
-    /// The node stops repeating a recurring operation.
+    /// Cancels a recurring operation.
     Cancel {
         /// The resource or instance, as in the history.
         resource: Text,
@@ -178,25 +178,25 @@ pub enum Task {
         /// Its interval.
         interval: Interval,
     },
-    /// The target is made harmless. Complete when it is proven, and not earlier.
+    /// Fences or unfences a node. Completes only on confirmation.
     Fence {
         /// The node.
         target: NodeName,
-        /// How.
+        /// The fence action.
         action: FenceAction,
         /// Devices that have to be used for unfencing; empty when the topology decides.
         devices: Vec<Text>,
         /// Seconds to wait first (`priority-fencing-delay`).
         delay_s: u32,
     },
-    /// The failures of an operation of a resource on `node` are forgotten.
+    /// Clears a resource's failures on `node`.
     ClearFailures {
         /// The resource as its fail counts name it.
         resource: Text,
         /// The operation with its interval, or all of them.
         operation: Option<(Text, Interval)>,
     },
-    /// `node` wanted to leave and may leave now.
+    /// Lets `node` complete its graceful shutdown.
     Shutdown,
     /// The history of the resource on `node` is deleted.
     DeleteHistory {
@@ -205,7 +205,7 @@ pub enum Task {
         /// Class, provider and name of its agent.
         agent: (Text, Option<Text>, Text),
     },
-    /// The node state of `node` (a remote or guest node) is told whether maintenance is on.
+    /// Sets the maintenance flag in the state of the remote or guest `node`.
     Maintenance {
         /// On or off.
         on: bool,
@@ -217,19 +217,19 @@ pub enum Task {
     },
 }
 
-/// How a node is made harmless, or usable again.
+/// A fencing or unfencing action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum FenceAction {
     /// Power off and on again.
     Reboot,
     /// Power off.
     Off,
-    /// Allowed back: unfencing.
+    /// Unfence.
     On,
 }
 
 impl FenceAction {
-    /// The word for fence agents.
+    /// The action name that fence agents use.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Reboot => "reboot",
@@ -255,10 +255,9 @@ pub struct ResourceOp {
     pub agent: Text,
     /// The operation as the agent is to be called.
     pub operation: Text,
-    /// The key under which the result is recorded; the same operation as above, save that a
-    /// notification says which.
+    /// The key under which the result is recorded. For a notification it includes the stage and action.
     pub key: OpKey,
-    /// 0 for once.
+    /// The interval; 0 for a non-recurring operation.
     pub interval: Interval,
     /// Milliseconds until the agent is killed.
     pub timeout_ms: u32,
@@ -268,45 +267,45 @@ pub struct ResourceOp {
     /// The exit code that means success here (0; 7 for a probe of a stopped resource; 8 for a
     /// monitor of a promoted one).
     pub expected_rc: i32,
-    /// Whether this only looks (a probe).
+    /// Whether this is a probe.
     pub is_probe: bool,
     /// Resolved parameters: OCF_RESKEY_* of the agent.
     pub params: Params,
     /// CRM_meta_* names with values for the agent's environment: name, timeout, interval,
     /// on_fail, clone, clone_max, notify_* …
     pub meta: Params,
-    /// To be recorded with the result.
+    /// The parameter digests to record with the result.
     pub digests: Digests,
-    /// The other node of a migration.
+    /// The source node of a migration.
     pub migrate_source: Option<NodeName>,
-    /// The other node of a migration.
+    /// The target node of a migration.
     pub migrate_target: Option<NodeName>,
 }
 
 impl ResourceOp {
-    /// Whether it tells an instance of a clone what happens to the others.
+    /// Whether this is a clone notification.
     pub fn is_notification(&self) -> bool {
         self.operation == "notify"
     }
 
-    /// Whether it is of a guest node's connection, for which no agent is run.
+    /// Whether the resource is a guest node's connection, for which no agent runs.
     pub fn is_connection(&self) -> bool {
         self.class == "ocf"
             && self.provider.as_deref() == Some("pacemaker")
             && self.agent == "remote"
     }
 
-    /// Whether it only looks how the resource is.
+    /// Whether this is a monitor or probe.
     pub fn is_look(&self) -> bool {
         self.operation == "monitor"
     }
 
-    /// Whether it is of an instance that could be promoted.
+    /// Whether the resource is an instance of a promotable clone.
     pub fn is_promotable(&self) -> bool {
         self.meta.iter().any(|(name, _)| name.ends_with("promoted_max"))
     }
 
-    /// Whether its first run is yet to come: `start-delay` is a matter of monitors that are repeated.
+    /// Whether this is a recurring operation with a `start-delay`. The delay applies to no others.
     pub fn is_delayed(&self) -> bool {
         self.start_delay_ms > 0 && self.interval > 0
     }
@@ -349,12 +348,12 @@ pub struct Digests {
     /// Names of the parameters that can be reloaded or need a restart, as the agent's meta-data
     /// says (`op-force-restart`), with blanks around each.
     pub force_restart: Option<Text>,
-    /// Of the parameters that are no secrets (`op-secure-digest`).
+    /// Of the non-secret parameters (`op-secure-digest`).
     pub secure: Option<Text>,
     /// Names of secret parameters (`op-secure-params`), with blanks around each.
     pub secure_params: Option<Text>,
-    /// Of all parameters that a start of now would have: what runs with others is to be restarted. Empty
-    /// where that does not matter, and from an older member.
+    /// Of the parameters that a start would have now. A resource that runs with others must be restarted. Empty if
+    /// irrelevant or sent by an older member.
     #[serde(default)]
     pub start: Text,
 }

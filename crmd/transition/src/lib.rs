@@ -1,8 +1,7 @@
-//! Executing a graph of actions (pure).
+//! Executes transition graphs (pure).
 //!
-//! A [`Graph`] is a plan with nothing left to choose: which actions, on which nodes, and which
-//! of them must be complete before which. The policy engine writes it, the executor walks it,
-//! the simulator prints it.
+//! A [`Graph`] fully specifies the actions, their nodes and their order. The scheduler produces it, the executor runs
+//! it, and the simulator prints it.
 
 pub mod abort;
 pub mod action;

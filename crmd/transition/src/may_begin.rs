@@ -1,4 +1,4 @@
-//! What an action waits for beside its inputs: the limits, and what is not known yet.
+//! Conditions for dispatching an action besides its inputs: concurrency limits and pending results.
 
 use std::collections::BTreeMap;
 
@@ -15,8 +15,7 @@ impl Executor {
         if matches!(action.task, Task::Pseudo { .. }) {
             return true;
         }
-        // Whoever is about to be asked something is not let go: the answer may be that something
-        // runs there.
+        // Delay a shutdown while the node has pending actions, which may find a resource running.
         if matches!(action.task, Task::Shutdown) && self.is_to_answer(action) {
             return false;
         }
@@ -35,17 +34,17 @@ impl Executor {
         }
     }
 
-    /// Whether the limits let one more agent be called, on this node if it is known.
+    /// Whether the limits allow another resource action in the cluster and, if given, on `host`.
     pub(crate) fn has_room(&self, host: Option<&NodeName>) -> bool {
         let limit = self.graph.batch_limit;
-        // A device that does not answer takes nobody's place.
+        // Fencing takes no slot, so that an unresponsive device blocks nothing else.
         let at_work = self.in_flight_total - self.fencing - self.delayed + self.burden.total;
         let at_work_on = |host| count(&self.in_flight, host) + count(&self.burden.per_node, host);
         (limit == 0 || at_work < limit)
             && host.is_none_or(|host| at_work_on(host) < self.limits.per_node)
     }
 
-    /// Whether the node of an action is doing something, or will as soon as the limits allow it.
+    /// Whether an action's node has a resource action that is ready or in flight.
     fn is_to_answer(&self, of: &Action) -> bool {
         self.graph.actions.iter().any(|action| {
             matches!(action.task, Task::Resource(_))
@@ -54,8 +53,8 @@ impl Executor {
         })
     }
 
-    /// Whether somebody is being asked whether this resource runs there: it may, be promoted, and
-    /// would not hear of what is done.
+    /// Whether a probe of the resource is pending. It may find an instance, even a promoted one, that would miss the
+    /// notifications.
     fn is_being_looked_for(&self, of: &Action) -> bool {
         let Task::Resource(wanted) = &of.task else { return false };
         self.graph.actions.iter().any(|action| {
@@ -76,8 +75,8 @@ fn begins_unit(action: &Action) -> bool {
     is_before || matches!(&action.task, Task::Resource(op) if op.operation == "promote")
 }
 
-/// Whether its time is yet to come (`start-delay` of a monitor). It takes nobody's place: eight monitors of new virtual
-/// machines would keep their node from doing anything else for a minute.
+/// Whether this is a monitor with a `start-delay`. It takes no slot, or eight delayed monitors would block their node
+/// for the whole delay.
 pub(crate) fn is_delayed(action: &Action) -> bool {
     matches!(&action.task, Task::Resource(op) if op.is_delayed())
 }

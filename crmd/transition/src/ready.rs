@@ -10,11 +10,11 @@ use crate::graph::{Action, ActionId, Task};
 /// Higher priority and lower id first.
 type Turn = (Reverse<i32>, ActionId);
 
-/// Work for agents queues by node, so that a node without room is passed over at once. (Each result looked at
-/// all 15,000 probes of a large cluster, and its start took minutes.)
+/// Resource actions are queued per node, so that a busy node is skipped in one step. Otherwise every result would scan
+/// all probes of a large cluster.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ready {
-    /// Without a node: what no limit of a node concerns.
+    /// The `None` queue holds the actions that no per-node limit applies to.
     queues: BTreeMap<Option<NodeName>, BTreeSet<Turn>>,
     /// The first action of each queue.
     heads: BTreeMap<Turn, Option<NodeName>>,

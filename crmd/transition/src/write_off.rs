@@ -1,4 +1,4 @@
-//! Actions that end without an agent's word: their node is lost, or they are not wanted any more.
+//! Ends actions without a result, because their node is lost or they are cancelled.
 
 use std::collections::BTreeSet;
 
@@ -10,9 +10,8 @@ use crate::graph::{Action, ActionId, Part, Task, UnitId};
 use crate::may_begin::is_migration;
 
 impl Executor {
-    /// A node answers no more. What it was to begin it will not; a notification under way there
-    /// has had its time, and nobody looks at a resource there any more. With `is_off` nothing of it is
-    /// under way there any more, either. What follows comes with the next step.
+    /// Handles the loss of a node. Its undispatched actions are written off, and its notifications and cancellations
+    /// count as complete. With `is_off`, its in-flight actions are written off too. Effects follow with the next step.
     pub fn lose(&mut self, node: &NodeName, is_off: bool) -> Loss {
         let mut is_missed = false;
         for index in 0..self.graph.actions.len() {
@@ -38,9 +37,8 @@ impl Executor {
         Loss { is_missed, is_broken: self.draining && self.drain() }
     }
 
-    /// These steps are not to be taken any more: what has not begun will not, whatever was announced,
-    /// but for the rest of a migration. The next plan knows what is still to be done. What follows comes
-    /// with the next step.
+    /// Writes off the matching main actions that have not begun, even if they were announced. Migrations continue. The
+    /// next transition schedules what is still needed. Effects follow with the next step.
     pub fn hold_off(&mut self, is_meant: &dyn Fn(&Action) -> bool) {
         let unit_of = |action: &Action| action.unit.map(|place| place.unit);
         let migrations = self.graph.actions.iter().filter(|action| is_migration(action));
@@ -58,8 +56,8 @@ impl Executor {
         self.drain();
     }
 
-    /// Nothing has begun by that. (A replica was lost, and with its notifications all steps of its clone counted as
-    /// begun: a promotion went on, though the demotion that it had waited for failed.)
+    /// Ends an action without counting its unit as begun. Otherwise the notifications of a lost replica would carry a
+    /// promotion past a failed demote.
     fn write_off(&mut self, id: ActionId, end: Progress) {
         if self.progress[id.index()] != Progress::InFlight {
             self.skipped.insert(id);

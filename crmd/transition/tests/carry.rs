@@ -1,4 +1,4 @@
-//! What of a graph goes on when its plan is replaced, one test a promise.
+//! Which actions continue when a transition is replaced.
 
 use rota_ids::NodeName;
 use rota_transition::executor::{Effect, Executor, Input, Limits};
@@ -31,8 +31,7 @@ fn part(part: Part, action: Action) -> Action {
     Action { unit: Some(InUnit { unit: UnitId(1), part }), ..action }
 }
 
-/// A clone that wants notifications promotes its instance on `a`; `b` hears of it. Something else
-/// waits for the promotion.
+/// A clone with notifications promotes its instance on `a` and notifies `b`. Another resource waits for the promotion.
 fn promotion() -> Executor {
     let actions = vec![
         part(Part::Before, op(0, "notify", "a", &[])),
@@ -62,7 +61,7 @@ fn done(id: u32) -> Input {
 }
 
 #[test]
-fn a_unit_that_has_begun_is_carried_to_its_end_and_nothing_else_begins() {
+fn abort_completes_a_begun_unit_and_drops_the_rest() {
     let mut e = promotion();
     assert_eq!(step(&mut e, Input::Begin), [0, 1]);
     assert_eq!(step(&mut e, Input::Drain), []);
@@ -84,7 +83,7 @@ fn a_unit_that_has_not_begun_is_dropped() {
 }
 
 #[test]
-fn what_waits_for_something_that_is_not_carried_does_not_begin() {
+fn action_is_dropped_if_one_of_its_inputs_is_not_carried() {
     let mut e = Executor::new(
         Graph {
             actions: vec![
@@ -105,7 +104,7 @@ fn what_waits_for_something_that_is_not_carried_does_not_begin() {
 }
 
 #[test]
-fn others_hear_of_what_went_well_although_one_failed() {
+fn post_notification_is_sent_although_one_instance_failed() {
     let actions = vec![
         part(Part::Main, op(0, "start", "a", &[])),
         part(Part::Main, op(1, "start", "b", &[])),
@@ -120,7 +119,7 @@ fn others_hear_of_what_went_well_although_one_failed() {
 }
 
 #[test]
-fn what_is_carried_goes_on_in_a_graph_of_its_own() {
+fn carried_actions_continue_in_a_renumbered_graph() {
     let mut e = promotion();
     step(&mut e, Input::Begin);
     step(&mut e, done(0));
@@ -133,7 +132,7 @@ fn what_is_carried_goes_on_in_a_graph_of_its_own() {
 }
 
 #[test]
-fn a_lost_node_is_not_waited_for_with_notifications_and_begins_nothing() {
+fn lost_node_skips_its_notifications_and_drops_its_actions() {
     let mut e = promotion();
     step(&mut e, Input::Begin);
     step(&mut e, done(0));
@@ -151,7 +150,7 @@ fn a_lost_node_is_not_waited_for_with_notifications_and_begins_nothing() {
 }
 
 #[test]
-fn what_is_held_from_outside_begins_at_a_later_step() {
+fn held_action_is_dispatched_at_a_later_step() {
     let actions = vec![op(0, "start", "a", &[])];
     let mut e = Executor::new(Graph { actions, ..Graph::default() }, Limits { per_node: 8 });
     let mut todo = Vec::new();
@@ -161,8 +160,8 @@ fn what_is_held_from_outside_begins_at_a_later_step() {
 }
 
 #[test]
-fn a_look_is_nobodys_and_is_not_carried() {
-    // The next plan waits for the same look; carried as well it would be waited for for ever.
+fn probe_is_not_carried() {
+    // The next transition adopts the probe. If it were also carried, one of them would wait forever.
     let actions = vec![op(0, "monitor", "a", &[]), op(1, "start", "a", &[0])];
     let mut e = Executor::new(Graph { actions, ..Graph::default() }, Limits { per_node: 8 });
     assert_eq!(step(&mut e, Input::Begin), [0]);
@@ -170,7 +169,7 @@ fn a_look_is_nobodys_and_is_not_carried() {
 }
 
 #[test]
-fn what_was_held_when_its_plan_was_replaced_is_handed_out_afterwards() {
+fn held_action_is_dispatched_after_its_transition_is_replaced() {
     let mut e = promotion();
     step(&mut e, Input::Begin);
     step(&mut e, done(0));
@@ -183,8 +182,8 @@ fn what_was_held_when_its_plan_was_replaced_is_handed_out_afterwards() {
 }
 
 #[test]
-fn that_a_unit_is_broken_off_with_a_node_is_said() {
-    // The instances start one after the other: without the first there is no second.
+fn node_loss_reports_a_broken_unit() {
+    // The instances start in order, so the second depends on the first.
     let actions = vec![
         part(Part::Main, op(0, "start", "a", &[])),
         part(Part::Main, op(1, "start", "b", &[0])),
@@ -196,10 +195,9 @@ fn that_a_unit_is_broken_off_with_a_node_is_said() {
     assert!(rest.lose(&NodeName::from("a"), true).is_broken);
 }
 
-/// The first notifications were out when somebody wanted all to be left alone: the instances were stopped all
-/// the same, and nobody started them in maintenance.
+/// Regression: maintenance began after the pre notifications, and the instances were still stopped and stayed down.
 #[test]
-fn what_was_only_announced_is_not_done_any_more_when_all_is_to_be_left_alone() {
+fn hold_off_cancels_an_announced_action_that_has_not_begun() {
     let mut e = promotion();
     step(&mut e, Input::Begin);
     e.hold_off(&|_| true);
@@ -207,7 +205,7 @@ fn what_was_only_announced_is_not_done_any_more_when_all_is_to_be_left_alone() {
     assert_eq!(step(&mut e, done(1)), []);
     assert!(e.is_finished());
 
-    // What was done others hear of.
+    // An action that has begun still gets its post notifications.
     let mut e = promotion();
     step(&mut e, Input::Begin);
     step(&mut e, done(0));
@@ -216,18 +214,18 @@ fn what_was_only_announced_is_not_done_any_more_when_all_is_to_be_left_alone() {
     assert_eq!(step(&mut e, done(3)), [5, 6]);
 }
 
-/// It waited for a demotion of an older plan, went on when that had failed, and two were promoted.
+/// Regression: the promotion continued after an earlier transition's demote failed, and two instances were promoted.
 #[test]
-fn a_unit_has_not_begun_because_somebody_is_lost_who_was_to_hear_of_it() {
+fn losing_a_notification_recipient_does_not_begin_the_unit() {
     let mut e = promotion();
     e.step_holding(Input::Begin, &|_| true, &mut Vec::new());
     e.lose(&NodeName::from("b"), false);
     assert!(e.into_carried().is_none());
 }
 
-/// MariaDB's replicas went on following a primary that had crashed, failed their monitors and were restarted.
+/// Without the notification, MariaDB replicas keep following a crashed primary, fail their monitors and restart.
 #[test]
-fn others_hear_of_a_step_that_has_failed_but_not_of_a_stop_nor_of_what_no_agent_has_ended() {
+fn failures_are_notified_except_stops_and_written_off_actions() {
     let told = |operation, end: fn(ActionId) -> Input| {
         let actions = vec![
             part(Part::Main, op(0, operation, "a", &[])),
@@ -248,7 +246,7 @@ fn others_hear_of_a_step_that_has_failed_but_not_of_a_stop_nor_of_what_no_agent_
 
 /// Another clone has announced its start, which is ordered after this one's.
 #[test]
-fn nothing_begins_behind_a_step_that_has_failed_though_all_have_heard_of_it() {
+fn successor_of_a_failed_step_stays_blocked_after_its_notifications() {
     let next = |part, action| Action { unit: Some(InUnit { unit: UnitId(2), part }), ..action };
     let actions = vec![
         part(Part::Main, op(0, "start", "a", &[])),
@@ -267,7 +265,7 @@ fn nothing_begins_behind_a_step_that_has_failed_though_all_have_heard_of_it() {
     assert!(e.is_finished());
 }
 
-/// `a` is fenced, which stops an address and then an instance there; `b` hears of that. The plan has become stale.
+/// An aborted transition in which fencing `a` implies the stop of a virtual IP and an instance, and `b` is notified.
 fn stale_behind_fencing() -> Executor {
     let task = Task::Fence {
         target: NodeName::from("a"),
@@ -290,14 +288,14 @@ fn stale_behind_fencing() -> Executor {
 }
 
 #[test]
-fn others_hear_of_what_a_fencing_did_whose_proof_comes_before_the_next_plan() {
+fn fencing_confirmed_before_replacement_still_sends_notifications() {
     let mut e = stale_behind_fencing();
     assert_eq!(step(&mut e, done(2)), []);
     assert_eq!(step(&mut e, done(0)), [4]);
 }
 
 #[test]
-fn what_waits_for_a_proof_is_left_to_a_plan_that_comes_before_it() {
+fn unconfirmed_fencing_leaves_its_notifications_to_the_next_transition() {
     let mut rest = stale_behind_fencing().into_carried().expect("a notification is in flight");
     let told = rest.ids[&ActionId(2)];
     assert_eq!(step(&mut rest.executor, Input::Confirmed(told)), []);

@@ -1,4 +1,4 @@
-//! What the executor promises, one test a promise.
+//! Dispatch order, limits and failure handling of the executor.
 
 use rota_ids::NodeName;
 use rota_transition::executor::{Effect, Executor, Input, Limits};
@@ -42,7 +42,7 @@ fn executor(actions: Vec<Action>, per_node: u32) -> Executor {
 }
 
 #[test]
-fn an_action_begins_when_the_log_holds_the_end_of_all_its_inputs() {
+fn action_begins_when_all_its_inputs_are_confirmed() {
     let mut e = executor(vec![start(0, "a", &[]), start(1, "b", &[]), start(2, "a", &[0, 1])], 8);
     assert_eq!(run(&mut e, Input::Begin), [perform(0), perform(1)]);
     assert_eq!(run(&mut e, Input::Confirmed(ActionId(1))), []);
@@ -51,20 +51,20 @@ fn an_action_begins_when_the_log_holds_the_end_of_all_its_inputs() {
 }
 
 #[test]
-fn pseudo_actions_are_passed_at_once() {
+fn pseudo_actions_complete_immediately() {
     let mut e = executor(vec![pseudo(0, &[]), pseudo(1, &[0]), start(2, "a", &[1])], 8);
     assert_eq!(run(&mut e, Input::Begin), [perform(2)]);
 }
 
 #[test]
-fn nothing_begins_behind_a_failure() {
+fn failure_blocks_successors() {
     let mut e = executor(vec![start(0, "a", &[]), start(1, "a", &[0])], 8);
     run(&mut e, Input::Begin);
     assert_eq!(run(&mut e, Input::Failed(ActionId(0))), [Effect::Finished { complete: false }]);
 }
 
 #[test]
-fn a_failure_that_was_allowed_holds_nothing_up() {
+fn allowed_failure_does_not_block_successors() {
     let allowed = Action { can_fail: true, ..start(0, "a", &[]) };
     let mut e = executor(vec![allowed, start(1, "a", &[0])], 8);
     run(&mut e, Input::Begin);
@@ -72,7 +72,7 @@ fn a_failure_that_was_allowed_holds_nothing_up() {
 }
 
 #[test]
-fn a_stopped_graph_hands_out_nothing_and_ends_with_what_is_in_flight() {
+fn aborted_graph_finishes_with_its_in_flight_actions() {
     let mut e = executor(vec![start(0, "a", &[]), start(1, "a", &[0])], 8);
     run(&mut e, Input::Begin);
     assert_eq!(run(&mut e, Input::Drain), []);
@@ -80,14 +80,14 @@ fn a_stopped_graph_hands_out_nothing_and_ends_with_what_is_in_flight() {
 }
 
 #[test]
-fn a_node_gets_no_more_at_once_than_its_limit() {
+fn per_node_action_limit_is_respected() {
     let mut e = executor((0..3).map(|i| start(i, "a", &[])).collect(), 2);
     assert_eq!(run(&mut e, Input::Begin), [perform(0), perform(1)]);
     assert_eq!(run(&mut e, Input::Confirmed(ActionId(1))), [perform(2)]);
 }
 
 #[test]
-fn an_adopted_action_is_not_handed_out_again() {
+fn adopted_action_is_not_dispatched_again() {
     let mut e = executor(vec![start(0, "a", &[]), start(1, "a", &[0]), start(2, "b", &[])], 8);
     assert_eq!(run(&mut e, Input::Adopt(ActionId(0))), [], "and nothing else is handed out yet");
     assert_eq!(e.progress(ActionId(0)), Some(Progress::InFlight));
@@ -96,7 +96,7 @@ fn an_adopted_action_is_not_handed_out_again() {
 }
 
 #[test]
-fn nothing_is_handed_out_before_all_that_is_in_flight_is_adopted() {
+fn adoption_dispatches_nothing_before_begin() {
     let mut e = executor((0..3).map(|i| start(i, "a", &[])).collect(), 8);
     assert_eq!(run(&mut e, Input::Adopt(ActionId(0))), []);
     assert_eq!(run(&mut e, Input::Adopt(ActionId(1))), []);
@@ -104,7 +104,7 @@ fn nothing_is_handed_out_before_all_that_is_in_flight_is_adopted() {
 }
 
 #[test]
-fn an_outcome_told_twice_counts_once() {
+fn duplicate_result_counts_once() {
     let mut e = executor(vec![start(0, "a", &[]), start(1, "a", &[0]), start(2, "a", &[1])], 8);
     run(&mut e, Input::Begin);
     run(&mut e, Input::Confirmed(ActionId(0)));
@@ -120,16 +120,16 @@ fn an_empty_graph_is_complete_at_once() {
 }
 
 #[test]
-fn nobody_is_let_go_while_it_has_something_to_answer() {
+fn shutdown_waits_for_pending_actions_on_its_node() {
     let leave = Action { task: Task::Shutdown, priority: 5, ..start(1, "a", &[]) };
     let mut e = executor(vec![start(0, "a", &[]), leave, start(2, "b", &[])], 8);
     assert_eq!(run(&mut e, Input::Begin), [perform(0), perform(2)]);
     assert_eq!(run(&mut e, Input::Confirmed(ActionId(0))), [perform(1)]);
 }
 
-/// Eight monitors of new virtual machines kept their node from doing anything else for a minute.
+/// Regression: eight delayed monitors of new virtual machines blocked their node for a minute.
 #[test]
-fn what_only_waits_for_its_time_takes_nobodys_place() {
+fn delayed_monitors_do_not_count_against_limits() {
     let delayed = |id| {
         let op = ResourceOp {
             operation: "monitor".into(),
@@ -146,9 +146,9 @@ fn what_only_waits_for_its_time_takes_nobodys_place() {
     assert_eq!(run(&mut e, Input::Confirmed(ActionId(3))), [perform(4)]);
 }
 
-/// Sixty virtual machines were started at once.
+/// Regression: sixty virtual machines were started at once.
 #[test]
-fn a_start_with_a_delay_keeps_to_the_limits() {
+fn start_with_start_delay_counts_against_limits() {
     let delayed = |id| {
         let op =
             ResourceOp { operation: "start".into(), start_delay_ms: 10_000, ..Default::default() };
