@@ -1,4 +1,4 @@
-//! Orders that lead back to themselves: no plan can keep all of such a circle.
+//! Detects cycles of order constraints, which no transition can fully satisfy.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,8 +8,7 @@ use rota_cib::resource::Resource;
 
 use super::constraints::thing;
 
-/// Whether mandatory orders and groups, followed from what comes last in this constraint, lead
-/// to what comes first or last in it.
+/// Whether mandatory orders and groups lead from this constraint's second resource back to either of its resources.
 pub(super) fn leads_back(cib: &Cib, order: &Order) -> bool {
     let after = successors(cib);
     steps(order).into_iter().any(|(first, then)| {
@@ -32,7 +31,7 @@ pub(super) fn leads_back(cib: &Cib, order: &Order) -> bool {
     })
 }
 
-/// What comes after each primitive.
+/// The successors of each primitive.
 fn successors(cib: &Cib) -> BTreeMap<&str, BTreeSet<&str>> {
     let mut after: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for constraint in &cib.config.constraints {
@@ -56,11 +55,11 @@ fn successors(cib: &Cib) -> BTreeMap<&str, BTreeSet<&str>> {
     after
 }
 
-/// What a constraint puts before what, whatever the actions are.
+/// The `(first, then)` resource pairs of a constraint, in start order.
 fn steps(order: &Order) -> Vec<(&str, &str)> {
     let mut pairs: Vec<(&str, &str)> = Vec::new();
     if let (Some(first), Some(then)) = (&order.first, &order.then) {
-        // The other way round when it is about stops: their counterpart orders the starts.
+        // A stop or demote order implies the reverse start order.
         match order.first_action.as_deref() {
             Some("stop" | "demote") => pairs.push((then, first)),
             _ => pairs.push((first, then)),

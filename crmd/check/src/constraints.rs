@@ -1,7 +1,6 @@
-//! Orders and colocations as the user wrote them, against the starts of a plan.
+//! Checks a transition's starts against order and colocation constraints.
 //!
-//! Only what is plain enough to be read without the planner's code is checked: no roles, no
-//! rules, no templates or tags. What is checked must hold for every plan.
+//! Only constraints that can be read without the scheduler's code are checked: no roles, rules, templates or tags.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +11,7 @@ use rota_transition::{Action, Graph, Task};
 
 use super::{Finding, active, ancestors, circles};
 
-/// What a name stands for.
+/// The primitives that a resource id refers to.
 pub(super) enum Thing<'c> {
     /// Primitives that exist once: a primitive, or the members of a group.
     Once(Vec<&'c Text>),
@@ -46,7 +45,7 @@ impl<'c> Thing<'c> {
         }
     }
 
-    /// Whether some instances are enough for whatever comes after.
+    /// Whether this is a clone with `clone-min`.
     fn enough(&self) -> bool {
         matches!(self, Self::Clone(clone, _)
             if clone.meta.iter().any(|set| set.get("clone-min").is_some()))
@@ -109,7 +108,7 @@ pub(super) fn orders(cib: &Cib, graph: &Graph, findings: &mut Vec<Finding>) {
     }
 }
 
-/// What comes before what by one constraint, within its sequential sets.
+/// The `(first, then)` pairs of a constraint and of its sequential sets.
 fn steps(order: &Order) -> Vec<(&Text, &Text)> {
     let mut pairs: Vec<(&Text, &Text)> = Vec::new();
     if let (Some(first), Some(then)) = (&order.first, &order.then) {
@@ -121,7 +120,7 @@ fn steps(order: &Order) -> Vec<(&Text, &Text)> {
     pairs
 }
 
-/// Whether a constraint is about starts, always and of all instances.
+/// Whether this is an unconditional, mandatory start order that needs all instances.
 fn counts(order: &Order) -> bool {
     let start = |action: &Option<Text>| action.as_deref().unwrap_or("start") == "start";
     let by_default = order.unknown_kind.is_none() && order.score.is_none();
@@ -161,8 +160,8 @@ fn one(graph: &Graph, first: &Thing<'_>, then: &Thing<'_>) -> bool {
     })
 }
 
-/// Whether a start is of an instance that will be complete: nothing waits for an instance of a
-/// group whose last member cannot run.
+/// Whether a start belongs to an instance that starts completely. Nothing waits for a cloned group whose last member
+/// cannot run.
 fn is_whole(thing: &Thing<'_>, start: &Action, starts: &[&Action]) -> bool {
     let (Thing::Clone(_, members), Task::Resource(op)) = (thing, &start.task) else { return true };
     let Some(last) = members.last() else { return true };
@@ -177,7 +176,7 @@ fn is_whole(thing: &Thing<'_>, start: &Action, starts: &[&Action]) -> bool {
     })
 }
 
-/// Where each primitive that exists once will be.
+/// The node of each uncloned primitive after the transition.
 struct Places<'c> {
     /// Active now and not stopped by the plan.
     stays: BTreeMap<&'c str, &'c str>,
@@ -217,7 +216,7 @@ fn final_places<'c>(cib: &'c Cib, graph: &'c Graph) -> Places<'c> {
     places
 }
 
-/// Starts next to what must be elsewhere, or away from what must be with it.
+/// Reports starts that violate a mandatory colocation or anti-colocation.
 pub(super) fn colocations(cib: &Cib, graph: &Graph, findings: &mut Vec<Finding>) {
     let places = final_places(cib, graph);
     for constraint in &cib.config.constraints {
@@ -235,7 +234,7 @@ pub(super) fn colocations(cib: &Cib, graph: &Graph, findings: &mut Vec<Finding>)
     }
 }
 
-/// What depends on what, by the constraint itself and within its sequential sets.
+/// The `(score, dependent, primary)` triples of a constraint and of its sequential sets.
 fn pairs(coloc: &Colocation) -> Vec<(Score, &Text, &Text)> {
     let mut found = Vec::new();
     let own = coloc.score.unwrap_or(Score::ZERO);
@@ -250,7 +249,7 @@ fn pairs(coloc: &Colocation) -> Vec<(Score, &Text, &Text)> {
             && set.sequential != Some(false)
             && score == Score::INFINITY;
         if listed {
-            // Each is with the one before it.
+            // Each member depends on the previous one.
             found.extend(set.resources.windows(2).map(|two| (score, &two[1], &two[0])));
         }
     }
@@ -294,8 +293,7 @@ fn pair(
     }
 }
 
-/// Whether the same two must be together by one constraint and apart by another: no place is
-/// right then.
+/// Whether another colocation between the two has the opposite score, so that no placement satisfies both.
 fn contradicted(cib: &Cib, score: Score, one: &Text, other: &Text) -> bool {
     let opposite = match score {
         Score::INFINITY => Score::NEG_INFINITY,

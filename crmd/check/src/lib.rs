@@ -1,7 +1,7 @@
-//! Checks a finished plan against the Cib without using the planner's code.
+//! Checks a transition against the CIB, independently of the scheduler's code.
 //!
-//! Dumb on purpose: it reads the history in its own simple way and knows only what must never
-//! happen. Used by tests, by the simulator, and before a graph is executed.
+//! It is deliberately simple: it has its own history reader and checks only what must never happen. It runs in tests,
+//! in the simulator, and before a graph is executed.
 
 mod circles;
 mod constraints;
@@ -15,14 +15,14 @@ use rota_cib::status::{NodeState, OperationRecord};
 use rota_cib::{Cib, Text};
 use rota_transition::{ActionId, FenceAction, Graph, ResourceOp, Task};
 
-/// Something that a plan must not do.
+/// A violation found in a transition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Finding {
     /// Ids are not dense, or an input does not exist.
     Malformed(ActionId),
-    /// Actions that wait for each other.
+    /// The graph has a cycle.
     Circle(ActionId),
-    /// An operation on a member that is not there.
+    /// An operation on an offline member.
     NotOnline {
         /// The operation.
         action: ActionId,
@@ -36,8 +36,7 @@ pub enum Finding {
         /// The node.
         node: Text,
     },
-    /// A start although the resource is (or may be) active elsewhere, with no stop there, no look that
-    /// finds nothing, and no fencing of that node before it.
+    /// A start of a resource that may be active on another node, without a preceding stop, probe or fencing there.
     MayBeActive {
         /// The start.
         action: ActionId,
@@ -46,8 +45,7 @@ pub enum Finding {
         /// Where it may be active.
         node: Text,
     },
-    /// A promotion while as many instances as may be are promoted elsewhere, and nothing that takes
-    /// one of them down comes before it.
+    /// A promotion that exceeds `promoted-max`, because no demote, stop, probe or fencing precedes it.
     MayBePromoted {
         /// The promotion.
         action: ActionId,
@@ -63,7 +61,7 @@ pub enum Finding {
         /// The node.
         node: Text,
     },
-    /// A start next to what it must never be with, or away from what it must be with.
+    /// A start that violates a mandatory colocation or anti-colocation.
     WrongCompany {
         /// The start.
         action: ActionId,
@@ -72,7 +70,7 @@ pub enum Finding {
         /// The node.
         node: Text,
     },
-    /// A mandatory order between two starts of this plan that the graph does not hold.
+    /// A mandatory order between two starts that is missing from the graph.
     OrderLost {
         /// The constraint.
         constraint: Text,
@@ -95,8 +93,8 @@ impl Finding {
         }
     }
 
-    /// Whether doing nothing at all is better than such a plan. An order or a place that is not
-    /// as wished is not worth a standstill; two masters are.
+    /// Whether the transition must not be executed. A violated constraint does not justify a standstill, but two
+    /// promoted instances do.
     pub const fn is_grave(&self) -> bool {
         match self {
             Self::Malformed(_)
@@ -148,8 +146,7 @@ impl fmt::Display for Finding {
     }
 }
 
-/// All that is wrong with a plan; empty when nothing is. `fences` says whether nodes are fenced at all
-/// (`rota_policy::fences`).
+/// Returns all violations in a transition. `fences` is whether fencing is enabled (`rota_policy::fences`).
 pub fn check(cib: &Cib, graph: &Graph, fences: bool) -> Vec<Finding> {
     let mut findings = shape(graph);
     if !findings.is_empty() {
@@ -163,7 +160,7 @@ pub fn check(cib: &Cib, graph: &Graph, fences: bool) -> Vec<Finding> {
     findings
 }
 
-/// Dense ids, existing inputs, no circles.
+/// Checks that ids are dense, inputs exist and there are no cycles.
 fn shape(graph: &Graph) -> Vec<Finding> {
     let count = graph.actions.len();
     let mut waits = vec![0usize; count];
@@ -196,7 +193,7 @@ fn shape(graph: &Graph) -> Vec<Finding> {
         .collect()
 }
 
-/// Whether the membership has a node; none for what is no full member.
+/// Whether a full member is online; `None` for other nodes.
 fn there(cib: &Cib, node: &str) -> Option<bool> {
     let state = cib.status.nodes.iter().find(|s| s.uname == node)?;
     let remote = state.other.iter().any(|(name, value)| name == "remote_node" && value == "true");
@@ -210,7 +207,7 @@ fn there(cib: &Cib, node: &str) -> Option<bool> {
         return None;
     }
     let ccm = state.in_ccm.as_deref()?;
-    // Each is a word or the time since when it is so.
+    // Each attribute is a keyword or a timestamp.
     let says = |value: &str, word: &str| {
         let value = value.to_lowercase();
         let digits = value.split(|c: char| !c.is_ascii_digit()).next().unwrap_or_default();
@@ -218,7 +215,7 @@ fn there(cib: &Cib, node: &str) -> Option<bool> {
             || matches!(value.as_str(), "true" | "yes" | "on" | "y")
             || digits.bytes().any(|digit| digit != b'0')
     };
-    // Who says goodbye is there as long as its controller is, whatever the membership says.
+    // A node that is shutting down is online as long as its controller is, regardless of the membership.
     let leaves = state.attributes.iter().filter_map(|set| set.get("shutdown")).any(|v| {
         let v = v.trim_start();
         let digits = v.strip_prefix(['+', '-']).unwrap_or(v);
@@ -228,7 +225,7 @@ fn there(cib: &Cib, node: &str) -> Option<bool> {
     Some(member && says(state.crmd.as_deref().unwrap_or("offline"), "online"))
 }
 
-/// Whether an attribute of a node, permanent or transient, keeps everything off it.
+/// Whether a permanent or transient attribute puts the node in standby.
 fn standby(cib: &Cib, node: &str) -> bool {
     let says = |set: &rota_cib::nvset::NvSet| {
         set.get("standby")
@@ -267,14 +264,14 @@ fn places(cib: &Cib, graph: &Graph, findings: &mut Vec<Finding>) {
 
 /// Whether the records of one resource on one node say that it is active there.
 fn active(operations: &[OperationRecord]) -> bool {
-    // A start that has not ended may have done its work; a probe says nothing before it has.
+    // A pending start may have taken effect. A pending probe shows nothing.
     let starting = |o: &OperationRecord| o.op_status == -1 && o.operation == "start";
     let mut records: Vec<&OperationRecord> = operations
         .iter()
         .filter(|o| o.interval_ms == 0 && o.op_status != 1)
         .filter(|o| starting(o) || (o.call_id >= 0 && o.op_status != -1))
         .collect();
-    // What is under way has no number, or the one under which it began.
+    // A pending record without a call id sorts last.
     records.sort_by_key(|o| if o.call_id < 0 { i64::MAX } else { o.call_id });
     records.iter().rev().find_map(|o| match (o.operation.as_str(), o.rc) {
         ("start", _) if starting(o) => Some(true),
@@ -285,8 +282,8 @@ fn active(operations: &[OperationRecord]) -> bool {
     }) == Some(true)
 }
 
-/// Primitives outside of clones and bundles: there must never be two of them. A fence device may
-/// be in use on several nodes: to start one is only to try it.
+/// The primitives outside clones and bundles, which must never be active twice. Fence devices are exempt, because
+/// starting one only tests it.
 fn unique(cib: &Cib) -> BTreeSet<&str> {
     let mut names = BTreeSet::new();
     let is_service = |primitive: &Primitive| primitive.class != Some(AgentClass::Stonith);
@@ -340,7 +337,7 @@ fn recoveries(cib: &Cib, graph: &Graph, fences: bool, findings: &mut Vec<Finding
                         _ => false,
                     }
             });
-            // Without fencing a node that is gone is taken at its word.
+            // With fencing disabled, an offline node is assumed to run nothing.
             let unfenced = !fences && there(cib, &state.uname) == Some(false);
             let left = unfenced || state.expected.as_deref() == Some("down");
             if !safe && !left {
@@ -354,12 +351,12 @@ fn recoveries(cib: &Cib, graph: &Graph, fences: bool, findings: &mut Vec<Finding
     }
 }
 
-/// A look that expects nothing there: if it finds something, no more of the plan begins.
+/// Whether this is a probe that expects the resource to be stopped. Any other result aborts the transition.
 fn finds_nothing(op: &ResourceOp) -> bool {
     op.is_probe && op.expected_rc == 7
 }
 
-/// All actions that are complete when an action begins.
+/// Marks the transitive inputs of an action.
 fn ancestors(graph: &Graph, of: ActionId) -> Vec<bool> {
     let mut seen = vec![false; graph.actions.len()];
     let mut todo = vec![of];

@@ -1,4 +1,4 @@
-//! Never more promoted instances than there may be.
+//! Checks that a transition respects `promoted-max`.
 
 use rota_cib::resource::{CloneChild, Resource};
 use rota_cib::status::{NodeState, OperationRecord};
@@ -14,13 +14,13 @@ fn is_promoted(operations: &[OperationRecord]) -> bool {
     let last = ended.filter(|o| o.operation != "notify").max_by_key(|o| o.call_id);
     last.is_some_and(|o| match (o.operation.as_str(), o.rc, o.op_status) {
         ("promote", 0, 0) | ("monitor", 8 | 191, 0) => true,
-        // It may be what it was.
+        // After a failed demote, the instance may still be promoted.
         ("demote", rc, status) => o.has_failed() && (rc, status) != (7, 0),
         _ => false,
     })
 }
 
-/// Primitives of which instances can be promoted, and how many of each may be.
+/// The cloned primitives, each with its `promoted-max`.
 fn promotables(cib: &Cib) -> Vec<(&str, usize)> {
     let mut all = Vec::new();
     for resource in &cib.config.resources {
@@ -40,7 +40,7 @@ fn promotables(cib: &Cib) -> Vec<(&str, usize)> {
     all
 }
 
-/// Each promotion comes after whatever makes room for it.
+/// Reports promotions that are not ordered after the actions that free a slot for them.
 pub(super) fn promotions(cib: &Cib, graph: &Graph, fences: bool, findings: &mut Vec<Finding>) {
     let promotables = promotables(cib);
     for action in &graph.actions {
