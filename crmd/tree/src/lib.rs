@@ -1,6 +1,6 @@
-//! Documents as they stand: elements, attributes, and XPath to find them (pure).
+//! Untyped XML trees and XPath (pure).
 //!
-//! For what is about the document itself: the tools whose job is XML, and access rules.
+//! Used where the document structure matters: the XML-based tools and ACLs.
 
 mod tree;
 mod xpath;

@@ -1,7 +1,6 @@
-//! Elements and attributes as they stand in a document, for the one tool whose job is XML.
+//! An untyped tree of XML elements and attributes.
 //!
-//! Nothing is decided here; what becomes of an edited tree is read as a Cib before anybody
-//! believes it.
+//! Nothing is validated here. An edited tree is parsed as a CIB before it is used.
 
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
@@ -18,15 +17,15 @@ pub struct Element {
     pub attributes: Vec<(String, String)>,
     /// The elements inside, in order.
     pub children: Vec<Element>,
-    /// The text inside, of elements that are written; what is read has none that matters.
+    /// The text content, for output only. The parser discards text.
     pub text: String,
 }
 
 impl Element {
-    /// Reads a document or a piece of one.
+    /// Parses a document or fragment.
     ///
     /// # Errors
-    /// In words, if it is no XML, has no root or several, or is too deep.
+    /// A message, if the text is not XML, does not have exactly one root, or is nested too deeply.
     pub fn parse(text: &str) -> Result<Self, String> {
         let mut reader = Reader::from_str(text);
         let mut open: Vec<Self> = Vec::new();
@@ -91,7 +90,7 @@ impl Element {
         }
     }
 
-    /// Whether this is the same thing as another: the name and, if the other has one, the id.
+    /// Whether the names match, and the ids too if `other` has one.
     pub fn is_same_as(&self, other: &Self) -> bool {
         self.name == other.name && (other.get("id").is_none() || other.get("id") == self.get("id"))
     }
@@ -101,12 +100,12 @@ impl Element {
         path.iter().try_fold(self, |element, at| element.children.get(*at))
     }
 
-    /// The element at a path of positions, to be changed.
+    /// Mutable version of [`Self::at`].
     pub fn at_mut(&mut self, path: &[usize]) -> Option<&mut Self> {
         path.iter().try_fold(self, |element, at| element.children.get_mut(*at))
     }
 
-    /// The first element that `is_it` takes, in document order, as a path of positions.
+    /// The path of the first element in document order that satisfies `is_it`.
     pub fn find(&self, is_it: &dyn Fn(&Self) -> bool) -> Option<Vec<usize>> {
         if is_it(self) {
             return Some(Vec::new());
@@ -119,7 +118,7 @@ impl Element {
         })
     }
 
-    /// As text, a line per element, indented by two blanks a level.
+    /// Serializes the element, one per line, indented by two spaces per level.
     pub fn write(&self, out: &mut String, depth: usize) {
         let indent = "  ".repeat(depth);
         out.push_str(&indent);
@@ -150,7 +149,7 @@ impl Element {
         out.push_str(">\n");
     }
 
-    /// As text, from the left margin.
+    /// Serializes the element without initial indentation.
     pub fn text(&self) -> String {
         let mut out = String::new();
         self.write(&mut out, 0);
@@ -164,7 +163,7 @@ pub fn element(name: &str, attributes: &[(&str, &str)]) -> Element {
     Element { name: name.to_owned(), attributes: pairs.collect(), ..Element::default() }
 }
 
-/// Adds a value so that it can stand in an attribute.
+/// Appends a value, escaped for use in an attribute.
 pub fn escape(out: &mut String, value: &str) {
     for c in value.chars() {
         match c {
@@ -189,13 +188,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_read_is_written_again() {
+    fn parsed_xml_round_trips() {
         let text = "<a x=\"1 &lt; 2 &amp; &quot;\">\n  <b id=\"i\"/>\n</a>\n";
         assert_eq!(Element::parse(text).unwrap().text(), text);
     }
 
     #[test]
-    fn foreign_input_is_refused_not_believed() {
+    fn malformed_or_deeply_nested_xml_is_refused() {
         for text in ["", "<a", "<a><b></a>", "<a/><b/>", "<!DOCTYPE a []><a/>", "<a x=1/>"] {
             assert!(Element::parse(text).is_err(), "{text}");
         }

@@ -5,18 +5,18 @@ use crate::tree::Element;
 /// A node: the document, an element, or an attribute of one. Their order is that of the document.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Node {
-    /// The place among all elements; 0 is the document.
+    /// The element's index in document order; 0 is the document.
     at: usize,
     /// Which attribute it is, counted from 1; 0 for the element itself.
     attribute: usize,
 }
 
-/// What stands at a place.
+/// An element in the flattened document.
 struct Entry<'d> {
     /// None for the document.
     element: Option<&'d Element>,
     parent: usize,
-    /// The first place behind everything inside.
+    /// The index after the last descendant.
     end: usize,
     /// The position among the children of the parent.
     position: usize,
@@ -29,7 +29,7 @@ impl<'d> Document<'d> {
     /// The root, above the outermost element.
     pub const ROOT: Node = Node { at: 0, attribute: 0 };
 
-    /// Lists a document.
+    /// Flattens a tree into document order.
     pub fn new(root: &'d Element) -> Self {
         let mut document = Self(vec![Entry { element: None, parent: 0, end: 0, position: 0 }]);
         document.add(root, 0, 0);
@@ -86,7 +86,7 @@ impl<'d> Document<'d> {
         (1..=count).map(|attribute| Node { attribute, ..node }).collect()
     }
 
-    /// What a node stands in: the element of an attribute, the parent of an element.
+    /// The parent of an element, or the element of an attribute.
     pub fn parent(&self, node: Node) -> Option<Node> {
         if Self::is_attribute(node) {
             return Some(Node { attribute: 0, ..node });
@@ -127,8 +127,7 @@ impl<'d> Document<'d> {
         if Self::is_attribute(node) { (0, 0) } else { (node.at + 1, self.0[node.at].end) }
     }
 
-    /// Where an element, or that of an attribute, stands: its positions from the outermost element
-    /// on. None for the document.
+    /// The child positions from the root element to this element or attribute's element. `None` for the document.
     pub fn path(&self, node: Node) -> Option<Vec<usize>> {
         let mut path = Vec::new();
         let mut at = node.at;

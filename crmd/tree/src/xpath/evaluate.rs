@@ -1,4 +1,4 @@
-//! What an expression gives for a document.
+//! Evaluates XPath expressions.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::document::{Document, Node};
 use super::syntax::{Axis, Expression, Function, Operator, Start, Step};
 
-/// What an expression gives.
+/// The result of an expression.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Value {
     /// Nodes, in document order.
@@ -15,7 +15,7 @@ pub enum Value {
     Text(String),
     /// A number.
     Number(f64),
-    /// Yes or no.
+    /// A boolean.
     Truth(bool),
 }
 
@@ -27,7 +27,7 @@ pub struct Budget {
 }
 
 impl Budget {
-    /// A budget of so many steps.
+    /// Creates a budget of `steps`.
     pub fn new(steps: usize) -> Self {
         Self { left: Cell::new(steps), absolute: RefCell::default() }
     }
@@ -39,18 +39,18 @@ impl Budget {
     }
 }
 
-/// The node that is looked at.
+/// The XPath evaluation context.
 #[derive(Clone, Copy)]
 pub struct Context<'c, 'd> {
-    /// Where it stands.
+    /// The document.
     pub document: &'c Document<'d>,
     /// The work that is left.
     pub budget: &'c Budget,
-    /// The node.
+    /// The context node.
     pub node: Node,
-    /// Its place among those that are looked at, from 1.
+    /// The context position, counted from 1.
     pub position: usize,
-    /// How many these are.
+    /// The context size.
     pub last: usize,
 }
 
@@ -94,7 +94,7 @@ impl Value {
 }
 
 impl Context<'_, '_> {
-    /// Works an expression out.
+    /// Evaluates an expression.
     pub fn value(&self, expression: &Expression) -> Value {
         if !self.budget.spend(1) {
             return Value::Truth(false);
@@ -169,7 +169,7 @@ impl Context<'_, '_> {
         step.name.as_ref().is_none_or(|name| own == name || (name == "*" && !own.is_empty()))
     }
 
-    /// The nodes that pass all tests, each of which counts those that the one before has left.
+    /// Filters nodes by each predicate in turn. Positions refer to the result of the previous one.
     fn kept(&self, mut nodes: Vec<Node>, tests: &[Expression]) -> Vec<Node> {
         for test in tests {
             let last = nodes.len();
@@ -214,7 +214,7 @@ impl Context<'_, '_> {
         }
     }
 
-    /// Nodes are compared one by one: it is enough if one fits (XPath 1.0, chapter 3.4).
+    /// A comparison with a node set is true if it holds for any node (XPath 1.0, section 3.4).
     fn compare(&self, operator: Operator, left: &Value, right: &Value) -> bool {
         let each = |nodes: &[Node]| -> Vec<Value> {
             if !self.budget.spend(nodes.len()) {
@@ -254,7 +254,7 @@ impl Context<'_, '_> {
         }
     }
 
-    /// Functions of nodes and truths; the others are about text and numbers.
+    /// Evaluates a function call. String functions are in [`of_text`].
     fn call(&self, function: Function, given: &[Expression]) -> Value {
         match (function, given) {
             (Function::Last, _) => number(self.last),
@@ -275,7 +275,7 @@ impl Context<'_, '_> {
             }
             (Function::Floor, [one]) => Value::Number(self.number(one).floor()),
             (Function::Ceiling, [one]) => Value::Number(self.number(one).ceil()),
-            // Halves go up, also below zero.
+            // Halves round towards positive infinity.
             (Function::Round, [one]) => Value::Number((self.number(one) + 0.5).floor()),
             (Function::Number, [one]) => Value::Number(self.number(one)),
             (function, given) => {
@@ -327,7 +327,7 @@ fn of_text(function: Function, given: &[String]) -> Value {
     }
 }
 
-/// The nodes in a direction, the nearest first.
+/// The nodes on an axis, the nearest first.
 fn along(document: &Document<'_>, node: Node, axis: Axis) -> Vec<Node> {
     let ancestors = || std::iter::successors(document.parent(node), |up| document.parent(*up));
     let siblings = || document.parent(node).map(|up| document.children(up)).unwrap_or_default();

@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn what_agents_ask_for_is_found() {
+    fn queries_used_by_agents_select_the_right_elements() {
         assert_eq!(ids("//node_state//nvpair[@name='rmq']"), ["a", "b"]);
         assert_eq!(ids("//node_state[@crmd='online']//nvpair[@name=\"rmq\"]"), ["a"]);
         assert_eq!(ids("/cib/status/node_state[2]"), ["2"]);
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn all_axes_are_walked_and_positions_count_along_them() {
+    fn all_axes_work_with_positional_predicates() {
         assert_eq!(ids("//status/descendant::nvpair[@id='b']"), ["b"]);
         assert_eq!(ids("//status/descendant::nvpair[1]"), ["a"]);
         assert_eq!(ids("//status//nvpair[1]"), ["a", "b"]);
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn functions_and_numbers_are_worked_out() {
+    fn functions_and_arithmetic_are_evaluated() {
         assert_eq!(ids("//node_state[count(t/nvpair) = 0]"), ["10"]);
         assert_eq!(ids("//node_state[@id > 1 + 2 * 3 and @id <= 20 div 2]"), ["10"]);
         assert_eq!(ids("//*[name() = 'node_state'][position() mod 2 = 1]"), ["1", "10"]);

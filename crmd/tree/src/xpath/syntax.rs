@@ -10,13 +10,13 @@ pub enum Expression {
     Text(String),
     /// A number.
     Number(f64),
-    /// A function and what it is given.
+    /// A function call with its arguments.
     Call(Function, Vec<Expression>),
     /// Two expressions with an operator between them.
     Pair(Operator, Box<(Expression, Expression)>),
     /// The negative of a number.
     Negative(Box<Expression>),
-    /// Steps from somewhere.
+    /// A location path.
     Path(Start, Vec<Step>),
 }
 
@@ -25,24 +25,24 @@ pub enum Expression {
 pub enum Start {
     /// At the document.
     Root,
-    /// At the node that is looked at.
+    /// At the context node.
     Here,
-    /// At the nodes that an expression gives and that pass its tests.
+    /// At the result of an expression, filtered by predicates.
     From(Box<Expression>, Vec<Expression>),
 }
 
 /// A step of a path.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Step {
-    /// The direction.
+    /// The axis.
     pub axis: Axis,
-    /// The name wanted, or `*` for all that have one; any node, if none.
+    /// The name test. `*` matches any named node, and `None` any node.
     pub name: Option<String>,
-    /// What must hold, one after the other.
+    /// The predicates, in order.
     pub tests: Vec<Expression>,
 }
 
-/// Declares an enum whose members are written as certain words.
+/// Declares an enum with a keyword for each variant.
 macro_rules! words {
     ($(#[$meta:meta])* $name:ident { $($member:ident = $word:literal),+ $(,)? }) => {
         $(#[$meta])*
@@ -134,7 +134,7 @@ impl Function {
 }
 
 words! {
-    /// What stands between two expressions.
+    /// A binary operator.
     Operator {
         Or = "or",
         And = "and",
@@ -153,11 +153,11 @@ words! {
     }
 }
 
-/// Operators from the loosest to the tightest; a longer sign stands before its beginning.
+/// Operators by increasing precedence. A longer token precedes its prefix.
 const LEVELS: &[&[&str]] =
     &[&["or"], &["and"], &["!=", "="], &["<=", ">=", "<", ">"], &["+", "-"], &["*", "div", "mod"]];
 
-/// Expressions are nested no deeper.
+/// The maximum nesting depth.
 pub const DEPTH_MAX: usize = 32;
 
 /// A chain of operators is evaluated recursively, so this bounds the stack.
@@ -189,7 +189,7 @@ impl Scan<'_> {
         self.rest = self.rest.trim_start();
     }
 
-    /// Takes a sign, or a word that does not run on.
+    /// Consumes a symbol or a whole keyword.
     fn take(&mut self, what: &str) -> bool {
         self.blanks();
         let Some(rest) = self.rest.strip_prefix(what) else { return false };
@@ -295,7 +295,7 @@ impl Scan<'_> {
         }
     }
 
-    /// What is no step: text, a number, a function, something in brackets.
+    /// Parses a primary expression: a literal, number, function call or parenthesized expression.
     fn primary(&mut self) -> Option<Expression> {
         self.blanks();
         let first = self.rest.chars().next()?;
@@ -362,7 +362,7 @@ impl Scan<'_> {
             Some(_) | None => self.rest = before,
         }
         let name = if self.take("*") { "*".to_owned() } else { self.name()? };
-        // The only kind of node that a CIB has.
+        // `node()` is the only node type test that a CIB needs.
         let is_kind = name == "node" && self.take("(");
         if is_kind {
             self.take(")").then_some(())?;
