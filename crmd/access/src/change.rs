@@ -1,4 +1,4 @@
-//! Whether somebody may make one document of another.
+//! Checks a change to a document against ACLs.
 
 use std::fmt;
 
@@ -6,7 +6,7 @@ use rota_tree::Element;
 
 use crate::marks::{Marks, Permission};
 
-/// What somebody may not touch.
+/// An element that the user may not change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Forbidden {
     /// The name of the element.
@@ -31,10 +31,10 @@ impl Forbidden {
     }
 }
 
-/// A document with what is said of it.
+/// A document with its permissions.
 type Marked<'d> = (&'d Element, &'d Marks);
 
-/// An element of a document: where it stands, and what may be done around it.
+/// An element's path and its inherited permission.
 #[derive(Clone)]
 struct Spot {
     path: Vec<usize>,
@@ -66,7 +66,7 @@ fn compare(
     let old_here = old_marks.at(&old_spot.path, old_spot.around);
     let new_here = new_marks.at(&new_spot.path, new_spot.around);
     let may_write = old_here == Permission::Write && new_here == Permission::Write;
-    // The versions of the document change with everything in it.
+    // The root's version attributes change with every edit.
     let is_document = new_spot.path.is_empty();
     if old.attributes != new.attributes && !is_document && !may_write {
         return Err(Forbidden::of(new));
@@ -77,7 +77,7 @@ fn compare(
             of.children.iter().filter(|one| other.children.iter().any(|o| is_same(one, o)));
         common.map(|one| (one.name.clone(), one.get("id").map(str::to_owned))).collect()
     };
-    // Of resources and constraints the order decides ties.
+    // Reordering is a change: the order of resources and constraints breaks ties.
     if !may_write && order(old, new) != order(new, old) {
         return Err(Forbidden::of(new));
     }
@@ -99,8 +99,8 @@ fn compare(
     Ok(())
 }
 
-/// Whether an element may be made or removed with all inside. What merely holds others, with nothing
-/// but an id of its own, may be made around what may be made.
+/// Checks that an element and its descendants may be created or deleted. A container with only an id needs no
+/// permission of its own.
 fn whole(element: &Element, marks: &Marks, spot: &Spot) -> Result<(), Forbidden> {
     let here = marks.at(&spot.path, spot.around);
     let is_scaffold =

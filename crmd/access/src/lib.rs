@@ -1,9 +1,9 @@
-//! Access rules ("Pacemaker Explained", chapter "Access Control Lists"): what somebody may see of the
-//! CIB, and what they may change in it (pure).
+//! Access control lists ("Pacemaker Explained", "Access Control Lists"): which parts of the CIB a user may read and
+//! change (pure).
 //!
-//! [`Rights::of`] gathers what the roles of a user and their groups say; [`Rights::visible`] leaves out
-//! what they must not see, [`Rights::check`] says what they must not change. Nothing is allowed that no
-//! rule allows. Root and `hacluster` have no [`Rights`], for they need none.
+//! [`Rights::of`] collects the permissions of a user and their groups. [`Rights::visible`] filters a document, and
+//! [`Rights::check`] verifies a change. Access is denied by default. Root and `hacluster` are unrestricted and have no
+//! [`Rights`].
 
 mod change;
 mod marks;
@@ -21,10 +21,10 @@ pub use whole::keep_hidden_members;
 /// The gRPC metadata key by which root names the user whose ACLs are to apply (`CIB_user`).
 pub const ACTING_USER_KEY: &str = "rota-user-bin";
 
-/// Users whom no rule binds.
+/// Users to whom ACLs do not apply.
 pub const UNRESTRICTED_USERS: [&str; 2] = ["root", "hacluster"];
 
-/// What the roles of somebody say.
+/// The permissions from all of a user's roles.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Rights(Vec<Rule>);
 
@@ -34,7 +34,7 @@ struct Rule {
     target: Target,
 }
 
-/// Which elements a rule is about; all inside belong to them.
+/// The elements that a rule applies to, including their descendants.
 #[derive(Clone, Debug, PartialEq)]
 enum Target {
     XPath(XPath),
@@ -47,8 +47,8 @@ enum Target {
 }
 
 impl Rights {
-    /// The rights of a user with these groups; none if no rule binds them: rules are not enforced, or
-    /// they are root or `hacluster`.
+    /// The rights of a user with these groups. `None` means unrestricted: ACLs are disabled, or the user is root or
+    /// `hacluster`.
     pub fn of(config: &Config, user: &str, groups: &[String]) -> Option<Self> {
         if UNRESTRICTED_USERS.contains(&user) || !are_enforced(config) {
             return None;
@@ -63,36 +63,35 @@ impl Rights {
         Some(Self(roles.flat_map(|role| &role.permissions).filter_map(|p| Rule::read(p)).collect()))
     }
 
-    /// What they may see of a document; none if that is nothing. Of an element that is hidden, with
-    /// something inside that is not, its name and id remain, where these make an element.
+    /// The readable part of a document, if any. A hidden element with readable descendants keeps its name and id,
+    /// provided that it is still valid.
     pub fn visible(&self, document: &Element) -> Option<Element> {
         let mut seen = Marks::of(self, document).visible(document)?;
         whole::leave_out_shells(&mut seen);
         Some(seen)
     }
 
-    /// Whether they may see all of a document.
+    /// Whether the user may read the whole document.
     pub fn see_all(&self, document: &Element) -> bool {
         Marks::of(self, document).all(|permission| permission != Permission::Deny)
     }
 
-    /// Whether they may change all of a document: whoever may is an administrator.
+    /// Whether the user may change the whole document, which makes them an administrator.
     pub fn change_all(&self, document: &Element) -> bool {
         Marks::of(self, document).all(|permission| permission == Permission::Write)
     }
 
-    /// Whether they may make the one document of the other.
+    /// Checks that the user may change `before` into `after`.
     ///
     /// # Errors
-    /// [`Forbidden`], with the first element that they may not touch.
+    /// [`Forbidden`], with the first element that they may not change.
     pub fn check(&self, before: &Element, after: &Element) -> Result<(), Forbidden> {
         change::check((before, &Marks::of(self, before)), (after, &Marks::of(self, after)))
     }
 }
 
 impl Rule {
-    /// A permission as it stands in the configuration. One that cannot be understood denies all: what
-    /// was meant to be hidden must not be seen because of a typing error.
+    /// Parses an `acl_permission`. A deny with an invalid target denies everything, so that a typo exposes nothing.
     fn read(pairs: &[(rota_cib::Text, rota_cib::Text)]) -> Option<Self> {
         let get = |name: &str| {
             pairs.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())

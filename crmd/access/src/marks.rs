@@ -1,4 +1,4 @@
-//! What rules say of each element of a document.
+//! Computes the permission of each element in a document.
 
 use std::collections::BTreeMap;
 
@@ -6,23 +6,22 @@ use rota_tree::Element;
 
 use super::{Rights, Target};
 
-/// What somebody may do with an element. The later ones go before the earlier ones.
+/// The access to an element. Later variants take precedence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Permission {
-    /// See it.
+    /// Read only.
     Read,
-    /// See and change it.
+    /// Read and write.
     Write,
-    /// Neither.
+    /// No access.
     Deny,
 }
 
-/// What is said of elements, by their positions from the outermost one on. What is not named is as the
-/// nearest element around it that is; deeper matches go before others.
+/// Explicit permissions by element path. Other elements inherit from their nearest marked ancestor.
 pub struct Marks(BTreeMap<Vec<usize>, Permission>);
 
 impl Marks {
-    /// What the rules say of a document.
+    /// Applies a user's rules to a document.
     pub fn of(rights: &Rights, document: &Element) -> Self {
         let mut marks: BTreeMap<Vec<usize>, Permission> = BTreeMap::new();
         for rule in &rights.0 {
@@ -47,18 +46,18 @@ impl Marks {
         Self(marks)
     }
 
-    /// What may be done with an element inside one of which `around` is known.
+    /// The permission at `path`, given the parent's permission `around`.
     pub fn at(&self, path: &[usize], around: Permission) -> Permission {
         self.0.get(path).copied().unwrap_or(around)
     }
 
     /// Whether this holds for every element.
     pub fn all(&self, holds: impl Fn(Permission) -> bool) -> bool {
-        // What is said of none is denied, and all else is what some mark says.
+        // An unmarked root is denied. Otherwise every element has the permission of some mark.
         self.0.contains_key(&Vec::new()) && self.0.values().all(|permission| holds(*permission))
     }
 
-    /// What may be seen of a document.
+    /// The readable part of a document.
     pub fn visible(&self, document: &Element) -> Option<Element> {
         self.part(document, &mut Vec::new(), Permission::Deny)
     }
@@ -91,7 +90,7 @@ impl Marks {
     }
 }
 
-/// The paths of all elements that `is_it` takes.
+/// The paths of all elements that satisfy `is_it`.
 fn all(document: &Element, is_it: &dyn Fn(&Element) -> bool) -> Vec<Vec<usize>> {
     fn walk(
         element: &Element,

@@ -1,5 +1,5 @@
-//! Passwords of fence devices are for root. Others who administer the cluster see a veil in their
-//! place, and may hand the configuration back with it: what is behind stays.
+//! Redacts fence device passwords for users other than root. If they submit a configuration with the placeholder, the
+//! stored password is kept.
 
 use rota_cib::change::{Change, Edit, Item, apply};
 use rota_cib::index::Index;
@@ -9,7 +9,7 @@ use rota_cib::secret::{VEIL, is_secret};
 use rota_cib::{Cib, Config, Text};
 use rota_ids::WallTime;
 
-/// A password that nobody knows any more.
+/// A placeholder with no stored password to restore.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unknown {
     /// The fence device.
@@ -31,8 +31,8 @@ impl std::fmt::Display for Unknown {
 
 impl std::error::Error for Unknown {}
 
-/// A password that a fence device takes from a place where no veil is: by `id-ref`, from its group or clone, or
-/// from an operation.
+/// A password that a fence device takes from an unredacted place: through an `id-ref`, from its group or clone, or from
+/// an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exposed {
     /// The fence device.
@@ -53,8 +53,8 @@ impl std::fmt::Display for Exposed {
     }
 }
 
-/// The passwords that no veil would hide. Veiling them where they stand is no way out: agents there read them, and
-/// whoever may lift a veil could have any value handed to him as a password.
+/// The passwords that redaction would miss. They cannot be redacted at their source: other agents read them there, and
+/// restoring placeholders there would let a user obtain any value.
 pub fn exposed(config: &Config) -> Vec<Exposed> {
     if sets_of_devices(config).iter().all(|(_, sets)| sets.is_empty()) {
         return Vec::new();
@@ -76,9 +76,9 @@ pub fn exposed(config: &Config) -> Vec<Exposed> {
     found
 }
 
-/// The first password that a change would expose. Those that are exposed already keep nobody from other changes.
+/// The first password that a change would newly expose. Existing exposures do not block other changes.
 pub fn exposed_by(change: &mut Change, present: &Cib) -> Option<Exposed> {
-    // Most changes are not about devices, most devices have all of their own, and nothing need be tried.
+    // Fast path: the change touches no device, and no device has indirect parameters.
     let are_plain = sets_of_devices(&present.config).iter().all(|(_, sets)| sets.is_empty());
     if are_plain && devices(of_change(change)).is_empty() {
         return None;
@@ -88,7 +88,7 @@ pub fn exposed_by(change: &mut Change, present: &Cib) -> Option<Exposed> {
     exposed(&after.config).into_iter().find(|one| !before.contains(one))
 }
 
-/// Each fence device, with those of its parameters that may stand outside of its veil.
+/// Each fence device with the parameter sets that redaction may not cover.
 fn sets_of_devices(config: &Config) -> Vec<(&Primitive, Vec<&NvSet>)> {
     let is_of_service = |one: &Primitive| {
         config
@@ -117,28 +117,28 @@ fn sets_around<'c>(device: &'c Primitive, top: Option<&'c Resource>) -> Vec<&'c 
     sets
 }
 
-/// Veils the passwords of a configuration.
+/// Redacts the fence device passwords in a configuration.
 pub fn hide(config: &mut Config) {
     devices(of_config(config)).into_iter().for_each(hide_those_of);
 }
 
-/// The same in edits.
+/// Redacts the fence device passwords in edits.
 pub fn hide_in_edits(edits: &mut [Edit]) {
     edits.iter_mut().map(of_edit).flat_map(devices).for_each(hide_those_of);
 }
 
-/// Puts the passwords that the configuration has behind the veils of a change.
+/// Replaces the placeholders in a change with the stored passwords.
 ///
 /// # Errors
-/// When it has none: a veil is no password.
+/// If a placeholder has no stored password.
 pub fn lift(change: &mut Change, present: &Config) -> Result<(), Unknown> {
     for device in of_change(change) {
-        // What is no device any more has no veil: all would read the password.
+        // Do not restore into a resource that is no longer a device, where everyone could read the password.
         let (id, is_veiled) = (device.id.clone(), is_device(device));
         let known = present.all_primitives().find(|known| known.id == id);
         let sets = known.map_or(&[][..], |known| &known.parameters);
         for (set, name, value) in secrets(device).filter(|(.., value)| *value == VEIL) {
-            // Sets with rules may have different ones; a set that was renamed has that of any.
+            // Prefer the same set, since sets with rules may differ. Fall back to any set in case it was renamed.
             let same = sets.iter().find(|known| known.id == set).and_then(|known| known.get(&name));
             let known = same.or_else(|| sets.iter().find_map(|known| known.get(&name)));
             let known = known.filter(|known| is_veiled || *known == VEIL);
@@ -173,7 +173,7 @@ fn of_config(config: &mut Config) -> Vec<&mut Primitive> {
     config.templates.iter_mut().chain(resources).collect()
 }
 
-/// Without a class of its own it may be one by its template.
+/// Whether a primitive may be a fence device. Without a class, it may be one through its template.
 const fn is_device(primitive: &Primitive) -> bool {
     matches!(primitive.class, None | Some(AgentClass::Stonith))
 }
@@ -187,7 +187,7 @@ fn hide_those_of(device: &mut Primitive) {
     secrets(device).for_each(|(.., value)| *value = VEIL.into());
 }
 
-/// What is nobody's business: the set that it is in, its name, its value.
+/// The set id, name and value of each secret parameter.
 fn secrets(device: &mut Primitive) -> impl Iterator<Item = (Option<Text>, Text, &mut Text)> {
     device.parameters.iter_mut().flat_map(|set| {
         let id = set.id.clone();

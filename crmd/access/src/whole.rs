@@ -1,5 +1,4 @@
-//! What is left of a document when parts are hidden is a document still, and what somebody makes of it does
-//! not lose the parts that they never saw.
+//! Keeps a filtered document valid, and keeps edits of it from deleting the hidden parts.
 
 use std::collections::BTreeSet;
 
@@ -8,8 +7,7 @@ use rota_cib::change::{Change, Edit, Item};
 use rota_cib::resource::{CloneChild, Group, Resource};
 use rota_tree::Element;
 
-/// Leaves out what is nothing without its hidden parts: a clone of a hidden service, a hidden service of which
-/// one option may be read.
+/// Removes elements that are invalid without their hidden parts, such as a clone of a hidden primitive.
 pub fn leave_out_shells(element: &mut Element) {
     element.children.iter_mut().for_each(leave_out_shells);
     element.children.retain(|child| !is_shell(child));
@@ -27,13 +25,13 @@ fn is_shell(element: &Element) -> bool {
     }
 }
 
-/// Puts members back into the groups of a change that whoever made it has not `seen`: a group travels whole.
+/// Restores the hidden members of the groups in a change, because an edit replaces a whole group.
 pub fn keep_hidden_members(change: &mut Change, present: &Config, seen: &Config) {
     let Change::Configure(asked) = change else { return };
     let seen: BTreeSet<&str> = seen.all_primitives().map(|one| one.id.as_str()).collect();
     for group in asked.edits.iter_mut().filter_map(group_of) {
         let known = present.resource_holding(&group.id).and_then(Resource::group);
-        // Each comes behind the one that it was behind.
+        // Insert each hidden member after its former predecessor.
         let mut at = 0;
         for member in known.iter().flat_map(|known| &known.members) {
             match group.members.iter().position(|one| one.id == member.id) {

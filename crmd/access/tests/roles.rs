@@ -48,9 +48,9 @@ fn tree(text: &str) -> Element {
 
 const USERS: [&str; 7] = ["bob", "carol", "dave", "erin", "frank", "wilma", "nobody"];
 
-/// What is tried, as a replacement in the document, and who may.
+/// Each case is a text replacement in the document, with the users who may make it.
 #[test]
-fn every_role_may_do_what_it_says_and_nothing_else() {
+fn each_role_permits_exactly_its_changes() {
     let location =
         r#"<constraints><rsc_location id="l" rsc="db" node="n1" score="5"/></constraints>"#;
     let order = r#"<constraints><rsc_order id="l" first="db" then="web"/></constraints>"#;
@@ -87,7 +87,7 @@ fn every_role_may_do_what_it_says_and_nothing_else() {
 }
 
 #[test]
-fn nobody_sees_what_is_denied() {
+fn denied_elements_are_hidden() {
     let sees = |user: &str| rights(user).visible(&tree(BEFORE)).map(|seen| seen.text());
     assert_eq!(sees("bob").unwrap(), tree(BEFORE).text());
     let carol = sees("carol").unwrap();
@@ -98,7 +98,7 @@ fn nobody_sees_what_is_denied() {
         "{wilma}"
     );
     assert_eq!(sees("nobody"), None);
-    // A rule that cannot be read hides all.
+    // An invalid deny rule hides everything.
     assert_eq!(sees("frank"), None);
     let document = tree(BEFORE);
     let all = |test: &dyn Fn(&Rights) -> bool| -> Vec<&str> {
@@ -109,7 +109,7 @@ fn nobody_sees_what_is_denied() {
 }
 
 #[test]
-fn some_need_no_rights_and_rules_bind_only_when_they_are_enforced() {
+fn root_hacluster_and_disabled_acls_are_unrestricted() {
     assert_eq!(Rights::of(&config(), "root", &[]), None);
     assert_eq!(Rights::of(&config(), "hacluster", &[]), None);
     let mut off = config();

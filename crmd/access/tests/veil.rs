@@ -1,4 +1,4 @@
-//! Passwords of fence devices are shown to root alone, and survive whoever does not see them.
+//! Fence device passwords are redacted for other users than root, and survive their edits.
 
 use rota_access::veil::{exposed_by, hide, lift};
 use rota_cib::change::{Change, Configure, apply, diff};
@@ -21,7 +21,7 @@ fn cib() -> Cib {
     xml::read(text.as_bytes()).expect("a good document")
 }
 
-/// What somebody does who sees the configuration through the veil.
+/// Applies an edit that was made to the redacted configuration.
 fn edited(edit: impl Fn(&str) -> String) -> Result<String, String> {
     let mut present = cib();
     let mut seen = present.clone();
@@ -35,7 +35,7 @@ fn edited(edit: impl Fn(&str) -> String) -> Result<String, String> {
 }
 
 #[test]
-fn others_see_all_but_the_password_of_a_fence_device() {
+fn only_fence_device_passwords_are_redacted() {
     let mut seen = cib();
     hide(&mut seen.config);
     let seen = xml::write(&seen);
@@ -44,7 +44,7 @@ fn others_see_all_but_the_password_of_a_fence_device() {
 }
 
 #[test]
-fn whoever_changes_something_else_leaves_the_password_as_it_is() {
+fn editing_a_redacted_device_keeps_its_password() {
     let after = edited(|seen| seen.replace("10.0.0.1", "10.0.0.2")).expect("it is allowed");
     assert!(after.contains("10.0.0.2") && after.contains("s3cret") && !after.contains(VEIL));
     assert!(after.contains("of the night"), "each set keeps its own");
@@ -53,14 +53,14 @@ fn whoever_changes_something_else_leaves_the_password_as_it_is() {
 }
 
 #[test]
-fn a_veil_is_no_password() {
+fn placeholder_is_refused_on_a_copy_or_a_non_device() {
     let refused = edited(|seen| seen.replace("id=\"f1\"", "id=\"f2\"")).expect_err("a copy");
     assert!(refused.starts_with("f2: "), "{refused}");
     let refused = edited(|seen| seen.replace("\"stonith\"", "\"lsb\"")).expect_err("no device");
     assert!(refused.starts_with("f1: "), "{refused}");
 }
 
-/// Whether it is refused to add a resource.
+/// Whether adding the resource would expose a password.
 fn is_refused(resource: &str) -> bool {
     let present = cib();
     let text = xml::write(&present).replace("</resources>", &format!("{resource}</resources>"));
@@ -74,7 +74,7 @@ fn device(inside: &str) -> String {
 }
 
 #[test]
-fn a_password_is_lent_only_from_behind_a_veil() {
+fn password_may_reference_only_a_redacted_value() {
     let exposes = |parameters: &str| is_refused(&device(parameters));
     let of_pair = |pair: &str| {
         exposes(&format!("<instance_attributes id='f2-i'><nvpair {pair}/></instance_attributes>"))
@@ -88,7 +88,7 @@ fn a_password_is_lent_only_from_behind_a_veil() {
 }
 
 #[test]
-fn a_password_stands_in_the_device_itself() {
+fn password_on_a_group_clone_or_operation_is_refused() {
     let set = "<instance_attributes id='s'><nvpair id='p' name='password' value='x'/></instance_attributes>";
     assert!(!is_refused(&device(set)));
     assert!(is_refused(&format!("<group id='g'>{set}{}</group>", device(""))));
