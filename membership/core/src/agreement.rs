@@ -1,11 +1,9 @@
-//! From who hears whom to the group that the leader should propose as the next view.
+//! Chooses the membership that the leader should propose, from the reachability matrix.
 //!
-//! The largest group in which all hear all is a maximum clique of the hearing graph, which is a
-//! maximum independent set of the graph of those *deaf* to each other. Real partitions make that
-//! second graph sparse: nodes that hear everybody stand alone in it and are simply taken. What is
-//! left is solved exactly, by branching on the node with most deaf neighbours and solving parts
-//! that do not touch each other apart. The preferences are digits of one number, so that one
-//! maximum settles size and ties together.
+//! The largest fully connected group is a maximum clique, or a maximum independent set of the graph of *unreachable*
+//! pairs. That graph is sparse in real partitions, and nodes that reach everyone are isolated in it. The rest is solved
+//! exactly, per connected component, by branching on the node of highest degree. The preferences are digits of one
+//! weight, so a single maximum decides both size and ties.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +16,7 @@ use crate::quorum::majority;
 /// The members of the view to propose.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Group {
-    /// Who, and which life of it.
+    /// The members with their incarnations.
     pub members: BTreeMap<NodeId, Incarnation>,
     /// How many of them vote.
     pub votes: usize,
@@ -33,25 +31,23 @@ pub enum NoGroup {
          {needed} votes"
     )]
     NoMajority {
-        /// The best group that there is.
+        /// The best group found.
         members: BTreeSet<NodeId>,
         /// Its votes.
         votes: usize,
         /// Votes that a majority needs.
         needed: usize,
     },
-    /// More nodes speak than a cluster may have.
+    /// More nodes send heartbeats than a cluster may have.
     #[error("{0} nodes send heartbeats, which exceeds the maximum number of cluster members")]
     TooMany(usize),
 }
 
-/// The group that `leader` should propose, given who hears whom.
+/// The group that `leader` should propose, given the reachability matrix.
 ///
-/// Of all groups in which everyone hears everyone and which hold a majority of `voters`: the one
-/// with most voters, then with most members, then the one with the leader in it, then with most
-/// members of the current view (`present`), then with the lowest ids (the smallest id that is in
-/// one and not in the other decides). The same inputs give the same group on every node. When the
-/// group is without the leader, the leader should hand over.
+/// Among the fully connected groups with a majority of `voters`, it prefers the most voters, the most members, the one
+/// containing the leader, the most current members (`present`), and finally the lowest ids. The result is
+/// deterministic. If the leader is not in the group, it should transfer leadership.
 pub fn choose(
     hearing: &Hearing,
     voters: &BTreeSet<NodeId>,
@@ -80,13 +76,11 @@ pub fn choose(
     Ok(Group { members: members.iter().filter_map(life).collect(), votes })
 }
 
-/// The same, given who is wary of whom, and the present view.
+/// Like [`choose`], taking probation into account.
 ///
-/// Who was lost repeatedly stays out while somebody is wary of it: a cable that comes and goes would
-/// otherwise cost a fencing each time. The price falls on the newcomer and on nobody else: whoever is
-/// wary counts as hearing it, and when there is no majority without the newcomers they are let in at
-/// once. (Two of three were fenced, then lost their power together; the third one was wary of both,
-/// looked deaf to them, and was shot by the two that it had outlived.)
+/// A repeatedly lost node stays out while any peer has it on probation, or a flapping cable would cause a fencing each
+/// time. Only the returning node is penalized: the peer still counts as reaching it, and so cannot be excluded and
+/// fenced for its caution. If there is no majority without the returning nodes, they are admitted at once.
 ///
 /// # Errors
 /// See [`NoGroup`].
@@ -120,7 +114,7 @@ const fn everyone(nodes: usize) -> Set {
     if nodes == NODES_MAX { Set::MAX } else { (1 << nodes) - 1 }
 }
 
-/// For each node those that it does not hear or that do not hear it.
+/// For each node, the nodes that it cannot reach in at least one direction.
 fn deafness(hearing: &Hearing, nodes: &[NodeId]) -> Vec<Set> {
     let deaf_to = |&a: &NodeId| {
         let pairs = nodes.iter().enumerate();
@@ -161,8 +155,7 @@ struct Search {
 }
 
 impl Search {
-    /// The heaviest subset of `of` in which nobody is deaf to another. `known` holds what was
-    /// found for parts that come up again.
+    /// The heaviest fully connected subset of `of`. `known` memoizes the results for components.
     fn best(&self, of: Set, known: &mut BTreeMap<Set, Set>) -> Set {
         let mut chosen = 0;
         let mut rest = of;
@@ -174,7 +167,7 @@ impl Search {
         chosen
     }
 
-    /// The connected part of `set` that holds its lowest node.
+    /// The connected component of `set` that contains its lowest node.
     fn part_of(&self, set: Set) -> Set {
         let mut part = set & set.wrapping_neg();
         let mut edge = part;
@@ -227,7 +220,7 @@ fn ranks(set: Set) -> impl Iterator<Item = usize> {
 mod tests {
     use super::*;
 
-    /// Whether chance makes `a` and `b` deaf to each other in the world of this seed.
+    /// Whether `a` and `b` are disconnected in the random graph of this seed.
     fn by_chance(seed: u64, percent: u64, a: usize, b: usize) -> bool {
         let mut mixed = seed;
         for part in [a.min(b) as u64, a.max(b) as u64] {
@@ -249,7 +242,7 @@ mod tests {
         }
     }
 
-    /// How many different parts had to be solved.
+    /// The number of distinct components that had to be solved.
     fn cost(search: &Search) -> usize {
         let mut known = BTreeMap::new();
         let best = search.best(Set::MAX, &mut known);
@@ -258,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn the_largest_cluster_is_solved_whatever_is_deaf_to_what() {
+    fn search_cost_is_bounded_for_any_partition_of_64_nodes() {
         let pairs = search(|a, b| a != b && a / 2 == b / 2);
         assert!(cost(&pairs) <= 32);
         let rings_of_five =

@@ -1,4 +1,4 @@
-//! One peer: heard, lost, left, and when it may come back.
+//! The failure detector's state for one peer: reachable, lost, left or on probation.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -25,21 +25,20 @@ pub(crate) struct Peer {
     retired: VecDeque<BootId>,
     twins: Twins,
     pauses_forgiven: u32,
-    /// When it was lost, whichever life of it: the latest times.
+    /// The times of its recent losses, across incarnations.
     losses: VecDeque<Moment>,
-    /// When its daemon was restarted within one boot: the latest times.
+    /// The times of its recent daemon restarts within one boot.
     restarts: VecDeque<Moment>,
 }
 
-/// What we hold the peer for.
+/// The peer's state as seen from this node.
 enum Life {
     Unheard {
         since: Moment,
         told: bool,
     },
     Heard(Vitals),
-    /// `steady_from` is when its heartbeats began again to come without a long gap; `birth` is what
-    /// its return will be.
+    /// `steady_from` is the start of its current run of regular heartbeats. `birth` is reported when it returns.
     Lost {
         vitals: Vitals,
         reason: LostReason,
@@ -49,16 +48,16 @@ enum Life {
     Left(Incarnation),
 }
 
-/// Whom a peer says that it hears, and whom it hears well and does not count yet.
+/// The nodes that a peer reports as reachable, and those that it has on probation.
 pub(crate) type Heard<'a> = (&'a [(NodeId, Incarnation)], &'a [(NodeId, Incarnation)]);
 
-/// What a heartbeat or the passing of time made of a peer.
+/// A change in a peer's state, caused by a heartbeat or a timeout.
 pub(crate) enum Turn {
     Heard(Incarnation, Birth),
     Left(Incarnation),
     Lost(Incarnation, Duration, LostReason),
     Absent,
-    /// Whom it hears has changed, nothing else.
+    /// Only its row of the reachability matrix has changed.
     Row,
 }
 
@@ -76,7 +75,7 @@ impl Peer {
         }
     }
 
-    /// Which life of the peer we know, whatever became of it.
+    /// The peer's last known incarnation, in any state.
     pub(crate) const fn incarnation(&self) -> Option<Incarnation> {
         match &self.life {
             Life::Unheard { .. } => None,
@@ -85,7 +84,7 @@ impl Peer {
         }
     }
 
-    /// The incarnation and row of a peer that counts as heard.
+    /// The incarnation and matrix row of a reachable peer.
     pub(crate) fn row(&self) -> Option<(Incarnation, Heard<'_>)> {
         match &self.life {
             Life::Heard(vitals) => Some((vitals.incarnation, (&vitals.hears, &vitals.wary))),
@@ -93,7 +92,7 @@ impl Peer {
         }
     }
 
-    /// The same of one that is heard well and does not count yet.
+    /// The incarnation and matrix row of a peer on probation.
     pub(crate) fn wary_row(
         &self,
         now: Moment,
@@ -104,7 +103,7 @@ impl Peer {
         Some((incarnation, (&vitals.hears, &vitals.wary)))
     }
 
-    /// Our own main loop goes on after it stood still: whoever waited for the same disk is about to.
+    /// Resets the peer's stall timer, once, after our own main loop resumes. It may have waited for the same disk.
     pub(crate) fn count_progress_anew(&mut self, now: Moment) {
         if let Life::Heard(vitals) = &mut self.life
             && !std::mem::replace(&mut vitals.was_spared, true)
@@ -113,11 +112,11 @@ impl Peer {
         }
     }
 
-    /// The life that is heard well and would count but for the record of its host.
+    /// The peer's incarnation, if it is healthy and excluded only by its probation.
     pub(crate) fn wary(&self, now: Moment, options: &Options) -> Option<Incarnation> {
         let Life::Lost { vitals, reason, birth, steady_from } = &self.life else { return None };
-        // A daemon that keeps dying does nothing: that is no mere wariness. Who stood still and does its work again
-        // is only watched for longer. (Of three hosts that had waited for one disk the last one was shot.)
+        // A crash-looping daemon does no work, so it stays lost. A peer that recovered from a stall is only on
+        // probation, or the last host to recover from a shared disk stall would be fenced.
         let is_for_its_record = match reason {
             LostReason::Silent => self.recent_losses(now) > LOSSES_FORGIVEN,
             LostReason::Stalled => true,
@@ -135,19 +134,19 @@ impl Peer {
         (is_well && now.since(*steady_from) >= ordinary).then_some(vitals.incarnation)
     }
 
-    /// The life of a peer that is lost, or not trusted yet, and goes on talking.
+    /// The incarnation of a peer that is lost or on probation but still sends heartbeats.
     pub(crate) fn still_talks(&self, now: Moment, options: &Options) -> Option<Incarnation> {
         let Life::Lost { vitals, .. } = &self.life else { return None };
         (now.since(vitals.counted_from) < options.quiet()).then_some(vitals.incarnation)
     }
 
-    /// Whether the peer counts as heard only because the detection time is long.
+    /// Whether the peer is silent and counts as reachable only because the detection time is long.
     pub(crate) fn is_quiet(&self, now: Moment, options: &Options) -> bool {
         let is_long = options.quiet() < options.timing().silence;
         is_long && self.expected_since().is_some_and(|at| now.since(at) >= options.quiet())
     }
 
-    /// Whether `incarnation` was followed by another one and can only be a recording.
+    /// Whether `incarnation` has been superseded, so that its heartbeats can only be replays.
     pub(crate) fn is_over(&self, incarnation: Incarnation) -> bool {
         let older = self
             .incarnation()
@@ -155,7 +154,7 @@ impl Peer {
         older || self.retired.contains(&incarnation.boot)
     }
 
-    /// Takes in a proven heartbeat.
+    /// Processes a heartbeat whose freshness was verified.
     pub(crate) fn hear(
         &mut self,
         now: Moment,
@@ -172,7 +171,7 @@ impl Peer {
         }
         self.twins.hear_known(now, options);
         match &mut self.life {
-            // Its last words may arrive late; they do not call it back.
+            // Delayed heartbeats do not bring back a peer that has left.
             Life::Left(_) | Life::Unheard { .. } => None,
             Life::Heard(_) | Life::Lost { .. } if heartbeat.leaving => {
                 self.life = Life::Left(heartbeat.incarnation);
@@ -206,13 +205,13 @@ impl Peer {
             && self.twins.refuses(now, other.boot, talks)
     }
 
-    /// How often it was lost of late.
+    /// The number of losses within the flapping window.
     fn recent_losses(&self, now: Moment) -> usize {
         self.losses.iter().filter(|at| now.since(**at) < FLAPPING_WINDOW).count()
     }
 
-    /// A life that we did not know has proven itself. It counts at once, unless its host is lost
-    /// again and again: each return would end in another fencing.
+    /// Accepts a new incarnation. It counts at once unless its host is flapping, since each return would end in another
+    /// fencing.
     fn adopt(&mut self, now: Moment, heartbeat: &Heartbeat, losses: usize) -> Option<Turn> {
         let incarnation = heartbeat.incarnation;
         let birth = match self.incarnation() {
@@ -245,7 +244,7 @@ impl Peer {
         Some(self.enter_heard(vitals, birth))
     }
 
-    /// Notes a restart of the peer's daemon. Whether there were too many of late.
+    /// Records a restart of the peer's daemon and returns whether it is crash-looping.
     fn keeps_dying(&mut self, now: Moment) -> bool {
         self.restarts.push_back(now);
         self.restarts.retain(|at| now.since(*at) < RESTARTS_WINDOW);
@@ -277,10 +276,10 @@ impl Peer {
         Turn::Heard(incarnation, birth)
     }
 
-    /// Looks whether time has made a verdict due.
+    /// Checks the peer's timeouts.
     ///
-    /// Nobody is blamed for standing still while our own main loop does (`we_stall`), unless it has been spared for
-    /// that before and has not gone on since: our disk may be slow for ever, and its loop hang.
+    /// A stall is excused once while our own main loop also stalls (`we_stall`). It is not excused again without
+    /// progress, because our disk may stay slow while the peer's loop hangs.
     pub(crate) fn check(&mut self, now: Moment, options: &Options, we_stall: bool) -> Option<Turn> {
         match &mut self.life {
             Life::Unheard { since, told } => {
@@ -310,7 +309,7 @@ impl Peer {
         turn
     }
 
-    /// When the peer will be lost if nothing more is heard.
+    /// When the peer will be lost if no further heartbeat arrives.
     pub(crate) fn deadline(&self, options: &Options) -> Option<Moment> {
         match &self.life {
             Life::Heard(vitals) => Some(vitals.counted_from + vitals.silence(options)),
@@ -318,7 +317,7 @@ impl Peer {
         }
     }
 
-    /// When a peer was heard last that should be heard all the time.
+    /// The time of the last heartbeat of a peer that is expected to keep sending them.
     pub(crate) fn expected_since(&self) -> Option<Moment> {
         match &self.life {
             Life::Heard(vitals) => (!vitals.back_soon).then_some(vitals.counted_from),
@@ -326,12 +325,12 @@ impl Peer {
         }
     }
 
-    /// Whether no life of the peer was ever heard.
+    /// Whether no heartbeat of the peer was ever accepted.
     pub(crate) const fn is_unheard(&self) -> bool {
         matches!(self.life, Life::Unheard { .. })
     }
 
-    /// Whether the peer counts as heard but may soon be lost.
+    /// Whether the peer counts as reachable but its heartbeats are overdue.
     pub(crate) fn is_late(&self, now: Moment, options: &Options) -> bool {
         match &self.life {
             Life::Heard(vitals) => now.since(vitals.counted_from) >= options.late(),
@@ -339,7 +338,7 @@ impl Peer {
         }
     }
 
-    /// Whether it is late, or so new that others may not have heard it yet.
+    /// Whether the peer is late, or so new that other nodes may not have seen it yet.
     pub(crate) fn is_doubtful(&self, now: Moment, options: &Options) -> bool {
         let is_new = match &self.life {
             Life::Heard(vitals) => now.since(vitals.counts_since) < options.late(),
@@ -348,7 +347,7 @@ impl Peer {
         is_new || self.is_late(now, options)
     }
 
-    /// We ourselves were away for `pause`: what we did not listen to was no silence.
+    /// Extends the peer's timeouts by `pause`, during which this node was not listening.
     pub(crate) fn forgive(&mut self, now: Moment, pause: Duration) {
         if self.pauses_forgiven == PAUSES_FORGIVEN_MAX {
             return;
@@ -367,7 +366,7 @@ impl Peer {
         }
     }
 
-    /// The table lines of this peer.
+    /// The peer's entry in the status table.
     pub(crate) fn status(&self, peer: NodeId, now: Moment, options: &Options) -> PeerStatus {
         let standing = match &self.life {
             Life::Unheard { .. } => Standing::Unheard,

@@ -1,4 +1,4 @@
-//! What goes into the machine and what comes out of it.
+//! The inputs and outputs of the membership state machine.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -13,19 +13,18 @@ use crate::options::Options;
 /// A peer and the links on which it has an address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeerLinks {
-    /// Who.
+    /// The peer's node id.
     pub peer: NodeId,
     /// Which links exist to it.
     pub links: BTreeSet<LinkId>,
 }
 
-/// Why the machine is woken.
+/// An input of the state machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// These are the peers from now on. What is known of those that stay is kept.
+    /// Replaces the peer list, keeping the state of the remaining peers.
     ///
-    /// Ourselves, links beyond [`crate::LINKS_MAX`] and peers beyond [`crate::NODES_MAX`] are
-    /// passed over.
+    /// This node, links beyond [`crate::LINKS_MAX`] and peers beyond [`crate::NODES_MAX`] are ignored.
     Configure(Vec<PeerLinks>),
     /// An authentic heartbeat arrived.
     Received {
@@ -33,20 +32,20 @@ pub enum Input {
         from: NodeId,
         /// The link it came on.
         link: LinkId,
-        /// What it says.
+        /// The heartbeat.
         heartbeat: Heartbeat,
     },
     /// A moment named by [`Effect::WakeAt`] has come. Early wake-ups are harmless.
     Woken,
     /// The main loop's counter of rounds; 0 means that it has not begun.
     Progress(u64),
-    /// Say goodbye on all links, then be silent for ever. [`Report::Departed`] follows.
+    /// Announces a graceful leave on all links, then stops sending. [`Report::Departed`] follows.
     Leave,
-    /// Say that our daemon is about to be replaced, and is back soon; or that it is not after all.
+    /// Announces that this daemon is about to re-execute (`true`), or withdraws the announcement.
     Replaced(bool),
-    /// These are the times from now on, also for a silence that has begun.
+    /// Changes the timing, including timeouts that are already running.
     Retime(Options),
-    /// Of links that are as good as each other, one with a higher number here is used; those not named have 0.
+    /// Sets link priorities. Among equally good links the highest wins. The default is 0.
     Prefer(BTreeMap<LinkId, u8>),
 }
 
@@ -55,111 +54,108 @@ pub enum Input {
 pub enum Effect {
     /// Send this heartbeat.
     Send {
-        /// To whom.
+        /// The recipient.
         to: NodeId,
         /// On which link.
         link: LinkId,
-        /// What.
+        /// The heartbeat.
         heartbeat: Heartbeat,
     },
     /// Give [`Input::Woken`] at this moment. It replaces the moment asked for before.
     WakeAt(Moment),
-    /// Tell the main loop.
+    /// Report an event to the main loop.
     Report(Report),
 }
 
-/// News for the main loop.
+/// An event for the main loop.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Report {
-    /// A peer counts as heard from now on.
+    /// A peer has become reachable.
     PeerHeard {
-        /// Who.
+        /// The peer's node id.
         peer: NodeId,
-        /// Which life of it.
+        /// The peer's incarnation.
         incarnation: Incarnation,
-        /// What became of the life before.
+        /// How this incarnation relates to the previous one.
         birth: Birth,
     },
-    /// A peer went without a goodbye. It may be alive: this is no proof of death.
+    /// A peer was lost without a graceful leave. It may still be running.
     PeerLost {
-        /// Who.
+        /// The peer's node id.
         peer: NodeId,
-        /// Which life of it.
+        /// The peer's incarnation.
         incarnation: Incarnation,
-        /// Time since its last proven heartbeat, pauses of our own included.
+        /// The time since its last fresh heartbeat, including this node's own pauses.
         silent_for: Duration,
         /// How it was lost.
         reason: LostReason,
     },
-    /// Peers that count as lost or are not trusted yet, and whose heartbeats arrive: all of them, each time that
-    /// this has changed. They are not off, whoever says so.
+    /// All peers that are lost or on probation but still send heartbeats, reported on every change. They are certainly
+    /// not powered off.
     StillTalking(BTreeMap<NodeId, Incarnation>),
-    /// These peers count as heard and have fallen silent: a long detection time runs for them. They may be off.
+    /// The peers that are silent but not yet lost, because the detection time is long. They may be powered off.
     Quiet(BTreeSet<NodeId>),
-    /// A peer said goodbye.
+    /// A peer left gracefully.
     PeerLeft {
-        /// Who.
+        /// The peer's node id.
         peer: NodeId,
-        /// Which life of it.
+        /// The peer's incarnation.
         incarnation: Incarnation,
     },
-    /// A configured peer has not been heard once since we began to wait for it.
+    /// A configured peer has sent no heartbeat since this node began to wait for it.
     PeerAbsent {
-        /// Who.
+        /// The peer's node id.
         peer: NodeId,
     },
-    /// The matrix of who hears whom has changed and settled: all hear all, or nobody in it is about
-    /// to be lost or has only just come, and hearing is mutual or has been one-sided for a whole
-    /// detection time. [`crate::choose`] from the latest of these at any moment. Before the first
-    /// one we hear nobody; the first comes when all configured peers are heard, or after
-    /// [`crate::Timing::absent`].
+    /// The reachability matrix has changed and settled. Either it is complete, or no node in it is late or new and any
+    /// asymmetry has lasted a full detection time. The latest one is always valid input for [`crate::choose`]. The
+    /// first comes when all configured peers are reachable, or at the latest after [`crate::Timing::absent`].
     HearingChanged(Hearing),
-    /// A link began to be heard, or was lost.
+    /// A link came up or went down.
     LinkChanged {
-        /// To whom.
+        /// The peer's node id.
         peer: NodeId,
         /// Which link.
         link: LinkId,
         /// [`LinkState::Heard`] or [`LinkState::Lost`].
         state: LinkState,
     },
-    /// Another link to a peer is the one to use; `None` when none can be used.
+    /// The preferred link to a peer has changed. `None` means that no link is usable.
     BestLinkChanged {
-        /// To whom.
+        /// The peer's node id.
         peer: NodeId,
         /// The link.
         link: Option<LinkId>,
     },
-    /// We ourselves were not scheduled for so long beyond the moment we asked for. Peers are not
-    /// blamed for the gap, but they may well have declared us lost.
+    /// This thread woke up late. The gap does not count against the peers, but they may have declared this node lost.
     Overslept {
-        /// How long.
+        /// The delay.
         by: Duration,
     },
-    /// All goodbyes are said.
+    /// All leave announcements have been sent.
     Departed,
 }
 
-/// What a newly heard life follows.
+/// How a newly reachable incarnation relates to the previous one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Birth {
-    /// Nothing: the first life of the peer that this life of ours hears.
+    /// It is the first incarnation of the peer that this daemon has seen.
     First,
-    /// Itself: it was lost and is heard steadily again.
+    /// The same incarnation was lost and has passed its probation.
     Returned,
-    /// An earlier start of the daemon in the same boot: the peer's resources may still run.
+    /// The daemon restarted within the same boot, so the peer's resources may still run.
     DaemonRestarted,
-    /// An earlier boot: everything that ran there is gone.
+    /// The host rebooted, so its resources have stopped.
     HostRestarted,
 }
 
 /// How a peer was lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum LostReason {
-    /// No proven heartbeat on any link for the detection time.
+    /// No fresh heartbeat arrived on any link within the detection time.
     Silent,
-    /// Heartbeats come, but the main loop behind them stands still.
+    /// Heartbeats arrive, but the peer's main loop makes no progress.
     Stalled,
-    /// Its daemon keeps dying and being started again.
+    /// The peer's daemon is crash-looping.
     Restarting,
 }

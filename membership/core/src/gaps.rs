@@ -1,16 +1,16 @@
-//! The longest silence that a peer has come back from, of late: what a detection time has to outlast here.
+//! Tracks the longest recent gap between a peer's heartbeats, which the detection time must exceed.
 
 use std::time::Duration;
 
 use rota_ids::Moment;
 
-/// A silence is remembered for so long at least, and for twice as long at most: backups run once a day.
+/// A gap is remembered for one to two of these periods, which covers daily backups.
 const REMEMBERED: Duration = Duration::from_secs(24 * 3600);
 
-/// No detection time outlasts more: that was an outage, and would hide the hitches.
+/// Longer gaps are outages. They are ignored so that they do not hide the short ones.
 const HITCH_MAX: Duration = Duration::from_secs(30);
 
-/// The longest silences of this span of time and of the one before.
+/// The longest gaps of the current and the previous period.
 #[derive(Clone, Copy)]
 pub(crate) struct Gaps {
     since: Moment,
@@ -23,7 +23,7 @@ impl Gaps {
         Self { since: now, present: Duration::ZERO, before: Duration::ZERO }
     }
 
-    /// A heartbeat has ended a silence.
+    /// Records the gap before a heartbeat.
     pub(crate) fn note(&mut self, now: Moment, gap: Duration) {
         if now.since(self.since) >= REMEMBERED {
             *self = Self { before: self.present, ..Self::new(now) };
@@ -43,7 +43,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_hitch_is_remembered_for_a_day_and_an_outage_not_at_all() {
+    fn short_gap_is_remembered_for_a_day_and_an_outage_is_ignored() {
         let (hitch, usual) = (Duration::from_millis(300), Duration::from_millis(50));
         let mut gaps = Gaps::new(Moment::ORIGIN);
         gaps.note(Moment::ORIGIN, hitch);

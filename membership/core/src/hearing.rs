@@ -1,4 +1,4 @@
-//! Who hears whom, as one node knows it.
+//! The reachability matrix as seen from one node.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,27 +8,27 @@ use rota_ids::{Incarnation, Moment, NodeId};
 use crate::limits::DOUBTS_IN_A_ROW;
 use crate::options::Options;
 
-/// The matrix of who hears whom: our own row and those of the peers that we hear.
+/// The reachability matrix: this node's row and those of its reachable peers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Hearing {
-    /// One row per node, itself not named in its own.
+    /// One row per node. A node does not list itself.
     pub rows: BTreeMap<NodeId, Row>,
 }
 
-/// What one node says that it hears.
+/// The peers from which one node receives heartbeats.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
-    /// Which life of the node says so.
+    /// The reporting node's incarnation.
     pub incarnation: Incarnation,
-    /// Whom it hears.
+    /// The peers that it counts as reachable.
     pub hears: BTreeMap<NodeId, Incarnation>,
-    /// Whom it hears well and does not count yet, since that host was lost repeatedly of late. That
-    /// is about the other one: it does not make this node deaf.
+    /// The peers that it reaches but has on probation after repeated losses. This does not count against the reporting
+    /// node.
     pub wary: BTreeMap<NodeId, Incarnation>,
 }
 
 impl Row {
-    /// Of a life that hears nobody.
+    /// The row of a node that reaches no peer.
     #[must_use]
     pub const fn deaf(incarnation: Incarnation) -> Self {
         Self { incarnation, hears: BTreeMap::new(), wary: BTreeMap::new() }
@@ -36,17 +36,17 @@ impl Row {
 }
 
 impl Hearing {
-    /// Whether `a` and `b` hear each other's present lives. A node hears itself.
+    /// Whether `a` and `b` reach each other's current incarnations. A node reaches itself.
     pub fn mutual(&self, a: NodeId, b: NodeId) -> bool {
         self.hears(a, b) && self.hears(b, a)
     }
 
-    /// Whether all hear all.
+    /// Whether every node reaches every other.
     fn is_complete(&self) -> bool {
         self.pairs().all(|(a, b)| self.hears(a, b))
     }
 
-    /// Whether each hears whom it is heard by.
+    /// Whether reachability is the same in both directions for every pair.
     fn is_symmetric(&self) -> bool {
         let hears = |a, b| self.hears(a, b) || self.is_wary(a, b);
         self.pairs().all(|(a, b)| hears(a, b) == hears(b, a))
@@ -63,7 +63,7 @@ impl Hearing {
         self.rows.keys().flat_map(|a| self.rows.keys().map(move |b| (*a, *b)))
     }
 
-    /// The same without anybody's wariness: who is heard well counts as heard.
+    /// A copy in which peers on probation count as reachable.
     #[must_use]
     pub fn trusting(&self) -> Self {
         let mut rows = self.rows.clone();
@@ -73,7 +73,7 @@ impl Hearing {
         Self { rows }
     }
 
-    /// Those in a life that somebody is wary of.
+    /// The nodes whose current incarnation some peer has on probation.
     pub(crate) fn suspects(&self) -> impl Iterator<Item = (NodeId, Incarnation)> {
         let all = self.rows.values().flat_map(|row| row.wary.iter().map(|(n, life)| (*n, *life)));
         all.filter(|(node, life)| self.rows.get(node).is_some_and(|row| row.incarnation == *life))
@@ -87,16 +87,14 @@ impl Hearing {
     }
 }
 
-/// The matrix as it is, and the one that was last worth telling.
+/// The current matrix and the last reported one.
 ///
-/// A death is noticed by one node a moment before the other. In between, the dead one looks to the
-/// later like the better half of a partial partition: it still hears it, and only somebody else
-/// does not. A view chosen then would throw out the living. In the same way one who has just come
-/// is heard here first and there a moment later, and would be thrown out at once.
+/// Nodes detect a failure at slightly different times. In between, it looks like a partial partition, and a membership
+/// chosen then could exclude a healthy node. Likewise, a joining node is seen by its peers at different times and would
+/// be excluded at once.
 ///
-/// So a new matrix in which not all hear all is told only when nobody in it is in doubt (late, or
-/// new) and all hearing is mutual. Doubt ends by itself within half a detection time, what was cut
-/// becomes mutual within a whole one; what lasts longer is told as it is.
+/// An incomplete matrix is therefore reported only when no node in it is late or new, and it is symmetric. The first
+/// takes at most half a detection time, and the second a full one. A state that lasts longer is reported as it is.
 pub(crate) struct Matrix {
     current: Hearing,
     told: Hearing,
@@ -104,7 +102,7 @@ pub(crate) struct Matrix {
 }
 
 impl Matrix {
-    /// A node that hears nobody yet.
+    /// The matrix of a node that reaches no peer yet.
     pub(crate) fn of_one(me: NodeId, incarnation: Incarnation) -> Self {
         let alone = Row::deaf(incarnation);
         let hearing = Hearing { rows: BTreeMap::from([(me, alone)]) };
@@ -115,14 +113,14 @@ impl Matrix {
         &self.told
     }
 
-    /// The matrix is this one now.
+    /// Replaces the current matrix.
     pub(crate) fn set(&mut self, now: Moment, hearing: Hearing) {
         self.current = hearing;
         self.unsettled_since =
             if self.current == self.told { None } else { self.unsettled_since.or(Some(now)) };
     }
 
-    /// Counts the waiting from now on.
+    /// Restarts the settling timer.
     pub(crate) fn wait_anew(&mut self, now: Moment) {
         self.unsettled_since = self.unsettled_since.map(|_| now);
     }
@@ -133,8 +131,8 @@ impl Matrix {
         before * 2 <= nodes && before < now && now < nodes
     }
 
-    /// The matrix to tell now, if there is one. `late` says that somebody in it may be lost in a moment,
-    /// `doubtful` that somebody is late or new.
+    /// Returns the matrix if it should be reported now. `late` is whether a node in it may soon be lost, and `doubtful`
+    /// whether one is late or new.
     pub(crate) fn review(
         &mut self,
         now: Moment,

@@ -1,27 +1,25 @@
-//! Who is alive and who belongs together: detector, agreement, quorum (pure).
+//! Failure detection, membership selection and quorum (pure).
 //!
-//! One [`Membership`] is one node's side of the heartbeat protocol. It is driven by
-//! [`Membership::step`] alone; sockets, clocks and keys are the shell's (`rota-membership-net`).
+//! A [`Membership`] is one node's side of the heartbeat protocol, driven only by [`Membership::step`]. Sockets, clocks
+//! and keys are in `rota-membership-net`.
 //!
-//! # What it promises
+//! # Guarantees
 //!
-//! * **A peer counts as heard only by a two-way proof.** A heartbeat is believed when it echoes a
-//!   heartbeat that *this* incarnation of ours sent within the last detection time. A recorded
-//!   packet, of whatever age and incarnation, therefore never makes a dead peer look alive, and a
-//!   link that carries only one direction counts as cut on both sides.
-//! * **A live peer is reported lost only after the detection time of silence on all links**, and
-//!   only time in which we ourselves were listening is counted (see [`Report::Overslept`]).
-//! * **A peer that was lost does not flicker**: the same incarnation has to be heard without a
-//!   long gap for a while before it is reported again. A new incarnation is reported at once.
-//! * **A peer whose main loop makes no progress is lost**, however well its heartbeats arrive.
+//! * **Reachability is proven in both directions.** A heartbeat is accepted only if it echoes one that this incarnation
+//!   sent within the detection time. A replayed packet therefore never makes a dead peer look alive, and a one-way link
+//!   counts as down on both sides.
+//! * **A healthy peer is lost only after the detection time of silence on all links.** Time during which this node was
+//!   not listening does not count (see [`Report::Overslept`]).
+//! * **A lost peer does not flap.** The same incarnation must pass a probation of regular heartbeats before it is
+//!   reported again. A new incarnation is reported at once, unless its host was lost repeatedly.
+//! * **A peer whose main loop makes no progress is lost**, even if its heartbeats arrive.
+//! * **A reported matrix is safe to act on.** A failure that nodes detect at different times never looks like a partial
+//!   partition ([`Report::HearingChanged`]).
 //!
-//! * **What is told of who hears whom can be acted upon**: a death that one node notices a moment
-//!   before another never looks like a partial partition ([`Report::HearingChanged`]).
+//! # Limits
 //!
-//! # What it does not promise
-//!
-//! A lost peer may be alive and working: silence is no proof of death. Only fencing is.
-//! Two nodes may see different sets; [`choose`] picks one, and only the log makes it a [`View`].
+//! A lost peer may still be running. Only fencing proves that it is not. Nodes may see different sets of peers:
+//! [`choose`] picks one, and it becomes a [`View`] when the Raft log commits it.
 
 mod agreement;
 mod detector;

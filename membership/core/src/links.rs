@@ -1,4 +1,4 @@
-//! Several networks to one peer: what is known of each, and which one to use.
+//! The state of each link to a peer, and the choice of the link to use.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use crate::status::LinkStatus;
 /// How one link to one peer is doing, both directions together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum LinkState {
-    /// Nothing was ever proven on it.
+    /// No fresh heartbeat has ever arrived on it.
     Untried,
     /// Heartbeats go both ways.
     Heard,
@@ -39,7 +39,7 @@ pub(crate) struct Link {
 /// Whether two-way heartbeats arrive.
 enum Pulse {
     Untried,
-    /// `counted_from` is `at`, moved by pauses of our own.
+    /// `counted_from` is `at` plus this node's own pauses.
     Heard {
         at: Moment,
         counted_from: Moment,
@@ -92,8 +92,8 @@ impl Link {
         (self.last_seq, [self.believed.map(echo), self.candidate.map(echo)])
     }
 
-    /// Whether an answer out of turn is in order: at most one per interval, so that recorded
-    /// packets cannot make us chatter.
+    /// Whether an immediate reply is allowed. At most one is sent per interval, so that replayed packets cannot amplify
+    /// traffic.
     pub(crate) fn may_prompt(&mut self, now: Moment, options: &Options) -> bool {
         let allowed = self.prompted_at.is_none_or(|at| now.since(at) >= options.timing().interval);
         if allowed {
@@ -102,8 +102,7 @@ impl Link {
         allowed
     }
 
-    /// The echo in `heartbeat` that proves it fresh: of a heartbeat which this life of ours sent
-    /// on this link a moment ago.
+    /// The echo that proves `heartbeat` fresh, by naming one that this incarnation recently sent on this link.
     pub(crate) fn proof(
         &self,
         now: Moment,
@@ -125,7 +124,7 @@ impl Link {
         remembered.then(|| self.sent_at[slot(seq)])
     }
 
-    /// Remembers what to echo. `life` is the incarnation of the peer that we believe in.
+    /// Stores a heartbeat for echoing. `life` is the peer's accepted incarnation.
     pub(crate) fn note(&mut self, now: Moment, heartbeat: &Heartbeat, life: Option<Incarnation>) {
         let believed = life == Some(heartbeat.incarnation);
         let got = if believed { &mut self.believed } else { &mut self.candidate };
@@ -140,14 +139,14 @@ impl Link {
         }
     }
 
-    /// From now on the peer's life is `incarnation`.
+    /// Accepts `incarnation` as the peer's current one.
     pub(crate) fn believe(&mut self, incarnation: Incarnation) {
         self.believed = self.candidate.take().filter(|got| got.incarnation == incarnation);
         self.loss = Loss::default();
         self.loss_there = 0;
     }
 
-    /// A proven heartbeat arrived; true when the link was not heard before.
+    /// Records a fresh heartbeat and returns whether the link has just come up.
     pub(crate) fn heard(&mut self, now: Moment, echo: Echo) -> bool {
         if let Some(sent_at) = self.sent(echo.seq) {
             let sample = now.since(sent_at).saturating_sub(echo.held);
@@ -171,7 +170,7 @@ impl Link {
         }
     }
 
-    /// Does not count a pause of our own as the link's silence.
+    /// Extends the link's timeout by a local pause.
     pub(crate) fn forgive(&mut self, now: Moment, pause: Duration) {
         if let Pulse::Heard { counted_from, .. } = &mut self.pulse {
             *counted_from = (*counted_from + pause).min(now);
@@ -189,7 +188,7 @@ impl Link {
         }
     }
 
-    /// The table line of this link.
+    /// The link's entry in the status table.
     pub(crate) fn status(&self, link: LinkId, now: Moment, options: &Options) -> LinkStatus {
         LinkStatus {
             link,
@@ -226,7 +225,7 @@ fn slot(seq: u64) -> usize {
     usize::try_from(seq % SENT_REMEMBERED as u64).unwrap_or_default()
 }
 
-/// The share of missing heartbeats, each counting a thirty-second part: about a second's worth.
+/// A moving average of heartbeat loss. Each sample weighs 1/32, which covers about a second.
 #[derive(Default)]
 struct Loss {
     millionths: u32,
@@ -236,7 +235,7 @@ impl Loss {
     const WEIGHT: u32 = 32;
     const ALL: u32 = 1_000_000;
 
-    /// `missed` did not arrive, then one did.
+    /// Records `missed` lost heartbeats followed by a received one.
     fn count(&mut self, missed: u64) {
         for _ in 0..missed.min(SENT_REMEMBERED as u64) {
             self.millionths += (Self::ALL - self.millionths) / Self::WEIGHT;
@@ -260,18 +259,18 @@ impl Best {
     /// A challenger must lose at least this much less, in thousandths of both directions.
     const MARGIN: u32 = 50;
 
-    /// A link that loses at most this much more than the best one is as good. It is well below [`Self::MARGIN`], or
-    /// a preferred link that loses about so much would be left and taken in turns.
+    /// A link within this much loss of the best counts as equally good. It is well below [`Self::MARGIN`], or the
+    /// choice would oscillate.
     const AS_GOOD: u32 = 10;
 
     pub(crate) const fn current(&self) -> Option<LinkId> {
         self.current
     }
 
-    /// Looks at all links again; true when another one is best now.
+    /// Reselects the link and returns whether it changed.
     ///
-    /// A usable link is left only for one that was clearly better, or as good and preferred, for the steady time;
-    /// a lost one at once.
+    /// A lost link is replaced at once. A usable one is replaced only by a link that has been clearly better, or
+    /// equally good and preferred, for the steady time.
     pub(crate) fn review(
         &mut self,
         now: Moment,

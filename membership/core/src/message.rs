@@ -1,4 +1,4 @@
-//! What one node says to another. Bytes are made in the shell.
+//! The heartbeat message. `rota-membership-net` serializes it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,38 +8,37 @@ use rota_ids::{Incarnation, NodeId};
 /// One heartbeat to one peer on one link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Heartbeat {
-    /// Which life of the sender speaks.
+    /// The sender's incarnation.
     pub incarnation: Incarnation,
     /// Counts the heartbeats of this incarnation to this peer on this link, from 1.
     pub seq: u64,
-    /// The addressee's heartbeats that the sender got last on this link: of the incarnation it
-    /// believes in, and of one that has yet to prove itself. This is the proof of freshness.
+    /// The recipient's latest heartbeats on this link, from its accepted incarnation and from an unverified one. They
+    /// prove freshness.
     pub echoes: [Option<Echo>; 2],
-    /// The sender's main loop counts its rounds; 0 while it has not begun.
+    /// The iteration count of the sender's main loop; 0 before it starts.
     pub progress: u64,
     /// Grows with each change of `hears`.
     pub hears_version: u64,
-    /// Whom the sender counts as heard.
+    /// The peers that the sender counts as reachable.
     pub hears: Arc<[(NodeId, Incarnation)]>,
-    /// Whom the sender hears well and does not count yet, since that host was lost repeatedly of
-    /// late. Empty from older versions.
+    /// The peers that the sender has on probation. Older versions leave it empty.
     pub wary: Arc<[(NodeId, Incarnation)]>,
-    /// The sender says goodbye: it has nothing left to do here.
+    /// The sender is leaving gracefully.
     pub leaving: bool,
-    /// The sender's daemon is about to be replaced by a newer program. All else there runs on, and the
-    /// next life is heard in a moment.
+    /// The sender's daemon is about to re-execute. Its resources keep running, and the next incarnation follows
+    /// shortly.
     pub back_soon: bool,
 }
 
-/// "I got this one from you": freshness, round-trip time and loss in one.
+/// An acknowledgement of a heartbeat, which provides freshness, round-trip time and loss rate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Echo {
-    /// Which life of the addressee sent it.
+    /// The incarnation that sent the echoed heartbeat.
     pub incarnation: Incarnation,
     /// Its sequence number.
     pub seq: u64,
     /// How long the sender held it before this answer.
     pub held: Duration,
-    /// What the sender misses of the addressee's heartbeats on this link, in thousandths.
+    /// The loss rate of the recipient's heartbeats on this link, in thousandths.
     pub loss_permille: u16,
 }

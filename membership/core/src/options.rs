@@ -1,31 +1,29 @@
-//! How often we beat and how long we wait, checked once.
+//! Heartbeat intervals and timeouts, with validation.
 
 use std::time::Duration;
 
 use crate::limits;
 
-/// The times of the protocol as people may set them. Nodes with different detection times get on with each
-/// other as long as each hears four heartbeats of the others within its own.
+/// The configurable timing of the protocol. Nodes may have different detection times, as long as each covers four
+/// heartbeats of the others.
 ///
-/// Defaults: 50 ms between heartbeats and 400 ms of silence until a peer is lost. Eight heartbeats
-/// on a link must then be missing in a row: with a tenth of all packets lost on the *only* link
-/// that happens about once in two months (0.1^8 · 20/s), with a second link practically never.
-/// A host that is stopped for 200 ms leaves four heartbeats of margin. A busy host without
-/// real-time priority delays a thread by some 10 ms to 100 ms, well below the limit.
+/// The defaults are a 50 ms interval and a 400 ms detection time, so eight consecutive heartbeats must be missed. At
+/// 10% packet loss on a single link that happens about once in two months (0.1^8 · 20/s), and with a second link
+/// practically never. A 200 ms pause of a host leaves a margin of four heartbeats. A busy host without real-time
+/// priority delays a thread by 10 to 100 ms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
     /// Between two heartbeats to a peer on one link.
     pub interval: Duration,
     /// Silence on all links after which a peer is lost: the detection time.
     pub silence: Duration,
-    /// How long a lost peer of the same incarnation must be heard steadily to count again.
+    /// The probation: how long a lost incarnation must send regular heartbeats to count again.
     pub steady: Duration,
-    /// How long a peer's main loop may stand still.
+    /// How long a peer's main loop may make no progress.
     pub stall: Duration,
-    /// The same for a main loop that has not made its first step: replaying a log takes time.
+    /// The stall limit before the main loop's first iteration. Replaying the Raft log takes time.
     pub starting: Duration,
-    /// How long we wait for a configured peer that this life of ours has never heard, before
-    /// [`crate::Report::PeerAbsent`].
+    /// How long to wait for a configured peer's first heartbeat before [`crate::Report::PeerAbsent`].
     pub absent: Duration,
 }
 
@@ -43,8 +41,8 @@ impl Default for Timing {
 }
 
 impl Timing {
-    /// The same with another detection time. Whoever is silent makes no progress either, so that the waits for
-    /// that grow by as much.
+    /// Changes the detection time. A silent peer reports no progress either, so the other timeouts grow by the same
+    /// amount.
     #[must_use]
     pub fn lost_after(self, silence: Duration) -> Self {
         let more = silence.saturating_sub(self.silence);
@@ -120,14 +118,13 @@ impl Options {
         &self.timing
     }
 
-    /// The silence after which a link is lost and a peer does not talk: the detection time, unless that is long.
+    /// The silence after which a link is lost and a peer is quiet: the detection time, capped if that is long.
     pub(crate) fn quiet(&self) -> Duration {
         let beats = self.timing.interval * limits::BEATS_IN_SILENCE_MIN;
         self.timing.silence.min(limits::QUIET_AFTER.max(beats))
     }
 
-    /// How old a heartbeat of ours may be whose echo proves a peer alive. Of two that are cut in one direction
-    /// one notices it by so much later.
+    /// The maximum age of an echoed heartbeat. With a one-way cut, one side detects the loss this much later.
     pub(crate) fn fresh(&self) -> Duration {
         self.timing.silence.min(self.timing.interval * limits::BEATS_FRESH_MAX)
     }
@@ -149,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_defaults_pass_their_own_check() {
+    fn default_timing_is_valid() {
         assert_eq!(Options::new(Timing::default()), Ok(Options::default()));
     }
 
@@ -160,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn zero_is_no_interval() {
+    fn zero_interval_is_refused() {
         let timing = Timing { interval: Duration::ZERO, ..Timing::default() };
         assert_eq!(Options::new(timing), Err(OptionsError::Interval(Duration::ZERO)));
     }

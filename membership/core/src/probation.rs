@@ -1,4 +1,4 @@
-//! How long a lost peer has to do well before it counts again.
+//! The probation of a lost peer.
 
 use std::time::Duration;
 
@@ -7,9 +7,8 @@ use crate::limits::{LOSSES_FORGIVEN, LOSSES_REMEMBERED, PROBATION_MAX, RESTARTS_
 use crate::options::Options;
 
 impl LostReason {
-    /// How long a peer lost for this reason must do well before it counts again. A main loop that
-    /// limps must be seen to run for longer than it may stand still; and who was lost several
-    /// times (`losses`) must do well for twice as long each time.
+    /// How long a peer must be healthy before it counts again. After a stall, that is at least the stall limit. The
+    /// time doubles with each further loss in `losses`.
     pub(crate) fn probation(self, losses: usize, options: &Options) -> Duration {
         let timing = options.timing();
         let once = match self {

@@ -1,23 +1,21 @@
-//! May these nodes act? A majority of the configured voters, as raft counts it (D3).
+//! Quorum: a majority of the configured voters, as in Raft.
 //!
-//! Corosync's `two_node`, `last_man_standing` and `auto_tie_breaker` let fewer than a majority
-//! act. A raft log cannot commit without one, so they are not options of this count: they will be
-//! membership changes that the log records, and appear here when they exist.
+//! Corosync's `two_node`, `last_man_standing` and `auto_tie_breaker` let a minority act. A Raft log cannot commit
+//! without a majority, so they are not options of this count.
 
 use std::collections::BTreeSet;
 
 use rota_ids::NodeId;
 use serde::{Deserialize, Serialize};
 
-/// What is asked beyond the majority.
+/// Conditions for quorum besides a majority.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QuorumOptions {
-    /// Corosync's `wait_for_all`: after a cold start nobody acts before all voters have been
-    /// members together once.
+    /// Corosync's `wait_for_all`: after a cold start, there is no quorum until all voters have been members together.
     pub wait_for_all: bool,
 }
 
-/// The answer, with the reason in it.
+/// Whether there is quorum, and why.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Quorum {
     /// The members may act.
@@ -88,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn a_majority_of_the_configured_voters_and_nothing_less() {
+    fn quorum_needs_a_majority_of_the_configured_voters() {
         assert!(plain(&[1, 2], &[1, 2, 3]).is_quorate());
         assert_eq!(plain(&[1], &[1, 2, 3]), Quorum::TooFew { votes: 1, needed: 2 });
         assert_eq!(plain(&[1, 2], &[1, 2, 3, 4]), Quorum::TooFew { votes: 2, needed: 3 });
@@ -97,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn who_has_no_vote_does_not_count() {
+    fn non_voters_do_not_count() {
         assert_eq!(plain(&[1, 4, 5], &[1, 2, 3]), Quorum::TooFew { votes: 1, needed: 2 });
     }
 

@@ -1,4 +1,4 @@
-//! What a node can say about its peers at any moment, cheaply.
+//! A snapshot of peer and link state.
 
 use std::time::Duration;
 
@@ -17,15 +17,15 @@ pub struct Status {
 /// One peer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeerStatus {
-    /// Who.
+    /// The peer's node id.
     pub peer: NodeId,
-    /// What we hold it for.
+    /// The peer's state.
     pub standing: Standing,
-    /// Which life of it we know; `None` before the first.
+    /// Its last known incarnation; `None` before the first heartbeat.
     pub incarnation: Option<Incarnation>,
-    /// Whether another machine speaks in its name, which is not believed.
+    /// Whether heartbeats from another machine with this node id are being ignored.
     pub has_twin: bool,
-    /// The longest silence on all links together that this life of it has come back from, in the last day or two.
+    /// This incarnation's longest heartbeat gap across all links in the last day or two.
     pub longest_silence: Option<Duration>,
     /// The link to use, see [`crate::Membership::best_link`].
     pub best: Option<LinkId>,
@@ -33,18 +33,18 @@ pub struct PeerStatus {
     pub links: Vec<LinkStatus>,
 }
 
-/// What we hold a peer for.
+/// A peer's state as seen from this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// Configured, never heard by this life of ours.
+    /// Configured, but not seen since this daemon started.
     Unheard,
-    /// Here.
+    /// Reachable.
     Heard,
-    /// Was here and went without a goodbye.
+    /// Lost without a graceful leave.
     Lost(LostReason),
-    /// Was lost and is heard again; it counts when it has been heard steadily for so long still.
+    /// On probation after a loss, with the remaining time.
     Returning(Duration),
-    /// Said goodbye.
+    /// Left gracefully.
     Left,
 }
 
@@ -53,14 +53,14 @@ pub enum Standing {
 pub struct LinkStatus {
     /// Which link.
     pub link: LinkId,
-    /// How it is doing.
+    /// The link's state.
     pub state: LinkState,
     /// Smoothed round-trip time.
     pub round_trip: Option<Duration>,
-    /// What we miss of the peer's heartbeats, in thousandths, over about the last second.
+    /// Incoming heartbeat loss over about the last second, in thousandths.
     pub loss_here_permille: u16,
-    /// What the peer says that it misses of ours.
+    /// Outgoing heartbeat loss as reported by the peer, in thousandths.
     pub loss_there_permille: u16,
-    /// Time since the last proven heartbeat; `None` when there was none.
+    /// The time since the last fresh heartbeat, if there was one.
     pub silent_for: Option<Duration>,
 }

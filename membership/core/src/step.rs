@@ -1,4 +1,4 @@
-//! The machine and its only entry.
+//! The membership state machine and its entry point.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -27,11 +27,11 @@ pub struct Membership {
     presence: Presence,
     back_soon: bool,
     progress: u64,
-    /// When our main loop was last seen to go on.
+    /// When the local main loop last made progress.
     progressed_at: Option<Moment>,
-    /// As last told ([`Report::StillTalking`]).
+    /// The last value reported in [`Report::StillTalking`].
     talking: BTreeMap<NodeId, Incarnation>,
-    /// As last told ([`Report::Quiet`]).
+    /// The last value reported in [`Report::Quiet`].
     quiet: BTreeSet<NodeId>,
     hears: Arc<[(NodeId, Incarnation)]>,
     wary: Arc<[(NodeId, Incarnation)]>,
@@ -39,13 +39,13 @@ pub struct Membership {
     matrix: Matrix,
     pace: Option<Pace>,
     beats: u64,
-    /// Until when peers that we have never heard may still be on their way.
+    /// The end of the start-up wait for peers that have not been seen yet.
     opening_until: Option<Moment>,
-    /// Sequence numbers up to here may have been used on links that are no more.
+    /// The highest sequence number that a removed link may have used.
     used_seq: u64,
 }
 
-/// Whether we are here, going, or gone.
+/// The progress of this node's graceful leave.
 enum Presence {
     Here,
     Leaving { goodbyes_left: u32 },
@@ -60,7 +60,7 @@ struct Pace {
 }
 
 impl Membership {
-    /// A node that knows nobody yet and is silent until [`Input::Configure`].
+    /// Creates a node without peers, which sends nothing until [`Input::Configure`].
     pub fn new(me: NodeId, incarnation: Incarnation, options: Options) -> Self {
         Self {
             me,
@@ -122,7 +122,7 @@ impl Membership {
         Status { peers: lines.collect() }
     }
 
-    /// Who hears whom, as last reported.
+    /// The last reported reachability matrix.
     pub const fn hearing(&self) -> &Hearing {
         self.matrix.told()
     }
@@ -130,8 +130,8 @@ impl Membership {
     fn configure(&mut self, now: Moment, peers: Vec<PeerLinks>, todo: &mut Vec<Effect>) {
         self.opening_until.get_or_insert(now + OPENING.min(self.options.timing().absent));
         let mut before = std::mem::take(&mut self.peers);
-        // A peer or link that is taken away and given back must not count from 1 again: the other
-        // side would hold our heartbeats for old ones.
+        // A peer or link that is removed and added again must not restart at sequence number 1, or the other side would
+        // discard the heartbeats as old.
         let links = before.values().flat_map(|peer| peer.links.values());
         self.used_seq = links.map(Link::last_seq).fold(self.used_seq, u64::max);
         for PeerLinks { peer, links } in peers {
@@ -181,7 +181,7 @@ impl Membership {
         let Some(link) = peer.links.get_mut(&link_id) else { return };
         link.note(now, heartbeat, life);
         let Some(proof) = link.proof(now, heartbeat, self.incarnation, &self.options) else {
-            // It may simply not have heard us yet: the sooner it does, the sooner it can prove.
+            // The peer may have nothing to echo yet, so reply at once.
             return self.prompt(now, from, link_id, todo);
         };
         self.account_for_own_deafness(now, from);
@@ -201,7 +201,7 @@ impl Membership {
             self.refresh_hearing(now, todo);
         }
         if revived {
-            // The peer waits for our half of the proof.
+            // The peer needs our echo too.
             self.prompt(now, from, link_id, todo);
         }
     }
@@ -227,10 +227,10 @@ impl Membership {
         self.sleep(now, todo);
     }
 
-    /// Verdicts that time has made due.
+    /// Checks the timeouts of all links and peers.
     fn judge(&mut self, now: Moment, todo: &mut Vec<Effect>) {
         let mut turns = Vec::new();
-        // While we are deaf it is all of them or none.
+        // While this node is isolated, declare all peers lost together.
         let silence = self.options.timing().silence;
         let waits = self.deaf_since(now).is_some_and(|since| now.since(since) < silence);
         let we_stall = self.stalls(now);
@@ -254,7 +254,7 @@ impl Membership {
         }
         if turned {
             self.refresh_hearing(now, todo);
-            // The leader gives nobody up whom we still say that we hear.
+            // Send at once: the leader removes no peer that we still report as reachable.
             self.pace.iter_mut().for_each(|pace| pace.beat_at = now);
         }
     }
@@ -278,8 +278,8 @@ impl Membership {
         }
     }
 
-    /// While the link in use is well, those that are well and idle beat every second time only:
-    /// they are heard often enough to be trusted, and an idle host sends and wakes less.
+    /// Sends heartbeats to one peer. While the active link is healthy, healthy spare links send at half the rate to
+    /// save traffic and wake-ups.
     fn beat_to(&mut self, now: Moment, to: NodeId, todo: &mut Vec<Effect>) {
         let words = self.words();
         let spares_rest = self.beats % 2 == 1 && !words.leaving && !words.back_soon;
@@ -298,7 +298,7 @@ impl Membership {
         }
     }
 
-    /// A heartbeat out of turn, for one that waits for it.
+    /// Sends an immediate heartbeat to a peer that needs an echo.
     fn prompt(&mut self, now: Moment, to: NodeId, link: LinkId, todo: &mut Vec<Effect>) {
         match self.presence {
             Presence::Here => {}
@@ -315,7 +315,7 @@ impl Membership {
         }
     }
 
-    /// What every heartbeat of this moment says, whomever it goes to.
+    /// The heartbeat fields that are the same for all recipients.
     fn words(&self) -> Heartbeat {
         Heartbeat {
             incarnation: self.incarnation,

@@ -1,43 +1,43 @@
-//! A membership that the log has committed, and how two of them differ.
+//! Committed memberships and the differences between them.
 
 use std::collections::BTreeMap;
 
 use rota_ids::{Incarnation, NodeId, ViewId};
 use serde::{Deserialize, Serialize};
 
-/// Who belongs together. It holds from the moment the log has committed it, on every node the same.
+/// A membership, which takes effect identically on all nodes when the Raft log commits it.
 ///
-/// In Totem's words the id is the ring id, and installing a view in log order gives what agreed
-/// delivery gives there: between two views all members see the same changes.
+/// In Totem's terms, the id is the ring id, and log order provides agreed delivery: between two views, all members see
+/// the same changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct View {
     /// Grows by one with each view.
     pub id: ViewId,
-    /// The members and which of their lives is meant.
+    /// The members with their incarnations.
     pub members: BTreeMap<NodeId, Incarnation>,
-    /// Those that left with a goodbye and have not come back: they are off by their own word.
+    /// The nodes that left gracefully and have not rejoined.
     pub left: BTreeMap<NodeId, Incarnation>,
 }
 
 /// What a new view means for those in the old one. Each list is in the order of node ids.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ViewChange {
-    /// New members, or members whose host was booted anew.
+    /// New members, and members whose host rebooted.
     pub joined: Vec<(NodeId, Incarnation)>,
     /// Members whose daemon was restarted within the same boot; their resources still run.
     pub restarted: Vec<(NodeId, Incarnation)>,
-    /// Lives that ended without goodbye: unclean until proven off.
+    /// Incarnations that ended without a graceful leave. They are unclean until fenced.
     ///
-    /// A booted host is here with its old life and in `joined` with the new one.
+    /// A rebooted host appears here with its old incarnation and in `joined` with the new one.
     pub lost: Vec<(NodeId, Incarnation)>,
-    /// Lives that ended with a goodbye.
+    /// Incarnations that left gracefully.
     pub left: Vec<(NodeId, Incarnation)>,
 }
 
 impl View {
-    /// The view that follows this one with these members; those of `goodbyes` left in peace.
+    /// The next view with these members. The nodes in `goodbyes` left gracefully.
     ///
-    /// Earlier leavers stay named until they are members again.
+    /// Nodes that left earlier stay listed until they rejoin.
     pub fn next(
         &self,
         members: BTreeMap<NodeId, Incarnation>,
@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn each_way_to_go_and_to_come_has_its_own_list() {
+    fn view_change_classifies_joins_restarts_losses_and_leaves() {
         let old = View::default().next(
             members(&[
                 (1, life(1, 1)),
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn a_goodbye_of_an_earlier_life_does_not_excuse_a_later_one() {
+    fn graceful_leave_applies_only_to_its_own_incarnation() {
         let old = View::default().next(members(&[(1, life(1, 2))]), &BTreeMap::new());
         let new = old.next(BTreeMap::new(), &members(&[(1, life(1, 1))]));
         assert_eq!(old.change_to(&new).lost, vec![(NodeId(1), life(1, 2))]);
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn who_comes_back_is_no_longer_among_those_who_left() {
+    fn rejoined_node_is_removed_from_the_left_list() {
         let gone = View::default().next(BTreeMap::new(), &members(&[(1, life(1, 1))]));
         assert_eq!(gone.next(members(&[(2, life(2, 1))]), &BTreeMap::new()).left.len(), 1);
         let back = gone.next(members(&[(1, life(7, 1))]), &BTreeMap::new());

@@ -1,4 +1,4 @@
-//! What the heartbeats of one life of a peer tell, and what silence then means.
+//! The heartbeat state and timeouts of one incarnation of a peer.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,23 +11,23 @@ use crate::limits::REPLACED_WITHIN;
 use crate::message::Heartbeat;
 use crate::options::Options;
 
-/// What the proven heartbeats of one incarnation told.
+/// The data from one incarnation's fresh heartbeats.
 #[derive(Clone)]
 pub(crate) struct Vitals {
     pub(crate) incarnation: Incarnation,
-    /// Since when the peer counts as heard.
+    /// Since when the peer counts as reachable.
     pub(crate) counts_since: Moment,
     pub(crate) heard_at: Moment,
-    /// `heard_at`, moved by pauses of our own.
+    /// `heard_at` plus this node's own pauses.
     pub(crate) counted_from: Moment,
     pub(crate) progress: u64,
     pub(crate) progressed_at: Moment,
-    /// It was not blamed for standing still, since we did, too. That counts once until it goes on.
+    /// Whether its stall was excused because this node also stalled. Reset when it makes progress.
     pub(crate) was_spared: bool,
     pub(crate) hears_version: u64,
     pub(crate) hears: Arc<[(NodeId, Incarnation)]>,
     pub(crate) wary: Arc<[(NodeId, Incarnation)]>,
-    /// Its next life is on its way.
+    /// Whether its daemon is re-executing.
     pub(crate) back_soon: bool,
     pub(crate) gaps: Gaps,
 }
@@ -50,9 +50,9 @@ impl Vitals {
         }
     }
 
-    /// Takes in the next heartbeat of the same life; true when its row is a new one.
+    /// Processes another heartbeat of this incarnation and returns whether its matrix row changed.
     ///
-    /// Heartbeats of different links overtake each other, so older contents change nothing.
+    /// Heartbeats on different links can be reordered, so older contents are ignored.
     pub(crate) fn take(&mut self, now: Moment, heartbeat: &Heartbeat) -> bool {
         self.gaps.note(now, now.since(self.counted_from));
         self.heard_at = now;

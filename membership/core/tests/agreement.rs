@@ -1,4 +1,4 @@
-//! `choose` against a checker that looks at every subset.
+//! Tests of `choose`, including a comparison with exhaustive search.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +10,7 @@ fn life(node: u32) -> Incarnation {
     Incarnation { boot: BootId(u64::from(node) * 100), start: StartId(1) }
 }
 
-/// Nodes 1 to `nodes`; everyone hears everyone except each first of a pair the second.
+/// A matrix of nodes 1 to `nodes`, complete except that the first of each `deaf` pair does not receive the second.
 fn hearing(nodes: u32, deaf: &BTreeSet<(u32, u32)>) -> Hearing {
     let row = |me: u32| {
         let heard = (1..=nodes).filter(|&other| other != me && !deaf.contains(&(me, other)));
@@ -28,7 +28,7 @@ fn ids(group: &Group) -> Vec<u32> {
     group.members.keys().map(|node| node.0).collect()
 }
 
-/// The rule of `choose`, word for word, on every subset.
+/// Applies the documented rule of `choose` to every subset.
 fn by_force(
     nodes: u32,
     deaf: &BTreeSet<(u32, u32)>,
@@ -72,7 +72,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(2000))]
 
     #[test]
-    fn the_chosen_group_is_the_one_that_trying_all_finds(
+    fn choose_agrees_with_exhaustive_search(
         (nodes, deaf, voters, present, leader) in worlds()
     ) {
         let chosen = choose(&hearing(nodes, &deaf), &voters, &present, NodeId(leader));
@@ -95,37 +95,37 @@ fn three(deaf: &[(u32, u32)], leader: u32) -> Option<Vec<u32>> {
 }
 
 #[test]
-fn everyone_stays_while_all_hear_all() {
+fn complete_matrix_keeps_all_nodes() {
     assert_eq!(three(&[], 2), Some(vec![1, 2, 3]));
 }
 
 #[test]
-fn two_deaf_to_each_other_lose_one_and_the_leader_is_kept() {
+fn disconnected_pair_keeps_the_leader() {
     assert_eq!(three(&[(1, 2)], 1), Some(vec![1, 3]));
     assert_eq!(three(&[(1, 2)], 2), Some(vec![2, 3]));
 }
 
 #[test]
-fn a_leader_in_the_middle_keeps_the_lower_of_two_equals() {
+fn tie_between_two_non_leaders_keeps_the_lower_id() {
     assert_eq!(three(&[(1, 2)], 3), Some(vec![1, 3]));
 }
 
 #[test]
-fn who_is_in_the_view_is_kept_before_a_newcomer() {
+fn current_member_is_preferred_to_a_newcomer() {
     let here = set([2, 3]);
     let group = choose(&hearing(3, &pairs(&[(1, 2)])), &set(1..=3), &here, NodeId(3)).unwrap();
     assert_eq!(ids(&group), [2, 3]);
 }
 
 #[test]
-fn one_way_hearing_is_no_hearing() {
+fn one_way_link_counts_as_disconnected() {
     let deaf = BTreeSet::from([(1, 2)]);
     let group = choose(&hearing(3, &deaf), &set(1..=3), &set(1..=3), NodeId(1)).unwrap();
     assert_eq!(ids(&group), [1, 3]);
 }
 
 #[test]
-fn who_hears_an_earlier_life_does_not_hear() {
+fn reaching_an_old_incarnation_counts_as_disconnected() {
     let mut hearing = hearing(3, &BTreeSet::new());
     let row = hearing.rows.get_mut(&NodeId(2)).unwrap();
     row.hears.insert(NodeId(3), Incarnation { start: StartId(0), ..life(3) });
@@ -134,7 +134,7 @@ fn who_hears_an_earlier_life_does_not_hear() {
 }
 
 #[test]
-fn a_minority_is_told_what_it_lacks() {
+fn minority_error_reports_the_missing_votes() {
     let alone = Hearing { rows: BTreeMap::from([(NodeId(1), Row::deaf(life(1)))]) };
     assert_eq!(
         choose(&alone, &set(1..=3), &set(1..=3), NodeId(1)),
@@ -143,7 +143,7 @@ fn a_minority_is_told_what_it_lacks() {
 }
 
 #[test]
-fn a_larger_group_without_the_leader_is_chosen_and_it_must_hand_over() {
+fn larger_group_wins_even_without_the_leader() {
     let group =
         choose(&hearing(5, &pairs(&[(1, 2), (1, 3), (1, 4)])), &set(1..=5), &set(1..=5), NodeId(1));
     assert_eq!(ids(&group.unwrap()), [2, 3, 4, 5]);
@@ -151,7 +151,7 @@ fn a_larger_group_without_the_leader_is_chosen_and_it_must_hand_over() {
 
 #[test]
 fn voters_count_before_members() {
-    // 1 hears the voters 2 and 3 only; 4 to 7 have no vote.
+    // Node 1 reaches only the voters 2 and 3. Nodes 4 to 7 have no vote.
     let deaf = pairs(&[(1, 4), (1, 5), (1, 6), (1, 7)]);
     let group = choose(&hearing(7, &deaf), &set(1..=3), &set(1..=7), NodeId(2)).unwrap();
     assert_eq!(ids(&group), [1, 2, 3]);
@@ -165,8 +165,7 @@ fn sixty_five_nodes_are_refused() {
     assert_eq!(full.map(|group| group.votes), Ok(64));
 }
 
-/// Nodes 1 to 3, all in a new life but for `old`, which is wary of those given. The view holds the
-/// lives before.
+/// A three-node matrix in which `old` has the nodes in `of` on probation, and a view with their previous incarnations.
 fn wary(old: u32, of: &[u32]) -> (Hearing, BTreeMap<NodeId, Incarnation>) {
     let mut all = hearing(3, &BTreeSet::new());
     if let Some(row) = all.rows.get_mut(&NodeId(old)) {
@@ -181,7 +180,7 @@ fn wary(old: u32, of: &[u32]) -> (Hearing, BTreeMap<NodeId, Incarnation>) {
 }
 
 #[test]
-fn a_newcomer_of_which_somebody_is_wary_stays_out() {
+fn newcomer_on_probation_stays_out() {
     let (hearing, view) = wary(1, &[3]);
     for leader in 1..=3 {
         let group = choose_warily(&hearing, &set(1..=3), &view, NodeId(leader)).unwrap();
@@ -190,7 +189,7 @@ fn a_newcomer_of_which_somebody_is_wary_stays_out() {
 }
 
 #[test]
-fn whoever_is_wary_is_not_thrown_out_by_those_it_is_wary_of() {
+fn node_is_not_excluded_by_the_peers_it_has_on_probation() {
     let (hearing, view) = wary(1, &[2, 3]);
     for leader in 1..=3 {
         let group = choose_warily(&hearing, &set(1..=3), &view, NodeId(leader)).unwrap();
@@ -199,7 +198,7 @@ fn whoever_is_wary_is_not_thrown_out_by_those_it_is_wary_of() {
 }
 
 #[test]
-fn a_member_is_not_thrown_out_since_somebody_is_wary_of_it() {
+fn current_member_on_probation_is_not_excluded() {
     let (hearing, _) = wary(1, &[3]);
     let view = (1..=3).map(|node| (NodeId(node), life(node))).collect();
     let group = choose_warily(&hearing, &set(1..=3), &view, NodeId(2)).unwrap();

@@ -1,15 +1,15 @@
-//! Random faults on some nodes: the others never lose each other, and when the faults are over all
-//! hear all. `ROTA_SEED=n` runs one seed alone.
+//! Random faults on some nodes never make the others lose each other, and full connectivity returns afterwards.
+//! `ROTA_SEED=n` runs a single seed.
 
 use crate::world::World;
 
 const NODES: u64 = 5;
-/// Faults happen to these and to their wires only.
+/// Faults affect only the nodes up to this id and their links.
 const UNLUCKY: u64 = 2;
 const SEEDS: u64 = 100;
 const FAULTS: u64 = 25;
 
-/// A small generator, so that a seed says all.
+/// A small deterministic random number generator.
 struct Dice(u64);
 
 impl Dice {
@@ -70,13 +70,13 @@ fn run(seed: u64) {
     let mut dice = Dice(seed);
     let mut world = World::default();
     let mut commands = vec![format!("cluster {NODES} links 2"), "run 1s".into()];
-    // The others do not live in a perfect world either.
+    // The unaffected nodes have some packet loss too.
     for pair in ["3 4", "3 5", "4 5"] {
         commands.extend([format!("loss {pair} 0 30%"), format!("loss {pair} 1 10%")]);
     }
     for _ in 0..FAULTS {
         let fault = some_fault(&mut dice);
-        // No host boots without a silence.
+        // A real reboot is preceded by silence.
         if let Some(host) = fault.strip_prefix("boot ") {
             commands.extend([format!("kill {host}"), "run 450ms".into()]);
         }
@@ -90,7 +90,7 @@ fn run(seed: u64) {
             commands.push(format!("boot {node}"));
         }
     }
-    // Whoever was lost again and again is watched for up to ten seconds.
+    // The probation of a flapping node lasts up to ten seconds.
     commands.push("run 12s".into());
     for command in &commands {
         let said = world.command(command);
@@ -106,7 +106,7 @@ fn run(seed: u64) {
 }
 
 #[test]
-fn random_faults_hit_nobody_else_and_leave_nothing_behind() {
+fn random_faults_spare_healthy_nodes_and_the_cluster_converges() {
     let one = std::env::var("ROTA_SEED").ok().and_then(|seed| seed.parse().ok());
     match one {
         Some(seed) => run(seed),
@@ -114,8 +114,8 @@ fn random_faults_hit_nobody_else_and_leave_nothing_behind() {
     }
 }
 
-/// A daemon that is back within the detection time is no event for anyone's view, on links that
-/// lose packets, wherever in the beat it dies.
+/// A daemon that restarts within the detection time changes no membership, even on lossy links and at any point in the
+/// heartbeat interval.
 #[test]
 fn quick_restarts_never_make_an_incomplete_matrix() {
     let mut dice = Dice(7);
@@ -126,7 +126,7 @@ fn quick_restarts_never_make_an_incomplete_matrix() {
     }
     world.command("run 2s");
     for restart in 0..300 {
-        // One after the other, with a rest: who is restarted again and again is another story.
+        // Rotate through the nodes and pause, to avoid crash-loop detection.
         let node = 1 + restart % 3;
         let mut said = world.command(&format!("kill {node}"));
         said += &world.command(&format!("run {}ms", dice.below(250)));

@@ -8,7 +8,7 @@ use std::path::Path;
 use crate::world::World;
 
 #[test]
-fn stories() {
+fn scenario_files_produce_their_recorded_reports() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stories");
     let update = std::env::var_os("ROTA_UPDATE").is_some();
     let mut files: Vec<_> =
@@ -26,7 +26,7 @@ fn stories() {
     }
 }
 
-/// The story with the outputs that its commands really have.
+/// Runs a scenario and returns it with the actual outputs.
 fn tell(story: &str) -> String {
     let mut world = World::default();
     let mut told = String::new();

@@ -1,4 +1,4 @@
-//! A virtual machine that is started twice: two boots speak as one node, from one address.
+//! A virtual machine that is started twice: two boots use one node id and address.
 
 use rota_ids::{BootId, Incarnation, LinkId, Moment, NodeId, StartId};
 use rota_membership::{Effect, Input, Membership, Options, PeerLinks, PeerStatus, Standing};
@@ -34,7 +34,7 @@ impl Hosts {
         Self { machines, now_ms: 0 }
     }
 
-    /// What the observer holds its peer for when these have been on the network for two seconds.
+    /// The observer's status of its peer after these hosts have been on the network for two seconds.
     fn after(&mut self, speaking: &[usize]) -> PeerStatus {
         let hosts = [&[OBSERVER], speaking].concat();
         for _ in 0..40 {
@@ -58,9 +58,10 @@ impl Hosts {
     }
 }
 
-/// The original stood still for half a second, and the copy passed for its next boot: no fencing, two masters.
+/// Regression: the original paused for half a second and the copy was taken for a reboot, causing split brain without
+/// fencing.
 #[test]
-fn who_has_spoken_beside_a_host_is_not_its_next_boot() {
+fn concurrent_copy_is_never_accepted_as_a_reboot() {
     let mut hosts = Hosts::new();
     hosts.after(&[ORIGINAL]);
     let both = hosts.after(&[ORIGINAL, COPY]);
@@ -76,16 +77,16 @@ fn who_has_spoken_beside_a_host_is_not_its_next_boot() {
 }
 
 #[test]
-fn a_boot_that_takes_no_time_is_no_copy() {
+fn instant_reboot_is_not_taken_for_a_copy() {
     let mut hosts = Hosts::new();
     hosts.after(&[ORIGINAL]);
     let next = hosts.after(&[REBOOTED]);
     assert_eq!((next.standing, next.incarnation), (Standing::Heard, Some(life(REBOOTED))));
 }
 
-/// Who says goodbye may leave services running.
+/// A node that leaves gracefully may leave services running.
 #[test]
-fn a_goodbye_of_the_original_does_not_let_the_copy_in() {
+fn graceful_leave_of_the_original_does_not_admit_the_copy() {
     let mut hosts = Hosts::new();
     hosts.after(&[ORIGINAL]);
     hosts.after(&[ORIGINAL, COPY]);

@@ -1,4 +1,4 @@
-//! Whatever an authentic packet says, without a fresh echo of ours it moves nothing.
+//! An authentic heartbeat without a fresh echo has no effect.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,7 +14,7 @@ fn some_life() -> impl Strategy<Value = Incarnation> {
         .prop_map(|(boot, start)| Incarnation { boot: BootId(boot), start: StartId(start) })
 }
 
-/// An echo of another life of ours, or of a heartbeat that we have never sent.
+/// An echo of another incarnation, or of a heartbeat that was never sent.
 fn some_stale_echo() -> impl Strategy<Value = Echo> {
     (some_life(), any::<u64>(), any::<u32>(), any::<u16>()).prop_map(
         |(incarnation, seq, held_us, loss_permille)| Echo {
@@ -46,7 +46,7 @@ fn some_heartbeat() -> impl Strategy<Value = Heartbeat> {
 
 proptest! {
     #[test]
-    fn a_heartbeat_without_a_fresh_echo_is_never_believed(
+    fn heartbeat_without_a_fresh_echo_is_ignored(
         heartbeats in proptest::collection::vec((some_heartbeat(), 0u32..4, 0u8..4, 0u64..5), 1..300)
     ) {
         let mut machine = Membership::new(NodeId(1), ME, Options::default());

@@ -1,4 +1,4 @@
-//! Silence that is our own: we were not scheduled, or our cable was out.
+//! Accounts for local causes of silence: scheduling pauses, stalls and network isolation.
 
 use rota_ids::{Moment, NodeId};
 
@@ -7,7 +7,7 @@ use crate::detector::Peer;
 use crate::events::{Effect, Report};
 
 impl Membership {
-    /// When we were not scheduled, the silence meanwhile is not the peers'.
+    /// Extends the peers' timeouts by any time for which this thread was not scheduled.
     pub(super) fn account_for_own_pause(&mut self, now: Moment, todo: &mut Vec<Effect>) {
         let Some(pace) = &mut self.pace else { return };
         let pause = now.since(pace.wake_at.max(pace.last_step));
@@ -21,7 +21,7 @@ impl Membership {
         todo.push(Effect::Report(Report::Overslept { by: pause }));
     }
 
-    /// Our main loop says how far it is.
+    /// Records the progress of the local main loop.
     pub(super) fn go_on(&mut self, now: Moment, rounds: u64) {
         if rounds <= self.progress {
             return;
@@ -33,13 +33,13 @@ impl Membership {
         self.progressed_at = Some(now);
     }
 
-    /// Whether our own main loop stands still: what it waits for, as a disk of all, others may wait for, too.
+    /// Whether the local main loop is stalled. Peers may be waiting for the same thing, such as shared storage.
     pub(super) fn stalls(&self, now: Moment) -> bool {
         let limit = self.options.timing().stall / 2;
         self.progressed_at.is_some_and(|at| now.since(at) >= limit)
     }
 
-    /// Says who is lost and goes on talking, and who is not lost and does not, when that has changed.
+    /// Reports changes in the lost peers that still send, and in the reachable peers that are silent.
     pub(super) fn tell_who_talks(&mut self, now: Moment, todo: &mut Vec<Effect>) {
         let talks =
             |(&id, peer): (&NodeId, &Peer)| Some((id, peer.still_talks(now, &self.options)?));
@@ -56,17 +56,16 @@ impl Membership {
         }
     }
 
-    /// Since when we hear nobody, of several whom we should hear: rather than that all have died at once,
-    /// our own cable is out.
+    /// Since when all of several expected peers have been silent. Local isolation is more likely than all failing at
+    /// once.
     pub(super) fn deaf_since(&self, now: Moment) -> Option<Moment> {
         let expected = || self.peers.values().filter_map(Peer::expected_since);
         let last = expected().max().filter(|_| expected().nth(1).is_some())?;
         (now.since(last) >= self.options.late()).then_some(last)
     }
 
-    /// When somebody is heard again after we were deaf, the silence meanwhile is not the others'. (The
-    /// first one to be heard again was believed at once that the next one was lost, and a healthy host
-    /// was shot.)
+    /// When isolation ends, extends the other peers' timeouts by its duration. Otherwise they would be lost as soon as
+    /// the first peer is back, and a healthy host would be fenced.
     pub(super) fn account_for_own_deafness(&mut self, now: Moment, heard: NodeId) {
         let Some(since) = self.deaf_since(now) else { return };
         for (_, peer) in self.peers.iter_mut().filter(|(id, _)| **id != heard) {

@@ -1,4 +1,4 @@
-//! Our own row of who hears whom, and the matrix of all rows.
+//! Maintains this node's row and the reachability matrix.
 
 use std::collections::BTreeMap;
 
@@ -10,13 +10,13 @@ use crate::events::{Effect, Report};
 use crate::hearing::{Hearing, Row};
 
 impl Membership {
-    /// Peers that are heard well and do not count yet.
+    /// The peers on probation.
     pub(super) fn wary_of(&self, now: Moment) -> Vec<(NodeId, Incarnation)> {
         let wary = |(&id, peer): (&NodeId, &Peer)| Some((id, peer.wary(now, &self.options)?));
         self.peers.iter().filter_map(wary).collect()
     }
 
-    /// Makes our own row and the matrix anew.
+    /// Rebuilds this node's row and the matrix.
     pub(super) fn refresh_hearing(&mut self, now: Moment, todo: &mut Vec<Effect>) {
         let heard = |(&id, peer): (&NodeId, &Peer)| peer.row().map(|(life, _)| (id, life));
         let ours: Vec<(NodeId, Incarnation)> = self.peers.iter().filter_map(heard).collect();
@@ -33,7 +33,7 @@ impl Membership {
         let own = row(self.incarnation, &self.hears, &self.wary);
         let mut rows = BTreeMap::from([(self.me, own)]);
         for (&id, peer) in &self.peers {
-            // Of whom we are wary others may think better: it stays in a view in which it is.
+            // Include peers on probation: other nodes may accept them, and current members must stay.
             let known = peer.row().or_else(|| peer.wary_row(now, &self.options));
             if let Some((incarnation, (hears, wary))) = known {
                 rows.insert(id, row(incarnation, hears, wary));
@@ -43,8 +43,8 @@ impl Membership {
         self.review_hearing(now, todo);
     }
 
-    /// Tells the matrix when it has settled; not before everyone had the time to be heard first,
-    /// for a young node would take who starts a moment later for lost.
+    /// Reports the matrix once it has settled. At start-up it first waits for unseen peers, which would otherwise count
+    /// as lost.
     pub(super) fn review_hearing(&mut self, now: Moment, todo: &mut Vec<Effect>) {
         let opening = self.opening_until.is_some_and(|until| now < until);
         if opening && self.peers.values().any(Peer::is_unheard) {

@@ -17,7 +17,7 @@ const ROUND_MS: u64 = 500;
 /// From, to, link.
 type Wire = (u32, u32, u8);
 
-/// Everything there is.
+/// The simulated nodes, network and clock.
 #[derive(Default)]
 pub struct World {
     now_ms: u64,
@@ -46,16 +46,15 @@ struct Node {
 }
 
 impl World {
-    /// Carries out one line and says what was reported meanwhile.
+    /// Executes one command and returns the reports that it caused.
     ///
-    /// `cluster N links L` starts N nodes that know each other; `run TIME` lets time pass, `rest
-    /// TIME` does so without telling. `kill A`, `start A`, `boot A`, `pause A`, `resume A`, `hang
-    /// A`, `unhang A`, `leave A` do what they say; after `replace A` its daemon is
-    /// about to be replaced. `cut A B [LINK]`, `oneway A B [LINK]`, `heal A B
-    /// [LINK]`, `loss A B LINK PERCENT`, `flap A B TIME [LINK]`, `calm` concern the wires. `pulse A
-    /// AWAY HERE` stops and continues A again and again. `replay A B` gives B everything again that
-    /// A ever sent to it. `forget A B` and `know A B` configure, and so does `prefer A LINK PRIORITY`.
-    /// `status A`, `choose A` ask.
+    /// - `cluster N links L` starts N nodes. `run TIME` advances the clock, and `rest TIME` also discards the reports.
+    /// - `kill A`, `start A`, `boot A`, `pause A`, `resume A`, `hang A`, `unhang A` and `leave A` control a node.
+    ///   `replace A` announces a re-execution, and `pulse A AWAY HERE` pauses and resumes it repeatedly.
+    /// - `cut A B [LINK]`, `oneway A B [LINK]`, `heal A B [LINK]`, `loss A B LINK PERCENT`, `flap A B TIME [LINK]` and
+    ///   `calm` control the links. `replay A B` redelivers everything that A has sent to B.
+    /// - `forget A B`, `know A` and `prefer A LINK PRIORITY` change the configuration.
+    /// - `status A` and `choose A` query a node.
     pub fn command(&mut self, line: &str) -> String {
         let words: Vec<&str> = line.split_whitespace().collect();
         let arguments: Vec<u64> = words[1..].iter().filter_map(|word| number(word)).collect();
@@ -154,7 +153,7 @@ impl World {
         self.configure(id, None);
     }
 
-    /// The node's next life.
+    /// Starts the node's next incarnation.
     fn start(&mut self, id: u32, starts: u32, boots: u64) {
         let Incarnation { boot, start } = self.node(id).incarnation;
         let start = if boots == 0 { start.0 + starts } else { 1 };
@@ -233,7 +232,7 @@ impl World {
         }
     }
 
-    /// What arrived meanwhile is read first, as the shell does.
+    /// Resumes a node. Queued packets are processed first, as in the heartbeat thread.
     fn resume(&mut self, id: u32) {
         self.node(id).paused = false;
         for (wire, heartbeat) in std::mem::take(&mut self.node(id).backlog) {
