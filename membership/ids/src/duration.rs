@@ -1,34 +1,32 @@
-//! Lengths of time as people write them: the one reader of all crates, so that a value means the
-//! same in the configuration, to a fence device and in an agent's description.
+//! The duration parser for all crates, so that a value means the same in the configuration, for a fence device and in
+//! agent metadata.
 
 use std::time::Duration;
 
-/// What a length of time means: `10` and `10s` (seconds), `500ms`, `20us`, `2m`/`2min`, `1h`/`1hr`,
-/// or an ISO 8601 duration such as `PT1M30S` or `P1DT2H` (a month counts 30 days, a year 365).
+/// Parses a duration: `10` or `10s` (seconds), `500ms`, `20us`, `2m`/`2min`, `1h`/`1hr`, or ISO 8601 such as `PT1M30S`
+/// or `P1DT2H` (a month is 30 days and a year 365).
 ///
-/// None if it is not a length of time: words, signs, `PT`, units that do not exist (`1d`).
+/// Returns `None` for words, signs, a bare `PT` and unknown units (`1d`).
 ///
-/// As Pacemaker 2.1.5 reads them (found by asking `crm_simulate`): units in any case and as far
-/// as they are written (`10 MIN`, `1HR`, `5 seconds`); a fraction is cut off (`1.5` is one
-/// second); what follows the unit does not count (`1h30m` is one hour), see [`is_tidy`]. Parts of
-/// a millisecond are cut off; lengths beyond what Rota can count are the longest.
+/// This matches the observed behaviour of `crm_simulate` 2.1.5. Units are case-insensitive and may be spelled out
+/// (`10 MIN`, `5 seconds`). Fractions are truncated (`1.5` is one second), and text after the unit is ignored (`1h30m`
+/// is one hour); see [`is_tidy`]. The result is truncated to milliseconds and saturates.
 pub fn parse(text: &str) -> Option<Duration> {
     read(text).map(|(length, _)| length)
 }
 
-/// Whether every character of a length of time counts: `1h30m` and `1.5s` are understood by
-/// [`parse`], but hardly as they were meant.
+/// Whether [`parse`] uses the whole text. It accepts `1h30m` and `1.5s`, but not with their intended meaning.
 pub fn is_tidy(text: &str) -> bool {
     read(text).is_some_and(|(_, unread)| unread.is_empty())
 }
 
-/// A limit of time: as [`parse`], but 0 is no limit that anything could keep. It counts as not
-/// given, as what cannot be read does (ChangeLog of Pacemaker 2.1.8: "timeout of 0 is the default").
+/// Parses a timeout. Like [`parse`], but zero counts as unset (ChangeLog of Pacemaker 2.1.8: "timeout of 0 is the
+/// default").
 pub fn parse_limit(text: &str) -> Option<Duration> {
     parse(text).filter(|limit| !limit.is_zero())
 }
 
-/// The length, and what of the text says nothing.
+/// The duration and the ignored part of the text.
 fn read(text: &str) -> Option<(Duration, &str)> {
     let text = text.trim();
     if let Some(iso) = text.strip_prefix('P') {
@@ -46,9 +44,9 @@ fn read(text: &str) -> Option<(Duration, &str)> {
     Some((Duration::from_millis(millis), if fraction.is_empty() { unread } else { fraction }))
 }
 
-/// Milliseconds of so many units, and what follows the word for the unit.
+/// Converts `number` to milliseconds, and returns the text after the unit.
 fn in_unit(number: u64, unit: &str) -> Option<(u64, &str)> {
-    // The longest word first, so that what is left over is left over.
+    // Longer spellings come before their prefixes.
     const WORDS: [(&str, u64, u64); 18] = [
         ("msec", 1, 1),
         ("ms", 1, 1),
@@ -78,7 +76,7 @@ fn in_unit(number: u64, unit: &str) -> Option<(u64, &str)> {
     })
 }
 
-/// The number at the start, and the rest; numbers that do not fit are the largest.
+/// Splits off the leading number, saturating on overflow.
 fn digits(text: &str) -> Option<(u64, &str)> {
     let end = text.bytes().position(|b| !b.is_ascii_digit()).unwrap_or(text.len());
     let (digits, rest) = text.split_at(end);
@@ -125,7 +123,7 @@ mod tests {
 
     /// Each as `crm_simulate` 2.1.5 reads it as the interval of a monitor.
     #[test]
-    fn lengths_of_time_mean_what_they_mean_to_pacemaker() {
+    fn durations_parse_as_in_pacemaker() {
         let ms = |text| parse(text).map(|d| d.as_millis());
         let read = [
             ("10", 10_000),
@@ -194,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn days_weeks_and_years_count_as_such() {
+    fn iso_days_weeks_and_years_have_their_full_length() {
         // Pacemaker 2.1.5 loses a day of each of these.
         let seconds = |text| parse(text).map(|d| d.as_secs());
         assert_eq!(seconds("P1DT2H"), Some(93_600));
@@ -204,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_count_is_not_tidy() {
+    fn duration_with_ignored_text_is_not_tidy() {
         for text in ["10", "10 MIN", "1hr", "5 seconds", "PT1M30S"] {
             assert!(is_tidy(text), "{text}");
         }
@@ -214,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn no_limit_is_zero() {
+    fn zero_or_invalid_timeout_counts_as_unset() {
         for text in ["0", "0s", "0ms", "PT0S", "PT", "20us", "-1", "soon"] {
             assert_eq!(parse_limit(text), None, "{text}");
         }

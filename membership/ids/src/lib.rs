@@ -1,6 +1,6 @@
-//! Words shared by all crates, and the reader of lengths of time. No other logic lives here.
+//! Identifier and time types shared by all crates, and the duration parser.
 //!
-//! Everything is a newtype, so that a view id can never be given where a term is wanted.
+//! Each identifier is a newtype, so that a view id cannot be passed as a term.
 
 pub mod duration;
 mod moment;

@@ -1,4 +1,4 @@
-//! Time as the pure cores see it: a number that is handed to them.
+//! Time values, which the pure cores receive as arguments.
 
 use std::ops::{Add, Sub};
 use std::time::Duration;
@@ -52,7 +52,7 @@ impl Sub<Duration> for Moment {
     }
 }
 
-/// Seconds since 1970-01-01T00:00:00Z, as people and rules with dates mean it.
+/// Wall-clock time in seconds since 1970-01-01T00:00:00Z.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]

@@ -1,4 +1,4 @@
-//! Names that people give.
+//! Node and resource names.
 
 use std::fmt;
 
@@ -9,8 +9,7 @@ use crate::Text;
 /// Longest name of a node, in characters: that of a host (`HOST_NAME_MAX`).
 pub const NODE_NAME_MAX: usize = 64;
 
-/// A name that no node may have. It shows the name with odd characters escaped: it goes to terminals
-/// and into logs.
+/// An invalid node name. It is displayed escaped, because the message reaches terminals and logs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BadNodeName(String);
 
@@ -33,11 +32,10 @@ impl std::error::Error for BadNodeName {}
 pub struct NodeName(pub Text);
 
 impl NodeName {
-    /// Whether a node may have this name. It stands in XML, in paths, in agents' environments and on
-    /// terminals.
+    /// Validates the name, which is used in XML, paths, agent environments and terminal output.
     ///
     /// # Errors
-    /// With the rule that it breaks.
+    /// If the name is too long or has an illegal character.
     pub fn check(&self) -> Result<(), BadNodeName> {
         let is_good = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_');
         let begins_well = self.0.starts_with(|c: char| c.is_ascii_alphanumeric());

@@ -1,4 +1,4 @@
-//! Numbers that name things.
+//! Numeric identifiers.
 
 use std::fmt;
 
@@ -21,15 +21,15 @@ pub struct LinkId(pub u8);
 #[serde(transparent)]
 pub struct BootId(pub u64);
 
-/// The machine that a host runs on: a digest of what its board or platform calls itself. A copy of a
-/// host's disk that is booted elsewhere has another one. 0 where a machine has no name of its own.
+/// A digest of the hardware or platform id, or 0 if there is none. It differs when a copy of a host's disk boots
+/// elsewhere.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Machine(pub u16);
 
 impl BootId {
     const RANDOM_BITS: u32 = 48;
 
-    /// A boot of a machine, told from its other boots by a random number.
+    /// Combines a machine digest with a random number that distinguishes its boots.
     pub const fn of(machine: Machine, random: u64) -> Self {
         let random = random & ((1 << Self::RANDOM_BITS) - 1);
         Self((machine.0 as u64) << Self::RANDOM_BITS | random)
@@ -39,14 +39,14 @@ impl BootId {
         (self.0 >> Self::RANDOM_BITS) as u16
     }
 
-    /// Whether this is a boot of another machine than `old`: of a copy, perhaps, while the original is
-    /// frozen and may wake up.
+    /// Whether this boot is on a different machine than `old`. It may be a copy, while the original is frozen and can
+    /// resume.
     pub const fn is_elsewhere(self, old: Self) -> bool {
         let (now, before) = (self.machine(), old.machine());
         now != before && now != 0 && before != 0
     }
 
-    /// Whether this boot proves that what ran in `old` is gone: it is another one of the same machine.
+    /// Whether this boot proves that `old` has ended, by being a different boot of the same machine.
     pub const fn ends(self, old: Self) -> bool {
         self.0 != old.0 && !self.is_elsewhere(old)
     }
@@ -57,10 +57,10 @@ impl BootId {
 #[serde(transparent)]
 pub struct StartId(pub u32);
 
-/// Which life of a node is meant: the boot of its host and the start of its daemon within it.
+/// One run of a node: its host's boot id and the daemon's start number within that boot.
 ///
-/// A fencing verdict names the incarnation it killed. Same boot, later start: the daemon was
-/// restarted and the resources of that host still run. Another boot: everything there is gone.
+/// A fencing confirmation names the incarnation that it ended. A later start in the same boot is a daemon restart, and
+/// the host's resources still run. After a new boot they have stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Incarnation {
     /// The host's boot.
@@ -118,7 +118,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_boot_ends_another_one_of_the_same_machine_only() {
+    fn new_boot_ends_the_old_one_only_on_the_same_machine() {
         let of = |machine, random| BootId::of(Machine(machine), random);
         // (now, old, ends, is elsewhere)
         for (now, old, ends, is_elsewhere) in [
