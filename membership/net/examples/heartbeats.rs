@@ -42,7 +42,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// Lets time pass in which all main loops make their rounds.
+/// Waits while reporting main loop progress on all nodes.
 fn pass(nodes: &[Running], time: Duration) {
     let over = Instant::now() + time;
     while Instant::now() < over {
@@ -59,7 +59,7 @@ fn rest(nodes: &[Running], time: Duration) {
     }
 }
 
-/// Counts losses while nobody dies, and prints what each thread used.
+/// Counts false losses and prints each thread's CPU use.
 fn watch(nodes: &[Running], time: Duration) -> Result<usize, Box<dyn Error>> {
     let used = |(handle, _): &Running| handle.status().map(|status| status.cpu);
     let before = nodes.iter().map(used).collect::<Result<Vec<_>, _>>()?;

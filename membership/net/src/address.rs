@@ -1,4 +1,4 @@
-//! Where the peers are.
+//! Peer addresses.
 
 use std::net::SocketAddr;
 
@@ -8,7 +8,7 @@ use rota_membership::{LINKS_MAX, PeerLinks};
 /// A peer and its address on each link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeerAddresses {
-    /// Who.
+    /// The peer's node id.
     pub peer: NodeId,
     /// Its address on link 0, 1 and so on; `None` where it has none.
     pub addresses: Vec<Option<SocketAddr>>,

@@ -1,7 +1,7 @@
-//! A heartbeat as bytes: protobuf fields, which are only ever added (D11).
+//! The protobuf encoding of heartbeats. Fields are only ever added.
 //!
-//! Only authenticated bytes come here, yet every count is checked: a peer may be of another
-//! version, or broken. The sender's incarnation stands in the sealed header, not here.
+//! The input is authenticated, but counts are still checked because a peer may be faulty or run another version. The
+//! sender's incarnation is in the datagram header.
 
 use std::time::Duration;
 
@@ -76,7 +76,7 @@ pub(crate) fn write(heartbeat: &Heartbeat, out: &mut Vec<u8>) {
     bytes.encode_raw(out);
 }
 
-/// The heartbeat that authentic `plain` bytes of `incarnation` say.
+/// Decodes a heartbeat from the authenticated plaintext that `incarnation` sent.
 pub(crate) fn read(incarnation: Incarnation, plain: &[u8]) -> Result<Heartbeat, Reject> {
     let bytes = HeartbeatBytes::decode(plain).map_err(|_| Reject::Content)?;
     if bytes.hears.len() > NODES_MAX || bytes.wary.len() > NODES_MAX {
@@ -173,14 +173,14 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_written_is_read(heartbeat in some_heartbeat()) {
+        fn heartbeat_round_trips(heartbeat in some_heartbeat()) {
             let mut bytes = Vec::new();
             write(&heartbeat, &mut bytes);
             prop_assert_eq!(read(heartbeat.incarnation, &bytes), Ok(heartbeat));
         }
 
         #[test]
-        fn whatever_bytes_are_read_or_refused(bytes in proptest::collection::vec(any::<u8>(), 0..300)) {
+        fn arbitrary_bytes_never_panic(bytes in proptest::collection::vec(any::<u8>(), 0..300)) {
             let _either = read(life(1, 1), &bytes);
         }
     }
@@ -193,8 +193,8 @@ mod tests {
             held: Duration::from_secs(1),
             loss_permille: 1000,
         };
-        // Node ids and starts as large as a long-lived cluster may ever count them.
-        // Who is heard is not one to be wary of: there are 63 others in all.
+        // Use the largest ids that a long-lived cluster could reach. No peer is in both lists, so there are 63 entries
+        // in total.
         let peer = |n| (NodeId(2_000_000 + n), life(u64::MAX, 1_000_000));
         let (hears, wary) = ((0..33_u32).map(peer).collect(), (33..63_u32).map(peer).collect());
         let heartbeat = Heartbeat {

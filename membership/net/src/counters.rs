@@ -1,5 +1,5 @@
-//! What went in and out, and why datagrams were dropped. In a flood the kernel drops most of it
-//! (see `filter.rs`), and nobody counts that.
+//! Counters of sent, received and rejected datagrams. Those that the kernel drops in a flood (see `filter.rs`) are not
+//! counted.
 
 use crate::seal::Reject;
 
@@ -12,15 +12,15 @@ pub struct Counters {
     pub send_failed: u64,
     /// Datagrams that arrived, good and bad.
     pub received: u64,
-    /// Errors of receiving.
+    /// Receive errors.
     pub receive_failed: u64,
-    /// Too short or too long for a sealed heartbeat.
+    /// Too short or too long for an encrypted heartbeat.
     pub rejected_size: u64,
     /// Another format or a version that we do not know.
     pub rejected_version: u64,
     /// From a node that is not configured, to another node, or on another link than it says.
     pub rejected_address: u64,
-    /// Not sealed with a key of this cluster, or changed on the way.
+    /// Failed authentication: a wrong key or a modified datagram.
     pub rejected_key: u64,
     /// Seen before, or too old to tell.
     pub rejected_replayed: u64,

@@ -1,8 +1,8 @@
-//! In a flood the kernel drops what cannot be ours before it takes a place in a socket's queue. The
-//! heartbeat thread alone would be too slow: what the queue has no room for is lost, heartbeats too.
+//! A kernel filter that drops foreign datagrams during a flood. The heartbeat thread is too slow for that, and a full
+//! socket queue would also drop heartbeats.
 //!
-//! A filter is a classic BPF program (the kernel's `Documentation/networking/filter.rst`). For a UDP
-//! socket it sees the datagram with its UDP header; what is too short to be read is dropped.
+//! The filter is a classic BPF program (the kernel's `Documentation/networking/filter.rst`). It sees the datagram with
+//! its UDP header, and drops one that is too short to read.
 
 use std::io;
 use std::net::UdpSocket;
@@ -12,7 +12,7 @@ use socket2::{SockFilter, SockRef};
 
 use crate::limits::{HIGH_TIDE, TIDE};
 
-/// Tells a flood by how much is rejected of late.
+/// Detects a flood from the recent rejection rate.
 #[derive(Default)]
 pub(crate) struct Tide {
     since: Moment,
@@ -20,9 +20,9 @@ pub(crate) struct Tide {
 }
 
 impl Tide {
-    /// To be asked after each round, with all that was ever rejected.
+    /// Whether there is a flood. Call it after each iteration with the total number of rejections.
     pub(crate) fn is_high(&mut self, now: Moment, rejected: u64) -> bool {
-        // Before the time is looked at: a round that was late finds in one go what came meanwhile.
+        // Check before resetting the window, because a late iteration sees the whole backlog at once.
         let is_high = rejected - self.rejected >= HIGH_TIDE;
         if now.since(self.since) >= TIDE {
             *self = Self { since: now, rejected };
@@ -41,7 +41,7 @@ const EQUALS: u16 = 0x15;
 /// `BPF_RET | BPF_K`: keep so many bytes of the datagram.
 const KEEP: u16 = 0x06;
 
-/// Lets only datagrams in that begin with one of these. It takes the place of an earlier filter.
+/// Accepts only datagrams with one of these prefixes, replacing any earlier filter.
 pub(crate) fn attach(socket: &UdpSocket, beginnings: &[[u8; 4]]) -> io::Result<()> {
     let mut program = vec![SockFilter::new(LOAD, 0, 0, UDP_HEADER)];
     for beginning in beginnings {
@@ -52,7 +52,7 @@ pub(crate) fn attach(socket: &UdpSocket, beginnings: &[[u8; 4]]) -> io::Result<(
     SockRef::from(socket).attach_filter(&program)
 }
 
-/// Lets everything in again. An error if there is no filter.
+/// Removes the filter. Fails if there is none.
 pub(crate) fn detach(socket: &UdpSocket) -> io::Result<()> {
     SockRef::from(socket).detach_filter()
 }
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_begins_well_comes_in_until_the_filter_is_lifted() {
+    fn filter_passes_only_known_prefixes_until_detached() {
         for host in ["127.0.0.1:0", "[::1]:0"] {
             let Ok(socket) = UdpSocket::bind(host) else {
                 rota_test_programs::skip::unsupported(&format!("this host has no {host}"));

@@ -1,4 +1,4 @@
-//! Starting the heartbeat thread, and what the main loop can ask of it.
+//! Starts and controls the heartbeat thread.
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -24,22 +24,21 @@ use crate::udp;
 /// Everything the thread needs.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// Ourselves.
+    /// This node's id.
     pub me: NodeId,
-    /// Our present life.
+    /// This node's incarnation.
     pub incarnation: Incarnation,
-    /// Our own address and port on link 0, 1 and so on; one to eight. Port 0 stands for a link that
-    /// there is not any more.
+    /// The local address of each of the one to eight links. Port 0 marks a removed link.
     pub links: Vec<SocketAddr>,
-    /// The others.
+    /// The peers.
     pub peers: Vec<PeerAddresses>,
     /// The cluster's link keys.
     pub keys: Keys,
-    /// The times of the protocol.
+    /// The protocol timing.
     pub options: Options,
     /// Ask for real-time priority.
     pub realtime: bool,
-    /// Ask that the memory of the whole process stays in RAM, page by page once used.
+    /// Whether to lock the process's pages in RAM as they are first used.
     pub lock_memory: bool,
 }
 
@@ -59,10 +58,10 @@ pub enum Error {
         link: usize,
         /// Our address on it.
         address: SocketAddr,
-        /// What the system said.
+        /// The system error.
         source: io::Error,
     },
-    /// The system gave no random numbers, so nothing can be sealed.
+    /// The system provided no random numbers for the nonce salt.
     #[error("could not get random numbers: {0}")]
     Random(getrandom::Error),
     /// The thread could not be made.
@@ -73,7 +72,7 @@ pub enum Error {
     Gone,
 }
 
-/// What is asked of the thread.
+/// A command for the thread.
 pub(crate) enum Command {
     Configure(Vec<PeerAddresses>),
     Rekey(Keys),
@@ -93,7 +92,7 @@ pub struct NetStatus {
     pub table: Status,
     /// Datagrams in and out.
     pub counters: Counters,
-    /// Whether datagrams arrived in the last seconds that our keys do not open.
+    /// Whether datagrams failed authentication in the last few seconds.
     pub other_keys: bool,
     /// CPU time that the thread has used.
     pub cpu: Duration,
@@ -102,7 +101,7 @@ pub struct NetStatus {
 /// The links whose address could not be bound, with that address and the cause.
 pub type Unbound = BTreeMap<LinkId, (SocketAddr, String)>;
 
-/// The running thread. Dropping it stops the thread, without goodbyes.
+/// The running thread. Dropping the handle stops it without a graceful leave.
 pub struct Handle {
     progress: Arc<AtomicU64>,
     commands: Sender<Command>,
@@ -188,46 +187,45 @@ fn warn_of_refusals(privileges: &Privileges) {
 }
 
 impl Handle {
-    /// The main loop has made a round. To be called at least once a second; it costs one atomic
-    /// addition. From the first call on, peers count a standstill as death.
+    /// Reports an iteration of the main loop, at the cost of one atomic addition. Call it at least once a second, or
+    /// peers will declare this node stalled.
     pub fn progress(&self) {
         self.progress.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// What the thread asked for and got.
+    /// The privileges that the thread was granted or refused.
     pub const fn privileges(&self) -> &Privileges {
         &self.privileges
     }
 
-    /// Whether the thread runs. A main loop whose heartbeat thread has died should end: its peers
-    /// hold it for dead.
+    /// Whether the thread is running. If not, the main loop should exit, because its peers consider it lost.
     pub fn is_running(&self) -> bool {
         self.thread.as_ref().is_some_and(|thread| !thread.is_finished())
     }
 
-    /// These are the peers from now on; what is known of those that stay is kept.
+    /// Replaces the peer list, keeping the state of the remaining peers.
     pub fn configure(&self, peers: Vec<PeerAddresses>) -> Result<(), Error> {
         check_peers(&peers)?;
         self.send(Command::Configure(peers))
     }
 
-    /// Seals with the new current key from now on. For a rotation first give every node the new
-    /// key among the older ones, then make it current, then drop the old one.
+    /// Replaces the keys. To rotate, first add the new key to every node's older keys, then make it current, then drop
+    /// the old one.
     pub fn rekey(&self, keys: Keys) -> Result<(), Error> {
         self.send(Command::Rekey(keys))
     }
 
-    /// Keeps to other times from now on.
+    /// Changes the protocol timing.
     pub fn retime(&self, options: Options) -> Result<(), Error> {
         self.send(Command::Retime(options))
     }
 
-    /// Of links that are as good as each other, uses the one with the highest number here.
+    /// Sets link priorities. Among equally good links the highest wins.
     pub fn prefer(&self, priorities: BTreeMap<LinkId, u8>) -> Result<(), Error> {
         self.send(Command::Prefer(priorities))
     }
 
-    /// Listens on another address of a link from now on; port 0 gives the link up.
+    /// Rebinds a link to another address. Port 0 removes the link.
     pub fn relink(&self, link: LinkId, address: SocketAddr) -> Result<(), Error> {
         let place = usize::from(link.0);
         if place >= LINKS_MAX {
@@ -250,26 +248,25 @@ impl Handle {
         answered.recv_timeout(ANSWER_MAX).map_err(|_| Error::Gone)
     }
 
-    /// Says goodbye on all links; [`Report::Departed`] comes when it is said, after some 120 ms.
-    /// Keep the handle until then: a thread that is stopped says nothing more.
+    /// Announces a graceful leave on all links. Keep the handle until [`Report::Departed`] arrives, after about 120 ms.
     pub fn leave(&self) -> Result<(), Error> {
         self.send(Command::Leave)
     }
 
-    /// Tells the others that this daemon is about to be replaced and back soon, or that it is not after
-    /// all. Give it two intervals to be heard.
+    /// Announces that this daemon is about to re-execute, or withdraws the announcement. Allow two heartbeat intervals
+    /// for delivery.
     pub fn replaced(&self, back_soon: bool) -> Result<(), Error> {
         self.send(Command::Replaced(back_soon))
     }
 
-    /// Ends the thread and waits for its end. Peers that got no goodbye will find us lost.
+    /// Stops and joins the thread. Without a preceding leave, peers will declare this node lost.
     pub fn stop(mut self) {
         self.end();
     }
 
     fn send(&self, command: Command) -> Result<(), Error> {
         self.commands.send(command).map_err(|_| Error::Gone)?;
-        // A full pipe of bytes wakes just as well as one more byte.
+        // If the socket is full, the thread will wake anyway.
         let _rung = (&self.bell).write(&[1]);
         Ok(())
     }

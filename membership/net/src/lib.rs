@@ -1,12 +1,11 @@
-//! Sealed datagrams on one to eight links, and the heartbeat thread.
+//! The heartbeat thread and its encrypted datagrams on one to eight links.
 //!
-//! [`start`] binds one UDP socket per link and runs [`rota_membership::Membership`] on a thread of
-//! its own, apart from the main loop and its runtime: a slow disk or a busy main loop delays no
-//! heartbeat. The thread asks for real-time priority and for memory that is not swapped out; a
-//! refusal is a warning and is told by [`Handle::privileges`].
+//! [`start`] binds one UDP socket per link and runs [`rota_membership::Membership`] on its own thread, so that a slow
+//! disk or a busy main loop delays no heartbeat. The thread requests real-time priority and locked memory. A refusal is
+//! logged and reported by [`Handle::privileges`].
 //!
-//! It decides nothing: datagram or timer, one step, effects. Whatever arrives is authenticated
-//! before it is parsed (see [`seal`]), and what fails costs one counter.
+//! The thread makes no decisions: it feeds datagrams and timers to the state machine and executes the effects. Input is
+//! authenticated before it is parsed (see [`seal`]), and a rejection only increments a counter.
 
 mod address;
 mod bytes;

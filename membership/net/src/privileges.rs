@@ -11,7 +11,7 @@ const PRIORITY: i32 = 10;
 /// The bit of CAP_IPC_LOCK in a capability set (capability.h).
 const CAP_IPC_LOCK: u32 = 14;
 
-/// What the thread asked for and got.
+/// The privileges that the thread was granted or refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Privileges {
     /// Round-robin real-time scheduling.
@@ -20,14 +20,14 @@ pub struct Privileges {
     pub locked_memory: Grant,
 }
 
-/// The answer to one wish.
+/// The result of requesting a privilege.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Grant {
-    /// Given.
+    /// The privilege was granted.
     Granted,
     /// Refused, and why. Heartbeats go on without it.
     Refused(String),
-    /// The configuration does not want it.
+    /// Disabled in the configuration.
     NotAsked,
 }
 

@@ -18,22 +18,20 @@
 //! No nonce comes twice within a start, whoever it is sent to, and two starts differ in the salt;
 //! nothing has to be remembered on disk.
 //!
-//! # What a recording is good for
+//! # Replay protection
 //!
-//! * Within one life of the receiver, a replay window per (sender, incarnation, link) lets every
-//!   datagram pass once.
-//! * Across a restart of the receiver the windows are empty, so a recording passes here. It does
-//!   not make its sender look alive: the detector believes a heartbeat only when it echoes one that
-//!   the receiver's present incarnation has sent within the detection time
-//!   (see [`rota_membership`]). All that a recording can cause is one answer per interval, sent to
-//!   the true address of the node it came from.
-//! * Delaying datagrams lengthens the detection by at most one detection time.
+//! * Within one incarnation of the receiver, a replay window per (sender, incarnation, link) accepts each datagram
+//!   once.
+//! * After a restart of the receiver the windows are empty, so a replay passes here. It does not make its sender look
+//!   alive: the detector accepts a heartbeat only if it echoes one that the current incarnation sent within the
+//!   detection time (see [`rota_membership`]). A replay causes at most one reply per interval, sent to the sender's
+//!   configured address.
+//! * Delaying datagrams postpones detection by at most one detection time.
 //!
 //! # Keys
 //!
-//! One key seals, some older ones still open while a rotation is under way. The key of the cipher
-//! is derived from the link key, so that the link key may have other uses. Another cluster has
-//! another key: its datagrams fail here.
+//! The current key encrypts, and older keys still decrypt during a rotation. The cipher key is derived from the link
+//! key, so that the link key can have other uses. Datagrams of another cluster fail authentication.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -49,7 +47,7 @@ use crate::limits::{DATAGRAM_MAX, LIVES_MAX, OLDER_KEYS_MAX};
 const VERSION: u8 = 1;
 const HEADER: usize = 44;
 const TAG: usize = 16;
-/// Bytes that sealing adds.
+/// The bytes that the header and authentication tag add.
 pub const OVERHEAD: usize = HEADER + TAG;
 
 /// The cluster's 32-byte link key. It is wiped from memory when dropped and never printed.
@@ -69,12 +67,12 @@ impl std::fmt::Debug for Key {
     }
 }
 
-/// The key that seals, and older ones that still open.
+/// The key for sending, and older keys that are still accepted.
 #[derive(Clone, Debug)]
 pub struct Keys {
-    /// Seals and opens.
+    /// Used to encrypt and decrypt.
     pub current: Key,
-    /// Only open; the first three count.
+    /// Used only to decrypt. At most three are used.
     pub older: Vec<Key>,
 }
 
@@ -87,9 +85,9 @@ pub enum Reject {
     Version,
     /// Its sender is not configured.
     Stranger,
-    /// It is for another node or says another link.
+    /// It is addressed to another node or link.
     Misdirected,
-    /// No key of ours opens it.
+    /// Authentication failed with all keys.
     Key,
     /// It was seen before or is too old to tell.
     Replayed,
@@ -97,14 +95,14 @@ pub enum Reject {
     Content,
 }
 
-/// An opened datagram.
+/// A decrypted datagram.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Opened<'a> {
     /// Its sender.
     pub from: NodeId,
-    /// Which life of the sender.
+    /// The sender's incarnation.
     pub incarnation: Incarnation,
-    /// What was sealed.
+    /// The plaintext.
     pub plain: &'a [u8],
 }
 
@@ -129,7 +127,7 @@ fn derive(key: &Key, purpose: &[u8]) -> Option<Zeroizing<[u8; 32]>> {
     Some(Zeroizing::new(mac.finalize().into_bytes().into()))
 }
 
-/// Seals what one life of one node sends.
+/// Encrypts the datagrams that one incarnation sends.
 pub struct Sealer {
     me: NodeId,
     incarnation: Incarnation,
@@ -139,19 +137,19 @@ pub struct Sealer {
 }
 
 impl Sealer {
-    /// A sealer of its own. `salt` must be random and never be used for another sealer.
+    /// Creates a sealer. `salt` must be random and never reused.
     pub fn new(me: NodeId, incarnation: Incarnation, salt: [u8; 12], keys: &Keys) -> Self {
         let cipher = Cipher::new(&keys.current);
         Self { me, incarnation, salt, cipher, counters: BTreeMap::new() }
     }
 
-    /// Seals with another key from now on.
+    /// Switches to the new current key.
     pub fn rekey(&mut self, keys: &Keys) {
         self.cipher = Cipher::new(&keys.current);
     }
 
-    /// Makes `out` the sealed datagram of what `write` appends to it. False, with nothing to send,
-    /// when it would be too long.
+    /// Builds an encrypted datagram in `out` from the plaintext that `write` appends. Returns false if it would be too
+    /// long.
     pub fn seal(
         &mut self,
         to: NodeId,
@@ -186,7 +184,7 @@ impl Sealer {
     }
 }
 
-/// Opens what one node receives.
+/// Authenticates and decrypts the datagrams that one node receives.
 pub struct Opener {
     me: NodeId,
     ciphers: Vec<Cipher>,
@@ -201,19 +199,19 @@ impl Opener {
         Self { me, ciphers: ciphers(keys), peers, windows }
     }
 
-    /// Opens with other keys from now on.
+    /// Replaces the accepted keys.
     pub fn rekey(&mut self, keys: &Keys) {
         self.ciphers = ciphers(keys);
     }
 
-    /// Only these nodes are listened to from now on.
+    /// Replaces the set of accepted senders.
     pub fn set_peers(&mut self, peers: BTreeSet<NodeId>) {
         self.windows.retain(|(peer, _), _| peers.contains(peer));
         self.peers = peers;
     }
 
-    /// The first bytes of whatever it may open on `link`: one of our keys' hints is among them, which
-    /// only those know who have the key or listen on the wire.
+    /// The valid datagram prefixes on `link`. Each contains a key hint, which only a key holder or an eavesdropper
+    /// knows.
     pub fn beginnings(&self, link: LinkId) -> Vec<[u8; 4]> {
         self.ciphers.iter().map(|Cipher { hint: [a, b], .. }| [VERSION, link.0, *a, *b]).collect()
     }
@@ -253,14 +251,14 @@ impl Opener {
         if opened { Ok(()) } else { Err(Reject::Key) }
     }
 
-    /// Only authenticated headers come here, so strangers cannot push windows out.
+    /// Checks the replay window. The header is already authenticated, so an attacker cannot evict windows.
     fn pass_once(&mut self, header: &Header) -> Result<(), Reject> {
         let lives = self.windows.entry((header.from, header.link)).or_default();
         let found = lives.iter().position(|(life, _)| *life == header.incarnation);
         let mut entry = found
             .map_or_else(|| (header.incarnation, Window::default()), |index| lives.remove(index));
         let passed = entry.1.pass(header.counter);
-        // The life that spoke last stands last; the one silent for longest is forgotten.
+        // Evict the least recently used incarnation.
         if lives.len() == LIVES_MAX {
             lives.remove(0);
         }

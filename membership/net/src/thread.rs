@@ -1,4 +1,4 @@
-//! The heartbeat thread: datagram or timer, one step, effects.
+//! The heartbeat thread's event loop.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{ErrorKind, Read};
@@ -90,7 +90,7 @@ impl Beater {
         beater
     }
 
-    /// Runs until it is told to stop or nobody can tell it any more.
+    /// Runs until it is stopped or the handle is dropped.
     pub(crate) fn run(mut self) {
         loop {
             let ready = self.wait();
@@ -99,7 +99,7 @@ impl Beater {
             }
             self.lift_filter_if_due();
             let rejected_before = self.counters.rejected();
-            // First listen, then judge: what has arrived speaks against silence.
+            // Receive before checking timeouts, so that queued heartbeats count.
             for link in ready.links {
                 self.receive(link);
             }
@@ -124,7 +124,7 @@ impl Beater {
         let mut fds: Vec<PollFd<'_>> = vec![PollFd::new(self.bell.as_fd(), PollFlags::POLLIN)];
         let open = || (0u8..).zip(&self.sockets).filter_map(|(link, s)| Some((link, s.as_ref()?)));
         fds.extend(open().map(|(_, s)| PollFd::new(s.as_fd(), PollFlags::POLLIN)));
-        // Interrupted or not: what is ready is found by looking.
+        // Ignore errors such as EINTR: the returned events are checked either way.
         let _count = ppoll(&mut fds, timeout, None);
         let mut ready = fds.iter().map(|fd| fd.any().unwrap_or(false));
         let bell = ready.next().unwrap_or(false);
@@ -142,7 +142,7 @@ impl Beater {
                 Ok(Command::Rekey(keys)) => self.rekey(&keys),
                 Ok(Command::Relink(link, socket)) => self.relink(link, socket),
                 Ok(Command::Status(answer)) => {
-                    // Who no longer waits needs no answer.
+                    // The caller may have timed out.
                     let _gone = answer.try_send(self.status());
                 }
                 Ok(Command::Leave) => self.step(Input::Leave),
@@ -184,26 +184,26 @@ impl Beater {
         self.filter();
     }
 
-    /// While there is a flood: lets only those through to us that know our keys.
+    /// During a flood, attaches a filter that passes only datagrams with one of our key hints.
     fn filter(&self) {
         if self.filtered_at.is_none() {
             return;
         }
         for (link, socket) in (0u8..).zip(&self.sockets) {
             let Some(socket) = socket else { continue };
-            // Refused by a kernel without memory: then the flood drowns this link.
+            // If the kernel lacks the memory, the flood takes this link down.
             let _wish = filter::attach(socket, &self.opener.beginnings(LinkId(link)));
         }
     }
 
-    /// Looks whether the flood lasts; then the next round finds it again.
+    /// Removes the filter periodically. If the flood continues, it is detected again.
     fn lift_filter_if_due(&mut self) {
         if self.filtered_at.is_none_or(|at| self.now().since(at) < FILTERED) {
             return;
         }
         self.filtered_at = None;
         for socket in self.sockets.iter().flatten() {
-            // It has none, if it was refused.
+            // There is no filter if attaching it failed.
             let _none = filter::detach(socket);
         }
     }

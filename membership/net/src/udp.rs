@@ -22,7 +22,7 @@ pub(crate) fn bind(local: SocketAddr) -> io::Result<UdpSocket> {
         socket.set_freebind_v6(true)?;
     } else {
         socket.set_freebind_v4(true)?;
-        // A wish: networks that know classes let heartbeats pass first.
+        // Best effort: networks with QoS then prioritize heartbeats.
         let _wish = socket.set_tos_v4(NETWORK_CONTROL);
     }
     // The kernel caps it; a smaller buffer serves too.

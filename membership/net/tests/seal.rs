@@ -1,4 +1,4 @@
-//! The law of the seal: what was sealed opens once, at its receiver, on its link, unchanged.
+//! An encrypted datagram is accepted once, unmodified, and only by its recipient on its link.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use rota_membership_net::{Key, Keys};
 
 const LINK: LinkId = LinkId(1);
 
-/// The first one seals.
+/// A key set whose first key is the current one.
 fn keys(bytes: &[u8]) -> Keys {
     let key = |&byte: &u8| Key::new([byte; 32]);
     Keys { current: key(&bytes[0]), older: bytes[1..].iter().map(key).collect() }
@@ -42,7 +42,7 @@ fn open(by: &mut Opener, link: LinkId, datagram: &[u8]) -> Result<Vec<u8>, Rejec
 
 proptest! {
     #[test]
-    fn what_was_sealed_opens_and_only_once(plain in proptest::collection::vec(any::<u8>(), 0..1000)) {
+    fn datagram_decrypts_only_once(plain in proptest::collection::vec(any::<u8>(), 0..1000)) {
         let datagram = sealed(&mut sealer(1, 7), &plain);
         prop_assert_eq!(datagram.len(), plain.len() + OVERHEAD);
         let mut opener = opener(&[7]);
@@ -58,7 +58,7 @@ proptest! {
     }
 
     #[test]
-    fn every_cut_and_every_addition_is_noticed(cut in 0usize..100 + OVERHEAD, extra in 1usize..200) {
+    fn truncation_and_extension_are_detected(cut in 0usize..100 + OVERHEAD, extra in 1usize..200) {
         let datagram = sealed(&mut sealer(1, 7), &[42; 100]);
         prop_assert!(open(&mut opener(&[7]), LINK, &datagram[..cut]).is_err());
         let longer = [datagram, vec![0; extra]].concat();
@@ -71,7 +71,7 @@ proptest! {
     }
 
     #[test]
-    fn random_content_below_a_plausible_header_is_a_wrong_key(
+    fn random_payload_with_a_valid_header_fails_authentication(
         tail in proptest::collection::vec(any::<u8>(), 16..1300),
     ) {
         let datagram = [&sealed(&mut sealer(1, 7), &[])[..OVERHEAD - 16], &tail].concat();
@@ -81,7 +81,7 @@ proptest! {
     /// Whatever the network does to the order, nothing passes twice, and what is at most 63 behind
     /// the newest passes.
     #[test]
-    fn any_order_passes_each_at_most_once(picks in proptest::collection::vec(0usize..200, 1..400)) {
+    fn replay_window_handles_reordering(picks in proptest::collection::vec(0usize..200, 1..400)) {
         let mut sealer = sealer(1, 7);
         let all: Vec<_> = (0u8..200).map(|n| sealed(&mut sealer, &[n])).collect();
         let mut opener = opener(&[7]);
@@ -109,13 +109,13 @@ fn another_link_another_receiver_and_another_sender_are_refused() {
 }
 
 #[test]
-fn another_clusters_key_does_not_open() {
+fn key_of_another_cluster_is_rejected() {
     let datagram = sealed(&mut sealer(1, 8), b"hello");
     assert_eq!(open(&mut opener(&[7]), LINK, &datagram), Err(Reject::Key));
 }
 
 #[test]
-fn older_keys_open_until_they_are_taken_away() {
+fn older_keys_are_accepted_until_removed() {
     let (mut sealer, mut opener) = (sealer(1, 7), opener(&[8, 7]));
     assert!(open(&mut opener, LINK, &sealed(&mut sealer, b"old")).is_ok());
     sealer.rekey(&keys(&[8]));
@@ -137,7 +137,7 @@ fn a_restarted_sender_is_not_mistaken_for_a_replay() {
 }
 
 #[test]
-fn the_same_words_never_look_the_same() {
+fn equal_plaintexts_have_different_ciphertexts() {
     let mut sealer = sealer(1, 7);
     let datagrams: BTreeSet<_> = (0..100).map(|_| sealed(&mut sealer, b"same")).collect();
     let tails: BTreeSet<_> = datagrams.iter().map(|d| d[OVERHEAD - 16..].to_vec()).collect();
@@ -145,7 +145,7 @@ fn the_same_words_never_look_the_same() {
 }
 
 #[test]
-fn too_much_to_seal_is_not_sealed() {
+fn oversized_payload_is_refused() {
     let mut out = Vec::new();
     let long = [0; 1400];
     assert!(!sealer(1, 7).seal(NodeId(2), LINK, &mut out, |out| out.extend_from_slice(&long)));

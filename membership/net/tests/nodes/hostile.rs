@@ -1,4 +1,4 @@
-//! What an attacker on the wire can do: move counters.
+//! Forged, replayed and flooding datagrams affect only the counters.
 
 use std::net::UdpSocket;
 use std::time::{Duration, Instant};
@@ -27,7 +27,7 @@ impl Lcg {
     }
 }
 
-/// Node 1 and node 2; what 2 says to 1 on link 0 goes through a relay that records it.
+/// Two nodes, with a relay that records the traffic from node 2 to node 1 on link 0.
 fn recorded_pair(test: u8) -> (Node, Node, Relay) {
     let mut second = config(test, 2, 2);
     let relay_at = address(test, 0, 99);
@@ -57,7 +57,7 @@ fn hostile(n: usize, dice: &mut Lcg, recorded: &[Vec<u8>], wrong: &mut Sealer) -
 }
 
 #[test]
-fn ten_thousand_hostile_datagrams_at_each_socket_move_counters_only() {
+fn hostile_datagrams_only_increment_counters() {
     let (first, second, mut relay) = recorded_pair(21);
     relay.record(50);
     first.wait_until_heard(2);
@@ -99,7 +99,7 @@ fn ten_thousand_hostile_datagrams_at_each_socket_move_counters_only() {
 }
 
 #[test]
-fn recordings_do_not_make_a_dead_node_look_alive_to_a_restarted_one() {
+fn replay_does_not_make_a_dead_node_look_alive_to_a_restarted_one() {
     let (first, second, mut relay) = recorded_pair(22);
     relay.record(100);
     first.wait_until_heard(2);
@@ -121,7 +121,7 @@ fn recordings_do_not_make_a_dead_node_look_alive_to_a_restarted_one() {
 }
 
 #[test]
-fn a_flood_drowns_its_own_link_at_most() {
+fn flood_affects_at_most_its_own_link() {
     let (first, second, mut relay) = recorded_pair(23);
     relay.record(5);
     first.wait_until_heard(2);
@@ -135,7 +135,7 @@ fn a_flood_drowns_its_own_link_at_most() {
     let before = first.handle.status().unwrap();
     let begun = Instant::now();
     for _ in 0..300_000 {
-        // A full buffer on the way is the attacker's own problem.
+        // Ignore send errors from full buffers.
         let _full = attacker.send_to(&forged, address(23, 0, 1));
     }
     let (lasted, after) = (begun.elapsed(), first.handle.status().unwrap());
@@ -145,9 +145,9 @@ fn a_flood_drowns_its_own_link_at_most() {
     assert_eq!(second.alarms(), vec![]);
 }
 
-/// Heartbeats were lost with what the kernel could not queue, and the node was fenced.
+/// Regression: a full socket queue dropped heartbeats, and the node was fenced.
 #[test]
-fn a_flood_of_rubbish_is_dropped_by_the_kernel_and_the_only_link_holds() {
+fn kernel_filter_keeps_the_only_link_up_during_a_flood() {
     let only_link = |me| {
         let mut config = config(24, me, 2);
         config.links.truncate(1);
@@ -162,7 +162,7 @@ fn a_flood_of_rubbish_is_dropped_by_the_kernel_and_the_only_link_holds() {
     let mut dice = Lcg(24);
     let before = nodes[0].handle.status().unwrap().counters.received;
     let (begun, mut sent) = (Instant::now(), 0);
-    // Longer than a filter stays before the flood is looked at again.
+    // Run long enough for the filter to be lifted and attached again.
     while begun.elapsed() < Duration::from_secs(5) {
         let rubbish: Vec<u8> = (0..10).flat_map(|_| dice.next().to_le_bytes()).collect();
         for _ in 0..100 {

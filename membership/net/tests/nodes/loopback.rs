@@ -11,7 +11,7 @@ use rota_test_programs::skip;
 use super::support::{PATIENCE, address, config, key, life, peers_of, run, three};
 
 #[test]
-fn a_killed_node_is_lost_for_both_others_and_nobody_else_is() {
+fn only_the_killed_node_is_reported_lost() {
     let mut nodes = three(1);
     nodes.pop().unwrap().handle.stop();
     for node in &nodes {
@@ -28,7 +28,7 @@ fn a_killed_node_is_lost_for_both_others_and_nobody_else_is() {
 }
 
 #[test]
-fn a_goodbye_is_no_loss() {
+fn graceful_leave_is_not_reported_as_a_loss() {
     let mut nodes = three(2);
     let leaver = nodes.pop().unwrap();
     leaver.handle.leave().unwrap();
@@ -47,7 +47,7 @@ fn a_goodbye_is_no_loss() {
 }
 
 #[test]
-fn a_daemon_restarted_within_the_detection_time_is_reborn_and_never_lost() {
+fn daemon_restart_within_the_detection_time_is_not_a_loss() {
     let mut nodes = three(3);
     nodes.pop().unwrap().handle.stop();
     let mut again = config(3, 3, 3);
@@ -67,7 +67,7 @@ fn a_daemon_restarted_within_the_detection_time_is_reborn_and_never_lost() {
 }
 
 #[test]
-fn a_main_loop_that_stands_still_is_as_dead_as_a_silent_host() {
+fn node_with_a_stalled_main_loop_is_lost() {
     let nodes = three(4);
     // All main loops begin; then only those of 1 and 2 go on.
     nodes[2].handle.progress();
@@ -93,7 +93,7 @@ fn a_main_loop_that_stands_still_is_as_dead_as_a_silent_host() {
 }
 
 #[test]
-fn a_node_with_another_key_costs_one_counter() {
+fn node_with_a_wrong_key_is_rejected_and_counted() {
     let mut nodes = three(5);
     let leaver = nodes.pop().unwrap();
     leaver.handle.leave().unwrap();
@@ -114,7 +114,7 @@ fn a_node_with_another_key_costs_one_counter() {
 }
 
 #[test]
-fn the_key_is_rotated_without_a_beat_missed() {
+fn key_rotation_loses_no_heartbeat() {
     let nodes = three(6);
     let both = |current: u8, older: u8| Keys {
         current: Key::new([current; 32]),
@@ -148,7 +148,7 @@ fn peers_join_and_leave_at_run_time() {
     second.wait_until_heard(1);
     first.handle.configure(Vec::new()).unwrap();
     assert!(first.handle.status().unwrap().table.peers.is_empty());
-    // Taken back, it is heard again although it never restarted.
+    // A peer that is added again becomes reachable without a restart.
     first.handle.configure(peers_of(7, 2, 1, 2)).unwrap();
     first.wait_until_heard(2);
 }
@@ -185,18 +185,18 @@ fn an_address_in_use_is_an_error_that_names_it() {
     assert_eq!((link, address), (0, taken.local_addr().unwrap()));
 }
 
-/// IPv6 was switched off by a hardening, and the daemon did not start though the other link was well.
+/// Regression: with IPv6 disabled, the daemon did not start although its other link worked.
 #[test]
-fn one_link_that_cannot_be_bound_is_silent_and_no_more() {
+fn unbindable_link_does_not_prevent_startup() {
     let _taken = UdpSocket::bind(address(40, 1, 1)).unwrap();
     let first = run(config(40, 1, 2));
     let _second = run(config(40, 2, 2));
     first.wait_until_heard(2);
 }
 
-/// attacks.md B7: the main loop asks this in each round, and ends.
+/// The main loop checks this in every iteration and exits.
 #[test]
-fn a_thread_that_has_died_is_known_to_have() {
+fn dead_heartbeat_thread_is_detected() {
     let dying =
         rota_membership_net::start(config(77, 1, 2), Box::new(|_| panic!("as if by a fault")))
             .unwrap();

@@ -8,7 +8,7 @@ use rota_ids::{BootId, Incarnation, NodeId, StartId};
 use rota_membership::{Options, Report, Timing};
 use rota_membership_net::{Config, Handle, Key, Keys, PeerAddresses, start};
 
-/// No test waits longer; only a failing one waits as long.
+/// The timeout for all waits. Only a failing test reaches it.
 pub const PATIENCE: Duration = Duration::from_secs(30);
 
 /// A running node and what it reported.
@@ -90,7 +90,7 @@ impl Node {
         .0
     }
 
-    /// Until all `nodes` hear each other.
+    /// Waits until all `nodes` reach each other.
     pub fn wait_until_all_hear(&self, nodes: usize) {
         self.wait_for("full hearing", |report| match report {
             Report::HearingChanged(hearing) => {
@@ -116,7 +116,7 @@ impl Node {
     }
 }
 
-/// Three nodes that all hear each other, with nothing left to be read from their reports.
+/// Starts three nodes and consumes their reports until they all reach each other.
 pub fn three(test: u8) -> Vec<Node> {
     let nodes: Vec<Node> = (1..=3).map(|me| run(config(test, me, 3))).collect();
     for node in &nodes {
