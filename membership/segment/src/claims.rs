@@ -1,4 +1,4 @@
-//! Claiming an address, and finding out who else does.
+//! Announces IP addresses and detects duplicates.
 
 use std::io::{self, Read as _};
 use std::net::IpAddr;
@@ -10,17 +10,17 @@ use socket2::{Domain, Protocol, SockFilter, Socket, Type};
 use crate::frame::{self, Claim, Mac};
 use crate::link::Link;
 
-/// How often it is asked who has an address, as a frame may be lost.
+/// The number of address probes, since a frame may be lost.
 const QUESTIONS: u32 = 2;
-/// How long is waited for an answer to each. Kernels answer by themselves, within a millisecond.
+/// The wait for a reply to each probe. A kernel replies within a millisecond.
 pub(crate) const ANSWER_WAIT: Duration = Duration::from_millis(20);
 /// Longer than all frames that are of interest.
 const FRAME_BYTES_MAX: usize = 2048;
 
-/// Tells all neighbours that these addresses are here.
+/// Announces these addresses to all neighbours.
 ///
 /// # Errors
-/// When the interface does not take a frame.
+/// If a frame cannot be sent.
 pub fn announce(link: &Link, ips: &[IpAddr]) -> io::Result<()> {
     let Some(mac) = link.mac() else { return Ok(()) };
     let socket = open(link, 0)?;
@@ -34,11 +34,11 @@ pub fn announce(link: &Link, ips: &[IpAddr]) -> io::Result<()> {
     Ok(())
 }
 
-/// Looks for another host that has one of these addresses, and says which and who. `own` are the
-/// cards of this host: it answers itself when two of them are in the same network.
+/// Finds another host that has one of these addresses. `own` lists this host's MAC addresses, because it answers itself
+/// if two interfaces share a network.
 ///
 /// # Errors
-/// When the interface does not take a frame.
+/// If a frame cannot be sent.
 pub fn holder(link: &Link, ips: &[IpAddr], own: &[Mac]) -> io::Result<Option<Claim>> {
     let Some(mac) = link.mac() else { return Ok(None) };
     let mut sockets = Vec::new();
@@ -53,14 +53,13 @@ pub fn holder(link: &Link, ips: &[IpAddr], own: &[Mac]) -> io::Result<Option<Cla
     let is_foreign = |claim: &Claim| ips.contains(&claim.0) && !own.contains(&claim.1);
     let questions: Vec<_> = ips.iter().map(|ip| frame::question(*ip, mac)).collect();
     let Some((ip, holder)) = ask(&sockets, &questions, is_foreign)? else { return Ok(None) };
-    // Switches and hypervisors answer for hosts (ARP suppression), and may not know yet that one is
-    // dead. This question goes to that host alone.
+    // Confirm by unicast. With ARP suppression, a switch or hypervisor may still answer for a host that is dead.
     let mut question = frame::question(ip, mac);
     question[..holder.len()].copy_from_slice(&holder);
     ask(&sockets, &[question], |claim| *claim == (ip, holder))
 }
 
-/// Sends the questions, again if need be, and waits for an answer that counts.
+/// Sends the probes with retries, and waits for a reply that satisfies `counts`.
 fn ask(
     sockets: &[Socket],
     questions: &[Vec<u8>],
@@ -85,9 +84,9 @@ fn ask(
 /// The next frame that claims an address; after `until` only what has arrived already.
 pub(crate) fn next_claim(socket: &Socket, until: Instant) -> io::Result<Option<Claim>> {
     let mut buffer = [0; FRAME_BYTES_MAX];
-    // Who talks without a pause does not hold us up.
+    // Bound the loop in case of continuous traffic.
     while Instant::now() < until + ANSWER_WAIT {
-        // A wait of zero would be one without an end.
+        // A zero timeout would block forever.
         let left = until.saturating_duration_since(Instant::now()).max(Duration::from_micros(1));
         socket.set_read_timeout(Some(left))?;
         match { socket }.read(&mut buffer) {
@@ -103,7 +102,7 @@ pub(crate) fn next_claim(socket: &Socket, until: Instant) -> io::Result<Option<C
     Ok(None)
 }
 
-/// A socket for raw frames on this interface. It hears frames of one kind; of none with 0.
+/// Opens a raw socket on the interface that receives the EtherType `kind`, or nothing if that is 0.
 pub(crate) fn open(link: &Link, kind: u16) -> io::Result<Socket> {
     let protocol = Protocol::from(i32::from(kind.to_be()));
     let socket = Socket::new(Domain::PACKET, Type::RAW, Some(protocol))?;

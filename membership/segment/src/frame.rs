@@ -1,16 +1,15 @@
-//! The frames by which neighbours learn who has an address: ARP (RFC 826, RFC 5227) for IPv4,
-//! neighbour discovery (RFC 4861) for IPv6. Bytes only.
+//! Encodes and decodes ARP (RFC 826, RFC 5227) and IPv6 neighbour discovery (RFC 4861) frames, without I/O.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-/// The address of a network card.
+/// A MAC address.
 pub type Mac = [u8; 6];
-/// An address, and the card of whoever says that it is his.
+/// An IP address and the MAC address that claims it.
 pub type Claim = (IpAddr, Mac);
 
-/// The kind of frame that carries ARP.
+/// The EtherType of ARP.
 pub const ARP: u16 = 0x0806;
-/// The kind of frame that carries IPv6.
+/// The EtherType of IPv6.
 pub const IPV6: u16 = 0x86dd;
 
 const BROADCAST: Mac = [0xff; 6];
@@ -21,18 +20,18 @@ const REPLY: u8 = 2;
 const ICMPV6: u8 = 58;
 const SOLICITATION: u8 = 135;
 const ADVERTISEMENT: u8 = 136;
-/// RFC 4861 §4.4: the sender forwards for others; others shall replace what they knew.
+/// The Router and Override flags of a neighbour advertisement (RFC 4861 §4.4).
 const ROUTER: u8 = 0x80;
 const OVERRIDE: u8 = 0x20;
 /// Where the body of an IPv6 packet begins in a frame.
 const BODY: usize = 14 + 40;
 
-/// What tells all neighbours that `mac` has `ip` from now on.
+/// The gratuitous ARP or neighbour advertisement frames that announce `ip` at `mac`.
 ///
-/// A host that forwards has to say so, or those who use it as their router forget it.
+/// A forwarding host must set the router flag, or its neighbours stop using it as a router.
 pub fn announcements(ip: IpAddr, mac: Mac, is_router: bool) -> Vec<Vec<u8>> {
     match ip {
-        // Some learn from requests only, some from replies only.
+        // Some hosts learn only from requests, and others only from replies.
         IpAddr::V4(ip) => {
             vec![arp(REQUEST, (mac, ip), (NOBODY, ip)), arp(REPLY, (mac, ip), (mac, ip))]
         }
@@ -40,7 +39,7 @@ pub fn announcements(ip: IpAddr, mac: Mac, is_router: bool) -> Vec<Vec<u8>> {
             let flags = if is_router { ROUTER | OVERRIDE } else { OVERRIDE };
             let mut body = vec![ADVERTISEMENT, 0, 0, 0, flags, 0, 0, 0];
             body.extend(ip.octets());
-            // Option 2, one unit of eight bytes: the card that has the address.
+            // Option 2, eight bytes long: the target link-layer address.
             body.extend([2, 1]);
             body.extend(mac);
             vec![icmpv6(mac, ip, Ipv6Addr::new(0xff02, 0, 0, 0, 0, 0, 0, 1), body)]
@@ -48,7 +47,7 @@ pub fn announcements(ip: IpAddr, mac: Mac, is_router: bool) -> Vec<Vec<u8>> {
     }
 }
 
-/// Asks whether somebody has `ip`, without claiming it (RFC 5227 §2.1.1, RFC 4862 §5.4.2).
+/// A duplicate address probe, which does not claim `ip` (RFC 5227 §2.1.1, RFC 4862 §5.4.2).
 pub fn question(ip: IpAddr, mac: Mac) -> Vec<u8> {
     match ip {
         IpAddr::V4(ip) => arp(REQUEST, (mac, Ipv4Addr::UNSPECIFIED), (NOBODY, ip)),
@@ -63,13 +62,12 @@ pub fn question(ip: IpAddr, mac: Mac) -> Vec<u8> {
     }
 }
 
-/// Asks for `ip` as one does who wants to talk to it (RFC 826). A host that is just taking its address would take
-/// a [`question`] for a rival's.
+/// An ordinary ARP request (RFC 826). A host that is configuring its address would take a [`question`] for a conflict.
 pub(crate) fn call(ip: Ipv4Addr, from: (Mac, Ipv4Addr)) -> Vec<u8> {
     arp(REQUEST, from, (NOBODY, ip))
 }
 
-/// Who claims which address in this frame.
+/// The address claim in a frame, if it has one.
 pub fn claim(frame: &[u8]) -> Option<Claim> {
     let mac = |at: usize| Mac::try_from(frame.get(at..at + 6)?).ok();
     match u16::from_be_bytes([*frame.get(12)?, *frame.get(13)?]) {
@@ -85,7 +83,7 @@ pub fn claim(frame: &[u8]) -> Option<Claim> {
     }
 }
 
-/// Asks a peer to send `mark` back; without the header of IP. The kernel sums up that of version 6.
+/// An ICMP echo request carrying `mark`, without the IP header. The kernel computes the ICMPv6 checksum.
 pub fn echo_request(peer: IpAddr, mark: [u8; 4]) -> Vec<u8> {
     let mut body = [[if peer.is_ipv4() { 8 } else { 128 }, 0, 0, 0], mark].concat();
     let sum = checksum(body.clone());
@@ -93,7 +91,7 @@ pub fn echo_request(peer: IpAddr, mark: [u8; 4]) -> Vec<u8> {
     body
 }
 
-/// Whether this is the answer to that. Raw sockets of version 4 hand the header of IP over, too.
+/// Whether a packet is the echo reply with `mark`. Raw IPv4 sockets include the IP header.
 pub fn is_echo_reply(peer: IpAddr, packet: &[u8], mark: [u8; 4]) -> bool {
     let (begin, reply) = match peer {
         IpAddr::V4(_) => (packet.first().map_or(0, |first| usize::from(first & 0x0f) * 4), 0),
@@ -113,13 +111,13 @@ fn arp(operation: u8, from: (Mac, Ipv4Addr), to: (Mac, Ipv4Addr)) -> Vec<u8> {
     frame
 }
 
-/// A packet to a group of IPv6, with the checksum filled in.
+/// An ICMPv6 multicast frame with its checksum.
 fn icmpv6(mac: Mac, from: Ipv6Addr, group: Ipv6Addr, mut body: Vec<u8>) -> Vec<u8> {
     // Neighbour discovery is a few dozen bytes long.
     let length = u8::try_from(body.len()).unwrap_or(u8::MAX);
     let mut addresses = from.octets().to_vec();
     addresses.extend(group.octets());
-    // RFC 4443 §2.3: the sum covers the addresses, the length and the kind of the body, too.
+    // RFC 4443 §2.3: the checksum includes the pseudo-header.
     let sum = checksum([&addresses[..], &[0, length, 0, ICMPV6], &body].concat());
     body[2..4].copy_from_slice(&sum);
 
@@ -153,7 +151,7 @@ mod tests {
     const CARD: Mac = [2, 0, 0, 0, 0, 7];
 
     #[test]
-    fn an_announcement_claims_the_address_and_a_question_does_not() {
+    fn announcement_claims_the_address_and_a_probe_does_not() {
         for ip in ["10.0.0.5", "2001:db8::5"] {
             let ip: IpAddr = ip.parse().unwrap();
             for frame in announcements(ip, CARD, false) {
@@ -164,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn pieces_of_frames_claim_nothing() {
+    fn truncated_frames_claim_nothing() {
         for frame in announcements("2001:db8::5".parse().unwrap(), CARD, true) {
             (0..BODY + 24).for_each(|length| assert_eq!(claim(&frame[..length]), None));
         }

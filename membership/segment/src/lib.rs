@@ -1,5 +1,5 @@
-//! The neighbours on one network segment, asked in raw frames: kernels answer these by themselves, whatever
-//! their programs and the rules of their IP firewalls do. It takes `CAP_NET_RAW`.
+//! ARP and neighbour discovery on a local network segment, using raw frames. Kernels answer these regardless of user
+//! space and IP firewall rules. Requires `CAP_NET_RAW`.
 
 mod claims;
 pub mod frame;

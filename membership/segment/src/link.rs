@@ -14,15 +14,15 @@ use crate::frame::Mac;
 pub struct Link {
     /// Its name, `eth0`.
     pub name: String,
-    /// Its number.
+    /// The interface index.
     pub index: u32,
-    /// Where raw frames are sent to.
+    /// The link-layer address for binding raw sockets.
     pub place: LinkAddr,
     flags: InterfaceFlags,
 }
 
 impl Link {
-    /// All of them.
+    /// Lists all interfaces.
     pub fn all() -> io::Result<Vec<Self>> {
         let entries = getifaddrs()?.filter_map(|entry| {
             let place = *entry.address?.as_link_addr()?;
@@ -32,7 +32,7 @@ impl Link {
         Ok(entries.collect())
     }
 
-    /// Why nobody can be reached through it.
+    /// Why the interface is unusable, if it is.
     pub fn fault(&self) -> Option<String> {
         let name = &self.name;
         if !self.flags.contains(InterfaceFlags::IFF_UP) {
@@ -44,18 +44,18 @@ impl Link {
         }
     }
 
-    /// Why no address can be taken here, though others are reached through it: they would send to its old
-    /// place until they forget that by themselves.
+    /// Why a virtual IP cannot be used on this interface. Without announcements, neighbours would send to the old node
+    /// until their caches expire.
     pub fn refusal(&self) -> Option<String> {
         refusal_of(&self.name, self.place.hatype())
     }
 
-    /// It leads nowhere but back.
+    /// Whether this is a loopback interface.
     pub fn is_loopback(&self) -> bool {
         self.flags.contains(InterfaceFlags::IFF_LOOPBACK)
     }
 
-    /// Its own address, where there are others who keep a table of such: none on a tunnel.
+    /// The MAC address of an Ethernet interface that uses ARP; `None` for others, such as tunnels.
     pub fn mac(&self) -> Option<Mac> {
         let is_ethernet = self.place.hatype() == libc::ARPHRD_ETHER;
         let has_neighbours = is_ethernet && !self.flags.contains(InterfaceFlags::IFF_NOARP);
@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_are_taken_only_where_neighbours_can_be_told_or_are_none() {
+    fn only_infiniband_interfaces_are_refused() {
         let refused = |kind| refusal_of("x0", kind).is_some();
         assert!(refused(libc::ARPHRD_INFINIBAND));
         assert!(

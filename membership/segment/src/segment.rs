@@ -1,4 +1,4 @@
-//! Who is there, of some neighbours in an IPv4 network.
+//! ARP reachability checks of neighbours in an IPv4 network.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -16,13 +16,12 @@ use crate::link::Link;
 pub struct Segment {
     link: Link,
     own: (Mac, Ipv4Addr),
-    /// Open from the first call on: to open and to close it takes longer than a call.
+    /// Kept open after first use, because opening and closing takes longer than a check.
     socket: Option<Socket>,
 }
 
 impl Segment {
-    /// The one in which this host talks to all of these; none if there is a router in between, or they are in
-    /// several.
+    /// The local segment that contains all these neighbours; `None` if any is routed or they are on different segments.
     pub fn of(neighbours: &[Ipv4Addr]) -> Option<Self> {
         let own = source_towards(*neighbours.first()?)?;
         let ip_of = |entry: &InterfaceAddress| Some(entry.address?.as_sockaddr_in()?.ip());
@@ -41,10 +40,10 @@ impl Segment {
         self.own.1
     }
 
-    /// Calls each of these once, and says who has answered within some milliseconds.
+    /// Sends one ARP request to each neighbour and returns those that reply within a few milliseconds.
     ///
     /// # Errors
-    /// When the interface does not take a frame.
+    /// If a frame cannot be sent.
     pub fn call(&mut self, neighbours: &[Ipv4Addr]) -> io::Result<BTreeSet<Ipv4Addr>> {
         let socket = self.socket.take().map_or_else(|| open(&self.link, frame::ARP), Ok)?;
         let socket = self.socket.insert(socket);
@@ -61,7 +60,7 @@ impl Segment {
     }
 }
 
-/// From which of its addresses this host would send there. Nothing is sent.
+/// The source address that the kernel would use for `ip`. Nothing is sent.
 fn source_towards(ip: Ipv4Addr) -> Option<Ipv4Addr> {
     const DISCARD: u16 = 9;
     let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).ok()?;
