@@ -1,6 +1,7 @@
-//! Switches a host off in a session that was kept, as the daemon does with `keep_session=1`. For `tests/bench/fencing`.
+//! Powers a host off over a persistent session, as the daemon does with `keep_session=1`. Used by
+//! `tests/bench/fencing`.
 //!
-//! Reads `NAME=VALUE` lines from standard input, and prints what the device says.
+//! Reads `NAME=VALUE` lines from standard input and prints the device's reply.
 
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
-//! The fence-agent contract: upstream `fence_*` programs, unmodified.
+//! Runs unmodified upstream `fence_*` agents (see FenceAgentAPI.md in fence-agents).
 //!
-//! `name=value` lines on standard input (so no secret stands in an argument list), an exit code,
-//! words for people on standard error. FenceAgentAPI.md of fence-agents.
+//! Parameters are passed as `name=value` lines on standard input, which keeps secrets out of the argument list. The
+//! result is the exit code, with messages on standard error.
 
 use std::path::Path;
 
@@ -26,12 +26,12 @@ use crate::{Error, Params};
 /// The exit code of "status" for a host that is off.
 const STATUS_OFF: i32 = 2;
 
-/// Why an agent's "off" is no proof.
+/// The message for an agent that cannot confirm a power-off.
 pub(crate) const NO_STATUS: &str = "has no 'status' action, and pcmk_status_action names no other action that \
      reports the power: it cannot confirm that a host is off";
 
-/// Agents of hypervisors. A machine whose memory was saved passes for off there, and "on" wakes it with all
-/// its services running, which others have taken over by then.
+/// Hypervisor agents that report a suspended VM as off. "on" would resume the VM with its services still running, after
+/// they were recovered elsewhere.
 const KEEP_MEMORY: [&str; 7] = [
     "fence_pve",
     "fence_rhevm",
@@ -42,10 +42,10 @@ const KEEP_MEMORY: [&str; 7] = [
     "fence_vmware_soap",
 ];
 
-/// What upstream agents say to "off" when they have given no order.
+/// What upstream agents print for "off" when they sent no power command.
 const NO_ORDER_GIVEN: &str = "Already OFF";
 
-/// An upstream agent, ready to act for one device.
+/// An upstream agent bound to one device call.
 pub(crate) struct Agent<'a> {
     pub path: &'a Path,
     pub metadata: &'a Metadata,
@@ -55,10 +55,10 @@ pub(crate) struct Agent<'a> {
 }
 
 impl Agent<'_> {
-    /// Does the action. "reboot" is never given to an agent.
+    /// Runs the action. "reboot" is never passed to an agent.
     ///
-    /// Of several outlets each is switched and looked at by itself: agents for power strips that speak SNMP look up
-    /// the first one, and take it for all. (A host counted as off that had power from the second one.)
+    /// Each outlet is switched and queried separately, because SNMP PDU agents report the state of the first outlet for
+    /// all. A host still powered by its second outlet would count as off.
     pub async fn run(&self, action: Action) -> Reply {
         let outlets = match action {
             Action::Off | Action::On | Action::Status => self.outlets(),
@@ -74,7 +74,7 @@ impl Agent<'_> {
                 (Action::Off, reply @ Reply::ProvenOff { .. })
                 | (Action::On, reply @ Reply::On)
                 | (Action::Status, reply @ Reply::Off) => last = Some(reply),
-                // One that has power is enough; and whoever does not answer may have it.
+                // Stop at the first outlet that is on or that failed: the host may still have power.
                 (_, other) => return other,
             }
         }
@@ -106,7 +106,7 @@ impl Agent<'_> {
             Action::Off => self.off().await,
             Action::On => self.judged("on", |_| Reply::On).await,
             Action::Status => self.status().await,
-            // A device with one host answers 2 while that host is off, and works all the same.
+            // A single-host device exits with 2 while its host is off, which is not a failure.
             Action::Monitor => match self.ask("monitor").await {
                 Ok(Ended { end: End::Exited(0 | STATUS_OFF), .. }) => Reply::Works,
                 Ok(ended) => self.failed("monitor", &ended),
@@ -115,12 +115,12 @@ impl Agent<'_> {
         }
     }
 
-    /// The nodes that the device lists, with their names there.
+    /// The nodes that the device lists, with their plug names.
     pub async fn list(&self) -> Result<Listing, Error> {
         match self.ask("list").await {
             Ok(Ended { end: End::Exited(0), stdout: text, .. }) => {
                 let plug = |line: &str| {
-                    // Some write a table: name, number and state, with blanks between them.
+                    // Some agents print a space-separated table of name, number and state.
                     let name = || line.split_whitespace().next().unwrap_or_default().to_owned();
                     let (port, alias) = line.split_once(',').map_or_else(
                         || (name(), ""),
@@ -140,7 +140,7 @@ impl Agent<'_> {
         Error::Agent { agent: self.call.agent.clone(), problem: reply.to_string().into() }
     }
 
-    /// Off, believed only when a look afterwards says the same, or of an agent that needs none.
+    /// Powers off and confirms with a status query, unless the agent needs no confirmation.
     async fn off(&self) -> Reply {
         let agent = &self.call.agent;
         if agents::buries(agent) {
@@ -188,8 +188,8 @@ impl Agent<'_> {
         }
     }
 
-    /// Whether a machine that was off before it was told to be may only sleep. One that need not be there at
-    /// all could not be woken.
+    /// Whether a VM that was reported as already off may only be suspended. False with `missing_as_off`, because a
+    /// missing VM could not be resumed.
     fn may_sleep(&self, told: &Ended) -> bool {
         let (call, words) = (self.call, &told.stdout);
         words.contains(NO_ORDER_GIVEN)
@@ -197,8 +197,8 @@ impl Agent<'_> {
             && call.params.get(MISSING).is_none_or(is_no)
     }
 
-    /// Switches a machine on that may only sleep, and off, so that nothing is left of its life. Nobody else
-    /// runs what it runs until that is proven. What went wrong, if anything.
+    /// Powers a possibly suspended VM on and off again to discard its saved memory. This is safe because its resources
+    /// are not recovered until fencing is confirmed. Returns the failure, if any.
     async fn wake_and_end(&self) -> Option<Reply> {
         for action in ["on", "off"] {
             match self.judged(action, |_| Reply::Works).await {
@@ -232,7 +232,7 @@ impl Agent<'_> {
         }
     }
 
-    /// Asks until there is an answer, as often as may be (`pcmk_<action>_retries`, which counts attempts).
+    /// Runs the agent with retries. `pcmk_<action>_retries` is the total number of attempts.
     async fn ask(&self, action: &str) -> Result<Ended, Reply> {
         let began = Instant::now();
         let last = began + (self.deadline - began).mul_f64(ASKED_AGAIN_UNTIL);
@@ -247,8 +247,8 @@ impl Agent<'_> {
         }
     }
 
-    /// Orders are given once: whoever gave them tries another node first. So is the look after them, on
-    /// which a recovery waits, unless somebody wants it otherwise.
+    /// Power commands get one attempt, because the fencer tries another node first. So does "status" by default,
+    /// because recovery waits for it.
     fn attempts(&self, action: &str) -> u32 {
         let usual = match action {
             "monitor" | "list" => 2,
@@ -259,7 +259,7 @@ impl Agent<'_> {
         set.and_then(|set| set.trim().parse().ok()).unwrap_or(usual)
     }
 
-    /// Runs the agent; what went wrong outside it is the reply already.
+    /// Runs the agent once. A failure outside the agent is returned as the final reply.
     async fn ask_once(&self, action: &str) -> Result<Ended, Reply> {
         let input =
             self.input(action).map_err(|error| Reply::Refused { why: error.to_string().into() })?;
@@ -277,7 +277,7 @@ impl Agent<'_> {
         }
     }
 
-    /// What the agent reads.
+    /// The agent's standard input.
     fn input(&self, action: &str) -> Result<Zeroizing<String>, Error> {
         let (call, left) = (self.call, self.deadline - Instant::now());
         let alias = format!("pcmk_{action}_action");
@@ -291,7 +291,7 @@ impl Agent<'_> {
             Ok(())
         };
         for (name, value) in call.params.iter() {
-            // `action` as a device parameter is an old mistake; ours would be overridden by it.
+            // An `action` device parameter is a legacy misconfiguration and would override the requested action.
             if !name.starts_with("pcmk_")
                 && name != "action"
                 && !agents::is_deceived_by(&call.agent, name)
@@ -312,7 +312,7 @@ impl Agent<'_> {
         Ok(lines)
     }
 
-    /// Exit code 1 may mean a refusal or silence; another try elsewhere may help.
+    /// Exit code 1 can mean refused or unreachable. It is reported as unreachable, because another node may succeed.
     fn failed(&self, action: &str, ended: &Ended) -> Reply {
         let code = match ended.end {
             End::Exited(code) => format!("code {code}"),
@@ -323,19 +323,19 @@ impl Agent<'_> {
     }
 }
 
-/// What is said of an agent that proves nothing where Corosync does not run.
+/// The refusal for an agent that cannot confirm fencing without Corosync.
 pub(crate) fn without_corosync(agent: &str) -> Option<Reply> {
     let what = corosync::needed_by(None, agent)?;
     Some(Reply::Refused { why: format!("{agent} needs {what}").into() })
 }
 
-/// The end of what the agent said, without its secrets.
+/// The last meaningful line of the agent's output, with secrets redacted.
 fn last_words(ended: &Ended, params: &Params) -> String {
     let text = if ended.stderr.is_empty() { &ended.stdout } else { &ended.stderr };
-    // Upstream agents end with a pointer to their help, whatever has gone wrong.
+    // Upstream agents end every error with a usage hint.
     let says_something = |line: &&str| !line.is_empty() && !line.ends_with("'-h' for usage");
     let last = text.lines().map(str::trim).rfind(says_something).unwrap_or("no output");
-    // Upstream agents write the time before it, which makes equal reasons different.
+    // Strip the timestamp, so that identical errors compare equal.
     let mut words = last.split_once(" ERROR: ").map_or(last, |(_, why)| why).to_owned();
     for (name, value) in params.iter() {
         if is_secret(name) && !value.is_empty() {
@@ -357,7 +357,7 @@ fn host_argument<'a>(params: &'a Params, metadata: &Metadata) -> Option<&'a str>
     }
 }
 
-/// Values that the agents' line format cannot carry.
+/// Rejects values that the agents' line format cannot carry.
 pub(crate) fn check_value(name: &str, value: &str) -> Result<(), Error> {
     let problem = if value.contains(['\n', '\r', '\0']) || name.contains(['\n', '\r', '=', '\0']) {
         "the value contains a line break, which would inject another parameter"

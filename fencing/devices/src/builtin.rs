@@ -1,4 +1,4 @@
-//! The table of built-in devices: whoever runs, describes or checks one asks here.
+//! Dispatch to the built-in fence devices.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use crate::looked::Looked;
 use crate::metadata::Metadata;
 use crate::{Error, ipmi, redfish};
 
-/// A fence device that needs no agent's program.
+/// A fence device that needs no external agent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BuiltIn {
     /// `fence_rota_ipmi`.
@@ -21,15 +21,15 @@ pub enum BuiltIn {
 }
 
 impl BuiltIn {
-    /// All of them.
+    /// All built-in devices.
     pub const ALL: [Self; 2] = [Self::Ipmi, Self::Redfish];
 
-    /// The one of this name.
+    /// The device with this agent name.
     pub fn named(agent: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|device| device.name() == agent)
     }
 
-    /// Its name as an agent.
+    /// The agent name.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Ipmi => ipmi::NAME,
@@ -37,7 +37,7 @@ impl BuiltIn {
         }
     }
 
-    /// What it says about itself.
+    /// The agent metadata.
     pub fn metadata(self) -> Metadata {
         match self {
             Self::Ipmi => ipmi::metadata(),
@@ -45,10 +45,10 @@ impl BuiltIn {
         }
     }
 
-    /// Checks parameters without talking to anybody: what would be refused later, said now.
+    /// Validates parameters without contacting the device.
     ///
     /// # Errors
-    /// The first parameter that is missing or wrong.
+    /// The first missing or invalid parameter.
     pub fn check(self, params: &Params) -> Result<(), Error> {
         match self {
             Self::Ipmi => ipmi::check(params),
@@ -56,7 +56,7 @@ impl BuiltIn {
         }
     }
 
-    /// Does one action. Ends at the deadline at the latest.
+    /// Runs one action within the deadline.
     pub async fn run(self, params: &Params, action: Action, deadline: Duration) -> Reply {
         match self {
             Self::Ipmi => ipmi::run(params, action, deadline).await,
@@ -64,7 +64,7 @@ impl BuiltIn {
         }
     }
 
-    /// Tries the device without switching anything. Ends at the deadline at the latest.
+    /// Tests the device within the deadline, without changing the power state.
     pub(crate) async fn look(self, params: &Params, deadline: Duration) -> Looked {
         match self {
             Self::Ipmi => ipmi::look(params, deadline).await,
@@ -72,10 +72,10 @@ impl BuiltIn {
         }
     }
 
-    /// The hosts that it can tell apart, by their names there.
+    /// The hosts that the device controls, with their plug names.
     ///
     /// # Errors
-    /// Whatever kept it from answering.
+    /// If the query fails.
     pub async fn list(
         self,
         params: &Params,

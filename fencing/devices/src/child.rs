@@ -1,4 +1,4 @@
-//! Runs an agent: words in, words and exit code out, never longer than allowed.
+//! Runs an agent process with a deadline.
 
 use std::path::Path;
 
@@ -9,8 +9,8 @@ use zeroize::Zeroizing;
 
 use crate::limits::OUTPUT_BYTES_MAX;
 
-/// Runs a program with this standard input until it ends or the deadline kills its group. Its environment is empty
-/// but for a path, a plain language, and where tools that it calls find the daemon.
+/// Runs a program with this standard input, and kills its process group at the deadline. The environment contains only
+/// `PATH`, `LC_ALL` and `ROTA_SOCKET`.
 pub(crate) async fn run(
     program: &Path,
     arguments: &[&str],

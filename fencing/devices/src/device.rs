@@ -1,4 +1,4 @@
-//! Which device, for whom.
+//! A fence device call and its parameters.
 
 use rota_ids::{NodeName, Text};
 
@@ -15,8 +15,8 @@ pub struct DeviceCall {
     pub plug: Text,
 }
 
-/// Parameters as people wrote them; of equal names the last counts. Values are never printed:
-/// there is a password among them.
+/// Device parameters as configured. The last of duplicate names wins. `Debug` omits the values, which include the
+/// password.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Params(Vec<(Text, Text)>);
 

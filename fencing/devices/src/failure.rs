@@ -1,15 +1,15 @@
-//! Why a built-in device could not do what it was asked to.
+//! Failures of built-in devices.
 
 use rota_fencing::Reply;
 
-/// Each carries a sentence for people, without secrets.
+/// Each variant carries a message for the operator, without secrets.
 #[derive(Debug)]
 pub(crate) enum Failure {
-    /// The device says no; asking the same way again will not help.
+    /// The device refused. Retrying will not help.
     Refused(String),
-    /// Nobody answers, or nothing that makes sense.
+    /// The device sent no valid response.
     Silent(String),
-    /// The deadline came first.
+    /// The deadline expired.
     TimeUp(String),
 }
 

@@ -15,7 +15,7 @@ use crate::{DeviceCall, Listing, Metadata, Parameter, Params, ipmi};
 
 pub(crate) const IPMI: &str = "external/ipmi";
 
-/// The equivalent call of a fence agent; a call of any other device as it is.
+/// Translates an `external/ipmi` call to the equivalent fence agent call. Other calls are returned unchanged.
 pub(crate) async fn translate(
     call: &DeviceCall,
     end: Instant,

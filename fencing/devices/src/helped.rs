@@ -1,4 +1,4 @@
-//! What an agent is given that nobody has configured, for the cluster knows better than its defaults.
+//! Parameters that the cluster supplies to an agent in place of the agent's defaults.
 
 use std::time::Duration;
 
@@ -6,12 +6,12 @@ use crate::device::Params;
 use crate::metadata::Metadata;
 use crate::registry::Tools;
 
-/// Which part of its time an agent may wait for the answer to one command.
+/// An agent may wait for one command for the remaining time divided by this.
 const ONE_COMMAND: u32 = 4;
 
-/// Parameters that the agent has and that were not given, with their values.
+/// Values for parameters that the agent supports and that are not configured.
 ///
-/// How long it waits for a login stays as it is: a dead device is to cost seconds, not all the time there is.
+/// The login timeout is left alone, so that a dead device fails within seconds.
 pub(crate) fn with(
     params: &Params,
     metadata: &Metadata,
@@ -19,12 +19,12 @@ pub(crate) fn with(
     left: Duration,
 ) -> Vec<(&'static str, String)> {
     let cmap = tools.map(|tools| tools.directory.join("corosync-cmapctl"));
-    // With fewer seconds than by itself it would give up before its time.
+    // Enforce a minimum, or the agent would give up too early.
     let seconds = |time: Duration, least: u64| Some(time.as_secs().max(least).to_string());
     let known = [
         ("power_timeout", seconds(left, 1)),
         ("shell_timeout", seconds(left / ONE_COMMAND, 3)),
-        // By default that of another cluster's software, without which there is no key for a disk.
+        // The default is Corosync's tool, which the agent needs to derive a disk reservation key.
         (
             "corosync_cmap_path",
             cmap.filter(|path| path.exists()).map(|path| path.display().to_string()),

@@ -1,10 +1,8 @@
-//! Before a device of several hosts switches one off: does it tell them apart at all?
+//! Checks that a multi-host device distinguishes between hosts before it powers one off.
 //!
-//! With `pcmk_host_check=status` it is asked whether it knows the host.
-//!
-//! Many devices have one host and do not look at names: asked for any, they tell of that one. Such a
-//! device would shoot its host in place of every other, and the shot would pass for a proof. So it is
-//! also asked for a host that nobody has, and believed only if it does not know that one.
+//! With `pcmk_host_check=status`, the device is queried for the target's status. Many devices ignore the name and
+//! always act on their only host. Such a device would power off the wrong host and confirm the fencing. It is therefore
+//! also queried for a nonexistent host, and is trusted only if that query fails.
 
 use std::time::Duration;
 
@@ -17,11 +15,11 @@ use crate::device::DeviceCall;
 use crate::limits::KNOWN_ASKED;
 use crate::registry::Registry;
 
-/// A host that nobody has.
+/// The name of a nonexistent host.
 const NOBODY: &str = "rota-no-such-host";
 
 impl Registry {
-    /// Whether a device may do this, which depends on how it knows its hosts.
+    /// Runs the checks that the device's `pcmk_host_check` mode requires before this action.
     pub(crate) async fn fits(
         &self,
         call: &DeviceCall,
@@ -34,16 +32,16 @@ impl Registry {
         }
         match action {
             Action::Off => self.knows(call, deadline).await,
-            // Said when the device starts, not when it is needed.
+            // Report the problem when the device starts, before fencing depends on it.
             Action::Monitor => self.tells_hosts_apart(call, deadline).await,
             Action::On | Action::Status => Ok(()),
         }
     }
 
-    /// Whether a device that was told of several hosts can act on each of them.
+    /// Checks that a device configured for several hosts can address each of them.
     ///
     /// # Errors
-    /// The reply that whatever it is asked for deserves instead.
+    /// The reply to return instead of running the action.
     pub(crate) async fn may_have_several(
         &self,
         call: &DeviceCall,
@@ -52,7 +50,7 @@ impl Registry {
         if call.params.get(HOST_CHECK) != Some(SEVERAL) {
             return Ok(());
         }
-        // An agent that does not describe itself fails by itself.
+        // An agent that returns no metadata fails later anyway.
         let Ok(Ok(agent)) = timeout(deadline, self.metadata(&call.agent)).await else {
             return Ok(());
         };
@@ -68,10 +66,10 @@ impl Registry {
         Err(Reply::Refused { why: why.into() })
     }
 
-    /// Whether a device knows the target of this call, and tells hosts apart.
+    /// Checks that the device knows the target and distinguishes between hosts.
     ///
     /// # Errors
-    /// The reply that an order to fence it deserves instead.
+    /// The reply to return instead of fencing.
     pub async fn knows(&self, call: &DeviceCall, deadline: Duration) -> Result<(), Reply> {
         let end = Instant::now() + deadline;
         for _ in 0..KNOWN_ASKED {
@@ -98,7 +96,7 @@ impl Registry {
             DeviceCall { target: Some(NOBODY.into()), plug: NOBODY.into(), ..call.clone() };
         match self.act(&nobody, Action::Status, deadline).await {
             Reply::Refused { .. } | Reply::Unreachable { .. } => Ok(()),
-            // Perhaps it would have had a state.
+            // Inconclusive: the device might have reported a status.
             Reply::TimedOut { why } => Err(Reply::TimedOut { why }),
             Reply::On | Reply::Off | Reply::Works | Reply::ProvenOff { .. } => {
                 let why = "pcmk_host_check=status cannot be used: the device reports a status even for a host that \

@@ -1,8 +1,7 @@
-//! Talking to fence devices: our own IPMI and Redfish clients, and the fence agents of the whole
-//! field.
+//! Fence device drivers: the built-in IPMI and Redfish clients, and standard fence agents.
 //!
-//! [`Registry::run`] makes one device do one action and always ends, with a [`Reply`] that says
-//! what is known afterwards. "Proven off" is said only after the power was looked at again.
+//! [`Registry::run`] runs one action on one device and always returns a [`Reply`]. A power-off is reported as confirmed
+//! only after a status query.
 
 mod address;
 mod agent;
@@ -42,7 +41,7 @@ pub enum Error {
     /// A parameter is missing, unknown or wrong.
     #[error("{name}: {problem}")]
     Parameter {
-        /// Which.
+        /// The parameter name.
         name: Text,
         /// What is wrong.
         problem: Text,
@@ -50,10 +49,10 @@ pub enum Error {
     /// There is no such agent.
     #[error("there is no fence agent {0}")]
     NoAgent(Text),
-    /// The agent could not be run or did not end well.
+    /// The agent could not be run, or failed.
     #[error("{agent}: {problem}")]
     Agent {
-        /// Which.
+        /// The agent name.
         agent: Text,
         /// What happened.
         problem: Text,

@@ -1,4 +1,4 @@
-//! What a device says of its hosts.
+//! The result of a device's "list" action.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,14 +9,14 @@ use rota_ids::{NodeName, Text};
 pub struct Listing {
     /// Each host's name at the device.
     pub hosts: BTreeMap<NodeName, Text>,
-    /// Hosts that it lists more than once, with all their names there. They are left out above: one of
-    /// two outlets switched off leaves its host on.
+    /// Hosts that are listed more than once, with all their plugs. They are omitted from `hosts`, because switching off
+    /// one of two outlets leaves the host on.
     pub doubtful: BTreeMap<NodeName, BTreeSet<Text>>,
 }
 
 impl Listing {
-    /// Of ports and what is written on them. A host is known by that, and else by the port: virtual machines have their
-    /// name there, and beside it a number that nobody knows them by.
+    /// Builds the listing from `(port, alias)` pairs. A host is known by its alias, and also by its port if that is a
+    /// name: hypervisor agents list the VM name as the port and an ID as the alias.
     pub(crate) fn of_ports(lines: impl IntoIterator<Item = (Text, Text)>) -> Self {
         let lines: Vec<(Text, Text)> = lines.into_iter().collect();
         let written: BTreeSet<&Text> = lines.iter().map(|(_, alias)| alias).collect();
@@ -57,7 +57,7 @@ impl Listing {
         found
     }
 
-    /// What people should know of it.
+    /// A warning about hosts that are listed more than once.
     pub fn concern(&self) -> Option<String> {
         let map = |(host, plugs): (&NodeName, &BTreeSet<Text>)| {
             let plugs: Vec<&str> = plugs.iter().map(Text::as_str).collect();

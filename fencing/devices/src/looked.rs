@@ -1,4 +1,4 @@
-//! Whether a device would do it: everything that a fencing needs of it, but for the order itself.
+//! Tests everything that fencing needs from a device, except the power command itself.
 
 use std::time::Duration;
 
@@ -13,16 +13,16 @@ use crate::device::{DeviceCall, Params};
 use crate::ipmi;
 use crate::registry::Registry;
 
-/// What a device showed of itself.
+/// The result of a device test.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Looked {
     /// The power state, or why it is not known.
     pub reply: Reply,
-    /// One question and its answer, in an open session.
+    /// The round-trip time of one request in an open session.
     pub round_trip: Option<Duration>,
-    /// How it was talked to: cipher suite and privilege, or certificate.
+    /// The connection details: cipher suite and privilege, or certificate.
     pub session: Option<Text>,
-    /// What is not as it should be though the device answers.
+    /// Warnings about a device that responds.
     pub concerns: Vec<Text>,
 }
 
@@ -32,21 +32,21 @@ impl From<Reply> for Looked {
     }
 }
 
-/// What BMCs that take cipher suite 0 are told of.
+/// The warning for a BMC that accepts cipher suite 0.
 pub(crate) const ZERO: &str = "the BMC accepts cipher suite 0, so anyone who can reach it can power this host off \
      without a password. Disable that suite in the BMC's settings";
 
 /// The parameter that names the action which says whether a host is on.
 const STATUS: &str = "pcmk_status_action";
 
-/// Parameters by which agents are told not to look at certificates.
+/// Agent parameters that disable certificate verification.
 const BLIND: [&str; 2] = ["ssl_insecure", "tls_insecure"];
 
-/// The parameter by which agents take a host for off that their device does not know.
+/// The agent parameter that reports a host unknown to the device as off.
 pub(crate) const MISSING: &str = "missing_as_off";
 
 impl Registry {
-    /// Tries a device without switching anything. Ends at the deadline at the latest.
+    /// Tests a device within the deadline, without changing the power state.
     pub async fn look(&self, call: &DeviceCall, deadline: Duration) -> Looked {
         let end = Instant::now() + deadline;
         if let Err(reply) = self.may_have_several(call, deadline).await {
@@ -97,7 +97,7 @@ impl Registry {
             );
             looked.concerns.push(why.into());
         }
-        // The agents for IPMI, whatever BMC they are named after.
+        // Recognise IPMI agents by their parameters, because their names vary by vendor.
         let speaks_ipmi = ["cipher", "lanplus"].iter().all(|p| metadata.parameter(p).is_some());
         if speaks_ipmi && ipmi::lets_anybody_in(&call.params, end).await {
             looked.concerns.push(ZERO.into());
@@ -106,7 +106,7 @@ impl Registry {
     }
 }
 
-/// Whether a value says no, as agents read it.
+/// Whether fence agents read the value as false.
 pub(crate) fn is_no(value: &str) -> bool {
     matches!(value.to_ascii_lowercase().as_str(), "" | "0" | "no" | "off" | "false")
 }

@@ -1,4 +1,4 @@
-//! What an agent says about itself: parameters with their types, actions.
+//! Fence agent metadata: parameters with their types, and actions.
 //!
 //! The format is the fence-agent API's XML (`lib/metadata.rng` of fence-agents).
 
@@ -11,13 +11,13 @@ use rota_ids::Text;
 pub struct Metadata {
     /// Its name.
     pub name: Text,
-    /// One line about it.
+    /// The one-line description.
     pub short: Text,
-    /// More about it.
+    /// The long description.
     pub long: Text,
-    /// What it takes.
+    /// The supported parameters.
     pub parameters: Vec<Parameter>,
-    /// What it can do.
+    /// The supported actions.
     pub actions: Vec<ActionInfo>,
 }
 
@@ -36,7 +36,7 @@ pub struct Parameter {
     pub kind: Kind,
     /// Its value when it is not given.
     pub default: Option<Text>,
-    /// One line about it.
+    /// The one-line description.
     pub short: Text,
 }
 
@@ -45,7 +45,7 @@ pub struct Parameter {
 pub enum Kind {
     /// Any text.
     String,
-    /// Yes or no, in the many spellings of the field.
+    /// A boolean in any of the usual spellings.
     Boolean,
     /// A whole number.
     Integer,
@@ -55,19 +55,19 @@ pub enum Kind {
     Select(Vec<Text>),
 }
 
-/// Something an agent can do.
+/// An action that an agent supports.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ActionInfo {
     /// Its name.
     pub name: Text,
     /// "on" is done by the cluster when the node joins (unfencing).
     pub automatic: bool,
-    /// It must run on the node it is about.
+    /// The action must run on the target node.
     pub on_target: bool,
 }
 
 impl ActionInfo {
-    /// An action without peculiarities.
+    /// An action with no flags set.
     pub fn plain(name: &str) -> Self {
         Self { name: name.into(), automatic: false, on_target: false }
     }
@@ -182,7 +182,7 @@ impl Metadata {
         self.actions.iter().any(|a| a.name == action)
     }
 
-    /// Whether a host can count as off by this agent's word, or it is not there for that.
+    /// Whether the agent can confirm fencing, or is a helper that is not expected to.
     pub fn is_believed(&self) -> bool {
         self.can("status") || agents::hears_a_crash(&self.name) || agents::only_permits(&self.name)
     }
@@ -192,7 +192,7 @@ impl Metadata {
         self.actions.iter().any(|a| a.name == "on" && a.automatic)
     }
 
-    /// Reads an agent's description. The error is a sentence for people.
+    /// Parses agent metadata. The error is a message for the operator.
     pub fn parse(xml: &str) -> Result<Self, String> {
         let said = said::Metadata::parse(xml).map_err(|error| error.to_string())?;
         if said.name.is_empty() {
@@ -214,7 +214,7 @@ impl Metadata {
         })
     }
 
-    /// The description as the fence-agent API wants it.
+    /// The metadata as fence-agent API XML.
     pub fn to_xml(&self) -> String {
         let mut xml = format!(
             "<?xml version=\"1.0\" ?>\n<resource-agent name=\"{}\" shortdesc=\"{}\" >\n\

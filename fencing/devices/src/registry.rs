@@ -1,4 +1,4 @@
-//! Which agents there are, what they say about themselves, and the one way to run them.
+//! Finds fence agents, caches their metadata and runs them.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -24,7 +24,7 @@ use crate::metadata::Metadata;
 /// Where distributions install fence agents.
 const DIRECTORY: &str = "/usr/sbin";
 
-/// A remark on a device's parameters at configuration time.
+/// A problem found when validating a device's parameters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
     /// The parameter.
@@ -35,11 +35,10 @@ pub struct Finding {
     pub fatal: bool,
 }
 
-/// Runs fence devices: built-in ones and those of a directory of agents.
+/// Runs built-in fence devices and the agents in a directory.
 ///
-/// Cheap to clone; clones share what they know. Descriptions of agents are remembered until their file
-/// changes, so ask for [`Registry::metadata`] of each configured agent at start: a first fencing then does
-/// not wait for it.
+/// Clones are cheap and share the metadata cache, whose entries last until the agent's file changes. Call
+/// [`Registry::metadata`] for each configured agent at startup, so that the first fencing does not wait for it.
 #[derive(Clone, Debug)]
 pub struct Registry {
     directory: PathBuf,
@@ -47,16 +46,16 @@ pub struct Registry {
     known: Arc<Mutex<Known>>,
 }
 
-/// What agents find of the cluster on this host.
+/// How agents reach the cluster on this host.
 #[derive(Clone, Debug)]
 pub struct Tools {
-    /// Where the tools are that other clusters have, too.
+    /// The directory of the compatibility tools.
     pub directory: PathBuf,
-    /// Where they find the daemon.
+    /// The daemon's socket.
     pub socket: PathBuf,
 }
 
-/// What each agent said, and when its file had last changed then.
+/// Each agent's file modification time and metadata.
 type Known = BTreeMap<Text, (Option<SystemTime>, Arc<Metadata>)>;
 
 impl Default for Registry {
@@ -76,8 +75,7 @@ impl Registry {
         Self { tools: Some(tools), ..self }
     }
 
-    /// Makes a device do one action. Ends at the deadline at the latest, whatever the device or
-    /// its agent does. Dropping the future kills the agent.
+    /// Runs one action on a device. Always returns by the deadline. Dropping the future kills the agent.
     pub async fn run(&self, call: &DeviceCall, action: Action, deadline: Duration) -> Reply {
         let end = Instant::now() + deadline;
         match self.fits(call, action, deadline).await {
@@ -86,7 +84,7 @@ impl Registry {
         }
     }
 
-    /// The same for a device that is known to be the right one.
+    /// Like `run`, but without the host checks.
     pub(crate) async fn act(&self, call: &DeviceCall, action: Action, deadline: Duration) -> Reply {
         let end = Instant::now() + deadline;
         let call = &match glue::translate(call, end).await {
@@ -102,7 +100,7 @@ impl Registry {
         }
     }
 
-    /// The nodes that a device lists, with their names there.
+    /// The nodes that a device lists, with their plug names.
     pub async fn list_targets(
         &self,
         call: &DeviceCall,
@@ -145,7 +143,7 @@ impl Registry {
         names
     }
 
-    /// What an agent says about itself.
+    /// An agent's metadata.
     pub async fn metadata(&self, agent: &str) -> Result<Arc<Metadata>, Error> {
         if agent == glue::IPMI {
             return Ok(Arc::new(glue::metadata()));
@@ -157,7 +155,7 @@ impl Registry {
         self.metadata_until(agent, end).await.map(|(_, metadata)| metadata)
     }
 
-    /// Checks parameters against what the agent says; the agent is not asked to act.
+    /// Validates parameters against the agent's metadata, without running an action.
     pub async fn validate(&self, agent: &str, params: &Params) -> Result<Vec<Finding>, Error> {
         let metadata = self.metadata(agent).await?;
         let mut findings = compare(&metadata, params);
@@ -176,7 +174,7 @@ impl Registry {
         end: Instant,
     ) -> Result<(PathBuf, Arc<Metadata>), Error> {
         let (registry, name) = (self.clone(), agent.to_owned());
-        // Aside, for the disk may be slow.
+        // Use a blocking thread, because the disk may be slow.
         let looking = spawn_blocking(move || registry.file(&name));
         let Ok(Ok(found)) = timeout_at(end, looking).await else {
             let problem = "timed out while checking the fence agent's file".into();
@@ -208,7 +206,7 @@ impl Registry {
     }
 }
 
-/// A name that can only mean a file of the agents' directory.
+/// Whether this is an agent name that cannot escape the agent directory.
 fn is_agent_name(name: &str) -> bool {
     name.strip_prefix("fence_").is_some_and(|rest| {
         !rest.is_empty()
@@ -218,8 +216,8 @@ fn is_agent_name(name: &str) -> bool {
 
 async fn describe(agent: &str, path: &Path, end: Instant) -> Result<Metadata, Error> {
     let failed = |problem: String| Error::Agent { agent: agent.into(), problem: problem.into() };
-    // Both ways: small agents know standard input alone, and without a word there some would do what they
-    // do by default, which is to reboot.
+    // Pass the action as an argument and on standard input. Simple agents read only standard input, and some default to
+    // "reboot" if it is empty.
     let input = String::from("action=metadata\n").into();
     let ended = child::run(path, &["-o", "metadata"], &input, None, end).await;
     match ended.end {
@@ -276,7 +274,7 @@ fn compare(metadata: &Metadata, params: &Params) -> Vec<Finding> {
     findings
 }
 
-/// Required by an agent, given by the cluster at each call.
+/// Whether the cluster supplies this parameter with each call.
 fn is_the_clusters(parameter: &crate::Parameter) -> bool {
     ["action", "port", "plug", "nodename"].contains(&parameter.name.as_str())
 }

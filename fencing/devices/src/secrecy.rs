@@ -1,10 +1,10 @@
-//! Processes that know passwords.
+//! Protection for processes that hold passwords.
 
-/// No core of this process is written. Where it is not root's, nobody's passwords are in it, and its own
-/// user could no longer see what it is: the sandbox finds its processes by their environment.
+/// Disables core dumps if the process runs as root. An unprivileged process holds no real passwords and must stay
+/// dumpable, because the sandbox finds its processes by reading their environment.
 pub fn write_no_core() {
     if nix::unistd::geteuid().is_root() {
-        // It fails on systems without it only.
+        // This fails only on systems that do not support it.
         let _ = nix::sys::prctl::set_dumpable(false);
     }
 }

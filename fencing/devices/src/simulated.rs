@@ -1,4 +1,4 @@
-//! What simulated BMCs have in common, whichever protocol they speak: users and a power switch.
+//! Accounts and the power switch, shared by the simulated IPMI and Redfish BMCs.
 
 use std::process::Stdio;
 use std::sync::{Mutex, PoisonError};
@@ -23,7 +23,7 @@ impl Account {
     }
 }
 
-/// Where the power is.
+/// The power backend.
 #[derive(Clone, Debug)]
 pub enum Power {
     /// In memory: on or off.
@@ -33,7 +33,7 @@ pub enum Power {
     Program(Vec<String>),
 }
 
-/// The power of a BMC that serves many at once.
+/// A power backend shared between concurrent requests.
 pub(crate) struct Switch(Mutex<Power>);
 
 impl Switch {

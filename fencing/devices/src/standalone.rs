@@ -21,9 +21,9 @@ const OFF: u8 = 2;
 /// The default of `power_timeout`, as in the upstream agents.
 const POWER_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// The whole of an agent's program: reads what it is to do, does it, and says how it ended.
+/// The agent's entry point: reads the parameters, runs the action and returns the exit code.
 pub fn main(device: BuiltIn) -> ExitCode {
-    // A core would hold the password.
+    // A core dump would contain the password.
     crate::write_no_core();
     let code = match parameters() {
         Ok(params) => act(device, &params),
@@ -70,7 +70,7 @@ fn act(device: BuiltIn, params: &Params) -> u8 {
         "status" => run(Action::Status),
         "monitor" => run(Action::Monitor),
         "reboot" => match run(Action::Off) {
-            // Off is proven: the reboot counts, whatever becomes of "on".
+            // The power-off is confirmed, so the reboot succeeds even if "on" fails.
             OK => {
                 std::thread::sleep(given("power_wait").unwrap_or_default());
                 run(Action::On);
@@ -79,7 +79,7 @@ fn act(device: BuiltIn, params: &Params) -> u8 {
             failed => failed,
         },
         "list" => match runtime.block_on(device.list(params, time)) {
-            // Whoever has a single host is not chosen by a name.
+            // A single-host device does not select its host by name.
             Ok(hosts) if hosts.len() < 2 => {
                 println!("N/A");
                 OK
@@ -126,7 +126,7 @@ fn parameters() -> Result<Params, String> {
     Ok(params)
 }
 
-/// Only the meta-data can be had by options alone: whatever acts needs a password.
+/// Parses command-line options. They support only the metadata action, because all others need a password.
 fn options(arguments: &[String]) -> Result<Params, String> {
     let mut params = Params::default();
     let mut rest = arguments.iter();

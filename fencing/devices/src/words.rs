@@ -1,4 +1,4 @@
-//! What a device said, as it may stand in a log line: hostile until it went through here.
+//! Sanitises untrusted device output for log lines.
 
 use crate::limits::WORDS_BYTES_MAX;
 

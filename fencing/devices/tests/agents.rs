@@ -1,5 +1,4 @@
-//! The contract with upstream fence agents, against scripts that keep or break it, and against
-//! real ones where they are installed.
+//! Tests of the fence agent interface, with conforming and faulty scripts, and with real agents if installed.
 
 use std::path::Path;
 use std::time::Duration;
@@ -11,7 +10,7 @@ use rota_test_programs::skip;
 
 use crate::common::*;
 
-/// An agent that notes its input, what others can see of it, and answers as told.
+/// Creates an agent that records its input, command line and environment, then runs `body`.
 fn agent(directory: &Path, body: &str) -> Registry {
     let at = directory.display();
     let metadata = "<?xml version=\"1.0\"?><resource-agent name=\"fence_test\" shortdesc=\"t\">\
@@ -42,7 +41,7 @@ async fn off(registry: &Registry) -> Reply {
 }
 
 #[tokio::test]
-async fn off_is_proven_by_a_status_afterwards() {
+async fn off_is_confirmed_by_a_status_query() {
     let directory = tempfile::tempdir().unwrap();
     let registry = agent(directory.path(), HONEST);
     assert_eq!(
@@ -54,13 +53,13 @@ async fn off_is_proven_by_a_status_afterwards() {
     assert_eq!(actions, ["action=off", "action=status"]);
 }
 
-/// A machine that sleeps is off for its hypervisor, and was woken after the proof: its services ran on beside
-/// those that had been recovered.
+/// Regression: a suspended VM was reported as off and resumed after fencing, so its services ran alongside the
+/// recovered ones.
 #[tokio::test]
-async fn a_virtual_machine_that_may_only_sleep_is_woken_and_switched_off() {
+async fn possibly_suspended_vm_is_resumed_and_powered_off() {
     for (name, asked) in [
         ("fence_virsh", &["off", "on", "off", "status"][..]),
-        // Without power no other host remembers anything.
+        // Other hosts keep no state without power.
         ("fence_test", &["off", "status"]),
     ] {
         let directory = tempfile::tempdir().unwrap();
@@ -78,13 +77,13 @@ async fn a_virtual_machine_that_may_only_sleep_is_woken_and_switched_off() {
 }
 
 #[tokio::test]
-async fn off_with_success_on_a_host_that_is_on_is_not_believed() {
+async fn successful_off_fails_if_status_reports_on() {
     let directory = tempfile::tempdir().unwrap();
     let registry = agent(directory.path(), "exit 0");
     assert!(refused(&off(&registry).await).contains("a status query reports that the power is on"));
 }
 
-/// An agent of this name that can switch and cannot say whether a host is on; all it does ends well.
+/// Creates an agent without a "status" action, whose other actions succeed.
 fn blind(directory: &Path, name: &str) -> Registry {
     let actions = ["on", "off", "monitor"].map(|action| format!("<action name=\"{action}\"/>"));
     let metadata = format!(
@@ -100,7 +99,7 @@ fn blind(directory: &Path, name: &str) -> Registry {
 }
 
 #[tokio::test]
-async fn who_cannot_say_whether_a_host_is_on_has_not_proven_it_off() {
+async fn agent_without_status_cannot_confirm_off() {
     let directory = tempfile::tempdir().unwrap();
     let off = async |name: &str, params: Params| {
         let registry = blind(directory.path(), name);
@@ -109,11 +108,11 @@ async fn who_cannot_say_whether_a_host_is_on_has_not_proven_it_off() {
     let unknown = off("fence_blind", Params::default()).await;
     assert!(refused(&unknown).contains("no 'status' action"), "{unknown}");
     assert_eq!(off("fence_heuristics_ping", Params::default()).await, Reply::Works);
-    // Its word is that of the crash kernel.
+    // The crash kernel provides the confirmation.
     proven(&off("fence_kdump", Params::default()).await);
     let named = Params::from([("pcmk_status_action", "power")]);
     proven(&off("fence_blind", named.clone()).await);
-    // Said before it is needed, too.
+    // The device test reports the problem too.
     let looked = async |name: &str, params: Params| {
         let registry = blind(directory.path(), name);
         registry.look(&call(name, params), LONG).await.reply
@@ -123,9 +122,9 @@ async fn who_cannot_say_whether_a_host_is_on_has_not_proven_it_off() {
     assert_eq!(looked("fence_heuristics_ping", Params::default()).await, Reply::Works);
 }
 
-/// Its "status" reads the order that its "off" has written, whatever the host does.
+/// `fence_sbd`'s "status" only reads back the message that "off" wrote, regardless of the host's state.
 #[tokio::test]
-async fn who_needs_corosync_has_not_proven_a_host_off() {
+async fn agent_that_needs_corosync_cannot_confirm_off() {
     let directory = tempfile::tempdir().unwrap();
     let registry = agent(directory.path(), HONEST);
     let path = |name: &str| directory.path().join(name);
@@ -133,12 +132,12 @@ async fn who_needs_corosync_has_not_proven_a_host_off() {
     let call = call("fence_sbd", params());
     let reply = registry.run(&call, Action::Off, LONG).await;
     assert!(refused(&reply).contains("runs only with Corosync"), "{reply}");
-    // Said before it is needed, too.
+    // The device test reports the problem too.
     refused(&registry.look(&call, LONG).await.reply);
 }
 
 #[tokio::test]
-async fn failures_carry_the_agents_last_words_without_the_password() {
+async fn failure_includes_the_last_error_line_with_the_password_redacted() {
     let directory = tempfile::tempdir().unwrap();
     let registry = agent(
         directory.path(),
@@ -163,7 +162,7 @@ async fn secrets_go_by_standard_input_only() {
 }
 
 #[tokio::test]
-async fn the_target_is_told_in_the_agents_own_parameter() {
+async fn target_is_passed_in_the_agents_host_parameter() {
     let directory = tempfile::tempdir().unwrap();
     let registry = agent(directory.path(), HONEST);
     for (extra, expected) in [
@@ -179,7 +178,7 @@ async fn the_target_is_told_in_the_agents_own_parameter() {
     }
 }
 
-/// An agent that has these parameters, and what it was given of them: its "off" ends well.
+/// Runs an agent that declares these parameters, and returns the values that it received and the socket path.
 async fn given(directory: &Path, names: &[&str], own: &[(&str, &str)]) -> Vec<String> {
     let parameter =
         |name: &&str| format!("<parameter name=\"{name}\"><content type=\"string\"/></parameter>");
@@ -203,9 +202,10 @@ async fn given(directory: &Path, names: &[&str], own: &[(&str, &str)]) -> Vec<St
     input.lines().filter(|line| is_asked(line) || socket(line)).map(str::to_owned).collect()
 }
 
-/// `fence_scsi` makes a host's key with it, and let nobody in: no service started any more.
+/// Regression: `fence_scsi` derives a node's key with `corosync-cmapctl`. Without it unfencing failed, so no resource
+/// started.
 #[tokio::test]
-async fn an_agent_that_asks_the_cluster_is_told_where() {
+async fn agent_receives_the_cmapctl_and_socket_paths() {
     let directory = tempfile::tempdir().unwrap();
     let path = "corosync_cmap_path";
     let found = given(directory.path(), &[path], &[]).await;
@@ -219,7 +219,7 @@ async fn an_agent_that_asks_the_cluster_is_told_where() {
 }
 
 #[tokio::test]
-async fn an_agent_has_the_time_that_the_cluster_has() {
+async fn agent_timeouts_follow_the_call_timeout() {
     let directory = tempfile::tempdir().unwrap();
     let names = ["power_timeout", "shell_timeout", "login_timeout"];
     let found = given(directory.path(), &names, &[("shell_timeout", "7")]).await;
@@ -231,7 +231,7 @@ async fn an_agent_has_the_time_that_the_cluster_has() {
 }
 
 #[tokio::test]
-async fn actions_can_have_another_name_and_cannot_be_a_parameter() {
+async fn action_alias_is_used_and_action_parameter_is_ignored() {
     let directory = tempfile::tempdir().unwrap();
     let body = "case $action in poweroff) exit 0;; status) exit 2;; esac; exit 1";
     let registry = agent(directory.path(), body);
@@ -298,7 +298,7 @@ async fn a_call_that_is_dropped_kills_its_agent() {
 }
 
 #[tokio::test]
-async fn what_an_agent_leaves_behind_does_not_hold_up_its_result() {
+async fn background_child_does_not_delay_the_result() {
     let directory = tempfile::tempdir().unwrap();
     let at = directory.path();
     // The child keeps the output pipes open for longer than the deadline.
@@ -314,7 +314,7 @@ async fn what_an_agent_leaves_behind_does_not_hold_up_its_result() {
 }
 
 #[tokio::test]
-async fn a_talkative_agent_neither_blocks_nor_fills_memory() {
+async fn large_output_neither_blocks_nor_fills_memory() {
     let directory = tempfile::tempdir().unwrap();
     let body = format!("head -c 5000000 /dev/zero | tr '\\0' x; {HONEST}");
     let registry = agent(directory.path(), &body);
@@ -322,9 +322,9 @@ async fn a_talkative_agent_neither_blocks_nor_fills_memory() {
 }
 
 #[tokio::test]
-async fn a_device_that_knows_its_hosts_lists_them() {
+async fn list_output_is_parsed_into_hosts_and_plugs() {
     let directory = tempfile::tempdir().unwrap();
-    // The last line is one of a table, as `fence_xvm` writes them.
+    // The last line has the table format of `fence_xvm`.
     let body = "[ $action = list ] && printf '1,n1\n2,\n\n3,n3\nn4    6b0e-11  on\n'";
     let registry = agent(directory.path(), body);
     let mut call = call("fence_test", params());
@@ -338,7 +338,7 @@ async fn a_device_that_knows_its_hosts_lists_them() {
 }
 
 #[tokio::test]
-async fn a_device_that_is_to_know_its_hosts_by_status_fences_those_alone() {
+async fn host_check_status_fences_only_known_hosts() {
     let asked = with(params(), &[("pcmk_host_check", "status")]);
     let of = |plug: &str| DeviceCall { plug: plug.into(), ..call("fence_test", asked.clone()) };
     let directory = tempfile::tempdir().unwrap();
@@ -351,7 +351,7 @@ async fn a_device_that_is_to_know_its_hosts_by_status_fences_those_alone() {
     let reply = registry.run(&of("4"), Action::Off, LONG).await;
     let words = "unreachable: the device reports no status for 4: ";
     assert!(reply.to_string().starts_with(words), "{reply}");
-    // One that has a state for whatever it is asked would shoot its host in place of any other.
+    // A device that reports a status for any name would power off its own host for every target.
     let directory = tempfile::tempdir().unwrap();
     let registry = agent(directory.path(), HONEST);
     for action in [Action::Monitor, Action::Off] {
@@ -363,7 +363,7 @@ async fn a_device_that_is_to_know_its_hosts_by_status_fences_those_alone() {
 }
 
 #[tokio::test]
-async fn agents_are_only_files_of_their_directory() {
+async fn agent_names_cannot_escape_the_agent_directory() {
     let directory = tempfile::tempdir().unwrap();
     let registry = agent(directory.path(), HONEST);
     script(&directory.path().join("other"), "exit 0");
@@ -376,7 +376,7 @@ async fn agents_are_only_files_of_their_directory() {
 }
 
 #[tokio::test]
-async fn configuration_is_checked_against_what_the_agent_says() {
+async fn parameters_are_validated_against_metadata() {
     let directory = tempfile::tempdir().unwrap();
     let registry = agent(directory.path(), HONEST);
     let odd = Params::from([
@@ -409,17 +409,17 @@ async fn configuration_is_checked_against_what_the_agent_says() {
 }
 
 #[tokio::test]
-async fn our_own_description_is_read_back_as_it_was() {
+async fn built_in_metadata_round_trips() {
     for device in BuiltIn::ALL {
         let ours = device.metadata();
         assert_eq!(Metadata::parse(&ours.to_xml()).unwrap(), ours);
     }
 }
 
-/// Pacemaker asks for it in no other way, so that agents of one's own may know no other. Asked for nothing
+/// Pacemaker requests metadata only on standard input, so custom agents may support nothing else. Without an action
 /// they reboot.
 #[tokio::test]
-async fn an_agent_that_reads_standard_input_alone_describes_itself() {
+async fn metadata_is_requested_on_standard_input() {
     let directory = tempfile::tempdir().unwrap();
     let body = "case \"$(cat)\" in *action=metadata*) echo '<resource-agent name=\"fence_own\"/>';; \
                 *) exit 1;; esac";
@@ -429,7 +429,7 @@ async fn an_agent_that_reads_standard_input_alone_describes_itself() {
 }
 
 #[tokio::test]
-async fn descriptions_that_are_not_xml_are_errors() {
+async fn invalid_metadata_is_an_error() {
     for xml in [
         "",
         "<resource-agent",
@@ -465,7 +465,7 @@ async fn the_real_fence_ipmilan_describes_itself_and_fences() {
     assert_eq!(registry.run(&call, Action::On, minute).await, Reply::On);
 }
 
-/// Our client as a stranger's agent: the same device through the agent contract.
+/// Runs the built-in client as an external agent.
 #[tokio::test]
 async fn fence_rota_ipmi_as_a_standard_agent() {
     let directory = tempfile::tempdir().unwrap();
@@ -484,7 +484,7 @@ async fn fence_rota_ipmi_as_a_standard_agent() {
     assert_eq!(said.status.code(), Some(1));
 }
 
-/// Runs a built-in device as a program, as other managers do. Its exit code and words.
+/// Runs a built-in device as a program, as other cluster managers do. Returns its exit code and output.
 async fn program(path: &'static str, params: Params, action: &str) -> (Option<i32>, String) {
     use std::io::Write;
     let mut input = "# a comment\nnodename=n3\nport=n3\n".to_owned();

@@ -1,6 +1,5 @@
-//! Our IPMI client through a network that loses, repeats, delays and reorders datagrams: each action
-//! ends right and in time, against our BMC and against OpenIPMI's, and nothing but "off" and "on" is
-//! ever ordered, however often it is sent.
+//! Runs the IPMI client over a network that loses, duplicates, delays and reorders datagrams, against the simulated BMC
+//! and OpenIPMI's. Every action must succeed in time, and only "off" and "on" commands may be sent.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -17,23 +16,23 @@ use tokio::net::UdpSocket;
 
 use crate::common::*;
 
-/// What every action has.
+/// The timeout of each action.
 const DEADLINE: Duration = Duration::from_secs(60);
 
-/// What the network does.
+/// A network fault.
 #[derive(Clone, Copy, Debug)]
 enum Fault {
-    /// Every so many-th question is lost.
+    /// Every n-th request is lost.
     QuestionLost(u32),
-    /// The same of answers.
+    /// Every n-th response is lost.
     AnswerLost(u32),
     /// Everything arrives twice.
     Twice,
-    /// Every answer takes so many milliseconds.
+    /// Every response is delayed by this many milliseconds.
     Late(u64),
     /// Every other answer is overtaken by what follows it.
     Overtaken,
-    /// Every fourth answer is lost, and questions sent at once arrive in the wrong order.
+    /// Every fourth response is lost, and back-to-back requests are reordered.
     Swapped,
 }
 
@@ -53,7 +52,7 @@ const FAULTS: [Fault; 12] = [
 ];
 
 impl Fault {
-    /// When the copies of the n-th datagram of its way arrive, in milliseconds.
+    /// The delay in milliseconds of each delivered copy of the n-th datagram in one direction.
     fn copies(self, is_answer: bool, n: u32) -> Vec<u64> {
         match self {
             Self::QuestionLost(every) if !is_answer && n.is_multiple_of(every) => vec![],
@@ -68,7 +67,7 @@ impl Fault {
     }
 }
 
-/// A proxy before a BMC. Each client port has a port of its own behind it, as with NAT.
+/// A proxy in front of a BMC. Like NAT, it maps each client port to its own source port.
 async fn network(bmc: SocketAddr, fault: Fault) -> SocketAddr {
     let front = Arc::new(UdpSocket::bind("127.0.0.1:0").await.unwrap());
     let address = front.local_addr().unwrap();
@@ -116,7 +115,7 @@ async fn answers(
     }
 }
 
-/// Off, looked at, and on again; how long each took.
+/// Runs off, status, on and status, and reports the durations.
 async fn works(bmc: SocketAddr, fault: Fault) -> String {
     let params = login(network(bmc, fault).await);
     let mut took = Vec::new();
@@ -136,7 +135,7 @@ async fn works(bmc: SocketAddr, fault: Fault) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn our_bmc_is_switched_through_every_kind_of_bad_network() {
+async fn simulated_bmc_is_switched_under_every_network_fault() {
     let mut runs = tokio::task::JoinSet::new();
     for fault in FAULTS {
         runs.spawn(async move {
@@ -151,7 +150,7 @@ async fn our_bmc_is_switched_through_every_kind_of_bad_network() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn and_so_is_openipmis() {
+async fn ipmi_sim_is_switched_under_every_network_fault() {
     if !installed("/usr/bin/ipmi_sim") {
         return;
     }
@@ -171,7 +170,7 @@ async fn and_so_is_openipmis() {
     runs.join_all().await.iter().for_each(|said| println!("ipmi_sim, {said}"));
 }
 
-/// The power program of [`power_program`], which also writes down what it is told.
+/// Replaces the script of [`power_program`] with one that also logs its commands.
 fn log_orders(directory: &Path) {
     let (state, orders) = (directory.join("power"), directory.join("orders"));
     let body = format!(

@@ -1,4 +1,4 @@
-//! What a device may never do: act for a host that it does not have, or keep its answer back.
+//! A device must not act for a host that it does not control, and must always reply.
 
 use std::time::{Duration, Instant};
 
@@ -9,7 +9,7 @@ use rota_test_programs::skip;
 use crate::common::*;
 
 #[tokio::test]
-async fn a_board_that_was_told_of_several_hosts_switches_none_off() {
+async fn bmc_configured_for_several_hosts_powers_none_off() {
     let (_bmc, address) = bmc(Behaviour::default()).await;
     let params = with(login(address), &[("pcmk_host_check", "several")]);
     let registry = Registry::default();
@@ -23,10 +23,9 @@ async fn a_board_that_was_told_of_several_hosts_switches_none_off() {
     assert_eq!(alone, Reply::On);
 }
 
-/// An agent whose end nobody sees for a while after it was killed, as of one that hangs in the kernel:
-/// somebody else traces it, and is told first.
+/// Simulates an agent stuck in the kernel. A tracer receives its exit first, so it cannot be reaped after the kill.
 #[tokio::test]
-async fn an_agent_that_not_even_a_kill_ends_keeps_no_answer_back() {
+async fn unkillable_agent_does_not_delay_the_reply() {
     if !installed("/usr/bin/python3") {
         return;
     }

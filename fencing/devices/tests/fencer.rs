@@ -1,5 +1,5 @@
-//! The planning half and the acting half together: requests in, verdicts out, real devices
-//! between. What a node's shell does with the effects is done here in twenty lines.
+//! Tests the fencing state machine together with real device drivers. A small loop executes the effects in place of the
+//! daemon.
 
 use std::collections::BTreeSet;
 use std::time::Instant;
@@ -21,7 +21,7 @@ fn device(id: &str, params: &Params) -> Device {
     device
 }
 
-/// Carries out effects until no attempt is under way; returns what was said.
+/// Executes `Run` effects until no attempt is in progress, and returns the other effects.
 async fn fence(devices: Vec<Device>, topology: Topology, wish: Wish) -> Vec<Effect> {
     let registry = Registry::default();
     let began = Instant::now();
@@ -65,7 +65,7 @@ async fn fence(devices: Vec<Device>, topology: Topology, wish: Wish) -> Vec<Effe
 }
 
 #[tokio::test]
-async fn a_reboot_is_off_proven_then_on() {
+async fn reboot_is_a_confirmed_off_followed_by_on() {
     let (bmc, address) = bmc(Behaviour::default()).await;
     let said = fence(vec![device("bmc", &login(address))], Topology::new(), Wish::Reboot).await;
     let [Effect::Proven(verdict), Effect::Note(_), Effect::Note(end)] = &said[..] else {

@@ -1,5 +1,5 @@
-//! The rules that the IPMI client learnt from running against BMCs that lose, repeat, delay, lie
-//! and refuse. Each rule is a test; the BMC is ours (`strangers.rs` has the independent ones).
+//! Tests the IPMI client against the simulated BMC with lost, duplicated, delayed, forged and refused messages.
+//! `strangers.rs` covers independent implementations.
 
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::net::SocketAddr;
@@ -56,13 +56,13 @@ async fn off_status_on_with_either_suite() {
 }
 
 #[tokio::test]
-async fn rule_1_what_arrives_twice_counts_once() {
+async fn duplicate_datagrams_count_once() {
     let (bmc, address) = bmc(weather(|_, _| Fate::Twice)).await;
     proven(&run(&login(address), Action::Off).await);
     assert_eq!(bmc.log().sessions, 1);
 }
 
-/// Somebody on the way who sees every answer and sends forgeries before it.
+/// A proxy that sends forged datagrams ahead of every response.
 async fn forger(bmc: SocketAddr) -> SocketAddr {
     let middle = Arc::new(UdpSocket::bind("127.0.0.1:0").await.unwrap());
     let address = middle.local_addr().unwrap();
@@ -105,7 +105,7 @@ async fn back(way: Arc<UdpSocket>, middle: Arc<UdpSocket>, client: SocketAddr) {
 }
 
 #[tokio::test]
-async fn rule_1_garbage_and_forgeries_are_not_there() {
+async fn garbage_and_forged_datagrams_are_ignored() {
     for cipher in ["3", "17"] {
         let (bmc, address) = bmc(Behaviour::default()).await;
         let params = with(login(forger(address).await), &[("cipher", cipher)]);
@@ -116,7 +116,7 @@ async fn rule_1_garbage_and_forgeries_are_not_there() {
 }
 
 #[tokio::test]
-async fn rule_2_an_answer_to_an_older_rakp_1_gives_no_wrong_key() {
+async fn response_to_an_older_rakp_1_is_ignored() {
     // Slower than the first retransmission: the BMC has made a new random number by then.
     let (bmc, address) = bmc(weather(|way, kind| match (way, kind) {
         (Way::Out, RAKP2) => Fate::Late(Duration::from_millis(300)),
@@ -128,14 +128,14 @@ async fn rule_2_an_answer_to_an_older_rakp_1_gives_no_wrong_key() {
 }
 
 #[tokio::test]
-async fn rule_3_a_lost_rakp_4_means_a_new_handshake() {
+async fn lost_rakp_4_restarts_the_handshake() {
     let (bmc, address) = bmc(losing(Way::Out, RAKP4, 1)).await;
     proven(&run(&login(address), Action::Off).await);
     assert_eq!((bmc.log().sessions, bmc.log().rakp3), (2, 2));
 }
 
 #[tokio::test]
-async fn rule_4_a_repeated_command_has_a_new_session_sequence_number() {
+async fn retransmission_has_a_new_session_sequence_number() {
     // Our BMC drops repeats of the sequence number, so only new ones get an answer.
     let (bmc, address) = bmc(losing(Way::Out, COMMAND, 2)).await;
     proven(&run(&login(address), Action::Off).await);
@@ -160,11 +160,11 @@ async fn every_message_may_be_lost_once() {
 }
 
 #[tokio::test]
-async fn bad_weather_of_every_kind_delays_and_does_not_defeat() {
+async fn off_succeeds_under_random_network_faults() {
     let runs = (1..=8u64).map(|seed| async move {
         let mut state = seed;
         let (_bmc, address) = bmc(weather(move |_, _| {
-            // xorshift64: the seed tells the whole story.
+            // xorshift64, so the seed reproduces the run.
             state ^= state << 13;
             state ^= state >> 7;
             state ^= state << 17;
@@ -186,21 +186,21 @@ async fn bad_weather_of_every_kind_delays_and_does_not_defeat() {
 }
 
 #[tokio::test]
-async fn rule_5_operator_is_enough_and_user_is_not() {
+async fn power_control_needs_operator_privilege() {
     let (_bmc, address) = bmc(Behaviour::default()).await;
     proven(&run(&login(address), Action::Off).await);
     assert_eq!(run(&login(address), Action::On).await, Reply::On);
     let user = [("username", "ro"), ("password", "readonly")];
     let reply = run(&with(login(address), &user), Action::Off).await;
     assert!(refused(&reply).contains("privilege"), "{reply}");
-    // A session at USER level may look, and is told why it may not switch.
+    // A USER session can query the status, and "off" reports the missing privilege.
     let params = with(login(address), &[("privlvl", "user")]);
     assert_eq!(run(&params, Action::Status).await, Reply::On);
     assert!(refused(&run(&params, Action::Off).await).contains("privilege"));
 }
 
 #[tokio::test]
-async fn rule_6_never_talked_down() {
+async fn cipher_downgrade_is_refused() {
     for chosen in [[0, 0, 0], [1, 0, 0], [1, 1, 0]] {
         let (bmc, address) = bmc(Behaviour { chosen: Some(chosen), ..Behaviour::default() }).await;
         let reply = run(&login(address), Action::Off).await;
@@ -210,7 +210,7 @@ async fn rule_6_never_talked_down() {
 }
 
 #[tokio::test]
-async fn rule_6_auto_finds_the_suite_and_a_fixed_one_is_not_left() {
+async fn only_cipher_auto_falls_back_to_another_suite() {
     let only_3 = || Behaviour { suites: vec![Suite::Three], ..Behaviour::default() };
     let (_bmc, address) = bmc(only_3()).await;
     let fixed = with(login(address), &[("cipher", "17")]);
@@ -220,11 +220,11 @@ async fn rule_6_auto_finds_the_suite_and_a_fixed_one_is_not_left() {
 }
 
 #[tokio::test]
-async fn rule_7_a_bmc_that_is_starting_is_waited_for() {
+async fn client_waits_for_a_starting_bmc() {
     let port = free_port();
     let address = format!("127.0.0.1:{port}").parse().unwrap();
     let waiting = tokio::spawn(async move { run(&login(address), Action::Off).await });
-    // Refused datagrams meanwhile.
+    // Datagrams are refused during this time.
     tokio::time::sleep(Duration::from_millis(400)).await;
     let socket = UdpSocket::bind(address).await.unwrap();
     let bmc = Bmc::new(accounts(), Power::Memory(true), Behaviour::default());
@@ -233,7 +233,7 @@ async fn rule_7_a_bmc_that_is_starting_is_waited_for() {
 }
 
 #[tokio::test]
-async fn rule_7_silence_is_unreachable_long_before_the_deadline() {
+async fn silent_bmc_is_unreachable_before_the_deadline() {
     let socket = UdpSocket::bind("127.0.0.1:0").await.unwrap();
     let silent = with(login(socket.local_addr().unwrap()), &[("login_timeout", "1")]);
     let reply = ipmi::run(&silent, Action::Off, Duration::from_secs(600)).await;
@@ -241,7 +241,7 @@ async fn rule_7_silence_is_unreachable_long_before_the_deadline() {
 }
 
 #[tokio::test]
-async fn rule_8_error_answers_may_be_short() {
+async fn truncated_error_responses_are_understood() {
     for cut in 2..=8 {
         let (_bmc, address) = bmc(Behaviour { errors_cut_to: cut, ..Behaviour::default() }).await;
         let params = with(login(address), &[("username", "nobody")]);
@@ -250,7 +250,7 @@ async fn rule_8_error_answers_may_be_short() {
 }
 
 #[tokio::test]
-async fn rule_9_what_ipmi_cannot_carry_is_refused_before_anything_is_sent() {
+async fn invalid_ipmi_parameters_are_rejected() {
     let good = [("ip", "127.0.0.1"), ("username", "u"), ("password", "p")];
     let bad: [&[(&str, &str)]; 9] = [
         &[("username", "seventeen-letters")],
@@ -270,7 +270,7 @@ async fn rule_9_what_ipmi_cannot_carry_is_refused_before_anything_is_sent() {
 }
 
 #[tokio::test]
-async fn rule_10_nothing_made_from_the_password_goes_to_a_bmc_that_does_not_know_it() {
+async fn rakp_3_is_not_sent_to_an_unauthenticated_bmc() {
     let (bmc, address) = bmc(Behaviour::default()).await;
     let params = with(login(address), &[("password", "another")]);
     assert_eq!(refused(&run(&params, Action::Off).await), "wrong password");
@@ -278,7 +278,7 @@ async fn rule_10_nothing_made_from_the_password_goes_to_a_bmc_that_does_not_know
 }
 
 #[tokio::test]
-async fn rule_11_off_counts_when_seen_twice() {
+async fn off_needs_two_confirming_status_queries() {
     let (bmc, address) = bmc(Behaviour { looks_before_off: 3, ..Behaviour::default() }).await;
     let reply = run(&login(address), Action::Off).await;
     assert!(proven(&reply).contains("2 of 5 status queries"), "{reply}");
@@ -286,7 +286,7 @@ async fn rule_11_off_counts_when_seen_twice() {
 }
 
 #[tokio::test]
-async fn rule_11_off_seen_once_between_two_ons_does_not_count() {
+async fn single_off_reading_does_not_confirm() {
     let directory = tempfile::tempdir().unwrap();
     let at = directory.path();
     std::fs::write(at.join("looks"), "0\n1\n0\n0\n").unwrap();
@@ -302,7 +302,7 @@ async fn rule_11_off_seen_once_between_two_ons_does_not_count() {
 }
 
 #[tokio::test]
-async fn rule_11_accepted_but_still_on_is_no_success() {
+async fn accepted_off_times_out_if_the_power_stays_on() {
     let (bmc, address) = bmc(Behaviour { stuck: true, ..Behaviour::default() }).await;
     let reply = ipmi::run(&login(address), Action::Off, Duration::from_secs(1)).await;
     assert!(matches!(&reply, Reply::TimedOut { why } if why.contains("stays on")), "{reply}");
@@ -310,18 +310,18 @@ async fn rule_11_accepted_but_still_on_is_no_success() {
 }
 
 #[tokio::test]
-async fn rule_11_codes_are_taken_for_what_they_mean() {
+async fn completion_codes_are_classified() {
     // Not supported in present state, and off: a success.
     let already = Behaviour { control_code: Some(0xd5), ..Behaviour::default() };
     let (_bmc, address) = bmc_with(Power::Memory(false), already).await;
     assert!(proven(&run(&login(address), Action::Off).await).contains("already"));
-    // Privilege and unspecified errors, with the power on: known at once.
+    // Privilege and unspecified errors fail at once if the power is on.
     for (code, word) in [(0xd4, "privilege"), (0xff, "0xff")] {
         let (_bmc, address) =
             bmc(Behaviour { control_code: Some(code), ..Behaviour::default() }).await;
         assert!(refused(&run(&login(address), Action::Off).await).contains(word));
     }
-    // Busy: again until it is not.
+    // Busy is retried.
     let (bmc, address) = bmc(Behaviour { control_code: Some(0xc0), ..Behaviour::default() }).await;
     let waiting = tokio::spawn(async move { run(&login(address), Action::Off).await });
     tokio::time::sleep(Duration::from_millis(200)).await;
@@ -330,7 +330,7 @@ async fn rule_11_codes_are_taken_for_what_they_mean() {
 }
 
 #[tokio::test]
-async fn a_bmc_that_is_busy_with_the_order_is_not_given_it_twice() {
+async fn power_command_in_progress_is_not_resent() {
     let directory = tempfile::tempdir().unwrap();
     let at = directory.path().display();
     let body = format!(
@@ -344,11 +344,11 @@ async fn a_bmc_that_is_busy_with_the_order_is_not_given_it_twice() {
 }
 
 #[tokio::test]
-async fn a_lost_order_is_given_again_as_soon_as_the_bmc_shows_that_it_is_idle() {
+async fn lost_power_command_is_resent_once_the_bmc_is_idle() {
     let mut commands = 0;
     let (bmc, address) = bmc(weather(move |way, kind| {
         commands += u32::from(way == Way::In && kind == COMMAND);
-        // The first raises the privilege, the second is the order.
+        // The first command raises the privilege, and the second is the power-off.
         let order = way == Way::In && kind == COMMAND && commands == 2;
         if order { Fate::Lost } else { Fate::Pass }
     }))
@@ -358,13 +358,13 @@ async fn a_lost_order_is_given_again_as_soon_as_the_bmc_shows_that_it_is_idle() 
 }
 
 #[tokio::test]
-async fn a_bmc_that_forgets_its_sessions_is_logged_in_to_again() {
+async fn lost_session_is_reopened() {
     let (bmc, address) = bmc(Behaviour { stuck: true, ..Behaviour::default() }).await;
     let waiting = tokio::spawn(async move { run(&login(address), Action::Off).await });
     while bmc.log().looks < 3 {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
-    // Nothing passes for a session's commands until a second handshake has begun.
+    // Drop all session commands until a second handshake begins.
     bmc.behave(|b| {
         b.stuck = false;
         let mut reopened = false;
@@ -373,7 +373,7 @@ async fn a_bmc_that_forgets_its_sessions_is_logged_in_to_again() {
             if kind == Some(COMMAND) && !reopened { Fate::Lost } else { Fate::Pass }
         });
     });
-    // The order was given before; it is given again in time (5 s), since the power stays on.
+    // The power-off is resent after 5 s, because the power stays on.
     proven(&waiting.await.unwrap());
     assert_eq!(bmc.log().sessions, 2);
 }

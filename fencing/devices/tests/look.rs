@@ -1,4 +1,4 @@
-//! What is found out of a device without switching anything.
+//! Device tests that do not change the power state.
 
 use rota_fencing_devices::ipmi;
 use rota_fencing_devices::ipmi::server::{Behaviour, Fate, Way};
@@ -7,7 +7,7 @@ use rota_fencing_devices::{Registry, Reply};
 use crate::common::*;
 
 #[tokio::test]
-async fn a_bmc_tells_its_power_its_cipher_suite_and_its_round_trip() {
+async fn check_reports_power_cipher_suite_and_round_trip() {
     let (bmc, address) = bmc(Behaviour::default()).await;
     let looked = ipmi::look(&login(address), LONG).await;
     assert_eq!(looked.reply, Reply::On);
@@ -19,17 +19,17 @@ async fn a_bmc_tells_its_power_its_cipher_suite_and_its_round_trip() {
 }
 
 #[tokio::test]
-async fn a_bmc_that_lets_anybody_in_is_told_of() {
+async fn check_warns_about_cipher_suite_0() {
     let open = || Behaviour { zero: true, ..Behaviour::default() };
     let (_bmc, address) = bmc(open()).await;
     let looked = ipmi::look(&login(address), LONG).await;
     assert_eq!(looked.reply, Reply::On);
     assert!(looked.concerns[0].contains("cipher suite 0"), "{:?}", looked.concerns);
-    // With a wrong password the hole is the same.
+    // The warning does not depend on a correct password.
     let looked = ipmi::look(&with(login(address), &[("password", "no")]), LONG).await;
     assert_eq!(refused(&looked.reply), "wrong password");
     assert_eq!(looked.concerns.len(), 1);
-    // What is lost on the way shows nothing.
+    // A lost response produces no warning.
     let weather = Box::new(|way, kind| match (way, kind) {
         (Way::Out, Some(0x13)) => Fate::Lost,
         _ => Fate::Pass,
@@ -40,7 +40,7 @@ async fn a_bmc_that_lets_anybody_in_is_told_of() {
 }
 
 #[tokio::test]
-async fn a_user_who_may_look_and_not_switch_is_not_enough() {
+async fn check_rejects_a_read_only_user() {
     let (_bmc, address) = bmc(Behaviour::default()).await;
     let reader = [("username", "ro"), ("password", "readonly"), ("privlvl", "user")];
     let looked = ipmi::look(&with(login(address), &reader), LONG).await;
@@ -48,7 +48,7 @@ async fn a_user_who_may_look_and_not_switch_is_not_enough() {
 }
 
 #[tokio::test]
-async fn an_agent_is_asked_for_the_status_and_its_bmc_for_the_hole() {
+async fn external_agent_check_queries_status_and_cipher_suite_0() {
     let (_bmc, address) = bmc(Behaviour { zero: true, ..Behaviour::default() }).await;
     let directory = tempfile::tempdir().unwrap();
     let metadata = r#"<resource-agent name="fence_x"><parameters><parameter name="cipher"/><parameter name="lanplus"/><parameter name="ip"/><parameter name="ipport"/><parameter name="ssl_insecure"/></parameters><actions><action name="off"/><action name="status"/></actions></resource-agent>"#;

@@ -1,6 +1,5 @@
-//! What the Redfish client holds to, against a BMC that is slow, busy, stubborn or forgetful.
-//! Whom it trusts, and servers that are no BMC at all: `redfish_trust.rs`. The BMC is ours
-//! (`strangers.rs` has others).
+//! Tests the Redfish client against a simulated BMC that is slow, busy or stuck, or loses its sessions.
+//! `redfish_trust.rs` covers TLS and broken servers, and `strangers.rs` independent implementations.
 
 use std::time::Duration;
 
@@ -14,7 +13,7 @@ const BUSY: Fate = Fate::Refused(503, "Base.1.12.ServiceTemporarilyUnavailable",
 const NOT_READY: Fate = Fate::Refused(400, "IDRAC.2.8.SWC0700", "iDRAC is not ready.");
 const CONFLICT: Fate = Fate::Refused(409, "IDRAC.2.8.PSU501", "Server is already powered OFF.");
 
-/// Lets the others work until something is so.
+/// Yields until the condition holds.
 async fn until(so: impl Fn() -> bool) {
     while !so() {
         tokio::time::sleep(Duration::from_millis(1)).await;
@@ -57,12 +56,12 @@ async fn off_seen_once_between_two_ons_does_not_count() {
     let idrac = serve(fated("GET", states.map(says))).await;
     let system = [("systems_uri", "/redfish/v1/Systems/System.Embedded.1")];
     let reply = run(&with(idrac.params, &system), Action::Off).await;
-    // The first state is from before the order.
+    // The first state is read before the reset.
     assert!(proven(&reply).contains("of 5 status queries"), "{reply}");
 }
 
 #[tokio::test]
-async fn what_is_off_already_is_looked_at_and_believed() {
+async fn already_off_is_confirmed_by_status_queries() {
     let idrac = serve_as("bmc", Power::Memory(false), Behaviour::default()).await;
     let reply = run(&idrac.params, Action::Off).await;
     assert!(proven(&reply).contains("answered 409 (IDRAC.2.8.PSU501"), "{reply}");
@@ -71,7 +70,7 @@ async fn what_is_off_already_is_looked_at_and_believed() {
 
 /// Some BMCs offer only what would change the power.
 #[tokio::test]
-async fn what_is_off_and_offers_no_off_is_looked_at_and_believed() {
+async fn already_off_is_confirmed_without_force_off_on_offer() {
     let offering = |resets| Behaviour { resets, ..Behaviour::default() };
     let idrac = serve_as("bmc", Power::Memory(false), offering(vec!["On"])).await;
     proven(&run(&idrac.params, Action::Off).await);
@@ -80,7 +79,7 @@ async fn what_is_off_and_offers_no_off_is_looked_at_and_believed() {
 }
 
 #[tokio::test]
-async fn an_order_that_is_carried_out_and_never_answered_counts_by_its_effect() {
+async fn unanswered_reset_is_confirmed_by_status_queries() {
     let (_bmc, params) = serve_plain(always("POST", Fate::Unanswered)).await;
     let reply = run(&with(params, &[("login_timeout", "2")]), Action::Off).await;
     assert!(proven(&reply).contains("gave no answer to ForceOff"), "{reply}");
@@ -94,7 +93,7 @@ async fn only_resets_that_the_bmc_offers_are_asked_for() {
         proven(&run(&idrac.params, Action::Off).await);
         assert_eq!(run(&idrac.params, Action::On).await, Reply::On);
         assert_eq!(idrac.bmc.log().resets, ["ForceOff", "ForceOn"]);
-        // A restart or a polite question is no replacement; a monitor says so before it is needed.
+        // A restart or graceful shutdown is no substitute. The monitor reports this before fencing is needed.
         let weak = serve(offering(vec!["GracefulShutdown", "ForceRestart"])).await;
         for action in [Action::Off, Action::Monitor] {
             let reply = run(&weak.params, action).await;
@@ -121,7 +120,7 @@ async fn a_wrong_password_is_tried_once() {
 }
 
 #[tokio::test]
-async fn a_user_without_the_privilege_is_told_so() {
+async fn missing_privilege_is_reported() {
     let idrac = serve(Behaviour::default()).await;
     let reader = with(idrac.params, &[("username", "ro"), ("password", "readonly")]);
     let reply = run(&reader, Action::Off).await;
@@ -136,7 +135,7 @@ async fn off_ends_in_time(behaviour: Behaviour, why: &str) {
 }
 
 #[tokio::test]
-async fn a_bmc_that_brings_nothing_about_is_asked_until_the_deadline_and_named_as_the_cause() {
+async fn stuck_or_busy_bmc_times_out_with_the_cause() {
     let stuck = Behaviour { stuck: true, ..Behaviour::default() };
     let slow = Behaviour { looks_on_the_way: 1000, ..Behaviour::default() };
     tokio::join!(
@@ -195,7 +194,7 @@ async fn the_last_blade_is_not_switched_off_in_place_of_one_that_was_pulled() {
 }
 
 #[tokio::test]
-async fn a_chassis_may_be_asked_whether_it_knows_a_host_and_a_single_machine_may_not() {
+async fn host_check_status_works_only_with_several_systems() {
     let check = [("pcmk_host_check", "status")];
     let off = async |params: &Params, plug: &str| {
         let params = with(params.clone(), &check);
@@ -217,7 +216,7 @@ async fn a_chassis_may_be_asked_whether_it_knows_a_host_and_a_single_machine_may
 }
 
 #[tokio::test]
-async fn the_time_between_two_questions_is_not_the_bmcs_silence() {
+async fn retry_pauses_do_not_count_toward_the_login_timeout() {
     let (_bmc, params) = serve_plain(fated("GET", [BUSY, BUSY, BUSY, BUSY])).await;
     // Shorter than the pause after the fourth.
     let hasty = with(params, &[("login_timeout", "700ms")]);
@@ -225,7 +224,7 @@ async fn the_time_between_two_questions_is_not_the_bmcs_silence() {
 }
 
 #[tokio::test]
-async fn a_list_without_systems_is_not_the_last_word() {
+async fn empty_system_list_is_retried() {
     const NONE: Fate = Fate::Says("{\"Members\": []}");
     const ROOT: Fate = Fate::Answered;
     let idrac = serve(fated("GET", [ROOT, NONE, NONE])).await;
@@ -245,12 +244,12 @@ async fn a_power_state_that_the_bmc_does_not_know_is_neither_on_nor_off() {
 }
 
 #[tokio::test]
-async fn without_a_free_session_the_password_goes_along_and_the_proof_says_so() {
+async fn login_falls_back_to_basic_authentication_and_reports_it() {
     let idrac = serve(Behaviour { sessions_max: 0, ..Behaviour::default() }).await;
     let reply = run(&with(idrac.params, &[("auth", "session")]), Action::Off).await;
     let words = "basic authentication, because no session could be opened: 503 (IDRAC.2.8.RAC0218";
     assert!(proven(&reply).contains(words), "{reply}");
-    // A service root without a place for them: nobody is asked for one.
+    // If the service root has no sessions link, no login is attempted.
     let idrac = serve(fated("GET", [Fate::Says("{}")])).await;
     let reply = run(&with(idrac.params, &[("auth", "session")]), Action::Off).await;
     assert!(proven(&reply).ends_with("the BMC offers no sessions"), "{reply}");
@@ -258,7 +257,7 @@ async fn without_a_free_session_the_password_goes_along_and_the_proof_says_so() 
 }
 
 #[tokio::test]
-async fn a_session_that_the_bmc_forgot_is_opened_anew() {
+async fn expired_session_is_reopened() {
     let idrac = serve(Behaviour { looks_on_the_way: 1000, ..Behaviour::default() }).await;
     let (bmc, params) = (idrac.bmc, with(idrac.params, &[("auth", "session")]));
     let waiting = tokio::spawn(async move { run(&params, Action::Off).await });
@@ -271,7 +270,7 @@ async fn a_session_that_the_bmc_forgot_is_opened_anew() {
 
 #[tokio::test]
 async fn no_session_is_left_behind() {
-    // Refused, out of time, given up by whoever asked.
+    // Covers a refusal, a timeout and a cancellation.
     let idrac = serve(Behaviour { stuck: true, ..Behaviour::default() }).await;
     let session = with(idrac.params, &[("auth", "session")]);
     let lost = with(session.clone(), &[("systems_uri", "/redfish/v1/Systems/other")]);
@@ -286,7 +285,7 @@ async fn no_session_is_left_behind() {
 }
 
 #[tokio::test]
-async fn a_look_switches_nothing_and_tells_of_the_certificate() {
+async fn check_reports_the_certificate_without_changing_power() {
     let served = serve(Behaviour::default()).await;
     for login in ["basic", "session"] {
         let looked = redfish::look(&with(served.params.clone(), &[("auth", login)]), LONG).await;

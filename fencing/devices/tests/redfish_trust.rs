@@ -1,5 +1,5 @@
-//! Whom the Redfish client trusts with the password, and what it makes of servers that lie, hang or
-//! talk nonsense.
+//! Tests which servers the Redfish client sends the password to, and how it handles servers that hang or send invalid
+//! responses.
 
 use std::time::{Duration, Instant};
 
@@ -15,7 +15,7 @@ use crate::common::redfish::{
 use crate::common::{proven, refused, with};
 
 #[tokio::test]
-async fn a_certificate_that_nobody_vouches_for_is_refused_before_the_password_is_sent() {
+async fn untrusted_certificate_is_refused_before_the_password_is_sent() {
     let idrac = serve(Behaviour::default()).await;
     let print = idrac.params.get("tls_fingerprint").unwrap().to_owned();
     let pinned = |print: &str| with(idrac.strict.clone(), &[("tls_fingerprint", print)]);
@@ -25,7 +25,7 @@ async fn a_certificate_that_nobody_vouches_for_is_refused_before_the_password_is
     {
         let reply = run(params, Action::Off).await;
         assert!(refused(&reply).contains(why), "{reply}");
-        // The message has what is needed to go on.
+        // The message contains the fingerprint to pin.
         let (_, shown) = refused(&reply).split_once("fingerprint is ").unwrap();
         let shown = shown.split_once(": ").unwrap().0;
         assert_eq!(shown.replace(':', "").to_lowercase(), print);
@@ -36,7 +36,7 @@ async fn a_certificate_that_nobody_vouches_for_is_refused_before_the_password_is
 }
 
 #[tokio::test]
-async fn an_authority_vouches_for_names_and_a_pin_for_one_certificate() {
+async fn ca_file_checks_the_host_name_and_a_pin_does_not() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("ca.pem");
     let by = |params: Params| with(params, &[("tls_ca_file", file.to_str().unwrap())]);
@@ -57,7 +57,7 @@ async fn an_authority_vouches_for_names_and_a_pin_for_one_certificate() {
 }
 
 #[tokio::test]
-async fn plain_http_is_spoken_only_when_it_is_asked_for_by_name() {
+async fn plain_http_must_be_enabled_explicitly() {
     let (_bmc, params) = serve_plain(Behaviour::default()).await;
     for other in [("ssl", "0"), ("ssl_insecure", "1")] {
         let unasked = with(params.clone(), &[("plain_http", "0"), other]);
@@ -97,7 +97,7 @@ async fn bad_answer(fate: Fate, why: &str) {
 }
 
 #[tokio::test]
-async fn one_bad_answer_is_asked_for_again_and_many_have_a_cause() {
+async fn bad_response_is_retried_and_reported_if_it_persists() {
     tokio::join!(
         bad_answer(Fate::BrokenOff, "closed the connection during its response"),
         bad_answer(Fate::Endless, "sent a response that exceeds the size limit"),
@@ -105,7 +105,7 @@ async fn one_bad_answer_is_asked_for_again_and_many_have_a_cause() {
     );
 }
 
-/// A server that takes connections, says this to whatever comes, and keeps them open.
+/// A server that answers every connection with these bytes and keeps it open.
 async fn says(words: &'static [u8]) -> Params {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let params = at(listener.local_addr().unwrap().port());
@@ -124,7 +124,7 @@ async fn never_answers(params: Params, what: &str) {
     let began = Instant::now();
     let reply = run_for(1000, &params, Action::Off).await;
     assert!(matches!(&reply, Reply::TimedOut { why } if why.ends_with(what)), "{reply}");
-    // Long before the deadline somebody else may try.
+    // Fail well before the deadline, so that another node can try.
     let hasty = with(params, &[("login_timeout", "1")]);
     let reply = run_for(600_000, &hasty, Action::Off).await;
     assert!(matches!(&reply, Reply::Unreachable { why } if why.ends_with(what)), "{reply}");
@@ -141,7 +141,7 @@ async fn a_server_that_accepts_and_never_answers_costs_no_more_than_the_deadline
 }
 
 #[tokio::test]
-async fn what_is_no_http_is_no_bmc() {
+async fn non_http_server_is_unreachable() {
     for words in
         [b"SSH-2.0-OpenSSH_9.2\r\n".as_slice(), b"HTTP/1.1 200 OK\r\nContent-Length: x\r\n\r\n"]
     {
@@ -155,7 +155,7 @@ async fn what_is_no_http_is_no_bmc() {
 }
 
 #[tokio::test]
-async fn a_bmc_that_repeats_the_password_does_not_get_it_into_our_words() {
+async fn echoed_password_is_redacted() {
     let parrot = Fate::Refused(400, "Bad", "operpass (b3BlcjpvcGVycGFzcw==) is\na bad password");
     let idrac = serve(always("POST", parrot)).await;
     let reply = run(&idrac.params, Action::Off).await;
@@ -164,7 +164,7 @@ async fn a_bmc_that_repeats_the_password_does_not_get_it_into_our_words() {
 }
 
 #[tokio::test]
-async fn what_cannot_work_is_refused_before_anything_is_sent() {
+async fn invalid_redfish_parameters_are_rejected() {
     let good = [("ip", "bmc"), ("username", "u"), ("password", "p")];
     assert_eq!(redfish::check(&Params::from(good)), Ok(()));
     let print = "0".repeat(64);
@@ -189,7 +189,7 @@ async fn what_cannot_work_is_refused_before_anything_is_sent() {
 }
 
 #[tokio::test]
-async fn whoever_comes_from_fence_redfish_keeps_every_parameter() {
+async fn all_fence_redfish_parameters_are_accepted() {
     let registry = Registry::default();
     let Ok(theirs) = registry.metadata("fence_redfish").await else {
         skip::missing("fence_redfish is not installed");
@@ -198,7 +198,7 @@ async fn whoever_comes_from_fence_redfish_keeps_every_parameter() {
     let ours = registry.metadata(redfish::NAME).await.unwrap();
     let names = theirs.parameters.iter().map(|parameter| parameter.name.as_str());
     let missing: Vec<&str> = names.filter(|name| ours.parameter(name).is_none()).collect();
-    // These two are for people at a terminal.
+    // These two are for interactive use.
     assert_eq!(missing, ["version", "help"]);
     assert!(registry.list_agents().iter().any(|name| name == redfish::NAME));
 }

@@ -1,5 +1,5 @@
-//! Interoperation with implementations that share no code with ours: OpenIPMI's ipmi_sim and
-//! pyghmi as servers, ipmitool and fence_redfish as clients. A test whose stranger is not installed says so.
+//! Interoperability with independent implementations: OpenIPMI's ipmi_sim and pyghmi as servers, ipmitool and
+//! fence_redfish as clients. A test reports a skip if its program is not installed.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -36,7 +36,7 @@ async fn our_client_against_ipmi_sim() {
     for cipher in ["3", "auto"] {
         off_and_on(&with(at(port), &[("cipher", cipher)]), &directory.path().join("power")).await;
     }
-    // It knows no suite 17, and with that configured no other is used.
+    // ipmi_sim lacks suite 17, and an explicitly configured suite has no fallback.
     let reply = run(&with(at(port), &[("cipher", "17")]), Action::Off).await;
     assert!(refused(&reply).contains("cipher suite"), "{reply}");
     assert_eq!(
@@ -47,7 +47,7 @@ async fn our_client_against_ipmi_sim() {
         refused(&run(&with(at(port), &[("username", "no")]), Action::Off).await),
         "unknown user name"
     );
-    // OpenIPMI's takes suite 0, as the BMCs did that made it famous.
+    // ipmi_sim accepts cipher suite 0.
     let looked = rota_fencing_devices::ipmi::look(&at(port), LONG).await;
     assert_eq!(looked.session.as_deref(), Some("cipher suite 3, operator"));
     assert!(looked.concerns[0].contains("cipher suite 0"), "{looked:?}");
@@ -132,7 +132,7 @@ async fn ipmitool_against_our_server() {
     assert_eq!(std::fs::read_to_string(directory.path().join("power")).unwrap().trim(), "1");
 }
 
-/// It works against real iDRACs, so a BMC that it can use is like them.
+/// `fence_redfish` works with real iDRACs, so this shows that the simulated BMC resembles them.
 #[tokio::test]
 async fn fence_redfish_against_our_server() {
     if !installed("/usr/sbin/fence_redfish") {
@@ -152,8 +152,8 @@ async fn fence_redfish_against_our_server() {
     proven(&registry.run(&ours, Action::Off, minute).await);
 }
 
-/// A program of PyPI's (`pip install sushy-tools`), named by ROTA_SUSHY. Its fake host takes some seconds to
-/// follow an order, as real ones do.
+/// `ROTA_SUSHY` names the emulator (`pip install sushy-tools`). Like a real host, its fake host takes a few seconds to
+/// change the power state.
 #[tokio::test]
 async fn our_client_against_sushy_emulator() {
     let Some(program) = std::env::var_os("ROTA_SUSHY") else {

@@ -1,4 +1,4 @@
-//! Sessions that are kept open. One test: a process keeps one set of them.
+//! Persistent IPMI sessions. There is only one test, because the set of sessions is global to the process.
 
 use rota_fencing_devices::Action;
 use rota_fencing_devices::ipmi::server::{Behaviour, Fate};
@@ -7,7 +7,7 @@ use rota_fencing_devices::ipmi::{keep_warm, keeps_session};
 use crate::common::*;
 
 #[tokio::test]
-async fn a_kept_session_saves_the_login_and_one_that_was_lost_costs_a_login() {
+async fn persistent_session_skips_the_login_and_is_replaced_when_lost() {
     const OPEN_SESSION: u8 = 0x10;
     let (bmc, address) = bmc(Behaviour::default()).await;
     let device = [with(login(address), &[("keep_session", "1")])];
@@ -18,7 +18,7 @@ async fn a_kept_session_saves_the_login_and_one_that_was_lost_costs_a_login() {
     proven(&run(&device[0], Action::Off).await);
     assert_eq!(bmc.log().sessions, 1);
 
-    // Its numbers run out.
+    // Exhaust the request sequence numbers.
     for _ in 0..70 {
         keep_warm(&device).await;
     }
@@ -26,7 +26,7 @@ async fn a_kept_session_saves_the_login_and_one_that_was_lost_costs_a_login() {
     proven(&run(&device[0], Action::Off).await);
     assert_eq!(bmc.log().sessions, before);
 
-    // The BMC has restarted: nothing passes before another login.
+    // Simulate a BMC restart: drop everything until the next login.
     keep_warm(&device).await;
     let mut is_open = false;
     bmc.behave(|how| {
@@ -38,7 +38,7 @@ async fn a_kept_session_saves_the_login_and_one_that_was_lost_costs_a_login() {
     proven(&run(&device[0], Action::Off).await);
     assert_eq!(bmc.log().sessions, before + 2);
 
-    // A session is for one password, and one that is wrong is told of.
+    // A session is not reused with another password, and a wrong password is reported.
     keep_warm(&device).await;
     let wrong = [with(device[0].clone(), &[("password", "another")])];
     refused(&run(&wrong[0], Action::Off).await);

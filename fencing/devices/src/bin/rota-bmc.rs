@@ -1,13 +1,12 @@
-//! A simulated BMC for the sandbox and the lab: IPMI on a UDP port, and Redfish on a TCP port where
-//! one is given. See `ipmi::server` and `redfish::server`.
+//! A simulated BMC for the sandbox and the lab. Serves IPMI on a UDP port and, optionally, Redfish on a TCP port. See
+//! `ipmi::server` and `redfish::server`.
 //!
-//! `rota-bmc --listen 127.0.0.1:9623 --accounts FILE [--suites 0,3,17]
-//!     [--redfish 127.0.0.1:9443 [--certificate FILE --key FILE]] -- PROGRAM [ARGUMENT...]`
+//! `rota-bmc --listen 127.0.0.1:9623 --accounts FILE [--suites 0,3,17] [--redfish 127.0.0.1:9443 [--certificate FILE
+//! --key FILE]] -- PROGRAM [ARGUMENT...]`
 //!
-//! FILE holds `name:password:privilege` lines (privilege: user, operator, administrator), because
-//! a password has no place in an argument list. PROGRAM is called with `get power` and
-//! `set power 0|1` after its arguments. Without a certificate Redfish is plain HTTP. Prints the
-//! address of IPMI once all listen.
+//! FILE holds `name:password:privilege` lines (privilege: user, operator, administrator), which keeps passwords out of
+//! the argument list. PROGRAM is called with `get power` or `set power 0|1` after its arguments. Without a certificate,
+//! Redfish uses plain HTTP. Prints the IPMI address once all sockets are listening.
 
 use std::process::ExitCode;
 
@@ -23,7 +22,7 @@ struct Settings {
     listen: String,
     accounts: Vec<Account>,
     suites: Vec<Suite>,
-    /// Suite 0 is taken, as by a BMC with that hole.
+    /// Accept cipher suite 0, like a vulnerable BMC.
     zero: bool,
     redfish: Option<String>,
     /// Files with a certificate and its key.

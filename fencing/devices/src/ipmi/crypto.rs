@@ -1,7 +1,7 @@
-//! The two cipher suites we speak, and nothing weaker.
+//! Cipher suites 3 and 17. Weaker suites are not supported.
 //!
-//! IPMI v2.0 rev 1.1: cipher suites table 22-20, authentication 13.28, integrity 13.28.4,
-//! AES-CBC-128 13.29, keys 13.31 and 13.32. FIPS 180-4 (SHA), RFC 2104 (HMAC), FIPS 197 (AES).
+//! IPMI v2.0 rev 1.1: cipher suites table 22-20, authentication 13.28, integrity 13.28.4, AES-CBC-128 13.29, keys 13.31
+//! and 13.32. FIPS 180-4 (SHA), RFC 2104 (HMAC), FIPS 197 (AES).
 
 use aes::cipher::{BlockDecryptMut, BlockEncryptMut, KeyIvInit, block_padding::NoPadding};
 use hmac::{Hmac, Mac};
@@ -10,12 +10,12 @@ use sha2::Sha256;
 use subtle::ConstantTimeEq;
 use zeroize::Zeroizing;
 
-/// The key of AES-128 and the size of its block and initialisation vector.
+/// The size of an AES-128 key, block and initialisation vector.
 pub(crate) const AES_BLOCK: usize = 16;
 
-/// A cipher suite: how both sides prove that they know the password, sign and encrypt.
+/// The authentication, integrity and confidentiality algorithms of a session.
 ///
-/// Suites 0 to 2 (no password, no signature, no encryption) do not exist here, on purpose.
+/// Suites 0 to 2 (no authentication, no integrity, no encryption) are deliberately omitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Suite {
     /// 3: RAKP-HMAC-SHA1, HMAC-SHA1-96, AES-CBC-128.
@@ -25,7 +25,7 @@ pub enum Suite {
 }
 
 impl Suite {
-    /// The suite's number as BMCs and people write it.
+    /// The cipher suite ID.
     pub fn number(self) -> u8 {
         match self {
             Self::Three => 3,
@@ -41,7 +41,7 @@ impl Suite {
         }
     }
 
-    /// How many bytes of a MAC sign a packet.
+    /// The length of a packet's truncated MAC in bytes.
     pub(crate) fn signature_length(self) -> usize {
         match self {
             Self::Three => 12,
@@ -49,7 +49,7 @@ impl Suite {
         }
     }
 
-    /// The HMAC of the parts, one after the other.
+    /// The HMAC of the concatenated parts.
     pub(crate) fn hmac(self, key: &[u8], parts: &[&[u8]]) -> Secret {
         match self {
             Self::Three => hmac_of::<Hmac<Sha1>>(key, parts),
@@ -69,8 +69,8 @@ impl Suite {
 pub(crate) type Secret = Zeroizing<Vec<u8>>;
 
 fn hmac_of<M: Mac + hmac::digest::KeyInit>(key: &[u8], parts: &[&[u8]]) -> Secret {
-    // HMAC takes keys of every length (RFC 2104 §2), so the error cannot occur; an empty MAC,
-    // which equals nothing, is the harmless answer to the impossible.
+    // HMAC accepts any key length (RFC 2104 §2), so this cannot fail. The fallback is safe, because an empty MAC never
+    // compares equal.
     let Ok(mut mac) = <M as Mac>::new_from_slice(key) else { return Zeroizing::default() };
     for part in parts {
         mac.update(part);
@@ -78,7 +78,7 @@ fn hmac_of<M: Mac + hmac::digest::KeyInit>(key: &[u8], parts: &[&[u8]]) -> Secre
     Zeroizing::new(mac.finalize().into_bytes().to_vec())
 }
 
-/// Whether two MACs are equal, in time that does not depend on where they differ.
+/// Compares two MACs in constant time.
 pub(crate) fn same(a: &[u8], b: &[u8]) -> bool {
     !a.is_empty() && bool::from(a.ct_eq(b))
 }
@@ -110,7 +110,7 @@ impl SessionKeys {
         same(&self.sign(bytes), signature)
     }
 
-    /// Vector, then the ciphertext of data, padding 1, 2, 3, ... and its length (13.29).
+    /// Returns the IV followed by the ciphertext of the data, the padding 1, 2, 3, ... and the pad length (13.29).
     pub(crate) fn encrypt(&self, vector: [u8; AES_BLOCK], data: &[u8]) -> Option<Vec<u8>> {
         let pad = (AES_BLOCK - (data.len() + 1) % AES_BLOCK) % AES_BLOCK;
         let mut clear = Zeroizing::new(data.to_vec());
@@ -138,7 +138,7 @@ impl SessionKeys {
     }
 }
 
-/// Random bytes from the operating system; `None` when it has none to give.
+/// Random bytes from the operating system, or `None` on failure.
 pub(crate) fn random<const N: usize>() -> Option<[u8; N]> {
     let mut bytes = [0; N];
     getrandom::fill(&mut bytes).ok()?;
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn every_length_comes_back_and_damage_is_refused() {
+    fn encryption_round_trips_and_rejects_truncated_input() {
         let keys = SessionKeys::derive(Suite::Seventeen, b"sik");
         for length in 0..50 {
             let data: Vec<u8> = (0..length).collect();
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn empty_macs_equal_nothing() {
+    fn empty_macs_never_compare_equal() {
         assert!(!same(&[], &[]));
         assert!(!same(&[1], &[1, 2]));
         assert!(same(&[1, 2], &[1, 2]));

@@ -12,8 +12,7 @@ use super::packet::{self, Packet, PayloadType};
 use super::rakp::{self, Exchange, Status};
 use crate::limits::HANDSHAKE_SENDS;
 
-/// "Invalid integrity check value" (table 13-15). After a RAKP 2 with a good code it cannot mean the
-/// password.
+/// "Invalid integrity check value" (table 13-15). After a valid RAKP 2 it cannot mean a wrong password.
 const WRONG_CODE: u8 = 0x0f;
 
 /// Why one handshake did not lead to a session.
@@ -22,10 +21,9 @@ pub(crate) enum Setback {
     SuiteRefused(&'static str),
     /// Open Session failed for lack of resources, which some BMCs also say of an unsupported suite.
     NoResources,
-    /// Only answers came whose proof does not fit our password.
+    /// Every response had a MAC that does not match the password.
     Mistrusted,
-    /// The BMC knows the password and does not take our proof: it has made another random number
-    /// since, for a repeat of RAKP 1.
+    /// The password is correct but the BMC rejected RAKP 3, because a duplicate RAKP 1 replaced its random number.
     Crossed,
     Again(&'static str),
     Refused(&'static str),
@@ -43,17 +41,16 @@ pub(crate) struct Hand<'a> {
     pub manner: Manner,
 }
 
-/// What earlier handshakes of the same login have taught.
+/// Adjustments made after earlier handshakes of the same login failed.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Manner {
-    /// How long a later RAKP 2 is waited for.
+    /// How long to wait for a further RAKP 2.
     pub later: Duration,
-    /// A harmless question goes before it. Where every so many-th datagram is lost, handshakes of
-    /// one length would all break off at the same place.
+    /// Send a ping first. If every n-th datagram is lost, handshakes of equal length would all fail at the same step.
     pub is_longer: bool,
 }
 
-/// An answer of the handshake that fits in kind and session.
+/// A handshake response with the expected payload type and session ID.
 struct Fitting {
     tag: u8,
     status: u8,
@@ -68,7 +65,7 @@ impl Hand<'_> {
 
     async fn send(&self, kind: PayloadType, payload: &[u8]) -> Instant {
         let sent = Instant::now();
-        // A refused datagram is a lost one.
+        // A send error is treated as packet loss.
         let _ = self.socket.send(&packet::plain(kind, payload)).await;
         sent
     }
@@ -96,7 +93,7 @@ impl Hand<'_> {
         receive(self.socket, until, accept).await
     }
 
-    /// Proposes a suite; the BMC's session id.
+    /// Proposes a suite and returns the BMC's session ID.
     pub(crate) async fn open_session(
         &mut self,
         suite: Suite,
@@ -112,7 +109,7 @@ impl Hand<'_> {
             sent.insert(tag, self.send(PayloadType::OpenSessionRequest, &request).await);
             let until = self.pace.until(self.deadline);
             let kind = PayloadType::OpenSessionResponse;
-            // Every request opens a session of its own, so an answer to an earlier one is good.
+            // Each request opens its own session, so a response to an earlier request is valid too.
             let Some(answer) = self.receive(kind, |a| sent.contains_key(&a.tag), until).await
             else {
                 self.pace.back_off();
@@ -165,7 +162,7 @@ impl Hand<'_> {
             let until = (Instant::now() + self.manner.later).min(self.deadline);
             while let Some(answer) = self.receive(PayloadType::Rakp2, &mut believable, until).await
             {
-                // The last one counts for the BMC, too.
+                // The BMC uses the latest random number.
                 complete = exchange.with(&answer.rest, password).or(complete);
             }
             *exchange = complete.ok_or(Setback::Mistrusted)?;
@@ -174,8 +171,8 @@ impl Hand<'_> {
         Err(Setback::Again("the BMC did not answer during the login: no answer to RAKP 1"))
     }
 
-    /// Sent once: a BMC that answered and whose answer was lost ignores a repeat, so the whole
-    /// handshake is repeated instead.
+    /// Sends RAKP 3 once. A BMC whose response was lost ignores a retransmission, so the whole handshake is retried
+    /// instead.
     pub(crate) async fn rakp3(
         &mut self,
         exchange: &Exchange,

@@ -1,4 +1,4 @@
-//! Trying a BMC without switching anything: a session as for "off", and whether it has a back door.
+//! Tests a BMC without changing the power state: logs in as for "off", and checks for cipher suite 0.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -21,7 +21,7 @@ use crate::looked::{Looked, ZERO};
 /// The level that may switch the power (IPMI v2.0, appendix G).
 const OPERATOR: u8 = 3;
 
-/// Tries the BMC as [`super::run`] would, without an order.
+/// Connects to the BMC as [`super::run`] would, but sends no power command.
 pub async fn look(params: &Params, deadline: Duration) -> Looked {
     let end = Instant::now() + deadline;
     let login = match super::login(params, end).await {
@@ -39,7 +39,7 @@ async fn in_a_session(login: &Login, end: Instant) -> Looked {
     let mut bmc = Bmc::new(login, end);
     let state = match bmc.status().await {
         Ok(state) => state,
-        // Asking again would take as long again.
+        // A second query would only double the wait.
         Err(failure) => {
             bmc.close().await;
             return Reply::from(failure).into();
@@ -67,8 +67,7 @@ async fn in_a_session(login: &Login, end: Instant) -> Looked {
     }
 }
 
-/// Whether the BMC behind these parameters, also those of other agents for IPMI, takes cipher suite
-/// 0, in which nobody needs a password.
+/// Whether the BMC accepts cipher suite 0, which needs no password. Also reads the parameters of other IPMI agents.
 pub(crate) async fn lets_anybody_in(params: &Params, end: Instant) -> bool {
     let Some(host) = params.get("ip").or(params.get("ipaddr")) else { return false };
     let port = params.get("ipport").and_then(|port| port.parse().ok()).unwrap_or(DEFAULT_PORT);
@@ -81,7 +80,7 @@ pub(crate) async fn lets_anybody_in(params: &Params, end: Instant) -> bool {
     }
 }
 
-/// Goes as far as RAKP 2: with suite 0 there is nothing to prove after it.
+/// Runs the handshake up to RAKP 2. Suite 0 authenticates nothing after that.
 async fn is_open(address: SocketAddr, user: &str, end: Instant) -> bool {
     let Ok(socket) = connect(address).await else { return false };
     let (Some(console), Some(random)) = (random::<4>(), random::<16>()) else { return false };
@@ -94,7 +93,7 @@ async fn is_open(address: SocketAddr, user: &str, end: Instant) -> bool {
     ask(&socket, (PayloadType::Rakp1, PayloadType::Rakp2), &request, end).await.is_some()
 }
 
-/// What follows the preamble of an answer that says yes.
+/// Sends a request and returns the body of a successful response.
 async fn ask(
     socket: &UdpSocket,
     (question, answer): (PayloadType, PayloadType),
@@ -107,7 +106,7 @@ async fn ask(
         Some((said.status == 0).then(|| said.rest.to_vec()))
     };
     for _ in 0..ZERO_SENDS {
-        // A refused datagram is a lost one.
+        // A send error is treated as packet loss.
         let _ = socket.send(&packet::plain(question, request)).await;
         let until = (Instant::now() + ZERO_WAIT).min(end);
         if let Some(said) = receive(socket, until, accept).await {

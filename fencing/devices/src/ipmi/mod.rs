@@ -1,15 +1,15 @@
-//! `fence_rota_ipmi`: our own IPMI v2.0 client (RMCP+, "lanplus").
+//! `fence_rota_ipmi`: the built-in IPMI v2.0 client (RMCP+, "lanplus").
 //!
-//! Written because fencing is on the way to recovery and must not lie: one deadline for the whole
-//! call, no start of a process, no password in an argument list, and "off" means seen off twice.
+//! Recovery waits for fencing and relies on its result. This client therefore has one deadline for the whole call,
+//! spawns no process, puts no password in an argument list, and confirms "off" with two status queries.
 //!
-//! - `options`: what people configure
+//! - `options`: parameters
 //! - `power`: off, on, status
-//! - `look`: trying a BMC without switching anything
-//! - `session`: logging in, one command at a time; `handshake`, `net`: its two halves
-//! - `warm`: sessions that are kept open
-//! - `rakp`, `packet`, `crypto`: the messages, their bytes, their mathematics
-//! - `server`: a BMC for the sandbox and for tests
+//! - `look`: testing a BMC without changing the power state
+//! - `session`, `handshake`, `net`: login, commands and retransmission
+//! - `warm`: persistent sessions
+//! - `rakp`, `packet`, `crypto`: messages, encoding and cryptography
+//! - `server`: a simulated BMC for the sandbox and for tests
 
 mod crypto;
 mod handshake;
@@ -43,7 +43,7 @@ use options::Options;
 use power::Bmc;
 use session::Login;
 
-/// Makes a BMC do one action. `deadline` covers everything from name lookup to the last look.
+/// Runs one action on a BMC. `deadline` covers everything from name lookup to the last status query.
 pub async fn run(params: &Params, action: Action, deadline: Duration) -> Reply {
     let end = Instant::now() + deadline;
     if let Ok(Options { delay, .. }) = Options::read(params)
@@ -59,7 +59,7 @@ pub async fn run(params: &Params, action: Action, deadline: Duration) -> Reply {
     }
 }
 
-/// Where to log in, and as whom; or the reply that the parameters deserve.
+/// Resolves the parameters to an address and credentials, or returns the failure reply.
 async fn login(params: &Params, end: Instant) -> Result<Login, Reply> {
     let options =
         Options::read(params).map_err(|why| Reply::Refused { why: why.to_string().into() })?;
@@ -98,7 +98,7 @@ async fn act(login: &Login, action: Action, end: Instant) -> Result<Reply, Failu
     result
 }
 
-/// Checks parameters without talking to anybody: what would be refused later, said now.
+/// Validates parameters without contacting the BMC.
 pub fn check(params: &Params) -> Result<(), crate::Error> {
     Options::read(params).map(drop)
 }

@@ -1,4 +1,4 @@
-//! One socket, one pace: the first datagram that fits, and how long to wait for it.
+//! UDP transport and retransmission timing.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 use super::packet;
 use crate::limits::{HANDSHAKE_SENDS, RETRY_FIRST, RETRY_MAX};
 
-/// How long to wait before sending again; kept over the whole call, so that a slow BMC is learnt.
+/// The retransmission timeout. It is kept for the whole call, so that it adapts to a slow BMC.
 pub(crate) struct Pace {
     wait: Duration,
     last_heard: Instant,
@@ -17,29 +17,29 @@ pub(crate) struct Pace {
 }
 
 impl Pace {
-    /// Silence is borne for this long.
+    /// `patience` is how long the BMC may be silent before it counts as unreachable.
     pub(crate) fn new(patience: Duration) -> Self {
         Self { wait: RETRY_FIRST, last_heard: Instant::now(), patience }
     }
 
-    /// Whether nothing has been heard for too long.
+    /// Whether the BMC has been silent for too long.
     pub(crate) fn is_silent(&self) -> bool {
         self.last_heard.elapsed() >= self.patience
     }
 
-    /// Something that fits arrived.
+    /// Records a valid response.
     pub(crate) fn heard(&mut self) {
         self.last_heard = Instant::now();
     }
 
-    /// A round trip that certainly belongs to one transmission (Karn's rule). One quick answer after a
-    /// late one does not make the next one quick.
+    /// Records a round trip that belongs to exactly one transmission (Karn's rule). The timeout shrinks gradually,
+    /// because one fast response after a slow one does not predict the next.
     pub(crate) fn measured(&mut self, sent: Instant) {
         self.heard();
         self.wait = (sent.elapsed() * 2).max(self.wait * 3 / 4).clamp(RETRY_FIRST, RETRY_MAX);
     }
 
-    /// Nothing came in time: wait longer from now on.
+    /// Doubles the retransmission timeout.
     pub(crate) fn back_off(&mut self) {
         self.wait = (self.wait * 2).min(RETRY_MAX);
     }
@@ -50,7 +50,7 @@ impl Pace {
     }
 }
 
-/// A socket that hears this address only.
+/// A socket that receives only from this address.
 pub(crate) async fn connect(address: SocketAddr) -> std::io::Result<UdpSocket> {
     let any = if address.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" };
     let socket = UdpSocket::bind(any).await?;
@@ -68,7 +68,7 @@ pub(crate) fn ping() -> Vec<u8> {
 pub(crate) async fn answers(address: SocketAddr, deadline: Instant) -> bool {
     let Ok(socket) = connect(address).await else { return false };
     for _ in 0..HANDSHAKE_SENDS {
-        // A refused datagram is a lost one.
+        // A send error is treated as packet loss.
         let _ = socket.send(&ping()).await;
         if receive(&socket, (Instant::now() + RETRY_FIRST).min(deadline), |_| Some(()))
             .await
@@ -80,8 +80,7 @@ pub(crate) async fn answers(address: SocketAddr, deadline: Instant) -> bool {
     false
 }
 
-/// The first datagram that is accepted before the time is up. A "connection refused" (the BMC is
-/// starting) is silence.
+/// The first accepted datagram before `until`. "Connection refused" is ignored, because the BMC may be starting.
 pub(crate) async fn receive<T>(
     socket: &UdpSocket,
     until: Instant,

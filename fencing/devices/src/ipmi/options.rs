@@ -1,5 +1,4 @@
-//! What people configure: `fence_ipmilan`'s names, so that a configuration can move over by
-//! changing the agent's name.
+//! Device parameters. They have `fence_ipmilan`'s names, so migrating only requires changing the agent name.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -17,14 +16,14 @@ use crate::metadata::{Metadata, Parameter};
 /// The agent's name.
 pub const NAME: &str = "fence_rota_ipmi";
 
-/// IPMI 2.0 limits (22.26, 22.30): longer ones are cut silently by BMCs, so they are refused.
+/// IPMI 2.0 limits (22.26, 22.30). Longer values are rejected, because BMCs truncate them silently.
 const USER_MAX: usize = 16;
 const PASSWORD_MAX: usize = 20;
 
 pub(super) const DEFAULT_PORT: u16 = 623;
 pub(crate) const DEFAULT_LOGIN_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Our names and the older names they replace.
+/// Parameter names and their deprecated aliases.
 const NAMES: [(&str, &[&str]); 13] = [
     ("ip", &["ipaddr"]),
     ("ipport", &["port_number"]),
@@ -41,8 +40,7 @@ const NAMES: [(&str, &[&str]); 13] = [
     ("inet6_only", &[]),
 ];
 
-/// Understood by other agents of the family, without meaning here: accepted so that a
-/// configuration or a cluster manager that names them is not refused.
+/// Parameters of related agents that are accepted and ignored for compatibility.
 const WITHOUT_MEANING: [&str; 19] = [
     "action",
     "port",
@@ -224,7 +222,7 @@ fn key(hex: &str) -> Result<Zeroizing<Vec<u8>>, Error> {
     Ok(bytes)
 }
 
-/// What the agent says about itself.
+/// The agent metadata.
 pub fn metadata() -> Metadata {
     let text = Parameter::string;
     Metadata {

@@ -1,7 +1,7 @@
-//! Bytes on the wire: RMCP, the RMCP+ session header and trailer, IPMI messages.
+//! The wire format: RMCP, the RMCP+ session header and trailer, and IPMI messages.
 //!
-//! IPMI v2.0 rev 1.1: RMCP 13.1.3, RMCP+ packet table 13-8, LAN messages 13.8, checksum 13.8.
-//! A BMC is a foreign peer: everything is taken with `get`, a wrong length is `None`.
+//! IPMI v2.0 rev 1.1: RMCP 13.1.3, RMCP+ packet table 13-8, LAN messages 13.8, checksum 13.8. Input is untrusted: reads
+//! are bounds-checked, and a wrong length yields `None`.
 
 use super::crypto::{AES_BLOCK, SessionKeys};
 
@@ -41,7 +41,7 @@ impl PayloadType {
     }
 }
 
-/// A packet before authentication: what the header says about itself.
+/// A parsed packet that is not yet authenticated.
 #[derive(Debug)]
 pub(crate) struct Packet<'a> {
     pub kind: PayloadType,
@@ -79,7 +79,7 @@ impl<'a> Packet<'a> {
         (!self.sealed && self.signed.is_none()).then_some(self.payload)
     }
 
-    /// The payload of a packet inside a session: signed and encrypted, or nothing.
+    /// The payload of a packet inside a session, or `None` unless it is correctly signed and encrypted.
     pub(crate) fn open_sealed(&self, keys: &SessionKeys) -> Option<Vec<u8>> {
         let (covered, signature) = self.signed?;
         if !self.sealed || !keys.verify(covered, signature) {
@@ -138,7 +138,7 @@ fn header(out: &mut Vec<u8>, kind: u8, session: u32, sequence: u32, payload: &[u
 const BMC_ADDRESS: u8 = 0x20;
 const CONSOLE_ADDRESS: u8 = 0x81;
 
-/// A command by its two numbers (IPMI appendix G).
+/// A network function and command number (IPMI appendix G).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Command {
     pub net_fn: u8,
@@ -190,7 +190,7 @@ pub(crate) fn answer(message: &[u8], command: Command, sequence: u8) -> Option<A
     ours.then(|| Answer { code: message[6], data: message[7..message.len() - 1].to_vec() })
 }
 
-/// What a BMC reads out of a request: command, sequence number, data.
+/// Parses a request into command, sequence number and data.
 pub(crate) fn read_request(message: &[u8]) -> Option<(Command, u8, &[u8])> {
     message.get(..7)?;
     let intact = checksum(&message[..2]) == message[2]
@@ -199,7 +199,7 @@ pub(crate) fn read_request(message: &[u8]) -> Option<(Command, u8, &[u8])> {
     intact.then(|| (command, message[4] >> 2, &message[6..message.len() - 1]))
 }
 
-/// What a BMC writes back.
+/// Encodes a BMC response.
 pub(crate) fn response(command: Command, sequence: u8, code: u8, data: &[u8]) -> Vec<u8> {
     let mut out = vec![CONSOLE_ADDRESS, (command.net_fn | 1) << 2];
     out.push(checksum(&out));
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_looks_as_the_specification_says() {
+    fn request_encoding_matches_the_specification() {
         // Get Device ID, sequence 1: worked example of every IPMI tool's debug output.
         assert_eq!(request(GET_DEVICE_ID, 1, &[]), [0x20, 0x18, 0xc8, 0x81, 0x04, 0x01, 0x7a]);
         let reply = response(GET_DEVICE_ID, 1, 0, &[9, 8]);
@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_signed_is_a_multiple_of_four() {
+    fn signed_bytes_are_padded_to_a_multiple_of_four() {
         for length in 0..40 {
             let packet = sealed(&keys(), [1; 16], 5, 6, &vec![0; length]).unwrap();
             assert_eq!((packet.len() - RMCP.len() - 12) % 4, 0);
@@ -258,14 +258,14 @@ mod tests {
     }
 
     #[test]
-    fn unsigned_or_unencrypted_packets_say_nothing_inside_a_session() {
+    fn plain_packets_are_rejected_inside_a_session() {
         let packet = plain(PayloadType::Ipmi, b"power is off, honestly");
         assert!(Packet::parse(&packet, 12).unwrap().open_sealed(&keys()).is_none());
     }
 
     proptest! {
         #[test]
-        fn foreign_bytes_never_panic(
+        fn arbitrary_bytes_never_panic(
             bytes in proptest::collection::vec(any::<u8>(), 0..200),
             with_header in any::<bool>(),
             signature in 0..20usize,

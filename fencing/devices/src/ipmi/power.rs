@@ -1,4 +1,4 @@
-//! Off and proven off, on, status: what fencing wants of a BMC.
+//! The power actions: confirmed off, on and status.
 
 use rota_fencing::Reply;
 use tokio::time::{Instant, sleep};
@@ -22,7 +22,7 @@ const POWER_IS_ON: u8 = 0x01;
 
 const CODE_OK: u8 = 0x00;
 const CODE_PRIVILEGE: u8 = 0xd4;
-/// "Not supported in present state": it is off already, many BMCs say.
+/// "Not supported in present state". Many BMCs return it when the power is already off.
 const CODE_PRESENT_STATE: u8 = 0xd5;
 
 /// A BMC, for one action with one deadline.
@@ -31,7 +31,7 @@ pub(crate) struct Bmc<'a> {
     deadline: Instant,
     pace: Pace,
     session: Option<Session>,
-    /// The session was kept, and the BMC has yet to show that it still knows it.
+    /// The session is a persistent one that has not been used in this call, so the BMC may have dropped it.
     is_kept: bool,
 }
 
@@ -40,7 +40,7 @@ impl<'a> Bmc<'a> {
         Self { login, deadline, pace: Pace::new(login.patience), session: None, is_kept: false }
     }
 
-    /// Saves the login, if a session was kept.
+    /// Uses a persistent session, if there is one, to skip the login.
     pub(crate) fn begin_with(&mut self, kept: Option<Session>) {
         self.is_kept = kept.is_some();
         self.session = kept;
@@ -58,7 +58,7 @@ impl<'a> Bmc<'a> {
         }
     }
 
-    /// Off, and seen off twice after the order.
+    /// Powers off and confirms with two consecutive status queries.
     pub(crate) async fn off(&mut self) -> Result<Reply, Failure> {
         let began = Instant::now();
         loop {
@@ -66,7 +66,7 @@ impl<'a> Bmc<'a> {
             let accepted = match code {
                 CODE_OK => "accepted off",
                 CODE_PRESENT_STATE => "reported that the power is already off",
-                // The power may be off all the same; only looking tells.
+                // The power may be off anyway, so query the status.
                 _ => return self.refused_unless_off(code).await,
             };
             if let Some(looks) = self.look_for_off().await? {
@@ -82,7 +82,7 @@ impl<'a> Bmc<'a> {
         }
     }
 
-    /// On, and seen on.
+    /// Powers on and confirms with a status query.
     pub(crate) async fn on(&mut self) -> Result<Reply, Failure> {
         let (mut looks, mut again) = (0, Instant::now());
         loop {
@@ -102,13 +102,12 @@ impl<'a> Bmc<'a> {
         }
     }
 
-    /// One look.
     pub(crate) async fn status(&mut self) -> Result<Reply, Failure> {
         Ok(if self.is_on().await? { Reply::On } else { Reply::Off })
     }
 
-    /// Looks until "off" was seen often enough (the number of looks), or it is time to give the
-    /// order again (`None`).
+    /// Polls until the power-off is confirmed and returns the number of queries, or `None` when the command should be
+    /// sent again.
     async fn look_for_off(&mut self) -> Result<Option<u32>, Failure> {
         let again = Instant::now() + OFF_AGAIN;
         let (mut seen, mut looks) = (0, 0);
@@ -149,7 +148,7 @@ impl<'a> Bmc<'a> {
         Ok(())
     }
 
-    /// Chassis Control; the completion code, with "busy" waited out.
+    /// Sends Chassis Control, retrying while the BMC is busy, and returns the completion code.
     async fn order(&mut self, what: u8) -> Result<u8, Failure> {
         Ok(self.ask(CHASSIS_CONTROL, &[what]).await?.code)
     }
@@ -170,7 +169,7 @@ impl<'a> Bmc<'a> {
         }
     }
 
-    /// Asks until there is an answer other than "busy", in as many sessions as it takes.
+    /// Retries until the response is not "busy", opening new sessions as needed.
     async fn ask(&mut self, command: Command, data: &[u8]) -> Result<Answer, Failure> {
         let mut tries = 0;
         loop {
@@ -197,7 +196,7 @@ impl<'a> Bmc<'a> {
                     self.session = Some(session);
                     return Ok(answer);
                 }
-                // Lost: the BMC may have restarted. Opening a new one notices the deadline.
+                // The session is lost, perhaps in a BMC restart. Opening the next one checks the deadline.
                 None => session.close().await,
             }
         }

@@ -55,8 +55,8 @@ impl Exchange {
         self.suite.sign(session_key, &parts)
     }
 
-    /// The exchange completed by a RAKP 2, if the BMC knows the password: checked before anything
-    /// made from the password leaves this host.
+    /// Verifies a RAKP 2 and returns the completed exchange. This check precedes sending anything derived from the
+    /// password.
     pub(crate) fn with(&self, rakp2: &[u8], password: &[u8]) -> Option<Self> {
         let (bmc_random, guid, code) = rakp2_parts(rakp2)?;
         let complete = Self { bmc_random, guid, ..self.clone() };
@@ -95,7 +95,7 @@ pub(crate) fn open_session_request(
     request
 }
 
-/// The same with any algorithms, by their numbers.
+/// An Open Session request with arbitrary algorithm numbers.
 pub(crate) fn open_request(tag: u8, console: [u8; 4], algorithms: [u8; 3]) -> Vec<u8> {
     // Privilege 0: the highest the suite allows; RAKP 1 names the one we want.
     let mut out = vec![tag, 0, 0, 0];
@@ -136,8 +136,8 @@ pub(crate) fn rakp3(tag: u8, status: u8, bmc: [u8; 4], code: &[u8]) -> Vec<u8> {
     out
 }
 
-/// What all three answers begin with. Error answers may be as short as two bytes: ipmi_sim leaves
-/// out the session id, other BMCs pad.
+/// The common header of the three responses. An error response may be only two bytes long: ipmi_sim omits the session
+/// ID, and other BMCs pad.
 #[derive(Debug)]
 pub(crate) struct Preamble<'a> {
     pub tag: u8,
@@ -180,15 +180,15 @@ pub(crate) fn rakp2_parts(rest: &[u8]) -> Option<([u8; 16], [u8; 16], &[u8])> {
     Some((random, guid, rest.get(32..)?))
 }
 
-/// What a status code of the handshake means for us (table 13-15).
+/// The classification of a handshake status code (table 13-15).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Status {
     Ok,
     /// The suite is not offered: another may be.
     SuiteRefused,
-    /// The session was forgotten or there was no room: begin again.
+    /// The session is unknown or the BMC is out of resources. Restart the handshake.
     Again,
-    /// Final.
+    /// A permanent failure.
     Refused(&'static str),
 }
 
@@ -234,7 +234,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn foreign_handshakes_never_panic(bytes in proptest::collection::vec(any::<u8>(), 0..120)) {
+        fn random_handshakes_never_panic(bytes in proptest::collection::vec(any::<u8>(), 0..120)) {
             let exchange = Exchange {
                 suite: Suite::Seventeen,
                 console: [1; 4],

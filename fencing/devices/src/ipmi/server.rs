@@ -1,8 +1,8 @@
-//! A BMC made of software: for the sandbox, which has no hardware, and for tests, which need
-//! faults. It speaks RMCP+ with cipher suites 3 and 17 and drives power through a program.
+//! A simulated BMC with fault injection, for the sandbox and for tests. It supports RMCP+ with cipher suites 3 and 17
+//! and controls power through a program.
 //!
-//! It shares the bytes and the mathematics with the client, not the behaviour; that both are
-//! right is shown by strangers: ipmitool against this server, ipmi_sim against our client.
+//! It shares the encoding and cryptography with the client, so both are tested against independent implementations:
+//! ipmitool against this server, and the client against ipmi_sim.
 
 mod desk;
 
@@ -18,7 +18,7 @@ use crate::simulated::Switch;
 pub use crate::simulated::{Account, Power};
 use desk::Desk;
 
-/// What happens to a datagram on its way.
+/// The network fault applied to a datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
     /// It arrives.
@@ -31,7 +31,7 @@ pub enum Fate {
     Late(Duration),
 }
 
-/// The way of a datagram.
+/// The direction of a datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Way {
     /// From the client.
@@ -40,10 +40,10 @@ pub enum Way {
     Out,
 }
 
-/// Decides the fate of each datagram, by its way and its payload type (see [`payload_type`]).
+/// Chooses the fault for each datagram from its direction and payload type (see [`payload_type`]).
 pub type Weather = Box<dyn FnMut(Way, Option<u8>) -> Fate + Send>;
 
-/// How the BMC behaves, all in order by default.
+/// The BMC's behaviour. The default has no faults.
 pub struct Behaviour {
     /// Suites on offer.
     pub suites: Vec<Suite>,
@@ -51,16 +51,15 @@ pub struct Behaviour {
     pub stuck: bool,
     /// Chassis Control answers with this code and does nothing.
     pub control_code: Option<u8>,
-    /// Looks that still show "on", whatever the power is: a host that takes its time.
+    /// The number of status queries that report "on" regardless of the power state, to simulate a slow host.
     pub looks_before_off: u32,
-    /// Algorithms chosen whatever was proposed: a BMC that tries to talk us down.
+    /// Algorithms to choose regardless of the proposal, to simulate a downgrade.
     pub chosen: Option<[u8; 3]>,
-    /// Suite 0 is taken, too: whoever asks for it needs no password. Only the handshake is there, as
-    /// far as it shows that.
+    /// Also accept cipher suite 0, which needs no password. Only enough of the handshake to detect it is implemented.
     pub zero: bool,
     /// Error answers of the handshake end after this many bytes.
     pub errors_cut_to: usize,
-    /// The network.
+    /// Network faults.
     pub weather: Weather,
 }
 
@@ -79,16 +78,16 @@ impl Default for Behaviour {
     }
 }
 
-/// What the BMC was made to do; read by tests.
+/// The requests that the BMC has handled, for test assertions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Log {
-    /// Chassis Control orders carried out, by number.
+    /// The Chassis Control commands executed, by number.
     pub controls: Vec<u8>,
-    /// Looks at the power.
+    /// The number of power status queries.
     pub looks: u32,
-    /// Sessions opened to the end.
+    /// The number of completed handshakes.
     pub sessions: u32,
-    /// RAKP 3 messages that came in: none may follow a RAKP 2 with a wrong code.
+    /// The number of RAKP 3 messages received. None may follow a RAKP 2 with a wrong MAC.
     pub rakp3: u32,
 }
 
@@ -125,7 +124,7 @@ impl Bmc {
         change(&mut self.behaviour.lock().unwrap_or_else(PoisonError::into_inner));
     }
 
-    /// What it was made to do so far.
+    /// The requests handled so far.
     pub fn log(&self) -> Log {
         self.noted().clone()
     }
@@ -134,10 +133,10 @@ impl Bmc {
         self.log.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Serves until the future is dropped or the socket fails.
+    /// Serves until the future is dropped.
     ///
     /// # Errors
-    /// The socket's.
+    /// If the socket fails.
     pub async fn serve(self: Arc<Self>, socket: UdpSocket) -> std::io::Result<()> {
         let socket = Arc::new(socket);
         let mut desk = Desk::new(self);
@@ -161,7 +160,7 @@ impl Bmc {
                             }
                         }
                     }
-                    // The last answer found nobody.
+                    // The previous response went to a closed port.
                     Err(e) if e.kind() == std::io::ErrorKind::ConnectionRefused => continue,
                     Err(e) => return Err(e),
                 },

@@ -1,7 +1,7 @@
-//! The client's side of an RMCP+ session: opening it, one command at a time, closing it.
+//! The client side of an RMCP+ session, with one command in flight at a time.
 //!
-//! UDP loses, repeats, delays and reorders. What is sent again gets a new tag or a new sequence
-//! number; what arrives must match in kind, tag, session and signature, or it never arrived.
+//! UDP loses, duplicates, delays and reorders packets. A retransmission gets a new tag or sequence number. A response
+//! is dropped unless its type, tag, session and signature match.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -22,7 +22,7 @@ use crate::limits::{
     REMEMBERED_MAX, RETRY_MAX,
 };
 
-/// Whom to log in to, and as whom.
+/// A BMC's address and credentials.
 #[derive(Clone, PartialEq)]
 pub(crate) struct Login {
     pub address: SocketAddr,
@@ -71,7 +71,7 @@ fn remember(address: SocketAddr, suite: Suite) {
 }
 
 impl Session {
-    /// Opens a session, whatever it takes, until the deadline or a final answer.
+    /// Opens a session, retrying until the deadline or a permanent failure.
     pub(crate) async fn open(
         login: &Login,
         pace: &mut Pace,
@@ -114,7 +114,7 @@ impl Session {
                     sleep(pause.min(deadline - Instant::now())).await;
                     pause = (pause * 2).min(RETRY_MAX).min(login.patience / 4);
                 }
-                // It may ignore what it does not know: the next suite has its turn.
+                // A BMC may ignore an unsupported suite, so try the next one.
                 Setback::Silent => suites.rotate_left(1),
                 Setback::Again(why) => {
                     last = why;
@@ -131,7 +131,7 @@ impl Session {
                     crossed += 1;
                     manner.later = LATER_WAIT * crossed;
                     if crossed > CROSSED_MAX {
-                        // It is the network's doing, and no answer for good.
+                        // A network problem, so not a permanent refusal.
                         return Err(Failure::TimeUp(format!(
                             "the login to the BMC at {address} failed although the password is correct; the \
                              likely cause is delayed or duplicated network packets"
@@ -148,12 +148,12 @@ impl Session {
         self.suite
     }
 
-    /// Whether most of its numbers are left.
+    /// Whether most of the request sequence numbers are unused.
     pub(crate) fn is_young(&self) -> bool {
         self.asked < COMMANDS_MAX / 3
     }
 
-    /// One handshake, always from a port of its own: a BMC may hold the old port's state.
+    /// Runs one handshake from a new source port, because the BMC may hold state for the old port.
     async fn handshake(
         login: &Login,
         suite: Suite,
@@ -178,7 +178,7 @@ impl Session {
             guid: [0; 16],
             role_and_user,
         };
-        // Before anything made from the password is sent.
+        // Authenticate the BMC before sending anything derived from the password.
         hand.rakp1(&mut exchange, &login.password).await?;
         let session_key = exchange.session_key(login.kg.as_ref().unwrap_or(&login.password));
         let done = hand.rakp3(&exchange, &login.password, &session_key).await;
@@ -194,7 +194,7 @@ impl Session {
         match done {
             Ok(()) => Ok(session),
             Err(setback) => {
-                // It may be open at the BMC, which has few: only its answer was lost.
+                // The session may be open if only the response was lost, and BMCs have few sessions.
                 session.close().await;
                 Err(setback)
             }
@@ -229,7 +229,7 @@ impl Session {
         Err(failure)
     }
 
-    /// Asks a question until its answer comes; `None` when the session or the time is lost.
+    /// Sends a request with retransmission. Returns `None` if the session is lost or the deadline expires.
     pub(crate) async fn ask(
         &mut self,
         command: Command,
@@ -259,12 +259,11 @@ impl Session {
         None
     }
 
-    /// Gives an order, which may take the BMC a while; `None` as in [`Session::ask`].
+    /// Sends a command that may take the BMC a while. Returns `None` as [`Session::ask`] does.
     ///
-    /// Silence may mean that the order was lost or that the BMC is busy with it, and a repeat
-    /// would make a busy one do it twice. So a harmless question follows it: when that is
-    /// answered and the order is not, the order was lost. Still, it may be carried out more than
-    /// once, so it must be one that bears that.
+    /// No response can mean that the command was lost or that it is still running, and a retransmission would then run
+    /// it twice. A status query is therefore sent first: if only the query is answered, the command was lost. The
+    /// command can still run more than once, so it must be idempotent.
     pub(crate) async fn order(
         &mut self,
         command: Command,
@@ -306,13 +305,13 @@ impl Session {
         None
     }
 
-    /// The next rqSeq, while there are any.
+    /// The next rqSeq, or `None` if they are exhausted.
     fn next_number(&mut self) -> Option<u8> {
         self.asked = self.asked.checked_add(1).filter(|number| *number <= COMMANDS_MAX)?;
         Some(self.asked)
     }
 
-    /// The first message of this session that fits.
+    /// Receives the first message of this session that `fits` accepts.
     async fn hear<T>(&self, fits: impl Fn(&[u8]) -> Option<T>, until: Instant) -> Option<T> {
         let accept = |datagram: &[u8]| {
             let packet = Packet::parse(datagram, self.keys.signature_length())?;
@@ -330,11 +329,11 @@ impl Session {
         let _ = self.send(&message).await;
     }
 
-    /// Same command, new session sequence number: BMCs drop repeats of the latter.
+    /// Sends with a new session sequence number, because BMCs drop duplicates.
     async fn send(&mut self, message: &[u8]) -> Option<()> {
         self.sequence += 1;
         let datagram = packet::sealed(&self.keys, random()?, self.bmc, self.sequence, message)?;
-        // A refused datagram is a lost one.
+        // A send error is treated as packet loss.
         let _ = self.socket.send(&datagram).await;
         Some(())
     }

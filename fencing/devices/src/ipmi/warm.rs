@@ -1,7 +1,7 @@
-//! Sessions that are kept open (`keep_session=1`): "off" then goes out at once, where a login takes four round trips
-//! first, and on a small BMC most of a second.
+//! Persistent sessions (`keep_session=1`). They let "off" skip the login, which takes four round trips and most of a
+//! second on a small BMC.
 //!
-//! A BMC has few sessions, so this is not done unasked. It ends one that is silent for 60 s (IPMI 2.0, 6.12.15).
+//! This is opt-in because a BMC has few sessions. A BMC closes a session after 60 s of inactivity (IPMI 2.0, 6.12.15).
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -17,7 +17,7 @@ use crate::device::Params;
 /// How often [`keep_warm`] is to be called.
 pub const KEEP_WARM_EVERY: Duration = Duration::from_secs(20);
 
-/// How long one BMC may take for that.
+/// The timeout for refreshing one BMC's session.
 const KEEPING_TIME: Duration = Duration::from_secs(5);
 
 static KEPT: Mutex<Vec<(Login, Session)>> = Mutex::new(Vec::new());
@@ -31,15 +31,15 @@ pub fn keeps_session(params: &Params) -> bool {
     Options::read(params).is_ok_and(|options| options.keeps_session)
 }
 
-/// The session that is kept for exactly this login, for good.
+/// Removes and returns the persistent session for exactly this login.
 pub(super) fn take(login: &Login) -> Option<Session> {
     let mut kept = kept();
     let at = kept.iter().position(|(known, _)| known == login)?;
     Some(kept.swap_remove(at).1)
 }
 
-/// Has a session with each of these BMCs afterwards, as far as they answer, and with no other. Gives the devices,
-/// by their places, that refuse: who asks them again and again has their user locked out.
+/// Opens or refreshes a session with each of these BMCs and closes all others. Returns the indices of the devices that
+/// refused the login. Retrying those could lock the account.
 pub async fn keep_warm(devices: &[Params]) -> Vec<usize> {
     let (mut wanted, mut refusing) = (Vec::new(), Vec::new());
     for (place, params) in devices.iter().enumerate() {
@@ -59,7 +59,7 @@ pub async fn keep_warm(devices: &[Params]) -> Vec<usize> {
     refusing
 }
 
-/// A session that has just been answered in, and has numbers enough left for a fencing.
+/// Returns a session that has just responded and has enough sequence numbers left for a fencing operation.
 async fn fresh(login: &Login, end: Instant) -> Result<Session, crate::failure::Failure> {
     let mut pace = Pace::new(login.patience);
     if let Some(mut session) = take(login) {

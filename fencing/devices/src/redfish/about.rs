@@ -1,12 +1,11 @@
-//! What the agent says about itself: the one list of the parameters that it knows.
+//! The agent metadata, which is also the list of accepted parameters.
 
 use crate::metadata::{ActionInfo, Metadata, Parameter};
 
 /// The agent's name.
 pub const NAME: &str = "fence_rota_redfish";
 
-/// Names of `fence_redfish` without meaning here. They are accepted, so that a configuration that
-/// has them moves over as it is.
+/// `fence_redfish` parameters that are accepted and ignored, so that configurations migrate unchanged.
 const IGNORED: [&str; 14] = [
     // fence_redfish speaks HTTPS with ssl=0 too, and so do we.
     "ssl",
@@ -25,7 +24,7 @@ const IGNORED: [&str; 14] = [
     "debug_file",
 ];
 
-/// Names that have a newer one, listed because some managers accept only what is listed.
+/// Deprecated aliases. They are listed because some cluster managers accept only listed parameters.
 const OLDER: [&str; 8] = [
     "ipaddr",
     "login",
@@ -37,7 +36,7 @@ const OLDER: [&str; 8] = [
     "ssl_insecure",
 ];
 
-/// What the agent says about itself.
+/// The agent metadata.
 pub fn metadata() -> Metadata {
     let older = |name| Parameter::string(name, "Older name of another parameter").deprecated();
     let ignored = |name| Parameter::string(name, "Accepted and ignored").deprecated();

@@ -1,5 +1,5 @@
-//! Asks a BMC until there is an answer that counts, and keeps the rules that hold for every
-//! question: one deadline, a limit to silence, one try with a wrong password, no way to strangers.
+//! Redfish requests with retries. All requests share one deadline and a limit on silence. A wrong password is tried
+//! only once, and redirects to other hosts are not followed.
 
 use hyper::Uri;
 use serde_json::Value;
@@ -25,24 +25,24 @@ pub(crate) struct Client {
     pub(super) session: Option<Session>,
     /// Why there is no session though one was wanted.
     pub note: Option<String>,
-    /// Since when we ask without an answer that makes sense.
+    /// When the current run of requests without a valid response began.
     pub(super) silent_since: Option<Instant>,
 }
 
 /// An open session.
 pub(super) struct Session {
     pub token: Key,
-    /// What is to be deleted.
+    /// The resource to delete at logout.
     pub path: String,
 }
 
 impl Client {
-    /// Reads what there is to read of certificates; the BMC is not yet asked.
+    /// Loads the trusted certificates. Does not contact the BMC.
     pub(crate) async fn new(options: Options, deadline: Instant) -> Result<Self, Failure> {
         let judge = match options.trust.clone() {
             None => None,
             Some(trust) => {
-                // Files: a disk that hangs must hold up neither the deadline nor other tasks.
+                // This reads files, and a hung disk must not block the deadline or other tasks.
                 let judge = tokio::task::spawn_blocking(move || Judge::new(&trust));
                 let judge = timeout_at(deadline, judge)
                     .await
@@ -64,7 +64,7 @@ impl Client {
         })
     }
 
-    /// The BMC's address, for people.
+    /// The BMC's address, for messages.
     pub(crate) fn address(&self) -> String {
         self.door.address()
     }
@@ -74,7 +74,7 @@ impl Client {
         self.door.certificate()
     }
 
-    /// A resource; one that the BMC is too busy to show is asked for again.
+    /// Reads a resource, retrying while the BMC is busy.
     pub(crate) async fn read(&mut self, path: &str) -> Result<Value, Failure> {
         let mut tries = 0;
         loop {
@@ -102,7 +102,7 @@ impl Client {
         Instant::now() + self.options.patience.min(self.deadline - Instant::now()) / 3
     }
 
-    /// The answer to a question or an order, whatever it is, from a BMC that knows us.
+    /// Sends an authenticated request, following redirects and renewing an expired session.
     pub(crate) async fn ask(&mut self, ask: &Ask) -> Result<Answer, Failure> {
         let mut ask = ask.clone();
         let (mut moves, mut renewed) = (0, false);
@@ -115,7 +115,7 @@ impl Client {
                     ask.path = self.own_path(answer.location.as_deref().unwrap_or_default())?;
                     moves += 1;
                 }
-                // Sessions end: by their age, and with each start of the BMC.
+                // Sessions expire, and are lost when the BMC restarts.
                 Sense::Stranger if session.is_some() && !renewed => {
                     self.session = None;
                     self.log_in().await?;
@@ -141,7 +141,7 @@ impl Client {
         }
     }
 
-    /// Waits a little longer each time; ends with this cause when the deadline is near.
+    /// Sleeps with exponential backoff. Fails with `why` if the sleep would reach the deadline.
     pub(crate) async fn pause(&self, tries: &mut u32, why: &str) -> Result<(), Failure> {
         let end = Instant::now() + (AGAIN_PAUSE * 2_u32.saturating_pow(*tries)).min(RETRY_MAX);
         if end >= self.deadline {
@@ -157,7 +157,7 @@ impl Client {
         format!("{} answered {}", self.address(), self.reason(answer))
     }
 
-    /// The BMC's reason, fit for a log: it may repeat what it was sent.
+    /// The BMC's error message with secrets redacted, because it may echo the request.
     pub(super) fn reason(&self, answer: &Answer) -> String {
         let token = self.session.as_ref().map(|session| session.token.secret());
         let secrets = [self.password.secret(), self.options.password.as_str()];
@@ -168,7 +168,7 @@ impl Client {
         for_a_line(&words)
     }
 
-    /// Brings a question there and an answer back, in as many connections as it takes.
+    /// Sends a request and returns the response, reconnecting as needed.
     pub(super) async fn carry(&mut self, ask: &Ask, key: Option<&Key>) -> Result<Answer, Failure> {
         let mut tries = 0;
         let mut last = None;
@@ -185,7 +185,7 @@ impl Client {
                     return Err(Failure::Refused(format!("{} {why}", self.address())));
                 }
                 (Ok(Err(Setback::Passing(why))), _) => format!("{} {why}", self.address()),
-                // A try that was cut short tells less than the one before it.
+                // The previous error is more informative than this timeout.
                 (Err(_), Some(last)) => last,
                 (Err(_), None) => {
                     format!("{} timed out, waiting for {}", self.address(), self.door.waits_for)
@@ -199,8 +199,8 @@ impl Client {
         }
     }
 
-    /// The path that a redirect or link leads to, where it is one of this BMC. Elsewhere the same path may
-    /// be another host's, and our password is nobody else's business.
+    /// The path of a redirect or link, if it points to this BMC. On another server the path may be a different host's,
+    /// and the password must not be sent there.
     pub(super) fn own_path(&self, place: &str) -> Result<String, Failure> {
         let scheme = if self.options.trust.is_some() { "https" } else { "http" };
         let usual = if self.options.trust.is_some() { HTTPS } else { HTTP };

@@ -1,5 +1,5 @@
-//! One request at a time to one BMC: a connection that is opened when it is needed, an answer of
-//! bounded size. Whoever asks sets the time limit.
+//! An HTTP client for one BMC: connects on demand, sends one request at a time and bounds the response size. The caller
+//! sets the timeout.
 
 use std::sync::Arc;
 
@@ -23,13 +23,13 @@ use zeroize::Zeroizing;
 use super::trust::{Fingerprint, Judge};
 use crate::limits::BODY_BYTES_MAX;
 
-/// DSP0266 13.3.4: the key of a session.
+/// The session token header (DSP0266 13.3.4).
 const TOKEN: HeaderName = HeaderName::from_static("x-auth-token");
 
 /// The upstream agent uses OpenSSL, which still speaks legacy TLS.
 const ALTERNATIVE: &str = "or use fence_redfish or fence_rota_ipmi";
 
-/// What opens the BMC: a header whose value is never printed, and wiped when it is dropped.
+/// An authentication header. Its value is never printed, and is wiped on drop.
 #[derive(Clone)]
 pub(crate) enum Key {
     /// Name and password.
@@ -39,7 +39,7 @@ pub(crate) enum Key {
 }
 
 impl Key {
-    /// What must not be told on.
+    /// The part to redact from messages.
     pub(crate) fn secret(&self) -> &str {
         let (Self::Password(value) | Self::Token(value)) = self;
         let text = value.to_str().unwrap_or_default();
@@ -47,7 +47,7 @@ impl Key {
     }
 }
 
-/// A question or an order. It may be sent again, so an order must bear being carried out twice.
+/// A request. It may be sent again, so it must be idempotent.
 #[derive(Clone)]
 pub(crate) struct Ask {
     pub method: Method,
@@ -70,42 +70,42 @@ impl Ask {
     }
 }
 
-/// A whole answer.
+/// A complete response.
 pub(crate) struct Answer {
     pub status: StatusCode,
     pub location: Option<String>,
     pub token: Option<HeaderValue>,
-    /// Null where it is no JSON.
+    /// Null if the body is not JSON.
     pub body: Value,
 }
 
 /// Why there is no answer, as the end of a sentence that begins with the BMC's address.
 #[derive(Debug)]
 pub(crate) enum Setback {
-    /// The next try may go better.
+    /// A transient failure.
     Passing(String),
-    /// It will not.
+    /// A permanent failure.
     Lasting(String),
 }
 
-/// The way to a BMC.
+/// The connection to a BMC.
 pub(crate) struct Door {
     host: String,
     port: u16,
     tls: Option<(TlsConnector, Arc<Judge>)>,
     open: Option<Connection>,
-    /// What is being waited for: the cause when time runs out.
+    /// The current step, for the timeout message.
     pub waits_for: &'static str,
 }
 
 struct Connection {
     sender: SendRequest<Full<Bytes>>,
-    /// Moves the bytes; ends with the connection.
+    /// The I/O task, aborted when the connection is dropped.
     _driver: JoinSet<()>,
 }
 
 impl Door {
-    /// Over TLS where there is somebody to judge certificates. The error is a sentence for people.
+    /// Uses TLS if a certificate verifier is given. The error is a message for the operator.
     pub(crate) fn new(host: &str, port: u16, judge: Option<Arc<Judge>>) -> Result<Self, String> {
         let secure = |judge: Arc<Judge>| {
             let config = judge.config().map_err(|error| error.to_string())?;
@@ -115,7 +115,7 @@ impl Door {
         Ok(Self { host: host.into(), port, tls, open: None, waits_for: "a connection" })
     }
 
-    /// The BMC's address, for people and for the Host header.
+    /// The BMC's address, for messages and the Host header.
     pub(crate) fn address(&self) -> String {
         let (host, port) = (&self.host, self.port);
         if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
@@ -126,7 +126,7 @@ impl Door {
         self.tls.as_ref().and_then(|(_, judge)| judge.seen())
     }
 
-    /// Asks once. A connection that did not carry a whole answer is not used again.
+    /// Sends the request once. The connection is reused only after a complete response.
     pub(crate) async fn ask(&mut self, ask: &Ask, key: Option<&Key>) -> Result<Answer, Setback> {
         let request = self.request(ask, key)?;
         let mut connection = match self.still_open().await {
@@ -138,7 +138,7 @@ impl Door {
         self.waits_for = "the end of an answer";
         let answer = read(response).await?;
         self.open = Some(connection);
-        // 204 and errors may say nothing; a resource that is no JSON object is none.
+        // 204 and errors may have an empty body, but a resource must be a JSON object.
         if ask.method == Method::GET && answer.status == StatusCode::OK && !answer.body.is_object()
         {
             return Err(Setback::Passing("sent a response that is not JSON".into()));
@@ -179,7 +179,7 @@ impl Door {
         let tcp = TcpStream::connect((self.host.as_str(), self.port))
             .await
             .map_err(|error| Setback::Passing(format!("cannot be connected to: {error}")))?;
-        // Small requests, each waited for.
+        // Requests are small and sequential.
         let _ = tcp.set_nodelay(true);
         let Some((tls, judge)) = &self.tls else { return speak(tcp).await };
         self.waits_for = "a TLS handshake";
@@ -195,12 +195,12 @@ impl Door {
 async fn speak(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
 ) -> Result<Connection, Setback> {
-    // Names of headers as everybody writes them: small servers may know no other.
+    // Embedded servers may recognise only title-case header names.
     let http = Builder::new().title_case_headers(true).handshake(TokioIo::new(stream)).await;
     let (sender, connection) = http.map_err(|e| broken(&e))?;
     let mut driver = JoinSet::new();
     driver.spawn(async move {
-        // What breaks it is told to whoever waits for the answer.
+        // The pending request receives any connection error.
         let _ = connection.await;
     });
     Ok(Connection { sender, _driver: driver })
@@ -253,8 +253,8 @@ fn broken(error: &hyper::Error) -> Setback {
     Setback::Passing(what.into())
 }
 
-/// A handshake that failed. A certificate stays what it is, and so does an old BMC; a broken
-/// connection may be whole next time.
+/// Classifies a failed TLS handshake. Certificate and protocol errors are permanent, and a broken connection is
+/// transient.
 fn no_tls(error: &std::io::Error, judge: &Judge) -> Setback {
     use rustls::AlertDescription::{HandshakeFailure, InsufficientSecurity, ProtocolVersion};
     use rustls::Error::{
@@ -291,7 +291,7 @@ fn distrust(why: &CertificateError) -> String {
         CertificateError::ApplicationVerificationFailure => {
             "its fingerprint differs from tls_fingerprint".into()
         }
-        // The others: what a certificate that signed itself is refused for.
+        // `Other` covers the reasons for rejecting a self-signed certificate.
         CertificateError::UnknownIssuer | CertificateError::Other(_) => {
             "its issuer is unknown on this host".into()
         }

@@ -1,5 +1,4 @@
-//! Proving who we are: by name and password, or by a session that they open. All that is made of
-//! the password here is wiped when it is dropped.
+//! Basic and session authentication. Every buffer derived from the password is wiped on drop.
 
 use std::time::Duration;
 
@@ -27,17 +26,17 @@ struct Credentials<'a> {
 }
 
 impl Client {
-    /// Opens a session. Where there is none to be had, name and password go with each request.
+    /// Opens a session, falling back to basic authentication if none is available.
     pub(crate) async fn log_in(&mut self) -> Result<(), Failure> {
         let root = self.carry(&Ask::get(&format!("{}/", self.options.root)), None).await?;
         let Some(sessions) = root.body["Links"]["Sessions"]["@odata.id"].as_str() else {
-            // Asked all the same, such a BMC may answer as if the password were wrong.
+            // Such a BMC may answer a login attempt as if the password were wrong.
             self.note = Some("basic authentication, because the BMC offers no sessions".into());
             return Ok(());
         };
         let login = Ask::post(sessions, credentials(&self.options)?);
         let answer = self.carry(&login, None).await?;
-        // An address with another name of the BMC in it is good enough: only the path is used.
+        // The URL may use another name of the BMC, because only its path is used.
         let place = answer.location.as_deref().or(answer.body["@odata.id"].as_str());
         let path = place.and_then(|place| place.parse::<Uri>().ok()).map(|uri| uri.path().into());
         match (sense(&answer), &answer.token, path) {
@@ -60,12 +59,12 @@ impl Client {
         if let Some(Session { token, path }) = self.session.take() {
             self.silent_since = None;
             self.deadline = Instant::now() + time;
-            // A BMC that is gone has forgotten its sessions, or will when they are old.
+            // Ignore errors: an unreachable BMC has lost its sessions or will expire them.
             let _ = self.carry(&Ask::delete(&path), Some(&token)).await;
         }
     }
 
-    /// One try: more could lock out the user or this host, and a typing error disarm all fencing.
+    /// The login is not retried. That could lock out the user or this host, so a typo would disable all fencing.
     pub(super) fn unknown_user(&self, answer: &Answer) -> Failure {
         let why = self.says(answer);
         Failure::Refused(format!(

@@ -1,4 +1,4 @@
-//! Trying a BMC without switching anything: its certificate, its offer, its answer.
+//! Tests a BMC's certificate, reset types and account privileges without changing the power state.
 
 use tokio::time::Instant;
 
@@ -12,8 +12,7 @@ const UNVERIFIED: &str = "could not verify that the account may power the system
                           privileges. Test it once with 'rota stonith fence'";
 
 impl Client {
-    /// The power state, from a BMC that offers what fencing needs, and what there is to say of the
-    /// way to it.
+    /// Checks that the BMC supports fencing, and returns the power state, connection details and warnings.
     pub(crate) async fn examine(&mut self) -> Result<Looked, Failure> {
         let reply = self.status().await?;
         let system = self.system().await?;

@@ -1,16 +1,16 @@
-//! `fence_rota_redfish`: our own Redfish client, for iDRAC, iLO, OpenBMC and whatever else has a
+//! `fence_rota_redfish`: the built-in Redfish client, for iDRAC, iLO, OpenBMC and any other BMC with
 //! `ComputerSystem.Reset`.
 //!
-//! It keeps the rules of the IPMI client: one deadline for the whole call, "off" means seen off
-//! twice, no password outside the BMC's own connection, and every failure has a cause in words.
+//! Like the IPMI client, it has one deadline for the whole call, confirms "off" with two status queries, sends the
+//! password only to the BMC, and reports the cause of every failure.
 //!
-//! - `about`, `options`: what people configure
-//! - `look`: trying a BMC without switching anything; `privilege`: what the account may do
-//! - `power`: off, on, status; `system`: which system, and what it offers
-//! - `client`: questions until there is an answer; `login`: by password or session; `reason`: what
-//!   answers mean
-//! - `http`: one request; `trust`: whose certificate; `key`: proof of its key
-//! - `server`: a BMC for the sandbox and for tests
+//! - `about`, `options`: metadata and parameters
+//! - `look`, `privilege`: testing a BMC and its account without changing the power state
+//! - `power`: off, on, status
+//! - `system`: selecting the system and its reset type
+//! - `client`, `login`, `reason`: retries, authentication and response classification
+//! - `http`, `trust`, `key`: transport and certificate verification
+//! - `server`: a simulated BMC for the sandbox and for tests
 
 mod about;
 mod client;
@@ -45,8 +45,8 @@ use crate::looked::Looked;
 use client::Client;
 use options::{Login, Options};
 
-/// Makes a BMC do one action. `deadline` covers everything from name lookup to the last look, and
-/// the end of the session. A call that is dropped ends at once, and its session soon after.
+/// Runs one action on a BMC. `deadline` covers everything from name lookup to logout. Dropping the future cancels the
+/// action, and the session is deleted soon afterwards.
 pub async fn run(params: &Params, action: Action, deadline: Duration) -> Reply {
     let end = Instant::now() + deadline;
     let options = match Options::read(params) {
@@ -59,7 +59,7 @@ pub async fn run(params: &Params, action: Action, deadline: Duration) -> Reply {
     carry_out(options, Task::Do(action), end).await.reply
 }
 
-/// Tries the BMC as [`run`] would, without an order.
+/// Connects to the BMC as [`run`] would, but sends no power command.
 pub async fn look(params: &Params, deadline: Duration) -> Looked {
     let end = Instant::now() + deadline;
     match Options::read(params) {
@@ -87,7 +87,7 @@ async fn by_password(options: Options, task: Task, end: Instant) -> Result<Looke
     act(&mut Client::new(options, end).await?, task).await
 }
 
-/// In a task of its own, so that the session is deleted even when nobody waits any more.
+/// Runs in a separate task, so that the session is deleted even if the caller is cancelled.
 async fn in_a_session(options: Options, task: Task, end: Instant) -> Result<Looked, Failure> {
     let (caller, caller_gone) = oneshot::channel::<()>();
     let task = tokio::spawn(async move {
@@ -116,18 +116,18 @@ async fn act(bmc: &mut Client, task: Task) -> Result<Looked, Failure> {
     reply.map(Looked::from)
 }
 
-/// Checks parameters without talking to anybody: what would be refused later, said now.
+/// Validates parameters without contacting the BMC.
 ///
 /// # Errors
-/// The first parameter that is missing or wrong.
+/// The first missing or invalid parameter.
 pub fn check(params: &Params) -> Result<(), Error> {
     Options::read(params).map(drop)
 }
 
-/// The systems of a BMC, by the ends of their paths.
+/// The systems of a BMC, named by their last path segment.
 ///
 /// # Errors
-/// The BMC's refusal or silence.
+/// If the BMC refuses or does not respond.
 pub async fn list(params: &Params, deadline: Duration) -> Result<BTreeMap<NodeName, Text>, Error> {
     let end = Instant::now() + deadline;
     let options = Options::read(params)?;

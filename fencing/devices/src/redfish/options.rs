@@ -1,5 +1,5 @@
-//! What people configure: `fence_redfish`'s names, so that a configuration can move over by
-//! changing the agent's name, and a few of our own about trust.
+//! Device parameters. They have `fence_redfish`'s names, so migrating only requires changing the agent name. The TLS
+//! trust parameters are additions.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ pub(super) const HTTP: u16 = 80;
 /// BMCs take one to three seconds for an answer, and several times that while they are busy.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(15);
 
-/// How to prove who we are.
+/// The authentication method.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Login {
     /// Name and password with each request: nothing is left behind at the BMC.
@@ -44,10 +44,10 @@ pub(crate) struct Options {
     pub root: String,
     /// The path of the system to act on, where one was chosen.
     pub system: Option<String>,
-    /// The target's name at the BMC: says which, where it has several systems.
+    /// The target's name at the BMC, which selects one of several systems.
     pub plug: Option<String>,
-    /// Whether only a system of that name will do: the plug was configured, or the device is for several
-    /// hosts. The only system listed may then be another one.
+    /// Whether the system's name must match `plug`. True if the plug was configured or the device serves several hosts,
+    /// because the only listed system may then be another host.
     pub by_name: bool,
     /// Silence for this long means unreachable.
     pub patience: Duration,
@@ -102,7 +102,7 @@ impl Options {
     }
 }
 
-/// Parameters, and the names that count.
+/// The configured parameters and the metadata that defines the valid names.
 struct Given<'a> {
     params: &'a Params,
     known: Metadata,
@@ -148,7 +148,7 @@ impl<'a> Given<'a> {
         Ok(Some(path.to_owned()))
     }
 
-    /// Exactly one way to trust a BMC, so that a weaker one never stands unseen beside a better one.
+    /// Allows only one trust option, so that a weak one cannot go unnoticed next to a strong one.
     fn trust(&self) -> Result<Option<Trust>, Error> {
         let mut ways = Vec::new();
         if let Some(text) = self.get("tls_fingerprint") {

@@ -1,4 +1,4 @@
-//! Off and proven off, on, status: what fencing wants of a BMC.
+//! The power actions: confirmed off, on and status.
 
 use rota_fencing::Reply;
 use serde_json::json;
@@ -18,19 +18,19 @@ use crate::words::for_a_line;
 pub(super) const OFF: [&str; 1] = ["ForceOff"];
 const ON: [&str; 2] = ["On", "ForceOn"];
 
-/// What a BMC made of an order. Whether it had its effect, only looking tells.
+/// The BMC's response to a reset. Only a status query shows whether it took effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Taken {
     /// It was accepted, or there was no answer.
     Perhaps,
-    /// There was no time for it.
+    /// The BMC was busy.
     NotNow,
-    /// Given again, it would get the same answer.
+    /// A permanent refusal.
     Refused,
 }
 
 impl Client {
-    /// Off, and seen off twice after the order.
+    /// Powers off and confirms with two consecutive status queries.
     pub(crate) async fn off(&mut self) -> Result<Reply, Failure> {
         let began = Instant::now();
         let system = self.system().await?;
@@ -45,14 +45,14 @@ impl Client {
         Ok(Reply::ProvenOff { how: how.into() })
     }
 
-    /// On, and seen on.
+    /// Powers on and confirms with a status query.
     pub(crate) async fn on(&mut self) -> Result<Reply, Failure> {
         let system = self.system().await?;
         self.switch(&system, &ON, PowerState::On, 1).await?;
         Ok(Reply::On)
     }
 
-    /// One look. What is on its way is not yet off.
+    /// Queries the power state. Transitional states count as on.
     pub(crate) async fn status(&mut self) -> Result<Reply, Failure> {
         let mut system = self.system().await?;
         let mut tries = 0;
@@ -64,8 +64,8 @@ impl Client {
         Ok(if system.power == PowerState::Off { Reply::Off } else { Reply::On })
     }
 
-    /// The BMC knows us, and offers what fencing needs. A device for several hosts is monitored
-    /// without one of them, so any system will do.
+    /// Checks that the login works and the BMC offers a power-off. A multi-host device is monitored without a target,
+    /// so any system is used.
     pub(crate) async fn monitor(&mut self) -> Result<Reply, Failure> {
         let system = if self.options.system.is_none() && self.options.plug.is_none() {
             let first = self.systems().await?.remove(0);
@@ -77,8 +77,8 @@ impl Client {
         Ok(Reply::Works)
     }
 
-    /// The order that brings the power into this state. None where it is so already and the BMC offers only
-    /// what would change it.
+    /// The reset type that leads to `wanted`. `None` if the system is already in that state and the BMC offers only
+    /// resets that leave it.
     async fn reset_for<'a>(
         &mut self,
         system: &System,
@@ -91,8 +91,8 @@ impl Client {
         }
     }
 
-    /// Gives the order until the state was seen so many times in a row. Returns what the BMC said
-    /// to it, and the number of looks.
+    /// Repeats the reset until `wanted` is reported `times` times in a row. Returns the BMC's response to the reset and
+    /// the number of status queries.
     async fn switch(
         &mut self,
         system: &System,
@@ -114,7 +114,7 @@ impl Client {
             let again = match taken {
                 Taken::Perhaps => {
                     let again = Instant::now() + time_for_effect;
-                    // Where each order begins the work anew, one must get the time for it.
+                    // Back off, in case each reset restarts the power transition.
                     time_for_effect *= 2;
                     Some(again)
                 }
@@ -144,12 +144,12 @@ impl Client {
         }
     }
 
-    /// ComputerSystem.Reset, once, and what the BMC said to it. No answer is no refusal: some BMCs
-    /// switch first and talk later.
+    /// Sends ComputerSystem.Reset once. A missing response is not a refusal, because some BMCs switch the power before
+    /// they respond.
     async fn order(&mut self, system: &System, reset: &str) -> Result<(Taken, String), Failure> {
         let body = json!({ "ResetType": reset }).to_string().into_bytes();
         let order = Ask::post(&system.target, Zeroizing::new(body));
-        // The rest of the patience is for looking whether it had its effect.
+        // Leave the rest of the timeout for the status queries.
         let wait = self.options.patience / 3;
         let Ok(answer) = timeout(wait, self.ask(&order)).await else {
             return Ok((Taken::Perhaps, format!("{} gave no answer to {reset}", self.address())));
@@ -159,8 +159,8 @@ impl Client {
             Sense::Good => {
                 return Ok((Taken::Perhaps, format!("{} accepted {reset}", self.address())));
             }
-            // Dell says 409 (PSU501, PSU502) where the power already is as it should be, and also
-            // while it is on its way.
+            // Dell returns 409 (PSU501, PSU502) both when the power is already in the requested state and while it is
+            // changing.
             Sense::Busy => Taken::NotNow,
             Sense::Forbidden | Sense::Wrong | Sense::Stranger | Sense::Elsewhere => Taken::Refused,
         };

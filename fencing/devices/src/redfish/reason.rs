@@ -1,4 +1,4 @@
-//! How a BMC's answer is to be taken, and its reasons in words.
+//! Classifies BMC responses and extracts their error messages.
 
 use hyper::StatusCode;
 use serde_json::Value;
@@ -9,20 +9,20 @@ use super::http::Answer;
 /// 400 while the power state changes.
 const NOT_READY: [&str; 2] = ["SWC0700", "InvalidOperationForSystemState"];
 
-/// What an answer means, whatever the question was.
+/// The class of a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sense {
-    /// It is done, or here it is.
+    /// Success.
     Good,
-    /// Not now; later perhaps.
+    /// A transient failure.
     Busy,
-    /// Not by this user.
+    /// The user lacks the privilege.
     Forbidden,
-    /// No: the question is wrong.
+    /// The request is invalid.
     Wrong,
-    /// The BMC does not know us.
+    /// Authentication failed.
     Stranger,
-    /// To be asked elsewhere.
+    /// A redirect.
     Elsewhere,
 }
 
@@ -44,8 +44,8 @@ pub(crate) fn sense(answer: &Answer) -> Sense {
     }
 }
 
-/// The answer's number and the BMC's reason, such as `409 (IDRAC.2.8.PSU501: Server is off.)`: as
-/// it said it, at any length, and perhaps with what it was sent.
+/// The status code and the BMC's message, such as `409 (IDRAC.2.8.PSU501: Server is off.)`. It is neither truncated nor
+/// redacted, and may echo the request.
 pub(crate) fn reason(answer: &Answer) -> String {
     let said: Vec<String> = messages(answer).map(|(id, text)| format!("{id}: {text}")).collect();
     let number = answer.status.as_u16();
@@ -56,7 +56,7 @@ pub(crate) fn reason(answer: &Answer) -> String {
     }
 }
 
-/// Identities and texts of an error's messages (DSP0266 8.6).
+/// The IDs and texts of an error's messages (DSP0266 8.6).
 fn messages(answer: &Answer) -> impl Iterator<Item = (&str, &str)> {
     let details = answer.body["error"]["@Message.ExtendedInfo"].as_array();
     details.into_iter().flatten().map(|one| (text(&one["MessageId"]), text(&one["Message"])))

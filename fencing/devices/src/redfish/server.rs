@@ -1,8 +1,7 @@
-//! A Redfish BMC made of software, shaped after an iDRAC: for the sandbox, which has no hardware,
-//! and for tests, which need faults.
+//! A simulated Redfish BMC with fault injection, modelled on an iDRAC, for the sandbox and for tests.
 //!
-//! It shares no code with the client; that both are right is shown by strangers: `fence_redfish`
-//! against this server, `sushy-emulator` against our client.
+//! It shares no code with the client. Both are tested against independent implementations: `fence_redfish` against this
+//! server, and the client against `sushy-emulator`.
 
 mod content;
 mod desk;
@@ -26,7 +25,7 @@ pub use crate::simulated::{Account, Power};
 
 use crate::simulated::Switch;
 
-/// What becomes of a request.
+/// The fault applied to a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fate {
     /// It is answered.
@@ -39,26 +38,26 @@ pub enum Fate {
     Endless,
     /// The answer is this text, with 200.
     Says(&'static str),
-    /// It is refused with this number, message identity and text, and nothing is done.
+    /// The request is refused with this status code, message ID and text, and has no effect.
     Refused(u16, &'static str, &'static str),
-    /// It is sent to another place.
+    /// The request is redirected.
     SentTo(String),
 }
 
-/// Decides the fate of each request, by its method and path.
+/// Chooses the fault for each request from its method and path.
 pub type Whims = Box<dyn FnMut(&str, &str) -> Fate + Send>;
 
-/// How the BMC behaves, all in order by default.
+/// The BMC's behaviour. The default has no faults.
 pub struct Behaviour {
     /// Names of the systems. They share one power switch.
     pub systems: Vec<&'static str>,
     /// Resets on offer.
     pub resets: Vec<&'static str>,
-    /// The offer stands in a resource of its own (`@Redfish.ActionInfo`).
+    /// List the reset types in a separate resource (`@Redfish.ActionInfo`).
     pub resets_apart: bool,
     /// Resets are accepted without effect.
     pub stuck: bool,
-    /// Looks after a reset that show the power on its way (`PoweringOff`, `PoweringOn`).
+    /// The number of status queries after a reset that report `PoweringOff` or `PoweringOn`.
     pub looks_on_the_way: u32,
     /// Sessions that can be open at once.
     pub sessions_max: usize,
@@ -80,14 +79,14 @@ impl Default for Behaviour {
     }
 }
 
-/// What the BMC was made to do; read by tests.
+/// The requests that the BMC has handled, for test assertions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Log {
     /// Resets that were accepted.
     pub resets: Vec<String>,
-    /// Connections taken.
+    /// Connections accepted.
     pub connections: u32,
-    /// Looks at a system.
+    /// Status queries of a system.
     pub looks: u32,
     /// Sessions ever opened.
     pub sessions: u32,
@@ -105,10 +104,10 @@ pub struct Bmc {
     sessions: Mutex<BTreeMap<u32, (String, u8)>>,
 }
 
-/// What a BMC shows and proves to its clients.
+/// A TLS acceptor for this certificate and key.
 ///
 /// # Errors
-/// Files that are no PEM, and keys that do not fit.
+/// If the input is not PEM or the key does not match.
 pub fn identity(certificate: &[u8], key: &[u8]) -> io::Result<TlsAcceptor> {
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(certificate).collect();
     let key = PrivateKeyDer::from_pem_slice(key).map_err(io::Error::other)?;
@@ -139,7 +138,7 @@ impl Bmc {
         change(&mut locked(&self.behaviour))
     }
 
-    /// What it was made to do so far.
+    /// The requests handled so far.
     pub fn log(&self) -> Log {
         locked(&self.log).clone()
     }
@@ -149,15 +148,15 @@ impl Bmc {
         locked(&self.sessions).len()
     }
 
-    /// Forgets all sessions, as a BMC that starts does.
+    /// Drops all sessions, as a BMC restart does.
     pub fn forget_sessions(&self) {
         locked(&self.sessions).clear();
     }
 
-    /// Serves until the future is dropped or the socket fails: HTTPS, or HTTP without an identity.
+    /// Serves HTTPS, or HTTP without an identity, until the future is dropped.
     ///
     /// # Errors
-    /// The socket's.
+    /// If the socket fails.
     pub async fn serve(
         self: Arc<Self>,
         listener: TcpListener,
@@ -169,7 +168,7 @@ impl Bmc {
             let (bmc, identity) = (Arc::clone(&self), identity.clone());
             tokio::spawn(async move {
                 let Some(identity) = identity else { return bmc.talk(stream).await };
-                // A client that does not like our certificate has gone.
+                // The handshake fails if the client rejects the certificate.
                 if let Ok(stream) = identity.accept(stream).await {
                     bmc.talk(stream).await;
                 }
@@ -182,7 +181,7 @@ impl Bmc {
             let bmc = Arc::clone(&self);
             async move { Ok::<_, Infallible>(bmc.answer(request).await) }
         });
-        // Clients come and go as they like.
+        // A client may disconnect at any time.
         let _ = http1::Builder::new().serve_connection(TokioIo::new(stream), answer).await;
     }
 }

@@ -1,4 +1,4 @@
-//! The system to act on: which one it is, whether it is on, what it can be told.
+//! Selects the system to act on, and reads its power state and reset types.
 
 use serde_json::Value;
 
@@ -7,7 +7,7 @@ use crate::failure::Failure;
 use crate::limits::PAGES_MAX;
 use crate::words::for_a_line;
 
-/// Where the power is (Redfish `Resource.PowerState`). Only `Off` is off.
+/// The Redfish `Resource.PowerState`. Only `Off` counts as off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum PowerState {
     On,
@@ -15,7 +15,7 @@ pub(crate) enum PowerState {
     PoweringOn,
     PoweringOff,
     Paused,
-    /// The BMC does not say, as some do while they start.
+    /// No state was reported. Some BMCs omit it while they start.
     Unsaid,
 }
 
@@ -31,7 +31,7 @@ impl PowerState {
         }
     }
 
-    /// It will be another soon.
+    /// Whether this is a transitional state.
     pub(crate) const fn is_moving(self) -> bool {
         matches!(self, Self::PoweringOn | Self::PoweringOff)
     }
@@ -54,17 +54,17 @@ impl std::fmt::Display for PowerState {
 pub(crate) struct System {
     pub path: String,
     pub power: PowerState,
-    /// Where a reset is asked for.
+    /// The URI of the reset action.
     pub target: String,
     allowed: Allowed,
 }
 
-/// Which resets there are.
+/// The allowed reset types.
 enum Allowed {
     These(Vec<String>),
     /// To be read from this resource.
     At(String),
-    /// The BMC does not say: the trial will tell.
+    /// The BMC does not list them.
     Unsaid,
 }
 
@@ -124,7 +124,7 @@ impl System {
 }
 
 impl Client {
-    /// The system that is meant. Where the BMC has several, one must have been chosen.
+    /// The target system. If the BMC has several, one must be configured.
     pub(crate) async fn system(&mut self) -> Result<System, Failure> {
         let path = match &self.options.system {
             Some(path) => path.clone(),
@@ -217,7 +217,7 @@ fn strings(values: &[Value]) -> Vec<String> {
     values.iter().filter_map(Value::as_str).map(str::to_owned).collect()
 }
 
-/// What a system is called by people: the end of its path.
+/// A system's name, which is the last segment of its path.
 pub(crate) fn name(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }

@@ -1,7 +1,7 @@
-//! Whose certificate a BMC may show. The password is sent only after this.
+//! Verifies the BMC's certificate before the password is sent.
 //!
-//! Most BMCs have a certificate that they signed themselves, so a pinned one is the normal case.
-//! Whatever is trusted, the BMC must prove that it has the certificate's key.
+//! Most BMCs have a self-signed certificate, so pinning is the normal case. In every mode, the BMC must prove that it
+//! holds the certificate's key.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -20,16 +20,16 @@ use sha2::{Digest, Sha256};
 
 use super::key::{check_length, verify_tls12_signature, verify_tls13_signature};
 
-/// Whom to trust.
+/// Which certificates to accept.
 #[derive(Clone, Debug)]
 pub(crate) enum Trust {
-    /// Whoever the host trusts.
+    /// The host's trust store.
     System,
-    /// Whoever the certificates of this PEM file stand for.
+    /// The certificates in this PEM file, and those signed by them.
     File(PathBuf),
-    /// One certificate, whatever it says about names and dates.
+    /// One certificate, regardless of its names and validity dates.
     Pinned(Fingerprint),
-    /// Anybody.
+    /// Any certificate.
     Anyone,
 }
 
@@ -64,7 +64,7 @@ impl fmt::Display for Fingerprint {
     }
 }
 
-/// Looks at a BMC's certificate, and remembers it for a message that helps.
+/// Verifies a BMC's certificate, and records its fingerprint for error messages.
 #[derive(Debug)]
 pub(crate) struct Judge {
     rule: Rule,
@@ -74,7 +74,7 @@ pub(crate) struct Judge {
 
 #[derive(Debug)]
 enum Rule {
-    /// By one of these, or it is one of them: a BMC's own certificate is what it signed itself with.
+    /// Signed by one of these certificates, or equal to one, as a self-signed BMC certificate is.
     Signed {
         by: Arc<WebPkiServerVerifier>,
         known: Vec<CertificateDer<'static>>,
@@ -84,7 +84,7 @@ enum Rule {
 }
 
 impl Judge {
-    /// Reads what there is to read. The error is a sentence for people.
+    /// Loads the trusted certificates. The error is a message for the operator.
     pub(crate) fn new(trust: &Trust) -> Result<Arc<Self>, String> {
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let rule = match trust {
@@ -107,7 +107,7 @@ impl Judge {
         Ok(Arc::new(Self { rule, provider, seen: Mutex::default() }))
     }
 
-    /// TLS 1.2 and 1.3 with this judge.
+    /// A TLS 1.2 and 1.3 configuration with this verifier.
     pub(crate) fn config(self: &Arc<Self>) -> Result<ClientConfig, Error> {
         let builder = ClientConfig::builder_with_provider(Arc::clone(&self.provider));
         let judge: Arc<dyn ServerCertVerifier> = Arc::<Self>::clone(self);
@@ -129,7 +129,7 @@ fn signed(
     provider: &Arc<CryptoProvider>,
 ) -> Result<Rule, String> {
     let mut roots = RootCertStore::empty();
-    // Among those of a host there are always some that are too old to be understood.
+    // A system trust store usually has some certificates that are too old to parse.
     roots.add_parsable_certificates(known.iter().cloned());
     let by = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(provider))
         .build()

@@ -106,7 +106,7 @@ impl Drop for Running {
     }
 }
 
-/// Whether a stranger is there; says so if not.
+/// Whether the program is installed. Reports a skip if it is not.
 pub fn installed(program: &str) -> bool {
     let found = Path::new(program).is_file();
     if !found {

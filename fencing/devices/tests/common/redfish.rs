@@ -10,14 +10,14 @@ use rota_fencing_devices::{Action, Params, Reply, redfish};
 use sha2::{Digest, Sha256};
 use tokio::net::TcpListener;
 
-/// A BMC that serves, and what is needed to use it.
+/// A running BMC and its connection parameters.
 pub struct Served {
     pub bmc: Arc<Bmc>,
     /// Address, user and pinned certificate.
     pub params: Params,
-    /// Without a word about trust.
+    /// The same without any TLS trust parameter.
     pub strict: Params,
-    /// The certificate of whoever signed the BMC's.
+    /// The issuer's certificate.
     pub authority: String,
 }
 
@@ -34,7 +34,7 @@ pub async fn serve_as(name: &str, power: Power, behaviour: Behaviour) -> Served 
     serve_with(&shown, &own_key, authority.pem(), power, behaviour).await
 }
 
-/// A BMC that signed its certificate itself, as they come out of the factory.
+/// A BMC with a self-signed certificate, as shipped from the factory.
 pub async fn serve_self_signed(name: &str) -> Served {
     let own_key = key();
     let shown = of_an_authority([name.to_owned()]).self_signed(&own_key).unwrap();
@@ -67,7 +67,7 @@ async fn serve_with(
     Served { bmc, params, strict, authority }
 }
 
-/// A BMC without TLS, which costs less time: for tests that count it.
+/// A BMC without TLS, which is faster, for timing-sensitive tests.
 pub async fn serve_plain(behaviour: Behaviour) -> (Arc<Bmc>, Params) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let params = at(listener.local_addr().unwrap().port());
@@ -90,7 +90,7 @@ fn fingerprint(shown: &Certificate) -> String {
     Sha256::digest(shown.der()).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// Whatever listens on this port of loopback.
+/// Parameters for this loopback port.
 pub fn at(port: u16) -> Params {
     let port = port.to_string();
     Params::from([
@@ -109,7 +109,7 @@ pub async fn run_for(millis: u64, params: &Params, action: Action) -> Reply {
     redfish::run(params, action, Duration::from_millis(millis)).await
 }
 
-/// The first requests by this method meet these fates, one after the other; all others are answered.
+/// Applies these faults to the first requests with this method, in order.
 pub fn fated(method: &'static str, fates: impl IntoIterator<Item = Fate>) -> Behaviour {
     let mut fates: Vec<Fate> = fates.into_iter().collect();
     fates.reverse();
@@ -122,7 +122,7 @@ pub fn fated(method: &'static str, fates: impl IntoIterator<Item = Fate>) -> Beh
     }
 }
 
-/// Every request by this method meets this fate.
+/// Applies this fault to every request with this method.
 pub fn always(method: &'static str, fate: Fate) -> Behaviour {
     Behaviour {
         whims: Box::new(

@@ -1,4 +1,4 @@
-//! What the simulated BMC answers: sessions and commands.
+//! Session and command handling of the simulated BMC.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -286,7 +286,7 @@ async fn control(bmc: &Bmc, order: Option<u8>) -> u8 {
         (Some(code), _) => return code,
         (None, Some(0)) => false,
         (None, Some(1)) => true,
-        // Cycle, reset, soft: this BMC is for fencing.
+        // Cycle, reset and soft-off are not needed for fencing.
         (None, Some(_) | None) => return 0xcc,
     };
     bmc.noted().controls.extend(order);

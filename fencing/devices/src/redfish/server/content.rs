@@ -1,4 +1,4 @@
-//! Answers' bodies: whole ones, and those of a BMC that has gone wrong.
+//! Response bodies, including faulty ones.
 
 use std::io;
 use std::pin::Pin;
@@ -6,15 +6,15 @@ use std::task::{Context, Poll};
 
 use hyper::body::{Body, Bytes, Frame, SizeHint};
 
-/// What an answer carries.
+/// A response body.
 pub enum Content {
-    /// All of it, once.
+    /// A complete body.
     Whole(Bytes),
-    /// Its beginning, then the connection breaks.
+    /// A partial body, after which the connection breaks.
     BrokenOff(Bytes),
-    /// That beginning is on its way.
+    /// The partial body is being flushed.
     Breaking,
-    /// More and more.
+    /// A body that never ends.
     Endless,
 }
 
@@ -31,7 +31,7 @@ impl Body for Content {
             Self::Whole(bytes) if bytes.is_empty() => None,
             Self::Whole(bytes) => Some(Ok(std::mem::take(bytes))),
             Self::BrokenOff(bytes) if bytes.is_empty() => {
-                // What was said is sent before it breaks.
+                // Yield, so that the partial body is flushed before the error.
                 *content = Self::Breaking;
                 context.waker().wake_by_ref();
                 return Poll::Pending;

@@ -1,4 +1,4 @@
-//! What the simulated BMC answers: the few resources that fencing needs.
+//! The Redfish resources of the simulated BMC, limited to those that fencing needs.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -55,7 +55,7 @@ impl Bmc {
         headers: &HeaderMap,
         body: &Value,
     ) -> Response<Content> {
-        // DSP0266: the service root is open to all, and so is the way to log in.
+        // DSP0266: the service root and the login need no authentication.
         match (method.as_str(), path) {
             ("GET", ROOT) => return root(),
             ("POST", SESSIONS) => return self.log_in(body),
@@ -123,7 +123,7 @@ impl Bmc {
         })
     }
 
-    /// As an iDRAC: what already is so is a conflict.
+    /// Like an iDRAC, returns a conflict if the power is already in the requested state.
     async fn reset(&self, kind: &Value) -> Response<Content> {
         let kind = kind.as_str().unwrap_or_default();
         if !self.behave(|b| b.resets.contains(&kind)) {
@@ -181,7 +181,7 @@ impl Bmc {
         }
     }
 
-    /// What the sender of a request may do; `None` for strangers.
+    /// The privilege level of a request, or `None` if it is not authenticated.
     fn privilege(&self, headers: &HeaderMap) -> Option<u8> {
         if let Some(token) = headers.get("x-auth-token") {
             let sessions = locked(&self.sessions);
