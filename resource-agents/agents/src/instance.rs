@@ -1,5 +1,5 @@
-//! Servers that belong to one resource, found by their command line and by nothing else: files with
-//! process numbers can be lost, left over, or name somebody else by now.
+//! Finds a resource's processes by their command line. PID files are not used, because they can be lost, be stale or
+//! name a reused PID.
 
 use std::fs;
 use std::path::PathBuf;
@@ -11,17 +11,17 @@ use nix::unistd::Pid;
 
 use crate::ocf::Failure;
 
-/// How often it is looked whether something has ended.
+/// The polling interval while waiting for processes to exit.
 const LOOK: Duration = Duration::from_millis(10);
 
-/// The processes whose command line has `mark`, word by word.
+/// The processes whose command line contains the arguments in `mark` consecutively.
 pub struct Instance {
-    /// Words that no other resource uses, such as `-p` and a path with the resource's name.
+    /// Arguments unique to the resource, such as `-p` and a path with the resource's name.
     pub mark: Vec<String>,
 }
 
 impl Instance {
-    /// All of them.
+    /// The matching processes in this PID and network namespace.
     pub fn processes(&self) -> Vec<Pid> {
         let own = namespaces("self");
         let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
@@ -36,16 +36,15 @@ impl Instance {
         pids.map(Pid::from_raw).filter(is_ours).collect()
     }
 
-    /// Sends the signals one after the other, each to all that are left, and waits after each as
-    /// long as it says. Returns as soon as nothing is left.
+    /// Sends each signal in turn to the remaining processes, and waits up to its duration for them to exit.
     ///
     /// # Errors
-    /// When something is still there at the end.
+    /// If a process remains after the last step.
     pub fn end(&self, steps: &[(Signal, Duration)]) -> Result<(), Failure> {
         for (signal, patience) in steps {
             let mut left = self.processes();
             for pid in &left {
-                // Who has just gone needs no signal.
+                // The process may have just exited.
                 let _ = kill(*pid, *signal);
             }
             let until = Instant::now() + *patience;
@@ -61,13 +60,12 @@ impl Instance {
     }
 }
 
-/// Its words, each with a zero at its end. None when it is dead, also before its parent noticed.
+/// The NUL-terminated arguments. Empty for a process that has exited, including a zombie.
 fn command_line(pid: Pid) -> Vec<u8> {
     fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default()
 }
 
-/// What a host has of its own: a container's processes are seen from outside with the same command
-/// line.
+/// The PID and network namespaces, which distinguish a container's processes with the same command line.
 fn namespaces(pid: &str) -> [Option<PathBuf>; 2] {
     ["pid", "net"].map(|kind| fs::read_link(format!("/proc/{pid}/ns/{kind}")).ok())
 }

@@ -1,4 +1,4 @@
-//! What the program `rota-agent` is made of: the contract with the cluster manager, and the agents.
+//! The library behind `rota-agent`: the OCF interface and the agents.
 
 pub mod cinder_volume;
 pub mod galera;

@@ -1,8 +1,8 @@
-//! Our own OCF agents, one program. Which agent is meant says the name that it is called by: a link
-//! `resource.d/rota/vip` to this program is `ocf:rota:vip`. By its own name it takes the agent as
-//! the first word: `rota-agent vip monitor`; `rota-agent list` names them all, for the links.
+//! Rota's OCF agents as one multi-call program. The program name selects the agent: a link `resource.d/rota/vip` is
+//! `ocf:rota:vip`. Called as `rota-agent`, it takes the agent as its first argument (`rota-agent vip monitor`).
+//! `rota-agent list` prints the names to link.
 //!
-//! They are plain OCF 1.1 agents: any cluster manager can run them, none is needed to try them.
+//! They are plain OCF 1.1 agents, so they run under any cluster manager or by hand.
 
 use std::ffi::OsStr;
 use std::path::Path;
@@ -16,7 +16,6 @@ use rota_agents::ocf::{self, Agent, Code};
 use rota_agents::rabbitmq::RabbitMq;
 use rota_agents::vip::Vip;
 
-/// Every agent that this program is.
 const AGENTS: &[&dyn Agent] = &[&CinderVolume, &Galera, &GaleraHealth, &Haproxy, &RabbitMq, &Vip];
 
 fn main() -> ExitCode {

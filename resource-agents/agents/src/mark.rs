@@ -1,5 +1,5 @@
-//! What an agent knows of a service's data beyond a boot: a word in a file beside them. After a
-//! power-cut a disk that is not mounted looks like an empty one, and half a copy like a whole one.
+//! A persistent marker file next to a service's data directory. Without it, an unmounted disk looks like an empty one
+//! after a power failure, and a partial copy looks complete.
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write as _};
@@ -8,14 +8,14 @@ use std::path::{Path, PathBuf};
 
 use crate::ocf::Failure;
 
-/// What is known of the data.
+/// The recorded state of the data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Known {
-    /// They are being copied from other nodes, or were to be.
+    /// A copy from other nodes is pending or in progress.
     Joins,
-    /// They are those of a member, and some of what the others have is not copied yet.
+    /// The node is a member, but some data is not yet replicated to it.
     Grows,
-    /// The service has served with them.
+    /// The service has run with this data.
     Served,
 }
 
@@ -29,28 +29,28 @@ impl Known {
     }
 }
 
-/// What follows when the data are on a disk of their own.
+/// The suffix written when the data is on a separate mount.
 const OWN_DISK: &str = ", on a disk of its own";
 
-/// The file.
+/// The marker file.
 pub struct Mark {
     path: PathBuf,
     data: PathBuf,
 }
 
 impl Mark {
-    /// The mark of `data`, beside the directory `home`: themselves, or what they are in. There it is
-    /// seen without their disk.
+    /// The marker for `data`. It is stored next to `home`, which is `data` or an ancestor, so it stays visible when the
+    /// data's disk is not mounted.
     pub fn beside(home: &Path, data: PathBuf) -> Self {
         let mut name = home.file_name().unwrap_or_default().to_owned();
         name.push(".rota");
         Self { path: home.with_file_name(name), data }
     }
 
-    /// What is known; nothing where there is no mark, as of data from before there were any.
+    /// The recorded state, or `None` if there is no marker, as for data from an older version.
     ///
     /// # Errors
-    /// The disk's.
+    /// If the file cannot be read.
     pub fn read(&self) -> Result<Option<Known>, Failure> {
         match fs::read_to_string(&self.path) {
             Ok(text) => {
@@ -62,10 +62,10 @@ impl Mark {
         }
     }
 
-    /// Writes it anew. Where that cannot be done there is none from then on: an old one would be wrong.
+    /// Writes the marker. If that fails, removes it, because the old content would be wrong.
     ///
     /// # Errors
-    /// When the old one cannot be removed either.
+    /// If the removal fails too.
     pub fn write(&self, known: Known) -> Result<(), Failure> {
         let where_it_is = if self.is_apart().unwrap_or(false) { OWN_DISK } else { "" };
         let text = format!("{}{where_it_is}\n", known.text());
@@ -77,7 +77,7 @@ impl Mark {
         self.remove()
     }
 
-    /// At any moment of a power-cut there is the old one or the new one.
+    /// Replaces the file atomically and durably.
     fn replace(&self, text: &str) -> io::Result<()> {
         let mut next = self.path.clone().into_os_string();
         next.push(".next");
@@ -88,10 +88,10 @@ impl Mark {
         File::open(self.path.parent().unwrap_or(Path::new("/")))?.sync_all()
     }
 
-    /// Removes it; that there is none is no error.
+    /// Removes the marker if it exists.
     ///
     /// # Errors
-    /// The disk's.
+    /// If the removal fails.
     pub fn remove(&self) -> Result<(), Failure> {
         match fs::remove_file(&self.path) {
             Err(error) if error.kind() != ErrorKind::NotFound => Err(self.cannot(&error)),
@@ -99,11 +99,10 @@ impl Mark {
         }
     }
 
-    /// Whether the disk is there that the data were on. What is found without it is of before it was
-    /// first mounted, or nothing.
+    /// Checks that the data's disk is mounted. The bare mount point is empty or holds stale data.
     ///
     /// # Errors
-    /// When they were on one of their own and are not now.
+    /// If the data was on a separate mount and no longer is.
     pub fn check_disk(&self) -> Result<(), Failure> {
         let text = fs::read_to_string(&self.path).unwrap_or_default();
         if !text.trim_end().ends_with(OWN_DISK)
@@ -114,7 +113,7 @@ impl Mark {
         Err(self.missing())
     }
 
-    /// Data are not there that have been.
+    /// The failure for data that has disappeared.
     pub fn missing(&self) -> Failure {
         let (data, mark) = (self.data.display(), self.path.display());
         Failure::generic(format!(
@@ -124,8 +123,7 @@ impl Mark {
         ))
     }
 
-    /// Whether there is a mount between the mark and the data. The number of the device would not do:
-    /// a directory of the same disk can be mounted there.
+    /// Whether the marker and the data are on different mounts. Comparing device numbers would miss a bind mount.
     fn is_apart(&self) -> io::Result<bool> {
         let beside = self.path.parent().unwrap_or(Path::new("/"));
         Ok(mount(&self.data)? != mount(beside)?)
@@ -136,8 +134,7 @@ impl Mark {
     }
 }
 
-/// The mount that a directory is in, as proc(5) numbers them; of one that is missing, the one that it
-/// would be made in.
+/// The proc(5) mount ID of a directory, or of its nearest existing ancestor.
 fn mount(directory: &Path) -> io::Result<Option<String>> {
     for place in directory.ancestors() {
         let opened = match File::open(place) {
@@ -155,14 +152,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_disk_that_is_not_mounted_is_missed() {
+    fn unmounted_disk_is_detected() {
         let directory = tempfile::tempdir().unwrap();
         let data = directory.path().join("data");
         let mark = Mark::beside(&data, data.clone());
         assert_eq!(mark.read().unwrap(), None);
         mark.write(Known::Served).unwrap();
         assert_eq!(mark.read().unwrap(), Some(Known::Served));
-        // The disk of the mark is the data's.
+        // The marker and the data are on the same mount.
         mark.check_disk().unwrap();
         let file = directory.path().join("data.rota");
         fs::write(&file, format!("served{OWN_DISK}\n")).unwrap();
@@ -172,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_mounted_is_told_from_what_is_not() {
+    fn mount_points_are_recognised() {
         let is_apart = |path: &str| Mark::beside(Path::new(path), path.into()).is_apart().unwrap();
         assert!(is_apart("/proc"));
         assert!(!is_apart("/proc/self"));

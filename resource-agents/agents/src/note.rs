@@ -1,4 +1,4 @@
-//! What an agent remembers of its resource on this host, until the next boot.
+//! An agent's local state for a resource, kept until the next boot.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -7,29 +7,28 @@ use std::time::SystemTime;
 
 use crate::ocf::{Call, Failure};
 
-/// One line of text in a file of its own.
+/// A state file.
 pub struct Note {
     path: PathBuf,
 }
 
 impl Note {
-    /// The note of this agent about the resource of this call.
+    /// This agent's state file for the resource of this call.
     pub fn of(call: &Call, agent: &str) -> Self {
         Self { path: call.state_directory().join(format!("rota-{agent}-{}", call.resource())) }
     }
 
-    /// What it says; nothing when there is none.
+    /// The content, or `None` if the file cannot be read.
     pub fn read(&self) -> Option<String> {
         fs::read_to_string(&self.path).ok()
     }
 
-    /// Writes it anew. Whoever is killed meanwhile leaves the old one: half a note would say that nothing
-    /// was started.
+    /// Replaces the file atomically, because a partial file would read as "not started".
     ///
     /// # Errors
-    /// The disk's.
+    /// If the write fails.
     pub fn write(&self, text: &str) -> Result<(), Failure> {
-        // Behind the whole name: db.1 and db.2 are two resources.
+        // Append instead of replacing the extension, because db.1 and db.2 are different resources.
         let mut next = self.path.clone().into_os_string();
         next.push(".next");
         let written = self.path.parent().map_or(Ok(()), fs::create_dir_all);
@@ -37,18 +36,18 @@ impl Note {
         self.explained(written.and_then(|()| fs::rename(&next, &self.path)))
     }
 
-    /// When it was written.
+    /// The modification time.
     ///
     /// # Errors
-    /// When there is none.
+    /// If the file does not exist.
     pub fn written(&self) -> Result<SystemTime, Failure> {
         self.explained(fs::metadata(&self.path).and_then(|note| note.modified()))
     }
 
-    /// Removes it; that there is none is no error.
+    /// Removes the file if it exists.
     ///
     /// # Errors
-    /// The disk's.
+    /// If the removal fails.
     pub fn remove(&self) -> Result<(), Failure> {
         match fs::remove_file(&self.path) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
@@ -68,7 +67,7 @@ mod tests {
     use crate::ocf::Agent as _;
 
     #[test]
-    fn a_dot_in_a_name_costs_nobody_a_note() {
+    fn resource_names_with_dots_have_separate_state_files() {
         let directory = tempfile::tempdir().unwrap();
         let note = |resource: &str| {
             let place = directory.path().to_str().unwrap();

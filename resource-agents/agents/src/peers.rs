@@ -1,7 +1,6 @@
-//! What agents on different hosts tell each other, by the standard tools of the cluster manager.
+//! Exchanges state between instances on different nodes, using the cluster manager's standard tools.
 //!
-//! Each node has a word in an attribute that dies with the node and is private: no plan is made anew
-//! because of it.
+//! Each node publishes a transient node attribute. It is private, so a change causes no new transition.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -14,20 +13,20 @@ use crate::program::run;
 /// How long a tool may take.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// Which part of the time that is left a tool may take before something ends. Two are called then.
+/// Before a stop, each of two tool calls may take the remaining time divided by this.
 const PART: u32 = 8;
 
 /// Exit codes of the tools for "there is no such attribute": `CRM_EX_NOSUCH`, and `CRM_EX_CONFIG`
 /// of attrd_updater.
 const NO_SUCH: [i32; 2] = [105, 78];
 
-/// The words of all nodes that have one, by node.
+/// The attribute's value on every node that has one.
 ///
 /// # Errors
-/// When the cluster manager does not answer.
+/// If the query fails.
 pub fn words(attribute: &str) -> Result<BTreeMap<String, String>, Failure> {
     let mut tool = Command::new("attrd_updater");
-    // With this one set, Pacemaker's tool answers for one node whatever it was asked.
+    // If this is set, Pacemaker's tool reports only one node, even with -A.
     tool.env_remove("OCF_RESKEY_CRM_meta_on_node");
     let ended = run(tool.args(["-n", attribute, "-Q", "-A"]), PATIENCE)?;
     match ended.status.code() {
@@ -47,27 +46,27 @@ fn read(said: &str) -> BTreeMap<String, String> {
     pairs.filter(|(_, value)| !value.is_empty()).collect()
 }
 
-/// Sets this node's word.
+/// Sets the attribute on this node.
 ///
 /// # Errors
-/// When the cluster manager does not take it.
+/// If the update fails.
 pub fn say(attribute: &str, word: &str) -> Result<(), Failure> {
     let mut tool = Command::new("attrd_updater");
     done(tool.args(["-p", "-n", attribute, "-U", word]), PATIENCE).map(drop)
 }
 
-/// Takes this node's word back.
+/// Deletes the attribute on this node.
 ///
 /// # Errors
-/// When the cluster manager does not take it.
+/// If the update fails.
 pub fn unsay(attribute: &str) -> Result<(), Failure> {
     done(Command::new("attrd_updater").args(["-n", attribute, "-D"]), PATIENCE).map(drop)
 }
 
-/// The same before something ends: that is done with or without it, and needs the time.
+/// Like [`unsay`], with a short timeout that leaves time for the stop that follows.
 ///
 /// # Errors
-/// When the cluster manager does not take it soon.
+/// If the update fails or times out.
 pub fn unsay_soon(call: &Call, attribute: &str) -> Result<(), Failure> {
     done(Command::new("attrd_updater").args(["-n", attribute, "-D"]), soon(call)).map(drop)
 }
@@ -76,8 +75,7 @@ fn soon(call: &Call) -> Duration {
     PATIENCE.min(call.time_left() / PART)
 }
 
-/// Writes down what could not be said. A service that works is not ended because the cluster manager
-/// is busy or restarts.
+/// Logs and ignores an error. A working service must not be stopped because the cluster manager is busy or restarting.
 pub fn not_needed(done: Result<(), Failure>) {
     if let Err(failure) = done {
         eprintln!("continuing after a non-fatal error: {failure}");
@@ -94,26 +92,26 @@ pub fn nodes() -> Result<Vec<String>, Failure> {
     Ok(said.lines().filter_map(|line| line.split_whitespace().nth(1)).map(str::to_owned).collect())
 }
 
-/// Offers this instance for promotion; those with a higher score come first.
+/// Sets this instance's promotion score. Higher scores are promoted first.
 ///
 /// # Errors
-/// When the cluster manager does not take it.
+/// If the update fails.
 pub fn offer(call: &Call, score: u32) -> Result<(), Failure> {
     done(promotion(call).args(["-v", &score.to_string()]), PATIENCE).map(drop)
 }
 
-/// Takes the offer back: it is not promoted.
+/// Deletes the promotion score, so that this instance is not promoted.
 ///
 /// # Errors
-/// When the cluster manager does not take it.
+/// If the update fails.
 pub fn withdraw(call: &Call) -> Result<(), Failure> {
     done(promotion(call).arg("-D"), PATIENCE).map(drop)
 }
 
-/// The same before something ends, see [`unsay_soon`].
+/// Like [`withdraw`], with the short timeout of [`unsay_soon`].
 ///
 /// # Errors
-/// When the cluster manager does not take it soon.
+/// If the update fails or times out.
 pub fn withdraw_soon(call: &Call) -> Result<(), Failure> {
     done(promotion(call).arg("-D"), soon(call)).map(drop)
 }
@@ -129,7 +127,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_are_read_as_the_tool_prints_them() {
+    fn attrd_updater_output_is_parsed() {
         let said =
             "name=\"g\" host=\"node1\" value=\"waits,1\"\nname=\"g\" host=\"node2\" value=\"\"\n";
         let one = ("node1".to_owned(), "waits,1".to_owned());

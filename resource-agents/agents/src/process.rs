@@ -16,22 +16,22 @@ use nix::unistd::{Pid, User};
 use crate::ocf::{Code, Failure};
 use crate::program::{Ended, run};
 
-/// How often something is looked at that changes within moments.
+/// The polling interval while waiting for processes to exit.
 const LOOK: Duration = Duration::from_millis(50);
 
-/// How long a server that does not answer is waited for.
+/// The grace period for stopping an unresponsive server.
 const HANGS: Duration = Duration::from_secs(15);
 
 /// How long the kernel may take to end what was killed.
 const KILLING: Duration = Duration::from_secs(2);
 
-/// How many files a server may have open, as packages of RabbitMQ set it.
+/// The open file limit for servers, as set by the RabbitMQ packages.
 const OPEN_FILES: u64 = 65_536;
 
-/// Runs a program to its end, which has to be a good one; what it said.
+/// Runs a program to completion and returns its output.
 ///
 /// # Errors
-/// When it cannot be run, takes longer than `limit`, or fails; then with its last words.
+/// If it cannot be run, exceeds `limit` or fails. A failure includes the last line of output.
 pub fn done(command: &mut Command, limit: Duration) -> Result<String, Failure> {
     let Ended { status, said } = run(command, limit)?;
     if status.success() {
@@ -41,15 +41,15 @@ pub fn done(command: &mut Command, limit: Duration) -> Result<String, Failure> {
     Err(Failure::generic(format!("{program}: {}", last_line(&said))))
 }
 
-/// The last line that somebody said.
+/// The last line of a program's output.
 pub fn last_line(said: &str) -> &str {
     said.lines().last().unwrap_or("no word")
 }
 
-/// Starts a server in a session of its own, so that it is not ended with the agent.
+/// Starts a server in its own session, so that it is not killed with the agent.
 ///
 /// # Errors
-/// When setsid(1) cannot be run. That the server cannot is seen by its absence.
+/// If setsid(1) cannot be run. A server that fails to execute shows only as an exited child.
 pub fn launch(server: &Command, log: &Path) -> Result<Child, Failure> {
     let cannot = |error| Failure::generic(format!("{}: {error}", log.display()));
     let log = fs::OpenOptions::new().append(true).create(true).open(log).map_err(cannot)?;
@@ -62,7 +62,7 @@ pub fn launch(server: &Command, log: &Path) -> Result<Child, Failure> {
         };
     }
     command.current_dir(server.get_current_dir().unwrap_or(Path::new("/"))).stdin(Stdio::null());
-    // A server needs more than what a service manager gives to a cluster manager.
+    // A server needs a higher limit than it inherits from the cluster manager's service.
     let (_, most) = getrlimit(Resource::RLIMIT_NOFILE).unwrap_or((0, OPEN_FILES));
     if setrlimit(Resource::RLIMIT_NOFILE, most.max(OPEN_FILES), most.max(OPEN_FILES)).is_err() {
         // In a container the hard limit cannot be raised.
@@ -79,46 +79,45 @@ fn cannot_run(command: &Command, error: &std::io::Error) -> Failure {
 
 /// What /proc says of a process.
 pub struct Process {
-    /// Its number.
+    /// The process ID.
     pub pid: i32,
-    /// The first 15 letters of its program's name.
+    /// The first 15 characters of the program name.
     pub name: String,
     /// The user that it runs as.
     pub user: u32,
-    /// The number of the process that began its session.
+    /// The session ID.
     pub session: i32,
-    /// What proc(5) shows of a thread that lives.
+    /// The /proc directory of a live thread.
     shown: PathBuf,
 }
 
 impl Process {
-    /// Everything that runs, apart from what is dead and waits for its parent to notice.
+    /// All processes except zombies.
     pub fn all() -> Vec<Self> {
         let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
         entries.filter_map(|entry| Self::read(entry.file_name().to_str()?.parse().ok()?)).collect()
     }
 
-    /// One of these, by its number.
+    /// The live process with this PID.
     pub fn read(pid: i32) -> Option<Self> {
         let shown = PathBuf::from(format!("/proc/{pid}"));
         let text = fs::read_to_string(shown.join("status")).ok()?;
         let value = |name| status(&text, name);
         let user = value("Uid:")?.split_whitespace().next()?.parse().ok()?;
-        // The first is as seen from here, others are from within containers.
+        // The first value is for this PID namespace, and the others for nested ones.
         let session = value("NSsid:")?.split_whitespace().next()?.parse().ok()?;
         let name = value("Name:")?.to_owned();
-        // The first thread ends at once when all are killed, though others hang in the kernel, on a dead
-        // disk.
+        // After SIGKILL the main thread exits at once, while others may be blocked in the kernel on a dead disk.
         let shown = if is_dead(&text) { living_thread(&shown)? } else { shown };
         Some(Self { pid, name, user, session, shown })
     }
 
-    /// The words that it was started with, each ended by a zero byte.
+    /// The NUL-terminated command-line arguments.
     pub fn line(&self) -> Vec<u8> {
         fs::read(self.shown.join("cmdline")).unwrap_or_default()
     }
 
-    /// Whether this word is one of those.
+    /// Whether the command line has this argument.
     pub fn mentions(&self, word: impl AsRef<OsStr>) -> bool {
         self.line().split(|byte| *byte == 0).any(|one| one == word.as_ref().as_bytes())
     }
@@ -155,26 +154,25 @@ fn living_thread(process: &Path) -> Option<PathBuf> {
     { threads }.find(lives)
 }
 
-/// A directory that a server works in, and the user that it runs as: by both its processes are known,
-/// and nobody's shell is taken for one.
+/// Identifies a server's processes by working directory and user. Using both excludes an administrator's shell.
 pub struct Home {
     path: PathBuf,
-    /// None when there is no such directory, or nobody can look at it.
+    /// `None` if the directory is missing or inaccessible.
     place: Option<Place>,
     /// None when there is no such user.
     user: Option<u32>,
-    /// A word that the server is started with. It is root's for a moment, until it changes its user.
+    /// A command-line argument that identifies the server while it still runs as root.
     word: String,
 }
 
-/// Device and number of a directory. One of the same name in a container is another one.
+/// A directory's device and inode, which distinguish it from the same path in a container.
 type Place = (u64, u64);
 
 impl Home {
-    /// Looks for it.
+    /// Resolves the directory and the user.
     ///
     /// # Errors
-    /// When the host's users cannot be told: then nobody knows whether the server runs.
+    /// If the user lookup fails, in which case the server's state is unknown.
     pub fn of(directory: &Path, user: &str, word: String) -> Result<Self, Failure> {
         let user = User::from_name(user);
         let user =
@@ -187,7 +185,7 @@ impl Home {
         })
     }
 
-    /// Who is there.
+    /// The server's processes.
     pub fn processes(&self) -> Vec<Process> {
         let mut all = Process::all();
         all.retain(|one| {
@@ -198,16 +196,16 @@ impl Home {
         all
     }
 
-    /// Whether it works further down in that directory, as those do that take a whole copy in: it would go on writing
-    /// below the next server.
+    /// Whether the process works in a subdirectory, as a state transfer receiver does. If left running, it would write
+    /// into the next server's data.
     fn is_below(&self, process: &Process) -> bool {
         let works_in = fs::read_link(process.shown.join("cwd"));
         works_in.is_ok_and(|works_in| works_in != self.path && works_in.starts_with(&self.path))
             && shares_files(process)
     }
 
-    /// Where a disk has failed, or somebody has removed the directory below a running server, the
-    /// name has to do: a stop that finds nobody would leave a server behind.
+    /// Whether the process works in the directory. Falls back to comparing paths, or a stop would miss a server whose
+    /// disk has failed or whose directory was removed.
     fn is_at_home(&self, process: &Process) -> bool {
         let of = |what: &str| process.shown.join(what);
         if self.place.is_some() && place(&of("cwd")).ok() == self.place {
@@ -220,7 +218,7 @@ impl Home {
     }
 }
 
-/// Whether the names of its files mean the same as ours: in a container they do not.
+/// Whether the process is in this mount namespace, so that its paths are comparable.
 fn shares_files(process: &Process) -> bool {
     let files = |process: &Path| fs::read_link(process.join("ns/mnt")).ok();
     files(&process.shown) == files(Path::new("/proc/self"))
@@ -230,18 +228,18 @@ fn place(directory: &Path) -> std::io::Result<Place> {
     fs::metadata(directory).map(|found| (found.dev(), found.ino()))
 }
 
-/// How long a server may take to end in order, of the time that a stop has. One that does not answer
-/// may not hear that it is to end, and its data has to bear a power-cut anyway.
+/// The part of a stop's remaining time to allow for a graceful shutdown. An unresponsive server gets less, because it
+/// may not react to SIGTERM and its data must survive a crash anyway.
 pub fn patience(left: Duration, hangs: bool) -> Duration {
     let all = left.mul_f32(0.9);
     if hangs { all.min(HANGS) } else { all }
 }
 
-/// Ends what `find` finds: asks the `servers` among them at first, all when there is none, and no
-/// more after `patience`. Returns when nothing is found any more.
+/// Stops the processes that `find` returns. Sends SIGTERM to `servers`, or to all if that is empty, and SIGKILL to all
+/// after `patience`. Returns when none is left.
 ///
 /// # Errors
-/// When something is still there after `limit`, and some time after it was killed.
+/// If a process outlives both `limit` and the wait after SIGKILL.
 pub fn end(
     servers: &[Process],
     find: impl Fn() -> Vec<Process>,
@@ -249,7 +247,7 @@ pub fn end(
     limit: Duration,
 ) -> Result<(), Failure> {
     let begun = Instant::now();
-    // When others have used the time up, there is no more asking; killing comes before failing.
+    // If the time is already used up, skip the grace period but still try SIGKILL before failing.
     let patience = patience.min(limit.saturating_sub(KILLING));
     let limit = limit.max(KILLING);
     let mut left = find();
@@ -271,7 +269,7 @@ pub fn end(
 
 fn send(processes: &[Process], signal: Signal) {
     for process in processes {
-        // Who is gone meanwhile needs no signal.
+        // The process may have just exited.
         let _ = kill(Pid::from_raw(process.pid), signal);
     }
 }
@@ -280,27 +278,27 @@ fn send(processes: &[Process], signal: Signal) {
 mod tests {
     use super::*;
 
-    /// As a server whose disk is dead shows itself after SIGKILL.
+    /// Imitates a server on a dead disk after SIGKILL.
     const FIRST_THREAD_ENDS: &str = "
 import ctypes, threading, time
 threading.Thread(target=time.sleep, args=(60,)).start()
 ctypes.CDLL(None).pthread_exit(None)";
 
     #[test]
-    fn a_script_is_known_behind_its_interpreter() {
+    fn script_is_recognised_behind_its_interpreter() {
         let check = |line: &str| {
             executes(line.replace(' ', "\0").as_bytes(), Path::new("/usr/bin/cinder-volume"))
         };
         assert!(check("/usr/bin/cinder-volume --config-file=x"));
         assert!(check("/usr/bin/python3 /usr/bin/cinder-volume"));
-        // As RPM packages have it.
+        // The form in RPM packages.
         assert!(check("/usr/bin/python3 -s /usr/bin/cinder-volume"));
         assert!(!check("/usr/bin/python3 -s /usr/bin/other /usr/bin/cinder-volume"));
         assert!(!check("vi /usr/bin/cinder-volume"));
     }
 
     #[test]
-    fn a_process_lives_as_long_as_any_thread_of_it() {
+    fn process_is_alive_while_any_thread_is() {
         let data = tempfile::tempdir().unwrap();
         let word = "--datadir=here".to_owned();
         let mut server = Command::new("python3")
@@ -316,16 +314,15 @@ ctypes.CDLL(None).pthread_exit(None)";
         let found: Vec<i32> = home.processes().iter().map(|process| process.pid).collect();
         server.kill().unwrap();
         assert_eq!(found, [i32::try_from(server.id()).unwrap()]);
-        // Not waited for: nothing of it lives any more.
+        // The process is an unreaped zombie with no live thread.
         let ended = end(&[], || home.processes(), Duration::ZERO, Duration::from_secs(20));
         server.wait().unwrap();
         ended.unwrap();
     }
 
-    /// The cluster's tools had taken all of a stop's time, and a host was fenced for a server that nobody had
-    /// killed.
+    /// Regression: the cluster tools used up the stop timeout, so the server was never killed and the node was fenced.
     #[test]
-    fn without_any_time_left_a_server_is_killed() {
+    fn server_is_killed_even_with_no_time_left() {
         let deaf = "trap '' TERM; while :; do sleep 0.1; done";
         let mut server = Command::new("sh").args(["-c", deaf]).spawn().unwrap();
         let pid = i32::try_from(server.id()).unwrap();

@@ -1,4 +1,4 @@
-//! Programs that an agent runs: to their end within a limit, or on their own from then on.
+//! Runs programs with a timeout or in the background.
 
 use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};
@@ -13,31 +13,31 @@ use nix::unistd::Pid;
 
 use crate::ocf::{Code, Failure};
 
-/// How often it is looked whether a program has ended.
+/// The polling interval while waiting for a program to exit.
 const LOOK: Duration = Duration::from_millis(2);
-/// How long the kernel may take to end one that was killed.
+/// How long a killed program may take to exit.
 const KILLING: Duration = Duration::from_secs(1);
-/// What is kept of its words: the last ones.
+/// How much of the end of the output is kept.
 const SAID_BYTES_MAX: u64 = 64 * 1024;
 
 /// A program that has ended.
 pub struct Ended {
-    /// How.
+    /// The exit status.
     pub status: ExitStatus,
-    /// What it wrote, on either output.
+    /// The combined standard output and standard error.
     pub said: String,
 }
 
-/// Runs a program to its end. What it leaves in the background may keep its outputs open.
+/// Runs a program to completion. Background children that keep its output open do not delay the result.
 ///
 /// # Errors
-/// When it cannot be started, or not ended within `limit`; then it was killed.
+/// If it cannot be started, or exceeds `limit` and is killed.
 pub fn run(command: &mut Command, limit: Duration) -> Result<Ended, Failure> {
     let name = command.get_program().to_string_lossy().into_owned();
     let cannot = |error: std::io::Error| {
         Failure::new(Code::NotInstalled, format!("{name} cannot be run: {error}"))
     };
-    // A file, as a pipe would have to be read all the time, and has no end while somebody holds it.
+    // A pipe would need constant reading, and has no end of file while a child holds it open.
     let output = memfd_create("output", MFdFlags::MFD_CLOEXEC).map_err(|e| cannot(e.into()))?;
     let mut output = File::from(output);
     command.stdin(Stdio::null()).process_group(0);
@@ -52,10 +52,10 @@ pub fn run(command: &mut Command, limit: Duration) -> Result<Ended, Failure> {
         }
         if begun.elapsed() >= limit {
             if let Ok(id) = i32::try_from(child.id()) {
-                // It has not been waited for: the number is still its own.
+                // The child has not been reaped, so its PID cannot have been reused.
                 let _ = killpg(Pid::from_raw(id), Signal::SIGKILL);
             }
-            // One that hangs in the kernel, on a dead disk, is not ended by that, and nobody waits for it.
+            // Bound the wait, because SIGKILL does not end a process that is blocked on a dead disk.
             let killed = Instant::now();
             while killed.elapsed() < KILLING && child.try_wait().map_err(cannot)?.is_none() {
                 sleep(LOOK);
@@ -72,16 +72,16 @@ pub fn run(command: &mut Command, limit: Duration) -> Result<Ended, Failure> {
     Ok(Ended { status, said: String::from_utf8_lossy(&said).trim().to_owned() })
 }
 
-/// Begins a task of an agent (see [`crate::ocf::Agent::background`]) that goes on when this call has
-/// ended, and may be given something to read or to listen to. `words` only tell people and [`crate::instance`] what it is for.
+/// Starts a background task (see [`crate::ocf::Agent::background`]) that outlives this call, with `input` as its
+/// standard input. `words` only identify the process, to operators and to [`crate::instance`].
 ///
 /// # Errors
-/// When it cannot be started.
+/// If it cannot be started.
 pub fn begin(agent: &str, task: &str, words: &[&str], input: Stdio) -> Result<(), Failure> {
     let cannot =
         |error| Failure::generic(format!("could not start the background task '{task}': {error}"));
     let mut command = Command::new(std::env::current_exe().map_err(cannot)?);
-    // It may have been called by a link with the agent's name.
+    // This program may have been called through a link with the agent's name.
     command.arg0("rota-agent").args([agent, task]).args(words).current_dir("/").process_group(0);
     command.stdin(input).stdout(Stdio::null()).stderr(Stdio::null());
     command.spawn().map(drop).map_err(cannot)

@@ -1,4 +1,4 @@
-//! `ocf:rota:cinder-volume` with the shell's idea of the service and of its database.
+//! Tests `ocf:rota:cinder-volume` with shell mocks of the service and its database.
 
 use std::fs;
 use std::path::PathBuf;
@@ -7,14 +7,14 @@ use std::process::Command;
 use rota_test_programs::skip;
 use rota_test_programs::write_program;
 
-/// What `cinder-manage service list` says, as long as there is a database.
+/// A mock of `cinder-manage service list`.
 const MANAGE: &str = "#!/bin/sh
 [ -e \"$HA_RSCTMP/no-database\" ] && exit 1
 [ -e \"$HA_RSCTMP/dead-backend\" ] && [ -e \"$HA_RSCTMP/row\" ] || date -u '+%F %T' >\"$HA_RSCTMP/row\"
 echo \"cinder-volume cloud@lvm nova enabled :-) $(cat \"$HA_RSCTMP/row\") 3.17 1.38\"
 ";
 
-/// A service with one backend, by shell scripts.
+/// A mock service with one backend.
 struct Service(tempfile::TempDir);
 
 impl Service {
@@ -60,14 +60,14 @@ impl Service {
 }
 
 #[test]
-fn the_host_may_stand_in_a_file_of_its_own_and_the_database_may_be_away() {
+fn host_is_read_from_conf_d_and_database_outage_is_tolerated() {
     if !nix::unistd::geteuid().is_root() {
         skip::missing("only root can run a service as somebody");
         return;
     }
     let service = Service::new();
     let started = service.call("start");
-    // The next look at the reports is due.
+    // Make the next heartbeat check due.
     let note = fs::File::options().write(true).open(service.path("rota-cinder-volume-volumes"));
     note.and_then(|note| note.set_modified(std::time::UNIX_EPOCH)).unwrap();
     fs::write(service.path("no-database"), "").unwrap();
@@ -76,7 +76,7 @@ fn the_host_may_stand_in_a_file_of_its_own_and_the_database_may_be_away() {
 }
 
 #[test]
-fn who_has_got_the_number_of_its_session_is_left_alone() {
+fn process_with_a_reused_session_id_is_not_killed() {
     let service = Service::new();
     let mut shell = Command::new("setsid").args(["sleep", "30"]).spawn().unwrap();
     let session = format!("/proc/{}/cmdline", shell.id());

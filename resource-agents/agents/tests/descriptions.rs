@@ -1,11 +1,11 @@
-//! What our own agents say about themselves, checked as `ocf-tester` checks it.
+//! Validates the agents' metadata as `ocf-tester` does.
 
 use std::process::{Command, Stdio};
 
 use rota_test_programs::skip;
 
 #[test]
-fn each_description_follows_its_grammar() {
+fn metadata_is_valid_against_its_dtd() {
     if Command::new("xmllint").arg("--version").output().is_err() {
         skip::missing("xmllint is not installed");
         return;

@@ -1,5 +1,4 @@
-//! `ocf:rota:galera` as a cluster manager runs it, with the shell's idea of a server and of the
-//! cluster's tools (`galera/tools.sh`).
+//! Tests `ocf:rota:galera` with shell mocks of the server and the cluster tools (`galera/tools.sh`).
 
 mod eviction;
 
@@ -17,7 +16,7 @@ const HISTORY: &str = "ea5c12e6-fb05-11f1-87e4-6a6b7561996d";
 struct Cluster(TempDir);
 
 impl Cluster {
-    /// Nodes that crashed after so many changes each.
+    /// Nodes that crashed at these sequence numbers.
     fn after_a_crash(changes: [u64; 3]) -> Self {
         let all = Self(tempfile::tempdir().unwrap());
         let bin = all.path("bin");
@@ -34,7 +33,7 @@ impl Cluster {
         all
     }
 
-    /// Galera's note of a node that runs or has crashed.
+    /// Writes the `grastate.dat` of a running or crashed node.
     fn note(&self, node: &str, history: &str) {
         let text = format!("version: 2.1\nuuid:    {history}\nseqno:   -1\nsafe_to_bootstrap: 0\n");
         fs::write(self.path(node).join("data/grastate.dat"), text).unwrap();
@@ -76,7 +75,7 @@ impl Cluster {
         calls.into_iter().map(|mut call| call.wait().unwrap().code().unwrap()).collect()
     }
 
-    /// Who could be promoted.
+    /// The nodes that have a promotion score.
     fn offered(&self) -> Vec<String> {
         let scores = fs::read_dir(self.path("store/score")).into_iter().flatten().flatten();
         let mut nodes: Vec<String> =
@@ -85,7 +84,7 @@ impl Cluster {
         nodes
     }
 
-    /// All nodes serve.
+    /// A cluster with all nodes promoted.
     fn that_serves() -> Self {
         let cluster = Self::after_a_crash([5, 9, 8]);
         for action in ["start", "notify", "promote"] {
@@ -94,7 +93,7 @@ impl Cluster {
         cluster
     }
 
-    /// An administrator's word: `attrd_updater -n db-found -U yes -N NODE`.
+    /// Sets the bootstrap override, like `attrd_updater -n db-found -U yes -N NODE`.
     fn tell(&self, node: &str) -> PathBuf {
         let order = self.path("store/db-found").join(node);
         fs::create_dir_all(self.path("store/db-found")).unwrap();
@@ -117,7 +116,7 @@ impl Drop for Cluster {
 const ALL: [&str; 3] = ["node1", "node2", "node3"];
 
 #[test]
-fn after_a_crash_of_all_the_newest_founds_and_the_others_join() {
+fn newest_node_bootstraps_after_a_full_crash() {
     let cluster = Cluster::after_a_crash([5, 9, 8]);
     assert_eq!(cluster.run(&ALL, "start"), [0, 0, 0]);
     assert_eq!(cluster.run(&ALL, "notify"), [0, 0, 0]);
@@ -133,14 +132,14 @@ fn after_a_crash_of_all_the_newest_founds_and_the_others_join() {
 }
 
 #[test]
-fn nobody_is_promoted_while_one_has_not_said_how_new_its_data_is() {
+fn no_promotion_until_every_node_reports_its_position() {
     let cluster = Cluster::after_a_crash([5, 9, 8]);
     let here = ["node1", "node2"];
     assert_eq!(cluster.run(&here, "start"), [0, 0]);
     assert_eq!(cluster.run(&here, "notify"), [0, 0]);
     assert_eq!(cluster.run(&here, "monitor"), [0, 0]);
     assert!(cluster.offered().is_empty());
-    // Under that name alone there may be another cluster manager's tool, which says yes to all.
+    // Plain `attrd_updater` may be another cluster manager's tool, which would report success without effect.
     let monitor = cluster.command("node1", "monitor").stderr(Stdio::piped()).output().unwrap();
     let said = String::from_utf8_lossy(&monitor.stderr);
     assert!(said.contains("rota compat attrd_updater -n db-found -U yes -N NODE"), "{said}");
@@ -162,14 +161,14 @@ fn nobody_is_promoted_while_one_has_not_said_how_new_its_data_is() {
     assert!(!cluster.path("node2/data/grastate.dat").exists());
     assert!(!order.exists(), "the word is for one time");
 
-    // It could not be taken back at once.
+    // Simulate an override that could not be cleared at once.
     cluster.tell("node2");
     assert_eq!(cluster.run(&here, "monitor"), [8, 8]);
     assert!(!order.exists());
 }
 
 #[test]
-fn half_a_copy_never_replaces_good_data() {
+fn incomplete_data_never_replaces_complete_data() {
     let cluster = Cluster::after_a_crash([9, 9, 8]);
     cluster.note("node1", "00000000-0000-0000-0000-000000000000");
     for action in ["start", "notify", "promote"] {
@@ -180,9 +179,9 @@ fn half_a_copy_never_replaces_good_data() {
     assert!(!cluster.options("node1").contains("--wsrep-start-position"), "it has to copy all");
 }
 
-/// Galera's note is the same as of half a copy then.
+/// `grastate.dat` then looks the same as during a state transfer.
 #[test]
-fn who_went_down_while_a_table_was_altered_has_the_newest_data() {
+fn newest_node_bootstraps_after_a_crash_during_ddl() {
     let cluster = Cluster::after_a_crash([5, 9, 8]);
     cluster.note("node2", "00000000-0000-0000-0000-000000000000");
     fs::write(cluster.path("node2/data.rota"), "served\n").unwrap();
@@ -198,9 +197,9 @@ fn who_went_down_while_a_table_was_altered_has_the_newest_data() {
     assert!(!founder.contains("--wsrep-start-position"), "the others have to copy all");
 }
 
-/// A wrong option cost a copy of all data, and one good copy of it for as long as that took.
+/// Regression: a wrong option caused a full state transfer, which discarded a good copy of the data.
 #[test]
-fn data_that_the_server_could_not_look_at_is_not_thrown_away() {
+fn recovery_error_without_corruption_keeps_the_data() {
     for (fault, code) in [
         ("[ERROR] mariadbd: Error while setting value 'big' to 'innodb-buffer-pool-size'", 1),
         ("[ERROR] InnoDB: Plugin initialization aborted with error Data structure corruption", 0),
@@ -220,15 +219,15 @@ fn a_node_without_a_database_waits_for_the_others() {
     for action in ["start", "notify", "promote"] {
         assert_eq!(cluster.run(&ALL, action), [0, 0, 0], "{action}");
     }
-    // Without this note a copy that is broken off would look like data of its own.
+    // Without this file, an interrupted state transfer would look like the node's own data.
     let note = fs::read_to_string(cluster.path("node1/data/grastate.dat")).unwrap();
     assert!(note.contains("uuid:    00000000-"), "{note}");
 }
 
-/// A disk was not mounted after a power-cut of all. The others founded the cluster without what only this
-/// node had, and nobody saw the difference when the disk was back.
+/// Regression: a disk was not mounted after a full outage. The other nodes bootstrapped without this node's newest
+/// transactions, and the divergence went unnoticed when the disk returned.
 #[test]
-fn data_that_have_gone_are_not_taken_for_none() {
+fn missing_data_blocks_the_bootstrap() {
     let cluster = Cluster::that_serves();
     assert_eq!(cluster.run(&ALL, "stop"), [0, 0, 0]);
     fs::remove_dir_all(cluster.path("node2/data/mysql")).unwrap();
@@ -244,33 +243,33 @@ fn data_that_have_gone_are_not_taken_for_none() {
 }
 
 #[test]
-fn data_that_have_gone_are_copied_from_whoever_serves() {
+fn missing_data_is_copied_from_a_running_node() {
     let cluster = Cluster::that_serves();
     assert_eq!(cluster.run(&["node1"], "stop"), [0]);
     fs::remove_dir_all(cluster.path("node1/data/mysql")).unwrap();
     for action in ["start", "notify", "promote"] {
         assert_eq!(cluster.run(&["node1"], action), [0], "{action}");
     }
-    // On a disk of their own that is not mounted they may be there still.
+    // The data may still exist on an unmounted disk.
     assert_eq!(cluster.run(&["node1"], "stop"), [0]);
     fs::write(cluster.path("node1/data.rota"), "served, on a disk of its own\n").unwrap();
     assert_eq!(cluster.run(&["node1"], "start"), [1]);
 }
 
-/// With other databases than its configuration names, the server began an empty cluster beside them.
+/// Regression: the agent's default `datadir` differed from the server's, so an empty cluster was bootstrapped.
 #[test]
-fn the_databases_are_where_the_servers_configuration_says() {
+fn default_datadir_must_match_the_server_configuration() {
     let cluster = Cluster::after_a_crash([5, 9, 8]);
     let tool = "#!/bin/sh\necho --datadir=/srv/databases\n";
     write_program(&cluster.path("bin/my_print_defaults"), tool);
     let start = cluster.command("node1", "start").env_remove("OCF_RESKEY_datadir").status();
     assert_eq!(start.unwrap().code(), Some(2));
-    // Who names them has decided.
+    // An explicit `datadir` is not checked.
     assert_eq!(cluster.run(&["node1"], "start"), [0]);
 }
 
 #[test]
-fn a_removed_host_in_the_address_stops_nobody() {
+fn removed_node_in_the_address_is_not_a_fatal_error() {
     let cluster = Cluster::after_a_crash([5, 9, 8]);
     let start = |node: &str| {
         let mut command = cluster.command(node, "start");
@@ -284,19 +283,19 @@ fn a_removed_host_in_the_address_stops_nobody() {
 }
 
 #[test]
-fn a_server_that_refuses_the_question_is_alive() {
+fn server_that_refuses_the_query_is_alive() {
     let cluster = Cluster::that_serves();
     for node in ALL {
         fs::write(cluster.path(node).join("data/refuses"), "").unwrap();
     }
     assert_eq!(cluster.run(&ALL, "monitor"), [8, 8, 8]);
-    // MariaDB before 10.9 writes none: it may be cut off.
+    // MariaDB before 10.9 has no status file, so the server may be partitioned.
     fs::remove_file(cluster.path("node1/data/wsrep_status.json")).unwrap();
     assert_eq!(cluster.run(&ALL, "monitor"), [191, 8, 8]);
 }
 
 #[test]
-fn nobody_waits_for_a_server_that_has_ended() {
+fn failed_joiner_does_not_block_other_nodes() {
     let cluster = Cluster::after_a_crash([5, 9, 8]);
     assert_eq!(cluster.run(&ALL, "start"), [0, 0, 0]);
     assert_eq!(cluster.run(&ALL, "notify"), [0, 0, 0]);
@@ -306,13 +305,13 @@ fn nobody_waits_for_a_server_that_has_ended() {
 }
 
 #[test]
-fn a_start_needs_no_busy_cluster_manager() {
+fn start_succeeds_when_attribute_updates_fail() {
     let cluster = Cluster::after_a_crash([5, 9, 8]);
     fs::create_dir_all(cluster.path("store")).unwrap();
     fs::write(cluster.path("store/deaf"), "").unwrap();
     assert_eq!(cluster.run(&ALL, "start"), [0, 0, 0]);
     fs::remove_file(cluster.path("store/deaf")).unwrap();
-    // They say it now, and hear it at the next look.
+    // The first monitor publishes the state, and the second reads the others'.
     assert_eq!(cluster.run(&ALL, "monitor"), [0, 0, 0]);
     assert_eq!(cluster.run(&ALL, "monitor"), [0, 0, 0]);
     assert_eq!(cluster.offered(), ALL);
@@ -332,7 +331,7 @@ fn a_stop_finds_the_server_whoever_owns_its_directory() {
     assert!(!lives(&process));
 }
 
-/// They took 40 s, and the host was fenced for a server that was never told to end.
+/// Regression: the tools took 40 s, so the server was never signalled and the node was fenced.
 #[test]
 fn a_stop_does_not_wait_for_the_clusters_tools() {
     let cluster = Cluster::that_serves();
@@ -370,7 +369,7 @@ fn a_stop_finds_a_server_that_was_started_a_moment_ago() {
     assert_eq!(cluster.run(&ALL, "start"), [0, 0, 0]);
     assert_eq!(cluster.run(&ALL, "notify"), [0, 0, 0]);
     fs::write(cluster.path("store/slow"), "").unwrap();
-    // It is still root's, and somebody has killed the agent.
+    // The agent is killed while the server still runs as root.
     let mut promote = cluster.command("node2", "promote");
     let mut promote = promote.env("OCF_RESKEY_user", "nobody").spawn().unwrap();
     let began = cluster.path("store/began");
@@ -385,10 +384,10 @@ fn a_stop_finds_a_server_that_was_started_a_moment_ago() {
 }
 
 #[test]
-fn a_power_cut_leaves_the_old_note_or_the_new_one() {
+fn grastate_is_replaced_atomically() {
     let cluster = Cluster::after_a_crash([5, 9, 8]);
     let data = cluster.path("node2/data");
-    // What was on the disk before.
+    // Keep a link to the old inode.
     fs::hard_link(data.join("grastate.dat"), data.join("before")).unwrap();
     for action in ["start", "notify", "promote"] {
         assert_eq!(cluster.run(&ALL, action), [0, 0, 0], "{action}");

@@ -1,5 +1,4 @@
-//! `ocf:rota:galera-health` with a client program that says what the test wants. Against a real
-//! Galera node it is tried by hand.
+//! Tests `ocf:rota:galera-health` with a mock client. Tests against a real Galera node are manual.
 
 use std::fs;
 use std::io::{Read as _, Write as _};
@@ -29,7 +28,7 @@ fn check(host: &Host) -> String {
 }
 
 #[test]
-fn balancers_are_told_whether_the_node_takes_queries() {
+fn http_status_reflects_node_health() {
     let Some([host]) = hosts() else { return };
     let directory = tempfile::tempdir().unwrap();
     let (client, rows) = (directory.path().join("client"), directory.path().join("rows"));
@@ -46,7 +45,7 @@ fn balancers_are_told_whether_the_node_takes_queries() {
     assert!(down.starts_with("HTTP/1.1 503 ") && down.contains("No such file"), "{down}");
 
     fs::write(&rows, "wsrep_local_state\t4\nwsrep_ready\tON\nread_only\tOFF\n").unwrap();
-    // The last answer holds for a moment.
+    // The previous result is cached briefly.
     while check(&host) == down {}
     let up = check(&host);
     assert!(up.starts_with("HTTP/1.1 200 ") && up.ends_with("\nthis node takes queries\n"), "{up}");
@@ -58,7 +57,7 @@ fn balancers_are_told_whether_the_node_takes_queries() {
 }
 
 #[test]
-fn a_new_password_sends_nobody_away() {
+fn rejected_password_keeps_the_node_available() {
     let Some([host]) = hosts() else { return };
     let directory = tempfile::tempdir().unwrap();
     let client = directory.path().join("client");
@@ -93,7 +92,7 @@ fn slow_callers_keep_nobody_waiting() {
     thread::scope(|scope| {
         scope.spawn(|| {
             for _ in 0..30 {
-                // Who was given up does not take it.
+                // Writes fail once the server has closed the connection.
                 slow.iter_mut().for_each(|stream| drop(stream.write_all(b"G")));
                 thread::sleep(Duration::from_millis(200));
                 if answered.load(Ordering::Relaxed) {
@@ -110,7 +109,7 @@ fn slow_callers_keep_nobody_waiting() {
 }
 
 #[test]
-fn a_start_says_when_the_port_is_taken() {
+fn start_reports_a_port_in_use() {
     let Some([host]) = hosts() else { return };
     let _listener = host.on(|| std::net::TcpListener::bind("0.0.0.0:9200").unwrap());
     let ended = host.agent("galera-health", "start", &[]);

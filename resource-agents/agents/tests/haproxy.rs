@@ -22,7 +22,7 @@ const FAILED: i32 = 1;
 const WRONG_HERE: i32 = 2;
 const STOPPED: i32 = 7;
 
-/// A host with a configuration, and places of its own for the agent's files.
+/// A host with an HAProxy configuration and a private directory for the agent's files.
 struct Balancer {
     host: Host,
     directory: TempDir,
@@ -83,14 +83,14 @@ impl Balancer {
         self.host.on(|| self.get().ok())
     }
 
-    /// The number of the master process.
+    /// The master's PID.
     fn master(&self) -> Pid {
         let text = fs::read_to_string(self.path("haproxy.pid")).expect("the file of its number");
         Pid::from_raw(text.trim().parse().expect("a number"))
     }
 }
 
-/// Whether it does anything; what has ended stays in the list until its parent has noticed.
+/// Whether the process exists and is not a zombie.
 fn is_alive(process: Pid) -> bool {
     fs::read(format!("/proc/{process}/cmdline")).is_ok_and(|line| !line.is_empty())
 }
@@ -148,14 +148,14 @@ fn no_request_fails_while_it_reloads() {
 }
 
 #[test]
-fn a_bad_file_stops_a_start_and_no_running_server() {
+fn invalid_configuration_fails_start_but_keeps_a_running_server() {
     let Some(balancer) = Balancer::new() else { return };
     assert_eq!(balancer.call("start", &[]).code, SUCCESS);
     fs::write(balancer.path("haproxy.cfg"), "frontend all\n bnd :8080\n").unwrap();
     let reload = balancer.call("reload", &[]);
     assert_eq!(reload.code, WRONG_HERE);
     assert!(reload.reason.contains("haproxy.cfg:2] : unknown keyword 'bnd'"), "{reload:?}");
-    // A cluster restarts what fails to take up new parameters.
+    // A failed `reload-agent` would cause a restart.
     assert_eq!(balancer.call("reload-agent", &[]).code, SUCCESS);
     assert_eq!(balancer.served().as_deref(), Some("first"));
     let degraded = balancer.call("monitor", &[]);
@@ -167,7 +167,7 @@ fn a_bad_file_stops_a_start_and_no_running_server() {
 }
 
 #[test]
-fn a_server_that_hangs_is_seen_and_ended() {
+fn hung_server_fails_the_monitor_and_is_killed() {
     let Some(balancer) = Balancer::new() else { return };
     assert_eq!(balancer.call("start", &[]).code, SUCCESS);
     let master = balancer.master();
@@ -178,9 +178,9 @@ fn a_server_that_hangs_is_seen_and_ended() {
     assert!(!is_alive(master));
 }
 
-/// Both served on the same port, the host's one with the old configuration for ever.
+/// Regression: both instances served the same port, and the unmanaged one never got the new configuration.
 #[test]
-fn nothing_is_started_beside_the_hosts_own() {
+fn start_fails_if_an_unmanaged_haproxy_is_running() {
     let Some(balancer) = Balancer::new() else { return };
     let mut own = Command::new("haproxy");
     own.args(["-W", "-f"]).arg(balancer.path("haproxy.cfg"));
@@ -194,7 +194,7 @@ fn nothing_is_started_beside_the_hosts_own() {
 }
 
 #[test]
-fn a_stop_ends_open_connections_after_a_while_and_no_other_instance() {
+fn stop_closes_connections_after_drain_and_spares_other_instances() {
     let Some(balancer) = Balancer::new() else { return };
     let other = balancer.path("other.pid");
     let other_socket = balancer.path("other.sock");

@@ -1,5 +1,5 @@
-//! `ocf:rota:rabbitmq` with a server that only listens, or ends at once. Against real ones it is tried
-//! by `tests/services`.
+//! Tests `ocf:rota:rabbitmq` with a mock server that only listens or exits at once. `tests/services` covers real
+//! servers.
 
 use std::fs;
 use std::io::{Read as _, Write as _};
@@ -12,10 +12,10 @@ use std::time::{Duration, Instant, SystemTime};
 use rota_test_programs::write_program;
 use tempfile::TempDir;
 
-/// A host with a database, and the shell's idea of the tools.
+/// A host with a database and shell mocks of the tools.
 struct Host {
     directory: TempDir,
-    /// The host's own name, and that of its node of the cluster.
+    /// The host name, which is also the cluster node name.
     node: String,
     /// The server's name.
     name: String,
@@ -56,7 +56,7 @@ impl Host {
         fs::write(self.database().join("cluster_nodes.config"), text).unwrap();
     }
 
-    /// The exit code of an action, and what the agent said.
+    /// The exit code and log of an action.
     fn call(&self, action: &str, port: &str) -> (i32, String) {
         self.call_with(action, port, &[])
     }
@@ -85,11 +85,11 @@ impl Host {
     }
 }
 
-/// Ends with the test.
+/// A mock server process, killed on drop.
 struct Server(Child);
 
 impl Server {
-    /// One that runs and does not listen.
+    /// Starts a server that does not listen.
     fn on(host: &Host) -> Self {
         let mut server = Command::new("sh");
         server.args(["-c", "while :; do sleep 0.1; done", "rabbit", "boot", "x"]);
@@ -103,7 +103,7 @@ impl Drop for Server {
     }
 }
 
-/// A port where clients are greeted.
+/// A port that answers the AMQP handshake.
 fn port() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port().to_string();
@@ -116,7 +116,7 @@ fn port() -> String {
 }
 
 #[test]
-fn a_node_that_was_to_join_and_is_alone_has_failed() {
+fn node_that_is_alone_after_a_join_fails() {
     let host = Host::new();
     let (_server, port) = (Server::on(&host), port());
     let monitor = || {
@@ -129,15 +129,15 @@ fn a_node_that_was_to_join_and_is_alone_has_failed() {
     host.is_member_with(",rabbit@node2");
     assert_eq!(monitor().0, 0);
 
-    // It has its databases in another place.
+    // Simulate a database in another directory.
     fs::remove_dir_all(host.database()).unwrap();
     let (code, said) = monitor();
     assert!(code == 1 && said.contains("MNESIA_BASE"), "{code} {said}");
 }
 
-/// They were asked once. Who refused then, as another node was down, had no copy there for ever.
+/// Regression: replicas were added only once, so a queue that refused because another node was down never got one.
 #[test]
-fn queues_without_a_copy_are_asked_again() {
+fn adding_queue_replicas_is_retried() {
     let host = Host::new();
     let (_server, port) = (Server::on(&host), port());
     host.is_member_with(",rabbit@node2");
@@ -153,9 +153,9 @@ fn queues_without_a_copy_are_asked_again() {
     assert!(calls.contains(&format!("grow {} all", host.name)), "{calls}");
 }
 
-/// After 10 min it was killed, and began to read its messages anew.
+/// Regression: the server was killed after 10 min and had to reread its messages.
 #[test]
-fn a_long_recovery_is_not_ended() {
+fn long_recovery_does_not_fail_the_monitor() {
     let host = Host::new();
     let _server = Server::on(&host);
     host.is_member_with("");
@@ -168,9 +168,9 @@ fn a_long_recovery_is_not_ended() {
     assert_eq!(code, 190, "{said}");
 }
 
-/// "Started" was all that people saw of a node that waited for ever.
+/// Regression: a node that waited forever was shown only as "Started".
 #[test]
-fn a_node_that_waits_says_for_whom() {
+fn waiting_node_names_the_awaited_nodes() {
     let host = Host::new();
     fs::remove_dir_all(host.database()).unwrap();
     fs::write(host.path("run/rota-rabbitmq-mq"), "waits").unwrap();
@@ -180,9 +180,9 @@ fn a_node_that_waits_says_for_whom() {
     assert!(said.contains("node3 may have data and has not reported its state"), "{said}");
 }
 
-/// It began with nothing, beside all that it had had under its old name.
+/// Regression: a renamed node started empty and ignored the database under its old name.
 #[test]
-fn a_node_with_a_new_name_founds_no_empty_cluster() {
+fn renamed_node_does_not_form_an_empty_cluster() {
     let host = Host::new();
     fs::rename(host.database(), host.path("home/mnesia/rabbit@old")).unwrap();
     let (code, said) = host.call("start", "1");
@@ -192,10 +192,10 @@ fn a_node_with_a_new_name_founds_no_empty_cluster() {
     assert_eq!(host.call("start", "1").0, 0, "it waits for the others");
 }
 
-/// What a failed join had left counted as a cluster of its own from the next start on, and whoever had the
-/// real queues was told to remove them.
+/// Regression: the remains of a failed join counted as a separate cluster at the next start, and the node with the real
+/// queues was told to remove them.
 #[test]
-fn a_node_that_has_reached_nobody_joins_anew() {
+fn failed_join_is_retried_with_an_empty_database() {
     let host = Host::new();
     host.is_member_with("");
     fs::create_dir_all(host.path("store/mq-rabbitmq")).unwrap();
@@ -205,7 +205,7 @@ fn a_node_that_has_reached_nobody_joins_anew() {
     assert!(code == 1 && said.contains(&both), "{code} {said}");
 
     fs::write(host.path("home.rota"), "joins\n").unwrap();
-    // The server ends at once.
+    // The mock server exits at once.
     let (code, said) = host.call("start", "1");
     assert!(code == 1 && said.contains("the RabbitMQ server exited"), "{code} {said}");
     let calls = fs::read_to_string(host.path("store/calls")).unwrap();
@@ -228,9 +228,9 @@ fn a_node_whose_disk_is_not_mounted_is_not_forgotten() {
     assert!(!host.path("store/calls").exists(), "the others would have deleted its queues");
 }
 
-/// When it was down, the others took it for one that had been removed from the cluster.
+/// Regression: while such a node was down, the others treated it as removed from the cluster.
 #[test]
-fn a_host_that_the_cluster_calls_otherwise_is_refused() {
+fn host_name_must_match_the_node_name() {
     let mut host = Host::new();
     host.node = "Other.example.org".to_owned();
     let (code, said) = host.call("start", "1");
@@ -241,7 +241,7 @@ fn a_host_that_the_cluster_calls_otherwise_is_refused() {
 #[test]
 fn a_node_whose_list_of_members_is_damaged_is_not_forgotten() {
     let host = Host::new();
-    // A power-cut has left this of it.
+    // A power failure has emptied the file.
     fs::write(host.database().join("cluster_nodes.config"), "").unwrap();
     fs::create_dir_all(host.path("store/mq-rabbitmq")).unwrap();
     let word = format!("serves,rabbit@node2,{}", host.name);
@@ -252,8 +252,8 @@ fn a_node_whose_list_of_members_is_damaged_is_not_forgotten() {
     assert_eq!(calls, "", "the others would have thrown its data away");
 }
 
-/// The default since RabbitMQ 4.2 writes down nothing that Mnesia did. Taken for empty, a host waited for
-/// ever for the one that founds the cluster, which waited for a majority.
+/// Regression: Khepri, the default since RabbitMQ 4.2, writes none of Mnesia's files. A node was treated as empty and
+/// waited forever for the bootstrap node, which waited for a majority.
 #[test]
 fn a_host_with_khepri_has_data() {
     let host = Host::new();
@@ -262,7 +262,7 @@ fn a_host_with_khepri_has_data() {
     fs::create_dir_all(&store).unwrap();
     fs::write(store.join("config"), format!("#{{id => {{rabbitmq_metadata,{}}}}}.", host.name))
         .unwrap();
-    // The server ends at once; what it was started for has been said.
+    // The mock server exits at once, after the state was published.
     let (code, said) = host.call("start", "1");
     assert!(code == 1 && said.contains("the RabbitMQ server exited"), "{code} {said}");
     let word = fs::read_to_string(host.path("store/mq-rabbitmq").join(&host.node)).unwrap();

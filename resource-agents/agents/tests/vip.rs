@@ -1,4 +1,4 @@
-//! `ocf:rota:vip` between real kernels.
+//! Tests `ocf:rota:vip` in network namespaces.
 
 use std::fs;
 use std::io::Read as _;
@@ -26,14 +26,14 @@ fn has(host: &Host, ip: &str) -> bool {
     host.ip("-brief address").contains(&format!(" {ip}/"))
 }
 
-/// Adds `eth1`, on a cable of its own.
+/// Adds `eth1` on a separate link.
 fn second_interface(host: &Host) {
     host.ip("link add eth1 type veth peer name far");
     host.ip("link set eth1 up");
     host.ip("link set far up");
 }
 
-/// A socket that hears all ARP of a host.
+/// A socket that receives all of a host's ARP frames.
 fn arp(host: &Host) -> Socket {
     let protocol = Protocol::from(i32::from(0x0806_u16.to_be()));
     let socket = host.on(|| Socket::new(Domain::PACKET, Type::RAW, Some(protocol)));
@@ -42,7 +42,7 @@ fn arp(host: &Host) -> Socket {
     socket
 }
 
-/// Whether a connection comes about before its first packet is repeated, which takes a second.
+/// Whether a connection succeeds before the first SYN retransmission, which takes a second.
 fn reaches(client: &Host, ip: &str, port: u16) -> bool {
     let place = SocketAddr::new(ip.parse::<IpAddr>().expect("an address"), port);
     client.on(|| TcpStream::connect_timeout(&place, Duration::from_millis(800)).is_ok())
@@ -57,19 +57,19 @@ fn the_addresses_move_and_clients_follow_at_once() {
     assert_eq!(vip(&one, "start", &[BOTH]), SUCCESS);
     assert!(reaches(&client, V4, old) && reaches(&client, V6, old));
     assert_eq!(vip(&one, "stop", &[BOTH]), SUCCESS);
-    // Clients still believe that they are on the first host.
+    // The client's neighbour cache still points to the first host.
     assert_eq!(vip(&two, "start", &[BOTH]), SUCCESS);
     assert!(reaches(&client, V4, new) && reaches(&client, V6, new));
 }
 
 #[test]
-fn neighbours_are_told_again_after_the_start() {
+fn announcements_are_repeated_after_the_start() {
     let Some([host, neighbour]) = hosts() else { return };
     let mut socket = arp(&neighbour);
     let quickly = [("ip", V4), ("arp_count", "4"), ("arp_interval", "1"), ("run_arping", "no")];
     assert_eq!(vip(&host, "start", &quickly), SUCCESS);
     let mut told = 0;
-    // One as a question and one as an answer each time.
+    // Each announcement is one ARP request and one reply.
     while told < 4 * 2 {
         let mut frame = [0; 64];
         socket.read_exact(&mut frame[..42]).expect("another announcement");
@@ -93,7 +93,7 @@ fn start_and_stop_can_be_repeated() {
 }
 
 #[test]
-fn all_addresses_come_or_none() {
+fn start_adds_all_addresses_or_none() {
     let Some([host, other]) = hosts() else { return };
     for (ip, reason) in [
         ("10.0.0.100 192.0.2.7", "192.0.2.7 is in no network of this host"),
@@ -105,7 +105,7 @@ fn all_addresses_come_or_none() {
         assert!(ended.reason.starts_with(reason), "{ended:?}");
         assert!(!has(&host, V4), "{ip}");
     }
-    // Whoever wants a duplicate gets it.
+    // Duplicate address detection can be disabled.
     let anyway = [("ip", "10.0.0.2 2001:db8::2"), ("run_arping", "no"), ("nodad", "yes")];
     assert_eq!(vip(&host, "start", &anyway), SUCCESS);
     assert!(has(&other, "10.0.0.2"));
@@ -113,7 +113,7 @@ fn all_addresses_come_or_none() {
 
 /// Fabrics with ARP suppression do so.
 #[test]
-fn a_switch_that_answers_for_a_dead_host_stops_no_start() {
+fn arp_reply_on_behalf_of_a_dead_host_does_not_fail_the_start() {
     let Some([host, switch]) = hosts() else { return };
     let mut socket = arp(&switch);
     let place = switch.on(|| {
@@ -125,7 +125,7 @@ fn a_switch_that_answers_for_a_dead_host_stops_no_start() {
     let dead = [2, 0, 0, 0, 0, 9];
     let begun = std::thread::spawn(move || {
         let mut frame = [0; 42];
-        // Somebody asks everybody for the address.
+        // Wait for the broadcast request for the address.
         while frame[..6] != [0xff; 6] || frame[38..] != [10, 0, 0, 100] {
             socket.read_exact(&mut frame).expect("a question");
         }
@@ -133,7 +133,7 @@ fn a_switch_that_answers_for_a_dead_host_stops_no_start() {
         let head = [0x08, 0x06, 0, 1, 8, 0, 6, 4, 0, 2];
         let answer = [&asker[..], &dead, &head, &dead, &[10, 0, 0, 100], &asker, &[0; 4]].concat();
         socket.send(&answer).unwrap();
-        // That he asks the dead host itself shows that he heard.
+        // A unicast request to the dead host shows that the agent received the reply.
         while frame[..6] != dead {
             socket.read_exact(&mut frame).expect("a question to the dead host");
         }
@@ -143,7 +143,7 @@ fn a_switch_that_answers_for_a_dead_host_stops_no_start() {
 }
 
 #[test]
-fn the_monitor_sees_what_is_wrong() {
+fn monitor_detects_missing_address_wrong_interface_and_link_down() {
     let Some([host]) = hosts() else { return };
     second_interface(&host);
     let on_eth0 = [BOTH, ("nic", "eth0")];
@@ -164,20 +164,20 @@ fn the_monitor_sees_what_is_wrong() {
     check("link set eth0 down", "the virtual IP 2001:db8::100 is missing from this host");
     let v4_only = host.agent("vip", "monitor", &[("ip", V4)]);
     assert_eq!((v4_only.code, v4_only.reason.as_str()), (FAILED, "eth0 is down"));
-    // It does not come back where it can be reached by nobody.
+    // The start fails on an interface that is down.
     assert_eq!(vip(&host, "stop", &[("ip", V4)]), SUCCESS);
     let start = host.agent("vip", "start", &[("ip", V4)]);
     assert_eq!((start.code, start.reason.as_str()), (FAILED, "eth0 is down"));
 }
 
 #[test]
-fn a_stop_finds_the_address_wherever_it_is_and_takes_no_other_along() {
+fn stop_removes_the_address_from_any_interface_and_keeps_others() {
     let Some([host]) = hosts() else { return };
     second_interface(&host);
     host.on(|| fs::write("/proc/sys/net/ipv4/conf/eth1/promote_secondaries", "0").unwrap());
     host.ip("address add 10.9.0.100/24 dev eth1");
     host.ip("address add 10.9.0.101/24 dev eth1");
-    // Behind a director each server has the address like this.
+    // Real servers behind an LVS director have the address on loopback.
     host.ip("address add 10.9.0.100/32 dev lo");
     assert_eq!(vip(&host, "stop", &[("ip", "10.9.0.100"), ("nic", "eth0")]), SUCCESS);
     assert!(!host.ip("-brief address show dev eth1").contains("10.9.0.100/"));
@@ -186,14 +186,14 @@ fn a_stop_finds_the_address_wherever_it_is_and_takes_no_other_along() {
 }
 
 #[test]
-fn what_could_never_start_can_be_stopped() {
+fn stop_succeeds_with_an_invalid_address() {
     let Some([host]) = hosts() else { return };
     assert_eq!(vip(&host, "start", &[("ip", "10.0.0.300")]), 6);
     assert_eq!(vip(&host, "stop", &[("ip", "10.0.0.300")]), SUCCESS);
 }
 
 #[test]
-fn what_is_tracked_fails_the_monitor_or_lowers_the_score() {
+fn failed_check_fails_the_monitor_or_lowers_the_score() {
     let Some([host, peer]) = hosts() else { return };
     peer.ip("address add fe80::2/64 dev eth0 nodad");
     host.ip("address add fe80::1/64 dev eth0 nodad");
@@ -244,13 +244,13 @@ fn what_is_tracked_fails_the_monitor_or_lowers_the_score() {
     check(("track_file", &complaints), "", "100");
     fs::write(&complaints, "3\n").unwrap();
     check(("track_file", &complaints), &format!("{complaints} says 3"), "40");
-    // Less would keep it from all hosts when all have the same fault.
+    // A negative score would ban the address everywhere if all nodes had the same fault.
     fs::write(&complaints, "9\n").unwrap();
     check(("track_file", &complaints), &format!("{complaints} says 9"), "0");
 }
 
 #[test]
-fn a_host_that_is_back_has_its_priority_only_after_the_delay() {
+fn returning_node_gets_its_priority_after_the_preempt_delay() {
     let Some([host]) = hosts() else { return };
     let directory = tempfile::tempdir().unwrap();
     let path = |name: &str| directory.path().join(name).display().to_string();
@@ -269,12 +269,12 @@ fn a_host_that_is_back_has_its_priority_only_after_the_delay() {
     std::thread::sleep(Duration::from_secs(1));
     assert_eq!(score("monitor", "3600"), "0");
     assert_eq!(score("monitor", "1"), "150");
-    // After each fault it waits anew.
+    // Each fault restarts the delay.
     fs::write(&complaints, "1").unwrap();
     assert_eq!(score("monitor", "0"), "0");
     fs::remove_file(&complaints).unwrap();
     assert_eq!(score("monitor", "1"), "0");
-    // Who has the address keeps it against those that are worse.
+    // The node that has the address gets its priority without the delay.
     assert_eq!(score("start", "3600"), "150");
     assert_eq!(score("monitor", "3600"), "150");
     let peers = ["router", "fe80::1", "10.0.0.0/24", "224.0.0.1", V4].map(|ip| ("track_peer", ip));
@@ -284,10 +284,10 @@ fn a_host_that_is_back_has_its_priority_only_after_the_delay() {
 }
 
 #[test]
-fn a_label_that_is_too_long_is_so_on_this_host() {
+fn overlong_label_is_a_node_local_error() {
     let Some([host]) = hosts() else { return };
     let parameters = [("ip", V4), ("iflabel", "for-old-programs")];
-    // Its interface has a name of its own: 6 would keep the address from all hosts.
+    // Interface names differ between nodes, and code 6 would stop the address everywhere.
     assert_eq!(vip(&host, "start", &parameters), 2);
 }
 

@@ -1,4 +1,4 @@
-//! What can be set.
+//! The agent's metadata.
 
 use crate::ocf::{Action, Meta, Parameter};
 

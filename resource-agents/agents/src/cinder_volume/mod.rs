@@ -1,7 +1,7 @@
-//! `ocf:rota:cinder-volume`: exactly one, on one host after the other.
+//! `ocf:rota:cinder-volume`: runs cinder-volume on one node at a time.
 //!
-//! Started means: every backend has sent a heartbeat to the database since the start. Stopped means: none of
-//! its processes is left, whoever started them.
+//! A start completes when every backend has sent a heartbeat to the database. A stop completes when no cinder-volume
+//! process is left, whoever started it.
 
 mod config;
 mod meta;
@@ -21,7 +21,7 @@ pub struct CinderVolume;
 /// How long a start waits for the other backends when one has reported.
 const OTHERS: Duration = Duration::from_secs(30);
 
-/// Between two looks at the reports, which cost seconds of a core.
+/// The interval between heartbeat polls, each of which costs seconds of CPU time.
 const LOOK: Duration = Duration::from_secs(2);
 
 impl Agent for CinderVolume {
@@ -58,7 +58,7 @@ impl Agent for CinderVolume {
         if service.runs() && service.reports().is_ok_and(|reports| reports.down().is_empty()) {
             return Ok(());
         }
-        // What is left of an earlier one would work on the same volumes.
+        // Leftover processes would work on the same volumes.
         service.stop()?;
         let mut heartbeats = FirstHeartbeats::since(service::now()?);
         let mut child = service.start()?;

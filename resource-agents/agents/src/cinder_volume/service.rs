@@ -1,4 +1,4 @@
-//! cinder-volume itself: its processes, and whether it does its work.
+//! The cinder-volume processes and their health.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,20 +10,20 @@ use super::report::{self, Reports};
 use crate::ocf::{Call, Failure};
 use crate::process::{Process, done, end, launch};
 
-/// How often each backend reports (`report_interval`), and some more.
+/// The backends' heartbeat interval (`report_interval`) plus a margin.
 const REPORTS_EVERY: Duration = Duration::from_secs(12);
 
-/// How long a good look at the reports is good for.
+/// How long a successful heartbeat check remains valid.
 const LOOKED: Duration = Duration::from_secs(120);
 
 /// The service of one resource.
 pub struct Service<'a> {
     call: &'a Call,
-    /// The session that it was started in; its age is that of the last look.
+    /// The state file. It holds the service's session ID, and its mtime is the time of the last heartbeat check.
     note: PathBuf,
 }
 
-/// This moment as the database has it.
+/// The current time in the database's format.
 pub fn now() -> Result<String, Failure> {
     let date = done(Command::new("date").args(["-u", "+%Y-%m-%d %H:%M:%S"]), LOOKED)?;
     Ok(date.trim().to_owned())
@@ -40,17 +40,17 @@ impl<'a> Service<'a> {
         fs::read_to_string(&self.note).ok()?.parse().ok()
     }
 
-    /// Whether it is to run, by our own note.
+    /// Whether the state file says that the service was started.
     pub fn was_started(&self) -> bool {
         self.note.exists()
     }
 
-    /// Its workers and all that they have started, those whose parents are gone as well.
+    /// The workers and all their descendants, including orphans.
     fn processes(&self) -> Vec<Process> {
         let binary = Path::new(self.call.text("binary").unwrap_or_default());
         let mut all = Process::all();
-        // The number is not given away while anybody is left of the session. If it is somebody
-        // else's now, so is everybody in it, an administrator's shell for example.
+        // A session ID is not reused while the session has members. If its leader is another program, such as an
+        // administrator's shell, the ID was reused and no member belongs to the service.
         let is_ours = |session: &i32| {
             let leader = all.iter().find(|process| process.pid == *session);
             leader.is_none_or(|leader| leader.mentions(binary))
@@ -60,12 +60,12 @@ impl<'a> Service<'a> {
         all
     }
 
-    /// Whether it is there, whatever it does.
+    /// Whether any process of the service exists.
     pub fn runs(&self) -> bool {
         !self.processes().is_empty()
     }
 
-    /// Starts it.
+    /// Starts the service and records its session ID.
     pub fn start(&self) -> Result<Child, Failure> {
         let user = self.call.needed("user")?;
         let mut command = Command::new("setpriv");
@@ -98,13 +98,13 @@ impl<'a> Service<'a> {
         Ok(Reports::parse(&list, hosts))
     }
 
-    /// Whether it is time to look at the reports again.
+    /// Whether a heartbeat check is due.
     pub fn is_look_due(&self) -> bool {
         let looked = fs::metadata(&self.note).and_then(|note| note.modified());
         looked.is_ok_and(|looked| looked.elapsed().is_ok_and(|age| age > LOOKED))
     }
 
-    /// The reports are good now.
+    /// Records a successful heartbeat check.
     pub fn note_look(&self) -> Result<(), Failure> {
         match self.session() {
             Some(session) => self.write(&session.to_string()),
@@ -112,8 +112,8 @@ impl<'a> Service<'a> {
         }
     }
 
-    /// Whether cinder itself takes it for alive. That cinder cannot be asked, while the database
-    /// moves for example, is no fault of this service.
+    /// Checks that Cinder counts a backend as up. A failed query, for example during a database failover, is not a
+    /// failure of this service.
     pub fn check_reports(&self) -> Result<(), Failure> {
         let mut has_waited = false;
         loop {
@@ -135,7 +135,7 @@ impl<'a> Service<'a> {
                 }
                 return self.note_look();
             }
-            // The database may just have come back, and the next report with it.
+            // The database may just have recovered, so wait for one more heartbeat.
             if has_waited || self.call.time_left() <= 2 * REPORTS_EVERY {
                 return Err(Failure::generic(reason));
             }
@@ -144,7 +144,7 @@ impl<'a> Service<'a> {
         }
     }
 
-    /// Ends it in order; without asking when its time runs out.
+    /// Stops the service gracefully, and kills it when the timeout is near.
     pub fn stop(&self) -> Result<(), Failure> {
         let left = self.call.time_left();
         end(&[], || self.processes(), left.mul_f32(0.8), left)?;

@@ -1,10 +1,9 @@
-//! Why nobody can say how new a node's data is: it is damaged, or something else keeps the server from
-//! looking.
+//! Classifies a failed position recovery as data corruption or as another error.
 
 use crate::ocf::Failure;
 
-/// What the storage engines say of data that they cannot use. All else goes by, and leaves the data
-/// whole: a wrong option, a lock, a full disk, too little time.
+/// Storage engine messages that indicate corruption. Other errors, such as a wrong option, a lock, a full disk or a
+/// timeout, leave the data intact.
 const DAMAGE: [&str; 6] = [
     "Data structure corruption",
     "tablespace is corrupted",
@@ -17,17 +16,17 @@ const DAMAGE: [&str; 6] = [
 /// InnoDB calls it corruption as well when an option does not fit the data.
 const OPTION: &str = "start-up parameter";
 
-/// Data that was not read.
+/// A failure to determine the data's position.
 #[derive(Debug)]
 pub struct Unread {
-    /// Whether it is the data's fault: it is gone, or only good for being replaced.
+    /// Whether the data is missing or corrupt, and must be replaced.
     pub is_damage: bool,
-    /// Why.
+    /// The cause.
     pub why: Failure,
 }
 
 impl Unread {
-    /// By the words of a server that was to look.
+    /// Classifies the output of a failed recovery run.
     pub fn by(said: &str, why: &str) -> Self {
         let errors = || said.lines().filter(|line| line.contains("[ERROR]"));
         let is_damage = errors().any(|error| DAMAGE.iter().any(|word| error.contains(word)))
@@ -50,9 +49,9 @@ impl From<Failure> for Unread {
 mod tests {
     use super::*;
 
-    /// As MariaDB 10.11 says it.
+    /// The messages are from MariaDB 10.11.
     #[test]
-    fn damage_is_what_the_storage_engine_calls_so() {
+    fn only_corruption_messages_count_as_damage() {
         let aborted = "[ERROR] InnoDB: Plugin initialization aborted with error";
         let corrupt = format!(
             "[ERROR] InnoDB: Invalid log header checksum\n{aborted} Data structure corruption"

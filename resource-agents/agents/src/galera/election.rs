@@ -1,9 +1,9 @@
-//! Who begins the cluster anew when no server runs.
+//! Elects the node that bootstraps the Galera cluster when no server is running.
 //!
-//! A founder needs the vote of every other node that is configured, for this very wait of its own.
-//! Who votes has a stopped server, and cannot found anything before it has begun a new wait. So
-//! there are never two founders, however old the words are that a node reads: each would need a vote
-//! that the other gave before it began the wait in which it got the first one's.
+//! Each waiting node publishes a token for its current wait. To bootstrap, a node needs every other configured node to
+//! vote for that token. A node that has voted keeps its server stopped and cannot bootstrap until it takes a new token.
+//! Two nodes therefore never both bootstrap, however stale the attributes that they read: each would need a vote that
+//! the other cast before taking the token that the first one voted for.
 
 use std::collections::BTreeMap;
 
@@ -13,21 +13,21 @@ use super::word::{Waiting, Word};
 /// What a waiting node does next.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Course {
-    /// Begin the cluster anew: everybody will follow.
+    /// Bootstrap the cluster. All other nodes have voted for this one.
     Found,
-    /// Start the server as a member: somebody serves, or has all votes.
+    /// Join: another node is running or has all votes.
     Join,
     /// Vote for the wait with this token.
     Follow(String),
-    /// Begin a new wait: it has voted for one that is no longer the best.
+    /// Take a new token, because this node is now the best candidate but has voted for another.
     WaitAnew,
-    /// Nothing: votes are on their way.
+    /// Wait for pending votes.
     Expect,
-    /// Nothing, until something changes that takes its time or an administrator; why.
+    /// Wait for a slow change or for the administrator, for this reason.
     Wait(String),
 }
 
-/// The next step of `me`, one of `nodes`, by what is known of them.
+/// The next step of `me`, given the states that `nodes` have published.
 pub fn course(me: &str, nodes: &[String], words: &BTreeMap<String, Word>) -> Course {
     let mut others = words.iter().filter(|(node, _)| node.as_str() != me);
     if others.any(|(_, word)| !matches!(word, Word::Waits(_))) {
@@ -96,8 +96,8 @@ fn founder<'a>(nodes: &[String], waiting: &BTreeMap<&'a str, &Waiting>) -> Resul
     newest(waiting)
 }
 
-/// An administrator decides between what cannot be compared, and about who is missing. Nobody wants
-/// to lose what another node that waits has beyond the one that was named.
+/// Checks the administrator's choice. It overrides missing nodes and incomparable data, but must not discard newer data
+/// on another waiting node.
 fn check_told(
     told: &str,
     own: &Position,
@@ -121,7 +121,7 @@ fn check_told(
     }
 }
 
-/// Whether a node would lose something when it gets the data of one with `own`.
+/// Whether a node at `other` would lose data in a state transfer from a node at `own`.
 fn has_more(other: &Position, own: &Position) -> bool {
     match (other.place(), own.place()) {
         (Some((a, change)), Some((b, has))) => {
@@ -136,7 +136,7 @@ fn is_torn(position: &Position) -> bool {
     matches!(position, Position::Torn { .. })
 }
 
-/// The node with the newest data. What is half a copy never replaces what is whole.
+/// The node with the newest data. Incomplete data never replaces complete data.
 fn newest<'a>(waiting: &BTreeMap<&'a str, &Waiting>) -> Result<&'a str, String> {
     let all = || waiting.iter().map(|(node, one)| (*node, &one.position));
     let Some((best, whole)) = best(all().filter(|(_, position)| !is_torn(position)))? else {
@@ -145,7 +145,7 @@ fn newest<'a>(waiting: &BTreeMap<&'a str, &Waiting>) -> Result<&'a str, String> 
             .map(|(node, _)| node)
             .ok_or_else(|| "no node is waiting to start Galera".to_owned());
     };
-    // With another history it was about to get this one.
+    // A node with another history was in the middle of receiving this one.
     let is_ahead = |position: &Position| match (position, whole.place()) {
         (Position::Torn { history, change }, Some((of, has))) => history == of && *change > has,
         (position, _) => is_torn(position),
@@ -165,7 +165,7 @@ fn newest<'a>(waiting: &BTreeMap<&'a str, &Waiting>) -> Result<&'a str, String> 
     }
 }
 
-/// Of nodes with the same data the first by name: the choice has to be everybody's.
+/// Ties are broken by name, so that all nodes make the same choice.
 fn best<'a, 'p>(
     nodes: impl Iterator<Item = (&'a str, &'p Position)>,
 ) -> Result<Option<(&'a str, &'p Position)>, String> {
@@ -204,7 +204,7 @@ fn best<'a, 'p>(
                     ));
                 }
                 (Some((_, change)), Some((_, has))) if change != has => change > has,
-                // Who joins a cluster takes its data; what was never in one stays behind.
+                // Otherwise use the order of `Position`, which ranks cluster data above standalone data.
                 _ => position > newest,
             },
         };

@@ -1,12 +1,11 @@
-//! What can be set.
+//! The agent's metadata.
 
 use crate::ocf::{Action, Kind, Meta, Parameter};
 
-/// After a crash the server looks through its log to tell how new its data is.
+/// After a crash, the server must replay its log to find its position.
 const START: u32 = 3600;
 
-/// To copy everything takes as long as it takes. When the server or the cluster ends meanwhile, the
-/// agent sees it.
+/// A full state transfer has no useful time limit. The agent notices if the server or the cluster stops meanwhile.
 const PROMOTE: u32 = 86_400;
 
 /// The agent's description.

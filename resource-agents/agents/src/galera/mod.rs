@@ -1,7 +1,7 @@
-//! `ocf:rota:galera`: a MariaDB Galera cluster, founded anew by the node with the newest data.
+//! `ocf:rota:galera`: a MariaDB Galera cluster, bootstrapped by the node with the newest data.
 //!
-//! Started means: the data's position is known and told to the others, the server is stopped.
-//! Promoted means: the server is a member of the cluster. [`election`] decides who founds it.
+//! An unpromoted instance has published its position and keeps its server stopped. A promoted instance is a member of
+//! the Galera cluster. [`election`] chooses the bootstrap node.
 
 mod damage;
 mod election;
@@ -28,8 +28,8 @@ use word::Word;
 /// The agent.
 pub struct Galera;
 
-/// How long votes may take of nodes that are notified at the same time. Nobody ever waits here for a
-/// node that has not started: the cluster manager may start it only when this has ended.
+/// How long to wait for the votes of nodes that are notified at the same time. The agent never waits for an instance
+/// that has not started, because that start may be ordered after this action.
 const VOTES: Duration = Duration::from_secs(5);
 
 impl Agent for Galera {
@@ -60,7 +60,7 @@ impl Agent for Galera {
                 Ok(State::Running)
             }
             (Some(_), false) => {
-                // Whoever is to join it need not wait for it.
+                // Joining nodes must not wait for this server.
                 peers::not_needed(node.serves_no_more());
                 Err(Failure::new(Code::FailedPromoted, "the database server exited unexpectedly"))
             }
@@ -83,7 +83,7 @@ impl Agent for Galera {
         nodes::check_known(call, has_cluster)?;
         node.server.prepare(has_cluster)?;
         node.begin_to_wait()?;
-        // The next monitor looks again.
+        // The next monitor retries.
         peers::not_needed(node.look_around(Duration::ZERO));
         Ok(())
     }
@@ -128,7 +128,7 @@ impl Agent for Galera {
             (Some(Word::Waits(_)), false) => node.look_around(VOTES),
             (word, true) if call.is_after("stop") => {
                 peers::not_needed(eviction::evict(call, &node.server));
-                // Left without a majority, it is no cluster that those who come back could join.
+                // A server that has lost its majority cannot be joined by returning nodes.
                 let is_apart = matches!(node.server.status(), Ok(Status::Apart(_)));
                 if is_apart && word == Some(Word::Serves) { node.serves_no_more() } else { Ok(()) }
             }

@@ -1,4 +1,4 @@
-//! This node among the others: what it has said, and the way from waiting to serving.
+//! The local node's published state, and its steps from waiting to membership.
 
 use std::collections::BTreeMap;
 use std::thread;
@@ -15,39 +15,39 @@ use crate::note::Note;
 use crate::ocf::{Call, Code, Failure, State};
 use crate::peers;
 
-/// How long a member may be cut off before that is a failure: as long as Galera needs to agree on
-/// who is left, which it does after 5 s of silence.
+/// How long a member may be outside the Primary component before the monitor fails. This covers Galera's view change,
+/// which begins after 5 s of silence.
 const CUT_OFF: Duration = Duration::from_secs(10);
 
-/// How long somebody who is promoted waits for a founder who has not begun. All are promoted at once.
+/// How long a promotion waits for the bootstrap to begin. All instances are promoted at once.
 const FOUNDER: Duration = Duration::from_secs(15);
 
-/// How long a node waits for another one that connects.
+/// How long a node waits for another node to finish connecting.
 const TURN: Duration = Duration::from_secs(30);
 
-/// How long somebody who is promoted waits for a founder who has begun. One whose agent was killed
-/// never says that it serves, and the cluster manager may mend that only when all promotions have ended.
+/// How long a promotion waits for a bootstrap in progress. If the bootstrap node's agent was killed, it never reports
+/// success, and recovery may have to wait until all promotions have ended.
 const READY: Duration = Duration::from_secs(600);
 
-/// How often a server that starts is asked how it is, and the others for their words.
+/// The polling interval for the server's status and the other nodes' states.
 const ASK: Duration = Duration::from_millis(150);
 
-/// How often the progress of a start is written down.
+/// How often the progress of a start is logged.
 const REPORT: Duration = Duration::from_secs(10);
 
-/// Founders first, where not all can be promoted at once.
+/// The bootstrap node is promoted first if not all instances can be promoted at once.
 const FOUNDER_SCORE: u32 = 100;
 const MEMBER_SCORE: u32 = 50;
 
 /// What a waiting node can do now.
 enum Outlook {
-    /// Found the cluster.
+    /// Bootstrap the cluster.
     Found,
-    /// Join somebody who serves, or will soon.
+    /// Join a node that is running or about to run.
     Join,
     /// Wait for votes, which take a moment.
     Votes,
-    /// Wait; for what.
+    /// Wait, for this reason.
     NotYet(String),
 }
 
@@ -61,10 +61,10 @@ pub struct Node<'a> {
 }
 
 impl<'a> Node<'a> {
-    /// The node that is called.
+    /// The local node for this call.
     ///
     /// # Errors
-    /// When a parameter is missing.
+    /// If a parameter is missing.
     pub fn of(call: &'a Call) -> Result<Self, Failure> {
         let resource = call.resource();
         let note = Note::of(call, "galera");
@@ -72,7 +72,7 @@ impl<'a> Node<'a> {
         Ok(Self { call, server: Server::of(call)?, note, attribute })
     }
 
-    /// Its last word, by its own note: what the cluster manager remembers may be older.
+    /// The node's state from its local state file. The node attribute may be older.
     pub fn word(&self) -> Option<Word> {
         self.note.read()?.parse().ok()
     }
@@ -82,18 +82,18 @@ impl<'a> Node<'a> {
         peers::say(&self.attribute, &word.to_string())
     }
 
-    /// Says nothing any more and cannot be promoted. The server is ended with or without that.
+    /// Withdraws the promotion score and the published state. Errors are ignored, so that the server is stopped anyway.
     pub fn fall_silent(&self) {
         peers::not_needed(peers::withdraw_soon(self.call));
         peers::not_needed(peers::unsay_soon(self.call, &self.attribute));
     }
 
-    /// Nothing is left of it here.
+    /// Removes the local state file.
     pub fn forget(&self) -> Result<(), Failure> {
         self.note.remove()
     }
 
-    /// Says how new its data is, and that its server stays stopped.
+    /// Publishes the data's position and enters the waiting state.
     pub fn begin_to_wait(&self) -> Result<(), Failure> {
         let position = match self.server.position() {
             Ok(position) => position,
@@ -114,13 +114,13 @@ impl<'a> Node<'a> {
         );
         let word = Word::Waits(waiting).to_string();
         self.note.write(&word)?;
-        // What the others have not heard is said at the next look.
+        // If this fails, the next election step publishes the state.
         peers::not_needed(peers::say(&self.attribute, &word));
         Ok(())
     }
 
-    /// Looks what the others say, votes, and offers itself for promotion when it is time.
-    /// For votes it waits as long as `patience`, for nothing else.
+    /// Reads the other nodes' states, votes, and sets or withdraws the promotion score. Waits only for votes, and at
+    /// most for `patience`.
     pub fn look_around(&self, patience: Duration) -> Result<(), Failure> {
         let begun = Instant::now();
         loop {
@@ -142,13 +142,13 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// Finds out what comes next; a vote or a new wait is carried out at once.
+    /// Runs one election step, publishing any vote or new token.
     fn step(&self) -> Result<Outlook, Failure> {
         let mut own = self.own_wait()?;
         let me = self.call.node();
         let mut words = self.words()?;
         let known = words.insert(me.clone(), Word::Waits(own.clone()));
-        // The cluster manager may have been restarted, and have forgotten it.
+        // The attribute may have been lost in a restart of the cluster manager.
         if known.as_ref() != words.get(&me) {
             self.say(&Word::Waits(own.clone()))?;
         }
@@ -156,7 +156,7 @@ impl<'a> Node<'a> {
             Course::Found => return Ok(Outlook::Found),
             Course::Join => return Ok(Outlook::Join),
             Course::Expect => return Ok(Outlook::Votes),
-            // An order can be taken back, for another node's sake.
+            // The administrator may withdraw the override to choose another node.
             Course::Wait(reason) => match self.is_told()? {
                 is_told if is_told == own.is_told => return Ok(Outlook::NotYet(reason)),
                 is_told => own.is_told = is_told,
@@ -175,7 +175,7 @@ impl<'a> Node<'a> {
         Ok(words.filter_map(|(node, word)| Some((node, word.parse().ok()?))).collect())
     }
 
-    /// An administrator's word for this node, see the agent's description.
+    /// The attribute with which the administrator chooses the bootstrap node.
     fn order(&self) -> String {
         format!("{}-found", self.call.resource())
     }
@@ -185,7 +185,7 @@ impl<'a> Node<'a> {
         Ok(orders.get(&self.call.node()).is_some_and(|order| order == "yes"))
     }
 
-    /// Becomes a member of the cluster, or founds it.
+    /// Joins or bootstraps the Galera cluster.
     pub fn serve(&self) -> Result<(), Failure> {
         let begun = Instant::now();
         loop {
@@ -242,13 +242,13 @@ impl<'a> Node<'a> {
         Ok(())
     }
 
-    /// It has all data, and the others may count on it.
+    /// Records and publishes that the server is synced.
     fn settle(&self) {
         peers::not_needed(self.server.mark.write(Known::Served));
         peers::not_needed(self.say_it_serves());
     }
 
-    /// Nobody has to wait for a founder whose server has ended.
+    /// Withdraws the published state if the bootstrap server has exited, so that other nodes stop waiting.
     fn or_take_back(&self, done: Result<(), Failure>) -> Result<(), Failure> {
         if done.is_err() && self.server.has_ended() {
             peers::not_needed(peers::unsay(&self.attribute));
@@ -261,7 +261,7 @@ impl<'a> Node<'a> {
         self.forget_order()
     }
 
-    /// It was for this time, and would be wrong the next.
+    /// Clears the administrator's override, which would be wrong for the next bootstrap.
     fn forget_order(&self) -> Result<(), Failure> {
         if self.is_told()? { peers::unsay(&self.order()) } else { Ok(()) }
     }
@@ -271,7 +271,7 @@ impl<'a> Node<'a> {
         self.take_turn(&own)?;
         let started = self.server.start(Part::Member, &own.position);
         let joined = started.and_then(|server| self.become_member(server));
-        // Nobody has to wait for the turn of one that has given up.
+        // Other nodes must not wait for a node that failed to join.
         joined.inspect_err(|_| peers::not_needed(peers::unsay(&self.attribute)))?;
         self.settle();
         Ok(())
@@ -298,9 +298,8 @@ impl<'a> Node<'a> {
         Ok(())
     }
 
-    /// Waits until no other server connects, and says that its own does. Of two that connect at the
-    /// same time one is taken in and the other is kept waiting for 5 s and more, so nobody waits much
-    /// longer for a turn.
+    /// Waits until no other server is connecting, then publishes that this one is. If two connect at once, Galera
+    /// delays one by 5 s or more, so waiting much longer than that for a turn is pointless.
     fn take_turn(&self, own: &Waiting) -> Result<(), Failure> {
         let begun = Instant::now();
         let me = self.call.node();
@@ -315,7 +314,7 @@ impl<'a> Node<'a> {
             }
             if connecting(self.words()?).is_none() {
                 self.say(&Word::Connects)?;
-                // Of those who have said so together the first by name goes on.
+                // If several nodes claimed the turn at once, the first by name proceeds.
                 if connecting(self.words()?).is_none_or(|(other, _)| me < other) {
                     return Ok(());
                 }
@@ -335,8 +334,8 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// Whether a server that was started has all that the others have. Before that it does not even refuse
-    /// anybody.
+    /// Whether the started server is synced. A refused login counts, because the server does not respond at all before
+    /// then.
     fn is_synced(&self, server: &mut Launched<'_>) -> Result<bool, Failure> {
         if matches!(self.server.status(), Ok(Status::Synced | Status::Refuses(_))) {
             return Ok(true);
@@ -354,8 +353,7 @@ impl<'a> Node<'a> {
         Ok(false)
     }
 
-    /// Whether the server is a working member, as far as it says. It may be cut off for a moment, while
-    /// the others agree on who is left.
+    /// Checks that the server is a working member, tolerating a brief interruption during a view change.
     pub fn check_serves(&self) -> Result<State, Failure> {
         let begun = Instant::now();
         let patience = CUT_OFF.min(self.call.time_left());
@@ -365,12 +363,12 @@ impl<'a> Node<'a> {
             asked += 1;
             let reason = match self.server.status() {
                 Ok(Status::Synced | Status::Gives) => {
-                    // Before there were marks it was started without one.
+                    // The server may have been started by an agent version that wrote no marker.
                     peers::not_needed(self.server.mark.write(Known::Served));
                     peers::not_needed(self.remind());
                     return Ok(State::Promoted);
                 }
-                // Who changes a password does not want all servers ended.
+                // A password change must not stop every server.
                 Ok(Status::Refuses(why)) => {
                     peers::not_needed(self.remind());
                     return Ok(State::DegradedPromoted(format!(
@@ -386,7 +384,7 @@ impl<'a> Node<'a> {
                 }
                 Err(failure) => failure.reason,
             };
-            // One answer that is late is no failure, where there is time for another one.
+            // Retry after one slow response if there is time.
             let may_ask_again = asked < 2 && self.call.time_left() > CUT_OFF + ASK;
             if begun.elapsed() >= patience && !may_ask_again || self.server.has_ended() {
                 return Err(Failure::new(Code::FailedPromoted, reason));
@@ -395,13 +393,12 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// Takes back that it serves.
+    /// Withdraws the published state.
     pub fn serves_no_more(&self) -> Result<(), Failure> {
         peers::unsay(&self.attribute)
     }
 
-    /// Says again that it serves when that was forgotten, or could not be said; forgets an order that
-    /// could not be forgotten.
+    /// Republishes the serving state if it was lost, and clears a leftover bootstrap override.
     fn remind(&self) -> Result<(), Failure> {
         if self.words()?.get(&self.call.node()) == Some(&Word::Serves) {
             return self.forget_order();

@@ -1,12 +1,12 @@
-//! Which of the cluster's nodes are to have a server.
+//! The cluster nodes that run a Galera server.
 
 use crate::ocf::{Call, Code, Failure};
 use crate::peers;
 
-/// The nodes of `wsrep_cluster_address`, by their names in the cluster.
+/// The nodes of `wsrep_cluster_address`, by their cluster node names.
 ///
 /// # Errors
-/// When the address names nobody.
+/// If the address names no node.
 pub fn of(call: &Call) -> Result<Vec<String>, Failure> {
     let address = call.needed("wsrep_cluster_address")?;
     let nodes = read(address, call.text("cluster_host_map").unwrap_or_default());
@@ -18,12 +18,12 @@ pub fn of(call: &Call) -> Result<Vec<String>, Failure> {
     Ok(nodes)
 }
 
-/// Whether the cluster manager knows them all: for an unknown one, a host that was removed say,
-/// everybody would wait for ever. Who only joins waits for nobody.
+/// Checks that all listed nodes are cluster nodes. A bootstrap would wait forever for an unknown one, such as a removed
+/// node. Joining is unaffected.
 ///
 /// # Errors
-/// When it does not and there is no cluster, or this node is not one of them. Never with a code that
-/// is for all hosts: their servers would be stopped.
+/// If a node is unknown and there is no Galera cluster to join, or if this node is not listed. The exit code is never a
+/// fatal one, which would stop the servers on all nodes.
 pub fn check_known(call: &Call, has_cluster: bool) -> Result<(), Failure> {
     let (nodes, known) = (of(call)?, peers::nodes()?);
     if let Some(stranger) = nodes.iter().find(|node| !known.contains(node)) {

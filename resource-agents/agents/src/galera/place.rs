@@ -1,4 +1,4 @@
-//! Whether the agent and the server's own configuration mean the same databases.
+//! Checks that the agent and the server's configuration use the same data directory.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,12 +12,12 @@ use crate::process::done;
 /// How long it may take to read some small files.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Who sets no `datadir` means what the configuration says. In the default place there may be nothing, or
-/// what came with the package, and a new cluster would begin with that. Where the server has served
-/// already, it goes on.
+/// If `datadir` is not set, checks that its default matches the server's configuration. The default directory may be
+/// empty or hold only the package's databases, and a new cluster would be bootstrapped from that. The check is skipped
+/// for a directory that has already been used.
 ///
 /// # Errors
-/// When they differ.
+/// If the directories differ.
 pub fn check(call: &Call, datadir: &Path, mark: &Mark) -> Result<(), Failure> {
     if call.variable("OCF_RESKEY_datadir").is_some() || mark.read()?.is_some() {
         return Ok(());
@@ -50,12 +50,12 @@ pub fn check(call: &Call, datadir: &Path, mark: &Mark) -> Result<(), Failure> {
     }
 }
 
-/// Of several the last one counts.
+/// The last `--datadir` option wins.
 fn configured(said: &str) -> Option<&Path> {
     said.lines().filter_map(|line| line.strip_prefix("--datadir=")).next_back().map(Path::new)
 }
 
-/// Without links on the way.
+/// Resolves symbolic links.
 fn real(path: &Path) -> PathBuf {
     fs::canonicalize(path).unwrap_or_else(|_| path.to_owned())
 }
@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_last_place_counts() {
+    fn last_datadir_option_wins() {
         let said = "--user=mysql\n--datadir=/a\n--datadir=/b/\n--basedir=/usr\n";
         assert_eq!(configured(said), Some(Path::new("/b")));
         assert_eq!(configured("--user=mysql"), None);

@@ -1,4 +1,4 @@
-//! How far a node's data goes.
+//! The replication position of a node's data.
 
 use std::fmt;
 use std::fs;
@@ -9,13 +9,13 @@ use std::str::FromStr;
 
 use nix::unistd::User;
 
-/// The name of a history without a beginning.
+/// The UUID of an undefined history.
 const NO_HISTORY: &str = "00000000-0000-0000-0000-000000000000";
 
-/// Galera's own note, in the directory with the databases.
+/// Galera's saved state file in the data directory.
 pub const NOTE: &str = "grastate.dat";
 
-/// The note of a node that gets everything from another one.
+/// A saved state that requests a full state transfer.
 pub const COPIES_ALL: &str = "# GALERA saved state
 version: 2.1
 uuid:    00000000-0000-0000-0000-000000000000
@@ -23,59 +23,59 @@ seqno:   -1
 safe_to_bootstrap: 0
 ";
 
-/// What comes before a position of [`Position::Torn`], and of [`Position::Altering`].
+/// The text prefixes of [`Position::Torn`] and [`Position::Altering`].
 const TORN: &str = "torn";
 const ALTERING: &str = "altering";
 
 /// Databases that every new installation has.
 const FROM_THE_START: [&str; 5] = ["mysql", "performance_schema", "sys", "test", "lost+found"];
 
-/// How far a node's data goes, in the order of its worth. Histories cannot be compared.
+/// The position of a node's data, ordered from least to most valuable. Different histories cannot be compared.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Position {
-    /// No database at all, or what a broken-off copy has left of one.
+    /// No database, or the remains of an interrupted state transfer.
     Nothing,
     /// A new installation.
     Empty,
     /// Databases that were never part of a cluster.
     Alone,
-    /// Damaged: only good for being replaced by what the others have.
+    /// Corrupt data that a state transfer must replace.
     Damaged,
-    /// Here by what its tables say, of which a part may be missing: Galera's own note knows no
-    /// history, because everything was being copied from another node, or was to be.
+    /// Possibly incomplete data. The position comes from the tables, and `grastate.dat` has no UUID because a full
+    /// state transfer was pending or in progress.
     Torn {
-        /// Which history.
+        /// The cluster UUID.
         history: String,
-        /// How many changes of it there would be.
+        /// The sequence number that complete data would have.
         change: u64,
     },
-    /// All of it is here, though Galera's own note knows no history: it went down while a table was
-    /// altered. That cannot be repeated, so it goes on with all data of another node, or with a new
-    /// history. A server that has found itself different from the others leaves the same note.
+    /// Complete data, although `grastate.dat` has no UUID, because the server crashed during DDL. DDL cannot be
+    /// replayed, so the node needs a full state transfer or a new history. A server that detected an inconsistency
+    /// leaves the same file.
     Altering {
-        /// Which history.
+        /// The cluster UUID.
         history: String,
-        /// How many changes of it are here.
+        /// The sequence number.
         change: u64,
     },
-    /// In the history of a cluster.
+    /// Complete data at a known position.
     At {
-        /// Which history (`uuid`).
+        /// The cluster UUID (`uuid`).
         history: String,
-        /// How many changes of it are here (`seqno`).
+        /// The sequence number (`seqno`).
         change: u64,
     },
 }
 
 impl Position {
-    /// What `grastate.dat` says, which is nothing of use while the server runs and after a crash.
+    /// The position in `grastate.dat`. `None` while the server runs and after a crash.
     pub fn noted(datadir: &Path) -> Option<Self> {
         let text = fs::read_to_string(datadir.join(NOTE)).ok()?;
         Self::of(value(&text, "uuid:")?, value(&text, "seqno:")?)
     }
 
-    /// What the tables say, when the server has looked: it is worth less where Galera's own note
-    /// knows no history. `was_whole` says that nothing was being copied.
+    /// Downgrades a recovered position if `grastate.dat` has no UUID. `was_whole` means that no state transfer was in
+    /// progress.
     pub fn beside_the_note(self, datadir: &Path, was_whole: bool) -> Self {
         let text = fs::read_to_string(datadir.join(NOTE)).unwrap_or_default();
         let noted = value(&text, "uuid:");
@@ -90,14 +90,13 @@ impl Position {
         }
     }
 
-    /// Whether Galera's own note knows no history, as while everything is copied from another node and
-    /// while a table is altered.
+    /// Whether `grastate.dat` has a zero UUID, as it does during a full state transfer and during DDL.
     pub fn is_unknown(datadir: &Path) -> bool {
         let text = fs::read_to_string(datadir.join(NOTE)).unwrap_or_default();
         value(&text, "uuid:") == Some(NO_HISTORY)
     }
 
-    /// In which history it is, if in any, and how far.
+    /// The cluster UUID and sequence number, if known.
     pub fn place(&self) -> Option<(&str, u64)> {
         match self {
             Self::Torn { history, change }
@@ -107,7 +106,7 @@ impl Position {
         }
     }
 
-    /// What the server says at the end of `--wsrep-recover`.
+    /// Parses the output of `--wsrep-recover`.
     pub fn recovered(said: &str) -> Option<Self> {
         let (_, found) = said.rsplit_once("Recovered position:")?;
         let (history, change) = found.lines().next()?.trim().split_once(':')?;
@@ -115,7 +114,7 @@ impl Position {
         Self::of(history, change.split(',').next()?)
     }
 
-    /// What is here when there is no history.
+    /// Classifies a data directory that has no Galera history.
     pub fn without_history(datadir: &Path) -> Self {
         let entries = fs::read_dir(datadir).into_iter().flatten().flatten();
         let mut databases = entries.filter(|entry| {
@@ -133,8 +132,7 @@ impl Position {
     }
 }
 
-/// Writes Galera's note anew. At any moment of a power-cut there is the old one or the new one: after
-/// half a one nobody would know whether the data is whole.
+/// Replaces `grastate.dat` atomically and durably. A partial file would hide whether the data is complete.
 pub fn rewrite_note(datadir: &Path, text: &str, owner: &User) -> io::Result<()> {
     let next = datadir.join(NOTE).with_extension("next");
     let mut note = fs::File::create(&next)?;
@@ -196,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clean_stop_leaves_a_note_and_a_crash_does_not() {
+    fn only_a_clean_stop_saves_the_position() {
         let datadir = tempfile::tempdir().unwrap();
         let noted = |seqno: &str| {
             let text = format!(
@@ -210,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn tables_are_not_believed_while_they_are_copied() {
+    fn recovered_position_is_downgraded_without_a_saved_uuid() {
         let datadir = tempfile::tempdir().unwrap();
         let found = || at(9).unwrap().beside_the_note(datadir.path(), false);
         let torn = Position::Torn { history: HISTORY.to_owned(), change: 9 };
@@ -229,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn the_server_finds_its_position_in_its_tables() {
+    fn wsrep_recover_output_is_parsed() {
         let said =
             |end: &str| Position::recovered(&format!("a\nWSREP: Recovered position: {end}\nb"));
         assert_eq!(said(&format!("{HISTORY}:4")), at(4));
@@ -238,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn databases_without_a_history_are_not_nothing() {
+    fn standalone_databases_differ_from_an_empty_installation() {
         let datadir = tempfile::tempdir().unwrap();
         for name in FROM_THE_START {
             fs::create_dir(datadir.path().join(name)).unwrap();

@@ -1,4 +1,4 @@
-//! MariaDB itself: its processes, its data, its answers.
+//! Controls and queries the MariaDB server.
 
 use std::fs;
 use std::io::{Read as _, Seek as _, SeekFrom};
@@ -18,7 +18,7 @@ use crate::ocf::{Call, Code, Failure};
 use crate::process::{Home, done, end, last_line, launch, patience};
 use crate::program::run;
 
-/// How long a question to the server may take.
+/// The timeout of a query.
 const ANSWER: Duration = Duration::from_secs(10);
 
 /// The server of one resource.
@@ -26,19 +26,19 @@ pub struct Server<'a> {
     call: &'a Call,
     datadir: PathBuf,
     log: PathBuf,
-    /// What is known of its data.
+    /// The marker that records the state of the data directory.
     pub mark: Mark,
 }
 
-/// Where the server stands when it is started.
+/// How the server is started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Part {
-    /// The first of a cluster that goes on with its history.
+    /// Bootstrap and continue the existing history.
     Founder,
-    /// The first of a cluster with a new history. Somebody who is missing may have more of the old
-    /// one, and is not to be taken for a member that lacks only the latest changes.
+    /// Bootstrap with a new history. A missing node may be further along in the old one, and must not be mistaken for a
+    /// member that only lacks the latest changes.
     Beginner,
-    /// One that asks the others to take it in.
+    /// Join an existing cluster.
     Member,
 }
 
@@ -51,7 +51,7 @@ impl<'a> Server<'a> {
         Ok(Self { call, datadir, log: path("log")?, mark })
     }
 
-    /// Where the server and what it has started are found, the transfer of a whole state for example.
+    /// Identifies the server's processes and their children, such as a state transfer.
     fn home(&self) -> Result<Home, Failure> {
         Home::of(&self.datadir, self.call.needed("user")?, self.datadir_option())
     }
@@ -60,10 +60,10 @@ impl<'a> Server<'a> {
         format!("--datadir={}", self.datadir.display())
     }
 
-    /// Whether a process of the server is there, whatever it does.
+    /// Whether a server process exists.
     ///
     /// # Errors
-    /// When nobody can tell.
+    /// If that cannot be determined.
     pub fn runs(&self) -> Result<bool, Failure> {
         let program = Path::new(self.call.text("binary").unwrap_or_default()).file_name();
         let program = program.unwrap_or_default().to_string_lossy();
@@ -71,12 +71,12 @@ impl<'a> Server<'a> {
         Ok(processes.iter().any(|process| program.starts_with(&process.name)))
     }
 
-    /// Whether it has ended; no when nobody can tell.
+    /// Whether the server is known to have exited.
     pub fn has_ended(&self) -> bool {
         matches!(self.runs(), Ok(false))
     }
 
-    /// Whether its own configuration means the same databases, see [`place`].
+    /// Checks that the server's configuration uses the same data directory. See [`place`].
     pub fn check_place(&self) -> Result<(), Failure> {
         place::check(self.call, &self.datadir, &self.mark)
     }
@@ -88,8 +88,8 @@ impl<'a> Server<'a> {
         })
     }
 
-    /// What has to be there before it can be started; makes what may be made. Who joins a cluster
-    /// gets its databases from the others.
+    /// Creates the directories that the server needs and, if allowed, the initial database. A joining node gets its
+    /// data by state transfer.
     pub fn prepare(&self, has_cluster: bool) -> Result<(), Failure> {
         self.mark.check_disk()?;
         let user = self.user()?;
@@ -102,13 +102,13 @@ impl<'a> Server<'a> {
                 .map_err(|error| Failure::generic(format!("{}: {error}", directory.display())))
         };
         owned(self.log.parent().unwrap_or(&self.log))?;
-        // Where socket and pid file are. Debian's packages leave the usual place to systemd.
+        // The socket and PID file directories. Debian's packages rely on systemd to create the default one.
         for file in ["socket", "pid"] {
             let file = Path::new(self.call.text(file).unwrap_or("/run/mysqld/any"));
             owned(file.parent().unwrap_or(file))?;
         }
         owned(&self.datadir)?;
-        // Others that are not up yet may have one, and so may this one have had.
+        // A marker means that this node had a database, so nodes that are not up yet may have it too.
         let has_one = has_cluster || self.has_databases()? || self.mark.read()?.is_some();
         if has_one || !self.call.boolean("enable_creation")? {
             return Ok(());
@@ -122,7 +122,7 @@ impl<'a> Server<'a> {
         done(creation.arg("--wsrep-on=OFF"), self.call.time_left()).map(drop)
     }
 
-    /// A disk that fails is no empty one.
+    /// An I/O error must not be mistaken for an empty directory.
     fn has_databases(&self) -> Result<bool, Failure> {
         match fs::metadata(self.datadir.join("mysql")) {
             Ok(found) => Ok(found.is_dir()),
@@ -131,7 +131,7 @@ impl<'a> Server<'a> {
         }
     }
 
-    /// How far the data goes. After a crash the server itself has to look, which takes a moment.
+    /// The data's position. After a crash this runs the server's recovery, which takes a moment.
     pub fn position(&self) -> Result<Position, Unread> {
         if !self.has_databases()? {
             if self.mark.read()? == Some(Known::Served) {
@@ -163,8 +163,8 @@ impl<'a> Server<'a> {
         Ok(found.beside_the_note(&self.datadir, was_whole))
     }
 
-    /// Whether nothing was being copied when it went down. MariaDB's own sign of a copy counts as well:
-    /// another agent may have begun it.
+    /// Whether no state transfer was in progress when the server stopped. MariaDB's own flag file counts too, because
+    /// another agent may have begun the transfer.
     fn was_whole(&self) -> Result<bool, Failure> {
         let is_copied = self.datadir.join("sst_in_progress").exists();
         Ok(!is_copied && self.mark.read()? == Some(Known::Served))
@@ -172,7 +172,7 @@ impl<'a> Server<'a> {
 
     fn command(&self) -> Result<Command, Failure> {
         let mut command = Command::new(self.call.needed("binary")?);
-        // This one has to be the first.
+        // This option must come first.
         if let Some(config) = self.call.text("config") {
             command.arg(format!("--defaults-file={config}"));
         }
@@ -186,14 +186,14 @@ impl<'a> Server<'a> {
                 command.arg(format!("--{option}={value}"));
             }
         }
-        // It is known by its place and by this word from its first moment.
+        // The option and the working directory identify the process from the moment it starts.
         command.arg(self.datadir_option()).current_dir(&self.datadir);
         command
             .args(self.call.text("additional_parameters").unwrap_or_default().split_whitespace());
         Ok(command)
     }
 
-    /// Starts it with the data that it has. [`Launched`] knows how it gets on.
+    /// Starts the server. [`Launched`] reports its progress.
     pub fn start(&self, part: Part, position: &Position) -> Result<Launched<'_>, Failure> {
         let remove = |path: &Path| remove(path).map_err(|error| self.cannot(&error));
         let mut command = self.command()?;
@@ -207,7 +207,7 @@ impl<'a> Server<'a> {
                 command.arg(format!("--wsrep-start-position={position}"));
             }
             (Part::Member, _) => self.ask_for_all()?,
-            // Without its note Galera begins a new history.
+            // Without `grastate.dat`, Galera begins a new history.
             _ => remove(&self.datadir.join(NOTE))?,
         }
         match part {
@@ -215,23 +215,22 @@ impl<'a> Server<'a> {
                 command.arg("--wsrep-new-cluster");
                 self.may_found()?;
             }
-            // With the view of before a crash, members found a cluster of their own (pc.recovery).
+            // With the saved view, members would restore their own Primary component (pc.recovery).
             Part::Member => remove(&self.datadir.join("gvwstate.dat"))?,
         }
-        // It is the last run's until the server writes it anew.
+        // The file is stale until the server rewrites it.
         remove(&self.progress_file())?;
         let log_begins = fs::metadata(&self.log).map_or(0, |found| found.len());
         Ok(Launched { server: self, child: launch(&command, &self.log)?, log_begins })
     }
 
-    /// Notes that everything is to come from another node. Galera writes no such note when it had
-    /// none, and after a crash half a copy would look like data of its own.
+    /// Records that a full state transfer is needed. Galera does not do so if it had no `grastate.dat`, and after a
+    /// crash a partial copy would look like the node's own data.
     fn ask_for_all(&self) -> Result<(), Failure> {
         self.rewrite_note(COPIES_ALL)
     }
 
-    /// Galera founds only where it stopped last, or where this note has been changed by whoever
-    /// knows better.
+    /// Sets `safe_to_bootstrap`. Without it, Galera bootstraps only on the node that stopped last.
     fn may_found(&self) -> Result<(), Failure> {
         match fs::read_to_string(self.datadir.join(NOTE)) {
             Ok(text) => {
@@ -254,18 +253,18 @@ impl<'a> Server<'a> {
         self.datadir.join("wsrep_status.json")
     }
 
-    /// Asks it how it is.
+    /// Queries the server's Galera status.
     ///
     /// # Errors
-    /// When it does not answer.
+    /// If the server does not respond.
     pub fn status(&self) -> Result<Status, Failure> {
         self.ask(ANSWER)
     }
 
-    /// Has it carry out a statement; the rows of its answer.
+    /// Runs a statement and returns the result rows.
     ///
     /// # Errors
-    /// When it does not.
+    /// If the statement fails.
     pub fn query(&self, statement: &str) -> Result<String, Failure> {
         done(&mut self.client(statement)?, ANSWER)
     }
@@ -292,8 +291,8 @@ impl<'a> Server<'a> {
             return Ok(read(&ended.said));
         }
         let why = last_line(&ended.said);
-        // All connections are taken, or the password is another one: it lives all the same. Errors
-        // from 2000 to 2999 are the client's own.
+        // A server error, such as too many connections or a wrong password, shows that the server is alive. Codes 2000
+        // to 2999 are client errors.
         if why.strip_prefix("ERROR ").is_some_and(|code| !code.starts_with('2')) {
             eprintln!(
                 "the database refused the login or query of check_user, so the monitor reads \
@@ -305,7 +304,7 @@ impl<'a> Server<'a> {
         Err(Failure::generic(format!("the database server does not answer: {why}")))
     }
 
-    /// Ends it and all that it has started; without asking when its time runs out.
+    /// Stops the server and its children, and kills them when the timeout is near.
     pub fn stop(&self) -> Result<(), Failure> {
         let home = self.home()?;
         let hangs = self.runs()? && self.ask(ANSWER.min(self.call.time_left() / 4)).is_err();
@@ -330,7 +329,7 @@ pub struct Launched<'a> {
 }
 
 impl Launched<'_> {
-    /// Why it has ended, if it has.
+    /// Why the server exited, if it did.
     pub fn why_ended(&mut self) -> Option<String> {
         let how = self.child.try_wait().ok().flatten()?;
         let mut said = Vec::new();
@@ -343,14 +342,13 @@ impl Launched<'_> {
         Some(error.unwrap_or_else(|| format!("{how}, see {}", self.server.log.display())))
     }
 
-    /// Whether the others have taken it in. A server that does not write down its state is asked
-    /// later, when it answers.
+    /// Whether the cluster has accepted the server. A server without a status file is only checked later, by a query.
     pub fn is_connected(&self) -> bool {
         let text = fs::read_to_string(self.server.progress_file()).unwrap_or_default();
         progress(&text).is_some_and(|state| !state.starts_with("disconnected"))
     }
 
-    /// What it is at, such as the transfer of a whole state, in its own words.
+    /// The server's current activity, such as a state transfer, from its status file.
     pub fn progress(&self) -> String {
         let text = fs::read_to_string(self.server.progress_file()).unwrap_or_default();
         progress(&text)

@@ -1,23 +1,23 @@
-//! What a server says of its place in the cluster: by an answer, or in Galera's status file.
+//! A server's Galera status, from a query or from the status file.
 
-/// What the server says of itself.
+/// A server's Galera status.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Status {
-    /// It takes writes, and has all that the others have.
+    /// The server accepts writes and is up to date.
     Synced,
-    /// It takes writes and gives its data to another node, or catches up after that.
+    /// The server accepts writes and is a donor, or is catching up after being one.
     Gives,
-    /// It answers and is no working member; its own words for that.
+    /// The server responds but is not a working member. Holds the reported state.
     Apart(String),
-    /// It lives, and nobody knows more: it refuses the question and writes nothing down. Its words.
+    /// The server is alive, but refuses the query and has no status file. Holds the error.
     Refuses(String),
 }
 
-/// Rows of a name and a value.
+/// The status query. Each row has a name and a value.
 pub const QUESTION: &str = "SHOW GLOBAL STATUS WHERE Variable_name IN \
                         ('wsrep_cluster_status', 'wsrep_ready', 'wsrep_local_state_comment')";
 
-/// What the answer says.
+/// Parses the result of the status query.
 pub fn read(said: &str) -> Status {
     let value = |name: &str| {
         let mut pairs = said.lines().filter_map(|line| line.split_once('\t'));
@@ -33,7 +33,7 @@ pub fn read(said: &str) -> Status {
     }
 }
 
-/// The same by Galera's status file, which older servers do not write.
+/// Parses Galera's status file, which older servers do not write.
 pub fn noted(text: &str) -> Option<Status> {
     Some(match progress(text)? {
         state if state.starts_with("synced") => Status::Synced,
@@ -42,8 +42,7 @@ pub fn noted(text: &str) -> Option<Status> {
     })
 }
 
-/// What stands at the end of Galera's status file: its state, a comment, and how much of how much is
-/// done.
+/// The state, comment and progress at the end of Galera's status file.
 pub fn progress(text: &str) -> Option<String> {
     let (_, status) = text.rsplit_once("\"status\"")?;
     let value = |name: &str| {

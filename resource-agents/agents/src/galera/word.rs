@@ -1,4 +1,4 @@
-//! What a node tells the others about itself, as text in an attribute.
+//! The state that a node publishes in a node attribute.
 
 use std::fmt;
 use std::fs;
@@ -6,38 +6,38 @@ use std::str::FromStr;
 
 use super::position::Position;
 
-/// A node's word.
+/// A node's published state.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Word {
     /// Its server is stopped and stays so until it is promoted.
     Waits(Waiting),
-    /// It begins the cluster anew.
+    /// The node is bootstrapping the cluster.
     Founds,
-    /// Its server asks the members to take it in.
+    /// The server is connecting to the cluster.
     Connects,
-    /// It was taken in and gets what it lacks.
+    /// The server is connected and is receiving a state transfer.
     Joins,
     /// Its server is a member of the cluster.
     Serves,
 }
 
-/// Of a node that waits.
+/// The state of a waiting node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Waiting {
-    /// Of this one wait; no two have the same. It makes old words worthless.
+    /// Unique to this wait, so that votes for earlier waits are ignored.
     pub token: String,
-    /// How far its data goes, which cannot change as long as it waits.
+    /// The data's position, which cannot change while the node waits.
     pub position: Position,
-    /// The token of the one that it would follow: a vote.
+    /// The token that this node votes for.
     pub follows: Option<String>,
-    /// The administrator wants it to found the cluster, whoever is missing.
+    /// The administrator has chosen this node to bootstrap, even if nodes are missing.
     pub is_told: bool,
 }
 
 impl Waiting {
-    /// A new wait.
+    /// A waiting state with a new token.
     pub fn new(position: Position) -> Self {
-        // Linux gives a new one to each reader; proc(5).
+        // Each read returns a new UUID; see proc(5).
         let random = fs::read_to_string("/proc/sys/kernel/random/uuid").unwrap_or_default();
         let token = random.chars().take(8).collect();
         Self { token, position, follows: None, is_told: false }

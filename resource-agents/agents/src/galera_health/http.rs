@@ -1,4 +1,4 @@
-//! As much of HTTP as a load balancer's check needs: each request gets the same answer.
+//! A minimal HTTP server for load balancer health checks. The request's content is ignored.
 
 use std::io::{self, Read as _, Write as _};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, TcpStream};
@@ -8,24 +8,24 @@ use std::time::{Duration, Instant};
 
 use crate::ocf::Failure;
 
-/// So many are answered at a time; others wait for a moment.
+/// The number of requests served concurrently.
 const ANSWERS_AT_ONCE: usize = 8;
-/// Who has not said what he wants by then gets no answer.
+/// The timeout for receiving a request.
 const PATIENCE: Duration = Duration::from_secs(1);
-/// How long is waited when the system does not hand out a connection.
+/// The pause after a failed `accept`.
 const PAUSE: Duration = Duration::from_millis(100);
-/// How long an answer holds: many balancers do not make for many questions to the database.
+/// How long a healthy result is cached, so that many load balancers do not cause many queries.
 const FRESH: Duration = Duration::from_millis(500);
-/// The same for a fault: a balancer that asks again to be sure is to get a second opinion.
+/// How long a failure is cached. It is short, so that a load balancer's retry gets a fresh result.
 const FRESH_FAULT: Duration = Duration::from_millis(50);
 /// More than the request of any check.
 const REQUEST_BYTES_MAX: usize = 8 * 1024;
 
-/// Answers for ever: 200 when `ask` finds no fault, else 503 with the reason.
+/// Serves forever: 200 if `ask` succeeds, otherwise 503 with the reason.
 pub fn serve(listener: &TcpListener, ask: impl Fn() -> Result<(), Failure> + Sync) {
     let last: Mutex<Option<(Instant, String)>> = Mutex::new(None);
     let answer = || {
-        // Whoever comes while the database is asked waits for the same answer.
+        // Requests that arrive during a query wait for its result.
         let mut last = last.lock().unwrap_or_else(PoisonError::into_inner);
         match &*last {
             Some((until, text)) if Instant::now() < *until => text.clone(),
@@ -41,9 +41,9 @@ pub fn serve(listener: &TcpListener, ask: impl Fn() -> Result<(), Failure> + Syn
             scope.spawn(|| {
                 loop {
                     match listener.accept() {
-                        // Who went away needs no answer.
+                        // The client may have disconnected.
                         Ok((stream, _)) => drop(respond(&stream, &answer)),
-                        // Too many open files, say: a moment later there may be fewer.
+                        // The error may be transient, such as too many open files.
                         Err(_) => thread::sleep(PAUSE),
                     }
                 }
@@ -69,8 +69,8 @@ fn respond(mut stream: &TcpStream, answer: &impl Fn() -> String) -> io::Result<(
     stream.write_all(answer().as_bytes())
 }
 
-/// Reads up to the end of the request's head: what is left unread would tear the answer away. One
-/// limit for all of it, or who sends a letter a second would keep others waiting.
+/// Reads the request head, because closing with unread data would reset the connection and lose the response. One
+/// deadline covers all reads, so that a slow client cannot block others.
 fn receive(mut stream: &TcpStream) -> io::Result<()> {
     let until = Instant::now() + PATIENCE;
     stream.set_write_timeout(Some(PATIENCE))?;
@@ -91,10 +91,10 @@ fn receive(mut stream: &TcpStream) -> io::Result<()> {
     Ok(())
 }
 
-/// Whether something answers there, whatever it says.
+/// Checks that a server responds at this address, with any status.
 ///
 /// # Errors
-/// When nothing does.
+/// If there is no response.
 pub fn answers(place: SocketAddr, limit: Duration) -> io::Result<()> {
     let ip = match place.ip() {
         IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),

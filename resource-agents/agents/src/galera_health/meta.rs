@@ -1,4 +1,4 @@
-//! What `ocf:rota:galera-health` says about itself.
+//! The metadata of `ocf:rota:galera-health`.
 
 use crate::ocf::{Action, Kind, Meta, Parameter};
 
@@ -11,7 +11,7 @@ In HAProxy, add 'option httpchk' to the backend and 'check port 9200' to each se
 
 It queries the database with the client program, by default as root on the local socket.";
 
-/// All of it.
+/// The agent's description.
 pub const META: Meta = Meta {
     name: "galera-health",
     short: "HTTP health check of a Galera node, for load balancers",

@@ -1,5 +1,5 @@
-//! `ocf:rota:galera-health`: tells load balancers whether the Galera node of this host takes
-//! queries. The server is this program itself, in the background.
+//! `ocf:rota:galera-health`: tells load balancers whether the local Galera node can serve queries. The HTTP server is
+//! this program, running as a background task.
 
 mod http;
 mod meta;
@@ -18,12 +18,12 @@ use crate::ocf::{Agent, Call, Code, Failure, Meta, State};
 use crate::program::begin;
 use node::Node;
 
-/// The task of answering.
+/// The name of the background task.
 const SERVE: &str = "serve";
 /// Longer than the database may take to answer.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// See the module.
+/// The agent.
 pub struct GaleraHealth;
 
 impl Agent for GaleraHealth {
@@ -52,8 +52,8 @@ impl Agent for GaleraHealth {
             return Ok(());
         }
         self.stop(call)?;
-        // The socket is handed over: what is wrong with the address shows here, and callers are
-        // welcome from now on.
+        // Bind here and pass the socket on, so that the start reports a bad address and connections are accepted
+        // immediately.
         let place = place(call)?;
         let listener = TcpListener::bind(place);
         let listener = listener.map_err(|e| Failure::generic(format!("{place}: {e}")))?;

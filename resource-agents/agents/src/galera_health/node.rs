@@ -1,4 +1,4 @@
-//! Whether the local Galera node takes queries.
+//! Checks whether the local Galera node can serve queries.
 
 use std::fs;
 use std::path::PathBuf;
@@ -9,41 +9,41 @@ use crate::galera::progress;
 use crate::ocf::Failure;
 use crate::program::run;
 
-/// A database that takes longer is of no use to anybody.
+/// A database that responds more slowly counts as unavailable.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// Rows of a name and a value, of each version of MariaDB and MySQL.
+/// The health query. It returns name and value rows on every version of MariaDB and MySQL.
 const QUESTION: &str = "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_ready', 'wsrep_local_state'); \
                         SHOW GLOBAL VARIABLES WHERE Variable_name IN ('read_only', 'wsrep_reject_queries')";
 
-/// States of a node in Galera's documentation, `wsrep_local_state`.
+/// Values of `wsrep_local_state`.
 const DONOR: &str = "2";
 const SYNCED: &str = "4";
 
-/// Errors of a server that lives and does not know the client's user, or wants another password.
+/// Authentication errors, which show that the server is alive.
 const REFUSED: [&str; 2] = ["ERROR 1045", "ERROR 1698"];
 
-/// How the database is asked, and what is good enough.
+/// The settings of the health check.
 pub struct Node {
     /// The client program.
     pub client: String,
     /// Its options: user, socket, a file with a password.
     pub options: Vec<String>,
-    /// Where Galera writes its state down, for when the client is refused: a new password for root is no
-    /// reason to send nobody anywhere any more.
+    /// Galera's status file, used if the login fails. A changed root password must not take every node out of the load
+    /// balancer.
     pub status_file: PathBuf,
-    /// Whether a node counts that is just sending all its data to another one.
+    /// Whether a state transfer donor counts as available.
     pub with_donor: bool,
 }
 
 impl Node {
-    /// Asks it.
+    /// Runs the check.
     ///
     /// # Errors
-    /// With the reason why no queries should be sent there.
+    /// The reason why the node should receive no queries.
     pub fn ask(&self) -> Result<(), Failure> {
         let mut client = Command::new(&self.client);
-        // Options for files with options have to be the first ones.
+        // Options that name option files must come first.
         client.args(&self.options).args(["--batch", "--skip-column-names", "-e", QUESTION]);
         let ended = run(&mut client, PATIENCE)?;
         if ended.status.success() {
@@ -56,8 +56,8 @@ impl Node {
         }
     }
 
-    /// Older servers write nothing down, and others only where our own agent has started them. That the
-    /// server answers has to do then: with a new password no node would be left.
+    /// Whether the status file shows an available node. Old servers and those not started by `ocf:rota:galera` have no
+    /// such file. They count as available, or a password change would leave no node.
     fn is_noted_well(&self) -> bool {
         let state = fs::read_to_string(&self.status_file).ok().and_then(|text| progress(&text));
         state.is_none_or(|state| {
@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_synchronised_node_that_can_be_written_to_takes_queries() {
+    fn only_a_synced_writable_node_is_available() {
         let check = |rows: &str, with_donor, expected: Result<(), &str>| {
             let node = Node {
                 client: String::new(),

@@ -1,4 +1,4 @@
-//! HAProxy's master process, asked by its socket (HAProxy's management guide, "Master CLI").
+//! Queries HAProxy's master socket (HAProxy management guide, "Master CLI").
 
 use std::io::{self, Read as _, Write as _};
 use std::net::Shutdown;
@@ -6,14 +6,14 @@ use std::os::unix::net::UnixStream;
 use std::path::Path;
 use std::time::Duration;
 
-/// How long the master may take at most. It answers within a millisecond, but not while it reads its
-/// configuration again, and that may have thousands of certificates.
+/// The longest wait for the master. It normally responds within a millisecond, but not while it reloads a
+/// configuration, which may have thousands of certificates.
 const PATIENCE_MAX: Duration = Duration::from_secs(60);
 
-/// The number of the process that serves: it was asked and has answered within `limit`.
+/// The PID of the current worker.
 ///
 /// # Errors
-/// When nobody listens, or nobody answers.
+/// If the master or the worker does not respond within `limit`.
 pub fn worker(socket: &Path, limit: Duration) -> io::Result<u32> {
     let said = ask(socket, "@1 show info", limit)?;
     let pid = said.lines().find_map(|line| line.strip_prefix("Pid: ")?.parse().ok());
@@ -21,11 +21,11 @@ pub fn worker(socket: &Path, limit: Duration) -> io::Result<u32> {
     pid.ok_or_else(silent)
 }
 
-/// Has the master read its configuration again, and start a new worker that takes the listening
-/// sockets over. What it says: newer versions tell how it went.
+/// Makes the master reload its configuration and start a new worker, which inherits the listening sockets. Returns the
+/// output, in which newer versions report the result.
 ///
 /// # Errors
-/// When it does not listen.
+/// If the master does not respond.
 pub fn reload(socket: &Path, limit: Duration) -> io::Result<String> {
     ask(socket, "reload", limit)
 }
@@ -52,7 +52,7 @@ fn ask(socket: &Path, question: &str, limit: Duration) -> io::Result<String> {
     stream.set_read_timeout(Some(patience))?;
     stream.set_write_timeout(Some(patience))?;
     writeln!(stream, "{question}")?;
-    // Otherwise it waits for more questions.
+    // Otherwise the master waits for more commands.
     stream.shutdown(Shutdown::Write)?;
     let mut said = Vec::new();
     stream.read_to_end(&mut said).map_err(|error| match error.kind() {

@@ -1,4 +1,4 @@
-//! What `ocf:rota:haproxy` says about itself.
+//! The metadata of `ocf:rota:haproxy`.
 
 use crate::ocf::{Action, Kind, Meta, Parameter};
 
@@ -10,7 +10,7 @@ The configuration is validated before each start and reload. To reload it on all
 dropping connections, change the parameter 'revision'. If the new configuration is invalid, the \
 node logs the error and keeps the old one.";
 
-/// All of it.
+/// The agent's description.
 pub const META: Meta = Meta {
     name: "haproxy",
     short: "HAProxy, with reloads that keep connections open",

@@ -19,19 +19,18 @@ use crate::peers::not_needed;
 use crate::process::Process;
 use crate::program::run;
 
-/// How often it is looked whether a worker serves.
+/// The polling interval while waiting for a worker.
 const LOOK: Duration = Duration::from_millis(10);
-/// A master that answers has read its configuration: if the old worker serves for another 2 s, no
-/// other comes.
+/// A responding master has read its configuration, so if the old worker is still current 2 s later, the reload failed.
 const OLD_ANSWERS_MAX: u32 = 200;
-/// How long HAProxy may take to close what it is told to close at once.
+/// How long HAProxy may take to exit after SIGTERM.
 const CLOSING: Duration = Duration::from_secs(1);
 /// How long the kernel may take to end a process.
 const KILLING: Duration = Duration::from_secs(5);
-/// How many of HAProxy's complaints make up a reason.
+/// The number of HAProxy alerts included in an exit reason.
 const COMPLAINTS_MAX: usize = 3;
 
-/// See the module.
+/// The agent.
 pub struct Haproxy;
 
 impl Agent for Haproxy {
@@ -41,7 +40,7 @@ impl Agent for Haproxy {
 
     fn validate(&self, call: &Call) -> Result<(), Failure> {
         let checked = successful(command(call)?.arg("-c"), call.time_left());
-        // Another host may have a good file.
+        // The file may be valid on another node.
         checked.map_err(|failure| match failure.code {
             Code::Generic => Failure::new(Code::Arguments, failure.reason),
             _ => failure,
@@ -69,7 +68,7 @@ impl Agent for Haproxy {
         if matches!(self.monitor(call), Ok(State::Running | State::Degraded(_))) {
             return Ok(());
         }
-        // A worker whose master was killed, say.
+        // Clean up leftovers, such as a worker whose master was killed.
         self.stop(call)?;
         check_is_alone(call)?;
         let Files { pid, socket } = Files::of(call);
@@ -86,7 +85,7 @@ impl Agent for Haproxy {
     fn stop(&self, call: &Call) -> Result<(), Failure> {
         let files = Files::of(call);
         let in_all = call.time_left().saturating_sub(CLOSING + KILLING);
-        // Whatever became of the parameter: a stop comes to its end.
+        // An invalid parameter must not fail a stop.
         let drain = call.integer("drain").ok().flatten().map_or(in_all, Duration::from_secs);
         let steps = [
             (Signal::SIGUSR1, drain.min(in_all)),
@@ -95,7 +94,7 @@ impl Agent for Haproxy {
         ];
         files.instance().end(&steps)?;
         for left in [files.pid, files.socket] {
-            // Nobody reads them any more; the next start replaces them.
+            // Leftover files are harmless, because the next start replaces them.
             let _ = fs::remove_file(left);
         }
         not_needed(refusal(call).remove());
@@ -114,7 +113,7 @@ impl Agent for Haproxy {
         Ok(())
     }
 
-    /// The cluster restarts what fails to reload: what serves would end for an error in a file.
+    /// Never fails. A failed reload causes a restart, so a configuration error would stop a working HAProxy.
     fn reload_agent(&self, call: &Call) -> Result<(), Failure> {
         if let Err(failure) = self.reload(call) {
             let why = format!("the old configuration stays in use until the next start: {failure}");
@@ -138,12 +137,12 @@ fn backend_fault(call: &Call, socket: &Path) -> Result<Option<String>, Failure> 
     Ok((!dead.is_empty()).then(|| format!("no server is available for {}", dead.join(", "))))
 }
 
-/// Why the file on the disk is not in force. The monitor goes on saying so: the next start will fail.
+/// Records why the last reload failed. The monitor keeps reporting it, because the next start will fail.
 fn refusal(call: &Call) -> Note {
     Note::of(call, "haproxy")
 }
 
-/// The files by which an instance is known.
+/// The files that identify an instance.
 struct Files {
     pid: PathBuf,
     socket: PathBuf,
@@ -159,7 +158,7 @@ impl Files {
         Self { pid: file("pidfile", "pid"), socket: file("master_socket", "sock") }
     }
 
-    /// The processes that were started with them.
+    /// The processes started with this PID file.
     fn instance(&self) -> Instance {
         Instance { mark: vec!["-p".to_owned(), self.pid.to_string_lossy().into_owned()] }
     }
@@ -175,13 +174,12 @@ fn command(call: &Call) -> Result<Command, Failure> {
     Ok(command)
 }
 
-/// Whether nobody else has started HAProxy with the same configuration, the host at its boot for example.
-/// They share their ports without an error, and the other one would go on with its part of the connections,
-/// also when this one reads a new configuration or ends.
+/// Checks that no other HAProxy, such as one started at boot, uses the same configuration. Both would share the ports
+/// without an error, and the other would keep receiving connections after this one reloads or stops.
 fn check_is_alone(call: &Call) -> Result<(), Failure> {
     let program = Path::new(call.needed("binary")?).file_name().unwrap_or_default();
     let program = program.to_string_lossy();
-    // With -c it only looks for errors in the file.
+    // With -c, HAProxy only validates the configuration.
     let serves = |one: &Process| program.starts_with(&one.name) && !one.mentions("-c");
     for path in call.needed("config")?.split_whitespace() {
         let those = Instance { mark: vec!["-f".to_owned(), path.to_owned()] }.processes();
@@ -198,7 +196,7 @@ fn check_is_alone(call: &Call) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Runs it; when it fails, HAProxy's own words are the reason.
+/// Runs the command. On failure, HAProxy's alerts become the exit reason.
 fn successful(command: &mut Command, limit: Duration) -> Result<(), Failure> {
     let ended = run(command, limit)?;
     if ended.status.success() {
@@ -207,7 +205,7 @@ fn successful(command: &mut Command, limit: Duration) -> Result<(), Failure> {
     Err(Failure::generic(complaints(&ended.said)))
 }
 
-/// What matters of `[ALERT]    (4711) : config : parsing [file:3] : unknown keyword 'bnd'`.
+/// Extracts the messages from lines like `[ALERT] (4711) : config : parsing [file:3] : unknown keyword 'bnd'`.
 fn complaints(said: &str) -> String {
     let is_telling = |line: &&str| line.starts_with("[ALERT]") && !line.contains(" found in conf");
     let alerts = said.lines().filter(is_telling);
@@ -226,7 +224,7 @@ fn complaints(said: &str) -> String {
     }
 }
 
-/// Waits for a worker that serves, and is not the one from before.
+/// Waits for a responding worker other than `before`.
 fn await_worker(socket: &Path, before: Option<u32>, limit: Duration) -> Result<(), Failure> {
     let until = Instant::now() + limit;
     let mut old_answers = 0;

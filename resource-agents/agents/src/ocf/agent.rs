@@ -1,4 +1,4 @@
-//! An agent, and how a word on its command line becomes an exit code.
+//! The agent trait, and the dispatch from an action name to an exit code.
 
 use std::process::ExitCode;
 
@@ -9,32 +9,32 @@ use super::{Call, Code, Failure, Meta};
 pub enum State {
     /// Cleanly stopped.
     Stopped,
-    /// It runs; of something that can be promoted: unpromoted.
+    /// Running, and unpromoted if promotable.
     Running,
     /// It runs and is promoted.
     Promoted,
-    /// It runs, and people are to know this of it. A restart would not help.
+    /// Running with a problem that should be reported, and that a restart would not fix.
     Degraded(String),
-    /// The same of one that is promoted.
+    /// Degraded and promoted.
     DegradedPromoted(String),
 }
 
-/// One kind of service.
+/// A resource agent.
 ///
-/// Every action can be repeated without harm: starting what runs and stopping what does not are
-/// successes. A stop that returns well means that nothing is left that could write or answer.
+/// Every action is idempotent: starting a running service and stopping a stopped one both succeed. A successful stop
+/// guarantees that nothing is left that could write or respond.
 pub trait Agent: Sync {
     /// Its description.
     fn meta(&self) -> &'static Meta;
 
-    /// How it is. What answers wrongly is a failure; what is not there is [`State::Stopped`], also
-    /// where the program is not installed, or every probe of another host would fail.
+    /// The service's state. A malfunctioning service is a failure. An absent one is [`State::Stopped`], even if the
+    /// program is not installed, or probes would fail on nodes that never run it.
     fn monitor(&self, call: &Call) -> Result<State, Failure>;
 
-    /// Ends when the service answers.
+    /// Starts the service and returns when it responds.
     fn start(&self, call: &Call) -> Result<(), Failure>;
 
-    /// Ends when nothing is left of it.
+    /// Stops the service and returns when no process is left.
     fn stop(&self, call: &Call) -> Result<(), Failure>;
 
     /// Checks what the table of parameters cannot express. It may inspect this host.
@@ -47,40 +47,39 @@ pub trait Agent: Sync {
         Ok(())
     }
 
-    /// Makes it the one that writes.
+    /// Promotes the instance.
     fn promote(&self, _: &Call) -> Result<(), Failure> {
         Err(Failure::unimplemented("promote"))
     }
 
-    /// Makes it one of those that follow.
+    /// Demotes the instance.
     fn demote(&self, _: &Call) -> Result<(), Failure> {
         Err(Failure::unimplemented("demote"))
     }
 
-    /// Something happened or is about to happen to other instances. Its result counts for nothing.
+    /// Handles a notification before or after an action on other instances. The cluster ignores the result.
     fn notify(&self, _: &Call) -> Result<(), Failure> {
         Ok(())
     }
 
-    /// The service reads its configuration again.
+    /// Makes the service reload its configuration.
     fn reload(&self, _: &Call) -> Result<(), Failure> {
         Err(Failure::unimplemented("reload"))
     }
 
-    /// Takes up changed parameters that are `reloadable`.
+    /// Applies changed `reloadable` parameters.
     fn reload_agent(&self, _: &Call) -> Result<(), Failure> {
         Err(Failure::unimplemented("reload-agent"))
     }
 
-    /// What the standard does not know: work that the agent gives to itself, in the background, with
-    /// the environment of the call that began it.
+    /// Runs a background task that the agent started itself, with the environment of the call that started it. This is
+    /// not part of OCF.
     fn background(&self, task: &str, _: &Call) -> Result<(), Failure> {
         Err(Failure::unimplemented(task))
     }
 }
 
-/// Carries one call out: answers on the standard output, the reason of a failure on the standard
-/// error in the form that managers look for.
+/// Runs one action. Output goes to standard output, and a failure goes to standard error as `ocf-exit-reason:`.
 pub fn run(agent: &dyn Agent, action: Option<&str>) -> ExitCode {
     let environment = std::env::vars_os();
     let texts = environment
@@ -106,7 +105,7 @@ pub fn run(agent: &dyn Agent, action: Option<&str>) -> ExitCode {
 }
 
 fn act(agent: &dyn Agent, action: &str, call: &Call) -> Result<Code, Failure> {
-    // A stop ends what runs, whatever has become of its parameters since.
+    // A stop must work even if the parameters have become invalid.
     if !matches!(action, "stop" | "notify") {
         call.check()?;
     }
@@ -128,7 +127,7 @@ fn act(agent: &dyn Agent, action: &str, call: &Call) -> Result<Code, Failure> {
     }
 }
 
-/// The exit code of a monitor. The reason is shown to people, as that of a failure is.
+/// The exit code of a monitor. Also prints the exit reason of a degraded state.
 fn found(state: State) -> Code {
     let (code, reason) = match state {
         State::Stopped => return Code::NotRunning,

@@ -1,4 +1,4 @@
-//! What the cluster manager says with a call: parameters and circumstances, in the environment.
+//! The parameters and meta attributes that the cluster manager passes in the environment.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -14,7 +14,7 @@ pub struct Call {
 }
 
 impl Call {
-    /// A call with this environment; what is not UTF-8 in it is not seen.
+    /// A call with this environment.
     pub fn new(
         meta: &'static Meta,
         environment: impl IntoIterator<Item = (String, String)>,
@@ -22,7 +22,7 @@ impl Call {
         Self { meta, environment: environment.into_iter().collect(), began: Instant::now() }
     }
 
-    /// Any variable, empty ones as if they were not set.
+    /// An environment variable. An empty value counts as unset.
     pub fn variable(&self, name: &str) -> Option<&str> {
         self.environment.get(name).map(String::as_str).filter(|value| !value.is_empty())
     }
@@ -40,12 +40,12 @@ impl Call {
         named.or_else(host).unwrap_or_default()
     }
 
-    /// Something that the manager adds, such as `notify_type`.
+    /// A `CRM_meta_` attribute, such as `notify_type`.
     pub fn meta_attribute(&self, name: &str) -> Option<&str> {
         self.variable(&format!("OCF_RESKEY_CRM_meta_{name}"))
     }
 
-    /// A look at what is there before anything was started: it fails nothing and changes nothing.
+    /// Whether the call has no interval. For a monitor that means a probe, which must only report the state.
     pub fn is_probe(&self) -> bool {
         self.meta_attribute("interval").is_none_or(|interval| interval == "0")
     }
@@ -56,8 +56,8 @@ impl Call {
             && self.meta_attribute("notify_operation") == Some(action)
     }
 
-    /// What is left of this action's time when it is to end in order: a tenth, at most 5 s, is kept
-    /// back. A day when the manager sets no time.
+    /// The remaining timeout, less a reserve of a tenth (at most 5 s) for finishing cleanly. The timeout defaults to a
+    /// day.
     pub fn time_left(&self) -> Duration {
         let given = self.meta_attribute("timeout").and_then(|timeout| timeout.parse().ok());
         let given = given.map_or(Duration::from_secs(86_400), Duration::from_millis);
@@ -65,7 +65,7 @@ impl Call {
         (given - kept).saturating_sub(self.began.elapsed())
     }
 
-    /// A place for notes that is empty after a boot.
+    /// The directory for state files, which is empty after a boot.
     pub fn state_directory(&self) -> PathBuf {
         let path = self.variable("HA_RSCTMP").unwrap_or("/run/resource-agents");
         PathBuf::from(path)
@@ -85,7 +85,7 @@ impl Call {
         self.text(name).ok_or_else(|| Failure::configured(format!("'{name}' is not set")))
     }
 
-    /// A whole number.
+    /// A non-negative integer parameter.
     pub fn integer(&self, name: &str) -> Result<Option<u64>, Failure> {
         let read = |text: &str| {
             text.parse().map_err(|_| {
@@ -95,7 +95,7 @@ impl Call {
         self.text(name).map(read).transpose()
     }
 
-    /// Yes or no; no when it is not set and has no default.
+    /// A boolean parameter. False if it is unset and has no default.
     pub fn boolean(&self, name: &str) -> Result<bool, Failure> {
         match self.text(name).map(str::to_ascii_lowercase).as_deref() {
             Some("1" | "true" | "yes" | "on" | "y" | "t") => Ok(true),
@@ -106,7 +106,7 @@ impl Call {
         }
     }
 
-    /// Everything that the table of parameters asks for.
+    /// Checks required parameters and value types against the metadata.
     pub fn check(&self) -> Result<(), Failure> {
         for parameter in self.meta.parameters {
             let name = parameter.name;

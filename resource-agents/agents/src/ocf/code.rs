@@ -1,23 +1,23 @@
-//! How an action ends.
+//! Exit codes and failures.
 
 use std::process::ExitCode;
 
 /// The exit codes of OCF 1.1, section "Exit status codes".
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Code {
-    /// It is done; for a monitor: it runs, and is not promoted.
+    /// Success. For a monitor: running and not promoted.
     Success = 0,
-    /// It did not work, perhaps it does the next time or elsewhere.
+    /// A failure that may not recur on a retry or on another node.
     Generic = 1,
-    /// A parameter makes no sense on this host.
+    /// A parameter is invalid on this node.
     Arguments = 2,
     /// This agent has no such action.
     Unimplemented = 3,
-    /// Something may not be read, written or executed.
+    /// Insufficient permissions.
     Permission = 4,
     /// A program or library is missing here.
     NotInstalled = 5,
-    /// A parameter makes no sense on any host.
+    /// A parameter is invalid on every node.
     Configured = 6,
     /// It is cleanly stopped.
     NotRunning = 7,
@@ -25,9 +25,9 @@ pub enum Code {
     RunningPromoted = 8,
     /// It is promoted and does not work.
     FailedPromoted = 9,
-    /// It runs and is not well: no reason to restart it.
+    /// Running but degraded. This does not cause a restart.
     Degraded = 190,
-    /// It is promoted and not well.
+    /// Promoted but degraded.
     DegradedPromoted = 191,
 }
 
@@ -37,14 +37,14 @@ impl From<Code> for ExitCode {
     }
 }
 
-/// Why an action did not do what was asked: the code decides what the cluster does next, the reason
-/// is shown to people, in the status, so it says what to do where that is known.
+/// A failed action. The code determines the recovery. The reason appears in the cluster status, so it should say what
+/// to do if that is known.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}")]
 pub struct Failure {
     /// See [`Code`].
     pub code: Code,
-    /// One line.
+    /// The one-line exit reason.
     pub reason: String,
 }
 
@@ -54,17 +54,17 @@ impl Failure {
         Self { code, reason: reason.into() }
     }
 
-    /// It may work the next time, or elsewhere.
+    /// A failure with [`Code::Generic`].
     pub fn generic(reason: impl Into<String>) -> Self {
         Self::new(Code::Generic, reason)
     }
 
-    /// What was configured can work nowhere.
+    /// A failure with [`Code::Configured`].
     pub fn configured(reason: impl Into<String>) -> Self {
         Self::new(Code::Configured, reason)
     }
 
-    /// An agent does not know this action.
+    /// The failure for an unsupported action.
     pub fn unimplemented(action: &str) -> Self {
         Self::new(Code::Unimplemented, format!("the agent has no action '{action}'"))
     }

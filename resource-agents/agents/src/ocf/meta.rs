@@ -1,47 +1,47 @@
-//! What an agent says about itself, as a table and as the XML of OCF 1.1.
+//! Agent metadata and its OCF 1.1 XML form.
 
 use std::fmt::Write as _;
 
-/// What of OCF 1.1 we use. Programs that check descriptions look for a grammar in them; the one that
-/// comes with the upstream agents is that of OCF 1.0.
+/// An inline DTD for the subset of OCF 1.1 in use. Metadata validators need a DTD, and the one shipped with the
+/// upstream agents covers only OCF 1.0.
 const GRAMMAR: &str = include_str!("grammar.dtd");
 
 /// An agent's description.
 pub struct Meta {
     /// The file name under `resource.d/rota/`.
     pub name: &'static str,
-    /// One line.
+    /// The one-line description.
     pub short: &'static str,
-    /// What a person reads before using it.
+    /// The long description.
     pub long: &'static str,
-    /// What can be set.
+    /// The supported parameters.
     pub parameters: &'static [Parameter],
-    /// What it can do, with the times that are right for most.
+    /// The supported actions, with suggested timeouts and intervals.
     pub actions: &'static [Action],
 }
 
-/// Something that can be set.
+/// An agent parameter.
 pub struct Parameter {
     /// As in `OCF_RESKEY_name`.
     pub name: &'static str,
     /// What kind of value it takes.
     pub kind: Kind,
-    /// What holds when it is not set.
+    /// The default value.
     pub default: Option<&'static str>,
-    /// Nothing works without it.
+    /// The parameter must be set.
     pub required: bool,
     /// No two resources may have the same value here.
     pub unique: bool,
-    /// A change is taken up by `reload-agent`, without a restart.
+    /// `reload-agent` applies a change without a restart.
     pub reloadable: bool,
-    /// One line.
+    /// The one-line description.
     pub short: &'static str,
-    /// All of it.
+    /// The long description.
     pub long: &'static str,
 }
 
 impl Parameter {
-    /// An optional text, from which others differ by `..`.
+    /// An optional string parameter, as a base for struct update syntax.
     pub const TEXT: Self = Self {
         name: "",
         kind: Kind::Text,
@@ -67,7 +67,7 @@ pub enum Kind {
     Choice(&'static [&'static str]),
 }
 
-/// An action with its proper times, in seconds.
+/// An action with its suggested timeout and interval, in seconds.
 pub struct Action {
     /// `start`, `stop`, `monitor`, ….
     pub name: &'static str,
@@ -80,12 +80,12 @@ pub struct Action {
 }
 
 impl Action {
-    /// An action that is not repeated.
+    /// A non-recurring action.
     pub const fn once(name: &'static str, timeout: u32) -> Self {
         Self { name, timeout, interval: None, role: None }
     }
 
-    /// A monitor that is repeated.
+    /// A recurring monitor.
     pub const fn monitor(timeout: u32, interval: u32) -> Self {
         Self { name: "monitor", timeout, interval: Some(interval), role: None }
     }
@@ -117,7 +117,7 @@ impl Parameter {
     fn write(&self, out: &mut String) {
         let _ = write!(out, "<parameter name=\"{}\"", self.name);
         if self.unique {
-            // OCF 1.1 has groups of parameters that are unique together; ours stand alone.
+            // OCF 1.1 defines uniqueness per group. Each parameter here is its own group.
             let _ = write!(out, " unique-group=\"{}\"", self.name);
         }
         for (word, holds) in [("required", self.required), ("reloadable", self.reloadable)] {

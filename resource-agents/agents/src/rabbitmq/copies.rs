@@ -1,8 +1,7 @@
-//! Copies of the quorum queues for a new member.
+//! Adds quorum queue replicas on a new member.
 //!
-//! Queues that are older than a member have no copy there until they are told. That takes its time, and
-//! one refuses while too many of its other copies are down. So it is done in the background, and the
-//! monitor has it done again until all have agreed.
+//! Existing queues get no replica on a new member automatically. Adding them is slow, and fails for a queue with too
+//! many replicas down. It therefore runs in the background, and the monitor restarts it until it succeeds.
 
 use std::process::Stdio;
 use std::thread;
@@ -17,19 +16,19 @@ use crate::mark::Known;
 use crate::ocf::{Call, Failure};
 use crate::program;
 
-/// The task of the background.
+/// The name of the background task.
 pub const GROW: &str = "grow";
 
-/// How long is waited after a queue has refused. Each attempt costs some seconds of a core.
+/// The delay after a failed attempt. Each attempt costs several seconds of CPU time.
 const PAUSE: Duration = Duration::from_secs(300);
 
-/// How long the kernel may take to end it.
+/// How long the killed task may take to exit.
 const KILLING: Duration = Duration::from_secs(1);
 
-/// Has the copies made, if nobody is at it.
+/// Starts the background task unless it is running.
 ///
 /// # Errors
-/// When it cannot be begun.
+/// If it cannot be started.
 pub fn begin(call: &Call) -> Result<(), Failure> {
     if !instance(call).processes().is_empty() {
         return Ok(());
@@ -41,10 +40,10 @@ pub fn begin(call: &Call) -> Result<(), Failure> {
     program::begin(META.name, GROW, &[call.resource()], Stdio::null())
 }
 
-/// Nobody is at it any more.
+/// Kills the background task.
 ///
 /// # Errors
-/// When somebody cannot be ended.
+/// If it does not exit.
 pub fn end(call: &Call) -> Result<(), Failure> {
     instance(call).end(&[(Signal::SIGKILL, KILLING)])
 }
@@ -53,10 +52,10 @@ fn instance(call: &Call) -> Instance {
     Instance { mark: [META.name, GROW, call.resource()].map(str::to_owned).to_vec() }
 }
 
-/// The work itself. It knows no limit: who has many messages copies for long.
+/// The background task. It has no timeout, because large queues take long to copy.
 ///
 /// # Errors
-/// When not all have a copy.
+/// If a queue still has no replica here.
 pub fn grow(call: &Call) -> Result<(), Failure> {
     let asked = Server::tool("rabbitmq-queues").args(["grow", &Server::name(), "all"]).output();
     let is_done = asked.is_ok_and(|asked| {
@@ -65,12 +64,12 @@ pub fn grow(call: &Call) -> Result<(), Failure> {
     if is_done {
         return Server::of(call)?.mark().write(Known::Served);
     }
-    // As long as this one is there, nobody begins anew.
+    // Staying alive keeps the monitor from starting another attempt.
     thread::sleep(PAUSE);
     Err(Failure::generic("some quorum queues have no replica on this node"))
 }
 
-/// The tool ends well also when queues have refused. The last column of each says so.
+/// Checks each queue's result in the last column, because the tool exits with 0 even if some failed.
 fn all_agree(said: &str) -> bool {
     let refuses = |line: &str| line.rsplit('\t').next().is_some_and(|end| end.starts_with("error"));
     !said.lines().any(refuses)
@@ -81,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_queue_that_refuses_is_asked_again() {
+    fn failed_queue_is_detected_in_the_grow_output() {
         let said = |result: &str| {
             format!(
                 "Growing all quorum queues on rabbit@b...\nvhost\tname\tsize\tresult\n/\tq\t3\t{result}\n"

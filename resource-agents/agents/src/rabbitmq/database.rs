@@ -1,10 +1,9 @@
-//! RabbitMQ's database on this host, and what it has written down about its cluster.
+//! RabbitMQ's local database and its cluster status files.
 //!
-//! RabbitMQ writes two small files anew whenever a node comes or goes. A power-cut can leave them
-//! empty, and then it refuses to start: "corrupt_cluster_status_files". All its messages are there.
+//! With Mnesia, RabbitMQ rewrites two small files whenever a node joins or leaves. A power failure can leave them
+//! empty. RabbitMQ then refuses to start with "corrupt_cluster_status_files", although its messages are intact.
 //!
-//! That is so with Mnesia. With Khepri, the database of new clusters since 4.2, it writes none that are
-//! of use.
+//! Khepri, the default for new clusters since 4.2, writes no usable status files.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -21,25 +20,25 @@ use crate::ocf::Failure;
 const SCHEMA: &str = "schema.DAT";
 /// All nodes, and those that keep data: `{[rabbit@a,'rabbit@b-1'],[...]}.`
 const MEMBERS: &str = "cluster_nodes.config";
-/// Those that were up when this one was.
+/// The nodes that were running when this one stopped.
 const RUNNING: &str = "nodes_running_at_shutdown";
-/// Our own copy of the first, for when it is damaged, and in its place with Khepri.
+/// The agent's backup of the member list. With Khepri it is the only list.
 const COPY: &str = "rota-members";
 
-/// What follows the name of one that was moved out of the way, before the time.
+/// The suffix of a database that was moved aside, followed by a timestamp.
 const ASIDE: &str = ".aside-";
 
 /// The directory of one node.
 pub struct Database(pub PathBuf);
 
 impl Database {
-    /// Whether there is anything. The files above are older than that: a node that lost power while
-    /// it joined for the first time has them and no data. A disk that fails is no empty one.
+    /// Whether a database exists. The status files do not tell, because a node that lost power during its first join
+    /// has them but no data. An I/O error must not be mistaken for an empty directory.
     fn has_data(&self) -> io::Result<bool> {
         Ok(self.0.join(SCHEMA).try_exists()? || self.is_khepri())
     }
 
-    /// Whether its database is Khepri, which has its place beside what other things of RabbitMQ agree on.
+    /// Whether the database is Khepri, which is stored in the `coordination` directory.
     pub fn is_khepri(&self) -> bool {
         let below = |place: PathBuf| {
             let entries = fs::read_dir(place).into_iter().flatten().flatten();
@@ -53,16 +52,16 @@ impl Database {
             && below(self.0.join("coordination")).flat_map(below).any(is_it)
     }
 
-    /// What a file says, if it is whole.
+    /// A file's content, if it is complete.
     fn read(&self, name: &str) -> Option<String> {
         fs::read_to_string(self.0.join(name)).ok().filter(|text| text.trim_end().ends_with('.'))
     }
 
-    /// All nodes of its cluster, those that are down as well; nobody when it has no data, or when nobody
-    /// has asked Khepri for them.
+    /// All members of the cluster, including those that are down. Empty if there is no database, or if Khepri has not
+    /// been queried yet.
     ///
     /// # Errors
-    /// When it has data and nobody knows of which cluster, or nobody can tell whether it has any.
+    /// If the database exists but its member list is damaged, or if the directory cannot be read.
     pub fn members(&self) -> Result<Vec<String>, Failure> {
         let cannot = |error| Failure::generic(format!("{}: {error}", self.0.display()));
         if !self.has_data().map_err(cannot)? {
@@ -81,18 +80,18 @@ impl Database {
         Ok(members)
     }
 
-    /// Writes down the members that Khepri has named.
+    /// Saves the member list reported by Khepri.
     ///
     /// # Errors
-    /// The disk's.
+    /// If the write fails.
     pub fn list(&self, members: &str) -> io::Result<()> {
         self.write(COPY, &format!("{}.\n", members.trim()))
     }
 
-    /// Remembers who its members are.
+    /// Backs up Mnesia's member list.
     ///
     /// # Errors
-    /// The disk's.
+    /// If the write fails.
     pub fn remember(&self) -> io::Result<()> {
         match self.read(MEMBERS).filter(|_| !self.is_khepri()) {
             Some(text) if self.read(COPY).as_ref() != Some(&text) => self.write(COPY, &text),
@@ -100,11 +99,11 @@ impl Database {
         }
     }
 
-    /// Makes the files good that a power-cut has damaged. Who was up is not known then: it waits for
-    /// all, as after any power-cut of all.
+    /// Restores damaged status files from the backup. All members are recorded as running, so the broker waits for all
+    /// of them, as after a full power failure.
     ///
     /// # Errors
-    /// The disk's.
+    /// If a write fails.
     pub fn mend(&self, user: &User) -> io::Result<()> {
         if !self.has_data()? || self.is_khepri() {
             return Ok(());
@@ -135,10 +134,10 @@ impl Database {
         Some(other.file_name()?.to_string_lossy().into_owned())
     }
 
-    /// Moves it out of the way; where it is then.
+    /// Moves the database aside and returns its new path.
     ///
     /// # Errors
-    /// The disk's.
+    /// If the rename fails.
     pub fn move_aside(&self) -> io::Result<PathBuf> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         let mut aside = self.0.clone().into_os_string();
@@ -161,7 +160,7 @@ impl Database {
     }
 }
 
-/// Where RabbitMQ notes which of its newer features are on.
+/// The path of RabbitMQ's feature flags file.
 fn features(database: &Path) -> PathBuf {
     let mut path = database.as_os_str().to_owned();
     path.push("-feature_flags");
@@ -179,14 +178,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_file_of_members_is_an_erlang_term() {
+    fn member_file_is_parsed_as_an_erlang_term() {
         let text = "{['rabbit@ctl-1',rabbit@node2],[rabbit@node2]}.\n";
         assert_eq!(read_members(text), ["rabbit@ctl-1", "rabbit@node2"]);
         assert!(read_members("").is_empty());
     }
 
     #[test]
-    fn a_power_cut_that_empties_the_files_costs_no_data() {
+    fn emptied_status_files_are_restored() {
         let directory = tempfile::tempdir().unwrap();
         let database = Database(directory.path().to_owned());
         let text = "{['rabbit@ctl-1',rabbit@node2],[rabbit@node2]}.\n";
@@ -207,7 +206,7 @@ mod tests {
         write(MEMBERS, "");
         fs::remove_file(directory.path().join(COPY)).unwrap();
         assert!(database.members().is_err(), "it must not take itself for empty");
-        // No directory at all; a disk that fails answers with an error, too.
+        // A path that is not a directory stands in for a failing disk.
         assert!(Database(directory.path().join(MEMBERS)).members().is_err());
     }
 }

@@ -1,12 +1,11 @@
-//! How a node without data gets into a cluster. One with data is in one already: RabbitMQ knows it.
+//! Decides how a node without data enters a RabbitMQ cluster. A node with data already knows its cluster.
 //!
-//! Left to itself, a new RabbitMQ node that finds nobody makes a cluster of its own, also when the
-//! others are about to start with all their data. So it is started only when it is known whom it
-//! joins, or that there is nothing to join.
+//! A new RabbitMQ node that finds no peer forms its own cluster, even if the others are about to start with their data.
+//! It is therefore started only once there is a cluster to join, or no node has data.
 
 use std::collections::BTreeMap;
 
-/// What nodes tell each other.
+/// The state that a node publishes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Word {
     /// It has no data.
@@ -20,7 +19,7 @@ pub enum Word {
 }
 
 impl Word {
-    /// As it stands in an attribute.
+    /// The attribute value.
     pub fn text(self) -> &'static str {
         match self {
             Self::Empty => "empty",
@@ -30,7 +29,7 @@ impl Word {
         }
     }
 
-    /// The other way; what follows after a comma is not of interest here.
+    /// Parses an attribute value, ignoring everything after a comma.
     pub fn read(text: &str) -> Option<Self> {
         let text = text.split(',').next()?;
         let all = [Self::Empty, Self::Founds, Self::Member, Self::Serves];
@@ -45,9 +44,9 @@ pub enum Course {
     Found,
     /// Start, and join these.
     Join(Vec<String>),
-    /// Nothing: another one founds it now.
+    /// Wait while another node bootstraps the cluster.
     Expect,
-    /// Nothing, until some node does something; why.
+    /// Wait for another node, for this reason.
     Wait(String),
 }
 
@@ -86,9 +85,9 @@ pub fn unknown(members: &[String], nodes: &[String]) -> Vec<String> {
     members.iter().filter(|member| !is_known(member)).cloned().collect()
 }
 
-/// Members that the cluster manager does not know any more, by its list of nodes.
+/// RabbitMQ members that are no longer in the cluster manager's node list.
 ///
-/// Nobody when it does not know most of them: then names do not correspond.
+/// Empty if most members are unknown, which means that the names do not correspond.
 pub fn strangers(members: &[String], nodes: &[String]) -> Vec<String> {
     let unknown = unknown(members, nodes);
     if unknown.len() * 2 > members.len() { Vec::new() } else { unknown }
@@ -107,8 +106,7 @@ mod tests {
         names.iter().map(|name| (*name).to_owned()).collect()
     }
 
-    /// What those of three nodes do that have no data, when this is known: a letter a node, `-` for
-    /// one that has not said anything.
+    /// Checks the next step of each empty node. `known` has one letter per node, or `-` for no published state.
     fn check(known: &str, expected: &[Course]) {
         let nodes = names(&["node1", "node2", "node3"]);
         let word = |letter| match letter {
@@ -127,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_by_name_founds_when_nobody_has_data() {
+    fn first_node_by_name_bootstraps_if_none_has_data() {
         use Course::{Expect, Found};
         check("eee", &[Found, Expect, Expect]);
         check("fee", &[Expect, Expect]);
@@ -136,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_founds_while_somebody_may_have_data() {
+    fn no_bootstrap_while_a_node_may_have_data() {
         let wait = |why: &str| Course::Wait(why.to_owned());
         let silent = || wait("node3 may have data and has not reported its state");
         check("ee-", &[silent(), silent()]);
@@ -145,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn who_was_removed_from_the_cluster_is_a_stranger() {
+    fn removed_nodes_are_detected() {
         let members = names(&["rabbit@node1", "rabbit@node2", "rabbit@node3"]);
         let found = |nodes: &[&str]| strangers(&members, &names(nodes));
         assert_eq!(found(&["node1", "node2.example.org"]), ["rabbit@node3"]);

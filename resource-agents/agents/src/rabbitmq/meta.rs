@@ -1,9 +1,8 @@
-//! What can be set.
+//! The agent's metadata.
 
 use crate::ocf::{Action, Meta, Parameter};
 
-/// After a crash the server reads all its messages before it listens, and one that is killed meanwhile
-/// begins anew.
+/// The start timeout. After a crash the server reads all messages before it listens, and starts over if it is killed.
 pub const START: u32 = 3600;
 
 /// The agent's description.

@@ -1,8 +1,7 @@
-//! `ocf:rota:rabbitmq`: a RabbitMQ cluster that keeps its data when all nodes were down.
+//! `ocf:rota:rabbitmq`: a RabbitMQ cluster that keeps its data through a full outage.
 //!
-//! Started means: the server answers clients, or it waits for other nodes that are down. That takes
-//! as long as they are down, and the cluster manager has to be free to start them meanwhile. The
-//! monitor says whom it waits for.
+//! A start succeeds when the server accepts clients, or when it is waiting for brokers that are down. That wait is
+//! unbounded, and must not keep the cluster manager from starting those brokers. The monitor names the awaited brokers.
 
 mod copies;
 mod database;
@@ -29,8 +28,8 @@ impl Agent for RabbitMq {
         &meta::META
     }
 
-    /// RabbitMQ's nodes are known by the names of their hosts. One whose host the cluster calls otherwise
-    /// would be forgotten as a stranger when it is down.
+    /// Checks that the host name matches the cluster node name. RabbitMQ names its nodes after their hosts, so with a
+    /// mismatch the broker would be treated as removed while it is down.
     fn validate(&self, call: &Call) -> Result<(), Failure> {
         let (name, wanted) = (Server::name(), Server::name_on(&call.node()));
         if name == wanted {

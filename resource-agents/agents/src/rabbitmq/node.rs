@@ -1,4 +1,4 @@
-//! This node among the others: how it starts, and what it does for the cluster while it runs.
+//! The local broker's startup and its maintenance of the RabbitMQ cluster.
 
 mod joining;
 
@@ -17,26 +17,25 @@ use crate::ocf::{Call, Failure};
 use crate::peers;
 use crate::process::done;
 
-/// How long a start waits for nodes that have not started. The cluster manager may be about to start
-/// them in the same moment; later it can do so only when this start has ended.
+/// How long a start waits for other instances, which may be starting concurrently. Any later start may be ordered after
+/// this one.
 const OTHERS: Duration = Duration::from_secs(5);
 
-/// How long a server may run without listening, as long as a start. It does so also while it waits for
-/// the last nodes that were up before it, for which it gives up by itself after 5 min, and in the lesser
-/// part of a parted network.
+/// How long a server may run without listening. Besides booting, this happens while it waits for the nodes that stopped
+/// last (it gives up after 5 min), and in a minority partition.
 const SILENCE: Duration = Duration::from_secs(START as u64);
 
-/// How often a start looks how far it is.
+/// The polling interval during a start.
 const LOOK: Duration = Duration::from_millis(250);
 
-/// Where this node is, by its own note.
+/// The node's phase, as recorded in its state file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Phase {
-    /// It has no data and is not started, until there is a cluster to join or to found.
+    /// The node has no data, and its server stays stopped until it can join or bootstrap a cluster.
     Waits,
     /// The server was started without data, to join a cluster.
     Joins,
-    /// The server was started, or listens no more, since the note was written.
+    /// The server is not listening. The state file's mtime is when it started or stopped listening.
     Boots,
     /// The server has answered.
     Serves,
@@ -63,7 +62,7 @@ pub struct Node<'a> {
 }
 
 impl<'a> Node<'a> {
-    /// The node that is called.
+    /// The local node for this call.
     pub fn of(call: &'a Call) -> Result<Self, Failure> {
         let resource = call.resource();
         let note = Note::of(call, "rabbitmq");
@@ -71,7 +70,7 @@ impl<'a> Node<'a> {
         Ok(Self { call, server: Server::of(call)?, note, attribute })
     }
 
-    /// Where it is; nowhere when it was not started.
+    /// The current phase, or `None` if the resource is not started.
     pub fn phase(&self) -> Option<Phase> {
         let text = self.note.read()?;
         let all = [Phase::Waits, Phase::Joins, Phase::Boots, Phase::Serves];
@@ -82,7 +81,7 @@ impl<'a> Node<'a> {
         self.note.write(phase.text())
     }
 
-    /// Nothing is left of it here.
+    /// Removes the local state file.
     pub fn forget(&self) -> Result<(), Failure> {
         self.note.remove()
     }
@@ -92,8 +91,7 @@ impl<'a> Node<'a> {
         Ok(words.filter_map(|(node, word)| Some((node, Word::read(&word)?))).collect())
     }
 
-    /// Tells the others, who need not hear the same twice. With a server that serves go the members
-    /// of its cluster.
+    /// Publishes the state if it has changed. A serving node appends its member list.
     fn say(&self, word: Word) -> Result<(), Failure> {
         let mut text = word.text().to_owned();
         if word == Word::Serves {
@@ -105,7 +103,7 @@ impl<'a> Node<'a> {
         peers::say(&self.attribute, &text)
     }
 
-    /// The server is ended with or without that.
+    /// Withdraws the published state. Errors are ignored, so that the server is stopped anyway.
     pub fn fall_silent(&self) {
         peers::not_needed(peers::unsay_soon(self.call, &self.attribute));
     }
@@ -123,7 +121,7 @@ impl<'a> Node<'a> {
 
     /// Starts the server when it is known which cluster it belongs to.
     pub fn launch(&self) -> Result<Launch, Failure> {
-        // Taken for empty, it would have the others forget it, and with it the queues that only it has.
+        // A node that wrongly looks empty would be removed from the cluster, along with the queues that only it has.
         self.server.mark().check_disk()?;
         let me = self.call.node();
         let members = self.members()?;
@@ -160,8 +158,7 @@ impl<'a> Node<'a> {
         Ok(Launch::Done(self.server.start(&peers)?))
     }
 
-    /// The members of its cluster; nobody when it has no data. Before Khepri was asked for them, all that
-    /// may be some.
+    /// The cluster's members, or none if the node has no data. Until Khepri has been queried, all possible members.
     fn members(&self) -> Result<Vec<String>, Failure> {
         let database = self.server.database();
         let members = database.members()?;
@@ -171,7 +168,7 @@ impl<'a> Node<'a> {
         Ok(members)
     }
 
-    /// Asks Khepri for its members, which takes a second of a core.
+    /// Queries and saves Khepri's member list, which costs a second of CPU time.
     fn list_members(&self) -> Result<(), Failure> {
         let database = self.server.database();
         if !database.is_khepri() {
@@ -189,7 +186,7 @@ impl<'a> Node<'a> {
         database.list(&listed).map_err(|error| Failure::generic(error.to_string()))
     }
 
-    /// The same where a node serves that this one does not know for a member.
+    /// Refreshes Khepri's member list if a serving node is missing from it.
     fn list_newcomers(&self) -> Result<(), Failure> {
         if !self.server.database().is_khepri() {
             return Ok(());
@@ -202,7 +199,7 @@ impl<'a> Node<'a> {
         if has_news { self.list_members() } else { Ok(()) }
     }
 
-    /// Starts it and waits until it answers, or until it is clear that it waits for others.
+    /// Starts the server and waits until it responds or is known to be waiting for other brokers.
     pub fn start(&self) -> Result<(), Failure> {
         let begun = Instant::now();
         self.enter(Phase::Waits)?;
@@ -246,8 +243,8 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// Members of its cluster that have not been started: when none serves, no node comes up without
-    /// those that went down last.
+    /// Names the members that are not started, if no broker is serving. No broker can then start without those that
+    /// stopped last.
     fn missing(&self) -> Result<Option<String>, Failure> {
         let words = self.words()?;
         if words.values().any(|word| *word == Word::Serves) {
@@ -258,21 +255,20 @@ impl<'a> Node<'a> {
         Ok((!missing.is_empty()).then(|| format!("{} is not started", missing.join(", "))))
     }
 
-    /// What is done while it serves: the others know that it does, and nobody waits for nodes that
-    /// are no more.
+    /// Maintenance while the server is serving: publishes the state and removes members that have left the cluster.
     pub fn keep(&self) -> Result<(), Failure> {
         let (phase, mark) = (self.phase(), self.server.mark());
         if phase != Some(Phase::Serves) {
             self.server.check_place()?;
         }
-        // What serves is not ended because of a mark that cannot be read or written.
+        // A marker that cannot be read or written must not stop a working server.
         let mut known = mark.read().unwrap_or_default();
         if phase == Some(Phase::Joins) || known == Some(Known::Joins) {
             self.list_members()?;
             self.check_has_joined()?;
             known = Some(Known::Grows);
         } else {
-            // It may have been up before the others, after all had lost their power.
+            // After a full outage, this node may have started before the others.
             if let (Ok(members), Ok(_)) = (self.members(), self.words()) {
                 self.check_is_no_stranger(&members)?;
             }
@@ -293,7 +289,7 @@ impl<'a> Node<'a> {
         Ok(())
     }
 
-    /// One node does it for all.
+    /// Removes members that are no longer cluster nodes. Only the first serving node does this.
     fn forget_the_removed(&self) -> Result<(), Failure> {
         let serving = self.words()?.into_iter().find(|(_, word)| *word == Word::Serves);
         if serving.is_some_and(|(first, _)| first != self.call.node()) {
@@ -308,10 +304,10 @@ impl<'a> Node<'a> {
         if strangers.is_empty() { Ok(()) } else { self.list_members() }
     }
 
-    /// Why a server does not listen that may go on so.
+    /// Explains why a running server is not listening.
     ///
     /// # Errors
-    /// When it has done so for too long.
+    /// If that has lasted too long.
     pub fn check_patience(&self) -> Result<String, Failure> {
         if !matches!(self.phase(), Some(Phase::Boots | Phase::Joins)) {
             peers::not_needed(self.say(Word::Member));
@@ -334,12 +330,12 @@ impl<'a> Node<'a> {
     }
 }
 
-/// What became of a launch.
+/// The result of a launch attempt.
 pub enum Launch {
     /// The server is started.
     Done(Child),
-    /// Another node founds the cluster now.
+    /// Another node is bootstrapping the cluster.
     Soon,
-    /// It has to wait for something that may take long; for what.
+    /// The node may have to wait for a long time, for this reason.
     Later(String),
 }

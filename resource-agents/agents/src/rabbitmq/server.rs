@@ -1,4 +1,4 @@
-//! RabbitMQ itself: its processes, its files, its port.
+//! Controls and checks the RabbitMQ server.
 
 use std::fs;
 use std::io::{ErrorKind, Read as _, Write as _};
@@ -15,7 +15,7 @@ use crate::mark::Mark;
 use crate::ocf::{Call, Code, Failure};
 use crate::process::{Home, Process, end, launch, patience};
 
-/// How long a server may take to greet a client. A busy one is slow, and no better after a restart.
+/// The timeout of the AMQP handshake. It is long because restarting a busy server does not help.
 const GREETING: Duration = Duration::from_secs(20);
 
 /// The server of one resource.
@@ -24,14 +24,14 @@ pub struct Server<'a> {
     home: PathBuf,
 }
 
-/// What a client gets.
+/// The result of connecting as a client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Answer {
-    /// A greeting.
+    /// The server responds.
     Serves,
-    /// Nothing, though somebody listens.
+    /// The server listens but does not respond.
     Mute,
-    /// Nobody listens: it boots, or it waits for other nodes.
+    /// The server is not listening, because it is booting or waiting for other nodes.
     Closed,
 }
 
@@ -41,7 +41,7 @@ impl<'a> Server<'a> {
         Ok(Self { call, home: call.needed("home")?.into() })
     }
 
-    /// Its name among the others.
+    /// The local RabbitMQ node name.
     pub fn name() -> String {
         let host = gethostname().ok().and_then(|host| host.into_string().ok()).unwrap_or_default();
         Self::name_on(&host)
@@ -59,21 +59,21 @@ impl<'a> Server<'a> {
         tool
     }
 
-    /// What it has on its disk.
+    /// The local database.
     pub fn database(&self) -> Database {
         Database(self.home.join("mnesia").join(Self::name()))
     }
 
-    /// What is known of that, beside its home: either may be on a disk of its own.
+    /// The database's marker. It is next to the home directory, because either of the two may be a separate mount.
     pub fn mark(&self) -> Mark {
         Mark::beside(&self.home, self.database().0)
     }
 
-    /// Whether a server without data may begin with nothing. Where it has had another name it would find
-    /// nothing of what is there, and found an empty cluster.
+    /// Checks that a server without data may start empty. After a rename, it would miss its old database and form an
+    /// empty cluster.
     ///
     /// # Errors
-    /// When only another node has a database here.
+    /// If a database exists under another node name.
     pub fn check_name(&self) -> Result<(), Failure> {
         let Some(other) = self.database().neighbour() else { return Ok(()) };
         let (home, name) = (self.home.display(), Self::name());
@@ -85,11 +85,11 @@ impl<'a> Server<'a> {
         Err(Failure::new(Code::Arguments, reason))
     }
 
-    /// Whether a server that serves has its database where it is looked for. Taken for empty, it would be
-    /// started for the wrong cluster the next time.
+    /// Checks that a running server's database is where the agent expects it. Otherwise the next start would treat the
+    /// node as empty.
     ///
     /// # Errors
-    /// When it has not, or nobody can tell.
+    /// If the directory is missing or inaccessible.
     pub fn check_place(&self) -> Result<(), Failure> {
         let (home, place) = (self.home.display(), self.database().0);
         match place.try_exists() {
@@ -108,16 +108,15 @@ impl<'a> Server<'a> {
         Home::of(&self.home, self.call.needed("user")?, binary)
     }
 
-    /// Whether the server is there, whatever it does.
+    /// Whether a server process exists.
     ///
     /// # Errors
-    /// When nobody can tell.
+    /// If that cannot be determined.
     pub fn runs(&self) -> Result<bool, Failure> {
         Ok(!machines(&self.home()?).is_empty())
     }
 
-    /// Starts it. When it has no data it joins one of `peers`, nodes of the cluster, or founds one
-    /// when that is itself.
+    /// Starts the server. Without data, it joins one of `peers`, or forms a new cluster if `peers` is only this node.
     pub fn start(&self, peers: &[String]) -> Result<Child, Failure> {
         let (user, home) = (self.call.needed("user")?, self.call.needed("home")?);
         let known = User::from_name(user).ok().flatten();
@@ -137,20 +136,20 @@ impl<'a> Server<'a> {
             peers.iter().map(|peer| format!("'{}'", Self::name_on(peer))).collect();
         let mut command = Command::new("setpriv");
         command.args(["--reuid", user, "--regid", &known.gid.to_string(), "--init-groups", binary]);
-        // The configuration wins where it has these.
+        // RabbitMQ's configuration file overrides these settings.
         command.args(["-rabbit", "cluster_nodes", &format!("{{[{}],disc}}", peers.join(","))]);
         command.args(["-rabbit", "cluster_partition_handling", "pause_minority"]);
         command.env("HOME", home).env("RABBITMQ_NODENAME", Self::name()).current_dir(home);
         launch(&command, &PathBuf::from(self.call.needed("log")?))
     }
 
-    /// Connects as a client does. Starting rabbitmqctl for that costs a second of a core.
+    /// Connects as an AMQP client, because rabbitmqctl would cost a second of CPU time.
     pub fn answer(&self) -> Result<Answer, Failure> {
         let port = self.call.integer("port")?.and_then(|port| u16::try_from(port).ok());
         let port =
             port.ok_or_else(|| Failure::configured("'port' must be a port number below 65536"))?;
         let user = User::from_name(self.call.needed("user")?).ok().flatten();
-        // The port may be somebody else's, a load balancer's for example.
+        // Another program, such as a load balancer, may listen on the same port.
         let own = |table: &str| {
             let text = fs::read_to_string(table).unwrap_or_default();
             listener(&text, port, user.as_ref()?.uid.as_raw())
@@ -161,7 +160,7 @@ impl<'a> Server<'a> {
         Ok(if greets(address) { Answer::Serves } else { Answer::Mute })
     }
 
-    /// Ends it in order; without asking when its time runs out.
+    /// Stops the server gracefully, and kills it when the timeout is near.
     pub fn stop(&self) -> Result<(), Failure> {
         let home = self.home()?;
         let hangs = matches!(self.answer(), Ok(Answer::Mute));
@@ -170,14 +169,14 @@ impl<'a> Server<'a> {
     }
 }
 
-/// Not epmd, which serves all Erlang programs of the host and stays.
+/// The server's processes except epmd, which is shared by all Erlang programs on the host.
 fn processes(home: &Home) -> Vec<Process> {
     let mut all = home.processes();
     all.retain(|process| process.name != "epmd");
     all
 }
 
-/// The server itself. Each call of rabbitmqctl is an Erlang machine, too, and no server.
+/// The server's Erlang VM, excluding those of rabbitmqctl.
 fn machines(home: &Home) -> Vec<Process> {
     let boots = b"\0rabbit\0boot\0";
     let mut all = processes(home);
@@ -210,8 +209,8 @@ fn handshake(address: SocketAddr, prefix: &str) -> std::io::Result<bool> {
     Ok(matches!(first, [1 | 21]))
 }
 
-/// Where a user's process listens on this port, from a table of proc(5): addresses are words in the
-/// machine's order, written in hexadecimal digits, state 0A is LISTEN.
+/// The address at which this user listens on the port, from a proc(5) TCP table. Addresses are hexadecimal words in
+/// host byte order, and state 0A is LISTEN.
 fn listener(table: &str, port: u16, user: u32) -> Option<SocketAddr> {
     table.lines().skip(1).find_map(|line| {
         let parts: Vec<&str> = line.split_whitespace().collect();
@@ -223,7 +222,7 @@ fn listener(table: &str, port: u16, user: u32) -> Option<SocketAddr> {
     })
 }
 
-/// All addresses are reached by the loopback one.
+/// Parses an address from the table, mapping the wildcard to loopback.
 fn ip(digits: &str) -> Option<IpAddr> {
     let word = |at: usize| u32::from_str_radix(digits.get(at * 8..at * 8 + 8)?, 16).ok();
     if digits.len() == 8 {
@@ -258,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn only_its_own_listener_counts() {
+    fn only_the_servers_own_listener_counts() {
         let line = |address: &str, state: &str, user: u32| {
             let rest = format!("{state} 0:0 00:0 0 {user} 0 1");
             format!("  sl  local_address\n   0: {address}:1628 0:0000 {rest}\n")

@@ -23,10 +23,10 @@ pub struct Debounce {
 }
 
 impl Debounce {
-    /// Reads them.
+    /// Reads the parameters.
     ///
     /// # Errors
-    /// When they are invalid.
+    /// If they are invalid.
     pub fn read(call: &Call) -> Result<Self, Failure> {
         let count = |name| match call.integer(name)? {
             Some(0) => Err(Failure::configured(format!("'{name}' must be at least 1"))),

@@ -1,5 +1,4 @@
-//! What a host does with addresses: finds their place, takes them, tells the neighbours, gives them
-//! up.
+//! Adds, announces and removes addresses on the local host.
 
 use std::io;
 use std::net::IpAddr;
@@ -10,20 +9,20 @@ use super::kernel::{self, Held, New, Route};
 use super::settings::Settings;
 use crate::ocf::{Call, Code, Failure};
 
-/// How often a stop looks again whether all is gone: once, unless somebody puts them back.
+/// Removal attempts per stop. More than one is needed only if another process re-adds an address.
 const REMOVALS_MAX: usize = 5;
 
 /// The longest name of an interface, and of an address's label.
 const LABEL_LETTERS_MAX: usize = 15;
 
-/// This host as it was a moment ago.
+/// A snapshot of the host's interfaces.
 pub struct Host {
     /// Its interfaces.
     pub links: Vec<Link>,
 }
 
 impl Host {
-    /// Looks at it.
+    /// Reads the interfaces.
     pub fn look() -> Result<Self, Failure> {
         let links = Link::all();
         let links = links
@@ -31,7 +30,7 @@ impl Host {
         Ok(Self { links })
     }
 
-    /// Which of these addresses are here, wherever; on a loopback interface only if that is `nic`.
+    /// Which of these addresses are on any interface. A loopback interface counts only if it is `nic`.
     pub fn held(&self, ips: &[IpAddr], nic: Option<&str>) -> Result<Vec<Held>, Failure> {
         let all = kernel::held();
         let all = all.map_err(|error| {
@@ -51,7 +50,7 @@ impl Host {
         found.ok_or_else(|| Failure::generic(format!("interface {index} has disappeared")))
     }
 
-    /// Takes all the addresses. When one cannot be taken, others may have been.
+    /// Adds all addresses. After a failure, some may have been added.
     pub fn take_all(&self, call: &Call, settings: &Settings) -> Result<(), Failure> {
         let nic = settings.nic.as_deref();
         let ips = settings.ips();
@@ -79,7 +78,7 @@ impl Host {
         })
     }
 
-    /// Where and how an address is to be taken.
+    /// Chooses the interface, prefix length and options for an address.
     fn place(
         &self,
         call: &Call,
@@ -99,7 +98,7 @@ impl Host {
                 let route = route.map_err(|e| {
                     Failure::generic(format!("could not read the routing table: {e}"))
                 })?;
-                // With a router in between, that network is not here.
+                // A route through a gateway means that the network is not local.
                 let is_here = |r: &Route| r.is_direct && named.is_none_or(|link| link == r.link);
                 let Some(route) = route.filter(is_here) else { return Err(self.no_network(ip)) };
                 (route.link, prefix.unwrap_or(route.prefix))
@@ -115,7 +114,7 @@ impl Host {
         if let Some(label) = label.as_ref().filter(|label| label.len() > LABEL_LETTERS_MAX) {
             let reason =
                 format!("the label '{label}' has more than {LABEL_LETTERS_MAX} characters");
-            // Elsewhere the interface may have a shorter name.
+            // The interface may have a shorter name on another node.
             return Err(Failure::new(Code::Arguments, reason));
         }
         Ok(New {
@@ -129,7 +128,7 @@ impl Host {
         })
     }
 
-    /// Why there is no place for an address: the routes of an interface that is down are gone, too.
+    /// Explains why no interface has a route to the address. An interface that is down loses its routes.
     fn no_network(&self, ip: IpAddr) -> Failure {
         let held = kernel::held().unwrap_or_default();
         let mut links =
@@ -140,13 +139,13 @@ impl Host {
         })
     }
 
-    /// The interface with this number, when others can be reached through it.
+    /// The interface with this index, if it is up and has a carrier.
     fn usable(&self, index: u32) -> Result<&Link, Failure> {
         let link = self.link(index)?;
         link.fault().map_or(Ok(link), |fault| Err(Failure::generic(fault)))
     }
 
-    /// Asks the neighbours whether one of them has an address that is to be taken.
+    /// Runs duplicate address detection for the new addresses.
     fn refuse_duplicates(&self, call: &Call, new: &[New]) -> Result<(), Failure> {
         let (ask_v4, ask_v6) = (call.boolean("run_arping")?, !call.boolean("nodad")?);
         let own: Vec<_> = self.links.iter().filter_map(Link::mac).collect();
@@ -171,8 +170,7 @@ impl Host {
         Ok(())
     }
 
-    /// Tells the neighbours of these addresses. What goes wrong is said and nothing more: neighbours
-    /// also find out by themselves, later.
+    /// Announces these addresses. Failures are only logged, because neighbours update their caches eventually.
     pub fn announce(&self, held: &[Held]) {
         for link in &self.links {
             let here = held.iter().filter(|held| held.link == link.index);
@@ -186,7 +184,7 @@ impl Host {
         }
     }
 
-    /// Removes these addresses wherever they are, and looks that they are gone.
+    /// Removes these addresses from all interfaces and verifies that they are gone.
     pub fn remove_all(&self, ips: &[IpAddr], nic: Option<&str>) -> Result<(), Failure> {
         let mut reason = Failure::generic(
             "could not remove the virtual IP: another process keeps adding the address again",
@@ -196,7 +194,7 @@ impl Host {
             if held.is_empty() {
                 return Ok(());
             }
-            // What stops one of them does not keep the others here.
+            // One failed removal must not prevent the others.
             for failure in held.iter().filter_map(|held| self.remove(held).err()) {
                 reason = failure;
             }
@@ -205,8 +203,8 @@ impl Host {
     }
 
     fn remove(&self, held: &Held) -> Result<(), Failure> {
-        // With the first address of a network the kernel removes the others, unless told otherwise
-        // (ip-sysctl: promote_secondaries). Where that cannot be set, their monitors see it.
+        // Removing a primary address also removes its secondaries unless promote_secondaries is set. If it cannot be
+        // set, their monitors detect the loss.
         if let (Ok(link), true) = (self.link(held.link), held.ip.is_ipv4() && !held.is_secondary) {
             let _ = std::fs::write(
                 format!("/proc/sys/net/ipv4/conf/{}/promote_secondaries", link.name),

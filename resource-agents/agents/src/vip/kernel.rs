@@ -1,5 +1,4 @@
-//! The addresses and routes of the network namespace that we are in, by the kernel's own protocol
-//! (rtnetlink(7)): no program is started.
+//! Reads and changes addresses and routes in the current network namespace through rtnetlink(7).
 
 use std::io::{self, Read as _};
 use std::net::{IpAddr, Ipv4Addr};
@@ -18,9 +17,9 @@ use socket2::{Domain, Protocol, Socket, Type};
 
 /// The kernel answers at once; without an answer something is very wrong.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// The kernel's largest datagram with parts of a list is 32 KiB.
+/// The kernel's largest dump datagram is 32 KiB.
 const DATAGRAM_BYTES_MAX: usize = 64 * 1024;
-/// How often a list is read again that changed under our eyes.
+/// Attempts at a dump that is interrupted by concurrent changes.
 const READS_MAX: usize = 20;
 /// No route, or one that says that there is none (ip-route(8): unreachable, blackhole, prohibit).
 const NO_ROUTE: [Errno; 4] =
@@ -32,32 +31,32 @@ pub struct Held {
     pub ip: IpAddr,
     /// The number of the interface that has it.
     pub link: u32,
-    /// Removed with the first address of its network, unless the kernel is told to promote it.
+    /// The kernel removes a secondary address with its primary, unless promote_secondaries is set.
     pub is_secondary: bool,
     message: AddressMessage,
 }
 
-/// An address to be taken.
+/// An address to add.
 pub struct New {
     /// The address.
     pub ip: IpAddr,
-    /// The bits of its network.
+    /// The prefix length.
     pub prefix: u8,
     /// The number of the interface.
     pub link: u32,
-    /// IPv4 only: where to reach all of the network.
+    /// IPv4 only: the broadcast address.
     pub broadcast: Option<Ipv4Addr>,
-    /// IPv4 only: a name for old programs, `eth0:web`.
+    /// IPv4 only: a label for legacy tools, such as `eth0:web`.
     pub label: Option<String>,
     /// Without a route to its network.
     pub no_prefix_route: bool,
-    /// For how many seconds it may be the sender of new connections; `u32::MAX` is for ever.
+    /// The preferred lifetime in seconds. `u32::MAX` means forever.
     pub preferred_lifetime: u32,
 }
 
-/// The route that the kernel takes to somewhere.
+/// The result of a route lookup.
 pub struct Route {
-    /// The bits of the network that the route is for.
+    /// The route's prefix length.
     pub prefix: u8,
     /// The number of the interface; 0 when there are several.
     pub link: u32,
@@ -81,7 +80,7 @@ pub fn held() -> io::Result<Vec<Held>> {
     ))
 }
 
-/// Takes an address. That it is there already is no error.
+/// Adds an address, succeeding if it already exists.
 pub fn add(new: &New) -> io::Result<()> {
     match ask(Message::NewAddress(new.message()), NLM_F_CREATE | NLM_F_EXCL) {
         Err(error) if error.raw_os_error() == Some(Errno::EEXIST as i32) => Ok(()),
@@ -89,7 +88,7 @@ pub fn add(new: &New) -> io::Result<()> {
     }
 }
 
-/// Gives an address up. That it is gone already is none.
+/// Removes an address, succeeding if it is already gone.
 pub fn remove(held: &Held) -> io::Result<()> {
     // The address, or its whole interface.
     let gone = [Errno::EADDRNOTAVAIL, Errno::ENODEV].map(|errno| Some(errno as i32));
@@ -104,7 +103,7 @@ pub fn route(ip: IpAddr, link: Option<u32>) -> io::Result<Option<Route>> {
     let mut question = RouteMessage::default();
     question.header.address_family = family(ip);
     question.header.destination_prefix_length = bits(ip);
-    // The route itself, and not what it makes of this one address.
+    // Request the matching table entry instead of the resolved host route.
     question.header.flags = RouteFlags::FibMatch;
     question.attributes.push(RouteAttribute::Destination(ip.into()));
     question.attributes.extend(link.map(RouteAttribute::Oif));
@@ -125,7 +124,7 @@ fn ask(message: Message, flags: u16) -> io::Result<Vec<Message>> {
     request.finalize();
     let mut bytes = vec![0; request.buffer_len()];
     request.serialize(&mut bytes);
-    // A socket of its own: no answer to an earlier question can be left in it.
+    // A new socket cannot hold responses to earlier requests.
     let domain = Domain::from(libc::AF_NETLINK);
     let socket = Socket::new(domain, Type::RAW, Some(Protocol::from(libc::NETLINK_ROUTE)))?;
     socket.set_read_timeout(Some(PATIENCE))?;
@@ -190,7 +189,7 @@ impl Held {
                 _ => {}
             }
         }
-        // Where both are there, the second is that of the other end of a point-to-point link.
+        // If both are present, `Address` is the peer of a point-to-point link.
         let ip = local.or(address)?;
         let flags = AddressFlags::from_bits_retain(message.header.flags.bits().into());
         let is_secondary = flags.contains(AddressFlags::Secondary);
@@ -204,8 +203,8 @@ impl New {
         message.header.family = family(self.ip);
         message.header.prefix_len = self.prefix;
         message.header.index = self.link;
-        // The kernel's own check for duplicates would keep an IPv6 address from use for a second
-        // or two. Ours is done by now.
+        // The kernel's duplicate address detection would delay an IPv6 address by a second or two, and the agent has
+        // already run its own.
         let mut flags = AddressFlags::Nodad;
         flags.set(AddressFlags::Noprefixroute, self.no_prefix_route);
         let mut lifetime = CacheInfo::default();

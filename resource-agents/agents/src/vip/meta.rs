@@ -1,4 +1,4 @@
-//! What `ocf:rota:vip` says about itself.
+//! The metadata of `ocf:rota:vip`.
 
 use crate::ocf::{Action, Kind, Meta, Parameter};
 
@@ -21,7 +21,7 @@ priority; use the attribute as the score of a location rule. Add a second monito
 role=Stopped, so that the other nodes run the checks too. To follow a service in the same \
 cluster, use a colocation constraint instead.";
 
-/// All of it.
+/// The agent's description.
 pub const META: Meta = Meta {
     name: "vip",
     short: "A virtual IP",

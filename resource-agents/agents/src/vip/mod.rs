@@ -1,7 +1,7 @@
-//! `ocf:rota:vip`: addresses that are on one host of the cluster at a time.
+//! `ocf:rota:vip`: virtual IP addresses that are on one node at a time.
 //!
-//! No note stands beside the kernel's own list: what it holds is what runs. An address on a
-//! loopback interface is not ours unless `nic` says so: servers behind a director have it there.
+//! The kernel's address list alone determines whether the resource is running. An address on a loopback interface is
+//! ignored unless `nic` names it, because real servers behind an LVS director have it there.
 
 mod debounce;
 mod drain;
@@ -26,14 +26,14 @@ use host::Host;
 use score::Scoring;
 use settings::Settings;
 
-/// The task of telling the neighbours again.
+/// The background task that repeats the announcements.
 const ANNOUNCE: &str = "announce";
 
 /// The longest pause between two announcements: after it even a switch with the old spanning tree
 /// protocol forwards (IEEE 802.1D: twice 15 s).
 const GAP_MAX: Duration = Duration::from_secs(30);
 
-/// See the module.
+/// The agent.
 pub struct Vip;
 
 impl Agent for Vip {
@@ -92,7 +92,7 @@ impl Agent for Vip {
         }
         host.announce(&host.held(&ips, nic)?);
         if call.integer("arp_count")?.unwrap_or(0) > 1 {
-            // The address is there and said so once: that it is not repeated is no reason to fail.
+            // The address is up and announced once, so this failure does not fail the start.
             let begun = begin(self.meta().name, ANNOUNCE, &[], Stdio::null());
             begun.unwrap_or_else(|failure| eprintln!("{failure}"));
         }
@@ -126,7 +126,7 @@ impl Agent for Vip {
         for _ in 1..call.integer("arp_count")?.unwrap_or(0) {
             sleep(gap);
             gap = gap.saturating_mul(2).min(GAP_MAX);
-            // Read again each time: once the address has left, its new host is the one to speak.
+            // Check each time, because an address that has moved must not be announced from here.
             let host = Host::look()?;
             let held = host.held(&settings.ips(), settings.nic.as_deref())?;
             if held.is_empty() {
@@ -152,8 +152,8 @@ fn drain(
     if reachable.is_empty() { Ok(None) } else { drain.run(call, &reachable).map(Some) }
 }
 
-/// Looks at what is tracked and tells the cluster the score, if there is one. Returns the first fault
-/// that has no weight: where the address `is_here` that is a failure.
+/// Runs the tracking checks and publishes the score, if configured. Without `track_weight`, returns the first fault,
+/// which fails the action on the node that has the address.
 fn tracked(call: &Call, host: &Host, is_here: bool) -> Result<Option<Failure>, Failure> {
     let scoring = Scoring::read(call)?;
     if scoring.is_none() && !is_here {

@@ -1,5 +1,5 @@
-//! Whether a peer answers, a router for example: echo requests (RFC 792, RFC 4443 §4), judged as BFD
-//! judges its own packets (RFC 5880 §6.8.4): it is down when several in a row are not answered.
+//! Pings a peer, such as a router (RFC 792, RFC 4443 §4). As in BFD (RFC 5880 §6.8.4), the peer is down after several
+//! consecutive losses.
 
 use std::io::{self, ErrorKind, Read as _};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -10,13 +10,13 @@ use socket2::{Domain, Protocol, Socket, Type};
 
 use crate::ocf::Failure;
 
-/// How many have to be lost.
+/// The number of unanswered pings after which a peer is down.
 pub const REQUESTS: u32 = 3;
 
-/// A peer as it is written: an address, behind one of a link `%eth0`.
+/// Parses a peer address. A link-local one needs a suffix such as `%eth0`.
 ///
 /// # Errors
-/// When it is nothing that one host could answer for.
+/// If it is not a valid unicast address.
 pub fn read(word: &str) -> Result<(IpAddr, Option<&str>), Failure> {
     let (ip, nic) = word.split_once('%').map_or((word, None), |(ip, nic)| (ip, Some(nic)));
     let wrong = |why: &str| Failure::configured(format!("the peer '{word}' {why}"));
@@ -31,10 +31,10 @@ pub fn read(word: &str) -> Result<(IpAddr, Option<&str>), Failure> {
     }
 }
 
-/// Whether it answers one of [`REQUESTS`], each within `wait`.
+/// Whether the peer answers any of [`REQUESTS`] pings, each with the timeout `wait`.
 ///
 /// # Errors
-/// When this host cannot ask, as it has no route there for example.
+/// If sending fails, for example because there is no route.
 pub fn answers(peer: IpAddr, nic: Option<&str>, wait: Duration) -> io::Result<bool> {
     let (domain, protocol) = match peer {
         IpAddr::V4(_) => (Domain::IPV4, Protocol::ICMPV4),
@@ -42,7 +42,7 @@ pub fn answers(peer: IpAddr, nic: Option<&str>, wait: Duration) -> io::Result<bo
     };
     let socket = Socket::new(domain, Type::RAW, Some(protocol))?;
     socket.bind_device(nic.map(str::as_bytes))?;
-    // From now on it hears this peer alone.
+    // Receive only from this peer.
     socket.connect(&SocketAddr::new(peer, 0).into())?;
     let mark = std::process::id().to_be_bytes();
     let mut packet = [0; 256];
@@ -50,7 +50,7 @@ pub fn answers(peer: IpAddr, nic: Option<&str>, wait: Duration) -> io::Result<bo
         socket.send(&echo_request(peer, mark))?;
         let sent = Instant::now();
         loop {
-            // Once more when the time is up: on a busy host the answer may have lain there for long.
+            // Read once more after the timeout, because on a busy host the reply may already be queued.
             let left = wait.saturating_sub(sent.elapsed());
             socket.set_read_timeout(Some(left.max(Duration::from_micros(1))))?;
             match (&socket).read(&mut packet) {

@@ -1,5 +1,5 @@
-//! How much this host wants the address, as a node attribute for the cluster's rules: Keepalived's
-//! `priority`, `weight` and `preempt_delay`.
+//! Publishes this node's score as a node attribute for location rules. Implements Keepalived's `priority`, `weight` and
+//! `preempt_delay`.
 
 use std::process::Command;
 use std::time::Duration;
@@ -13,27 +13,27 @@ use crate::ocf::{Call, Failure};
 use crate::peers::not_needed;
 use crate::process::done;
 
-/// How long the cluster's own tool may take.
+/// The timeout of `attrd_updater`.
 const TOOL_PATIENCE: Duration = Duration::from_secs(10);
 
-/// That of a node which `priority` does not name, as in Keepalived.
+/// The default priority, as in Keepalived.
 const PRIORITY: u64 = 100;
 
 /// The parameters of the score.
 pub struct Scoring {
-    /// This host's.
+    /// This node's priority.
     priority: u64,
-    /// What each fault takes off. Without it a fault is a failure where the address is.
+    /// The penalty per fault. Without it, a fault fails the resource on the node that has the address.
     pub weight: Option<u64>,
-    /// How long a host without the address has to be well before its priority counts.
+    /// How long a node without the address must be healthy before its priority counts.
     delay: Duration,
 }
 
 impl Scoring {
-    /// Reads them; nothing where no score is wanted.
+    /// Reads the parameters, or returns `None` if no score is configured.
     ///
     /// # Errors
-    /// When one of them has no meaning.
+    /// If they are invalid.
     pub fn read(call: &Call) -> Result<Option<Self>, Failure> {
         let (priorities, weight) = (call.text("priority"), call.integer("track_weight")?);
         let delay = Duration::from_secs(call.integer("preempt_delay")?.unwrap_or(0));
@@ -54,7 +54,7 @@ impl Scoring {
         Ok((priorities.is_some() || weight.is_some()).then_some(Self { priority, weight, delay }))
     }
 
-    /// Tells the cluster. One that does not listen is no fault of the address.
+    /// Publishes the score. A failed update is not a failure of the resource.
     pub fn publish(&self, call: &Call, faults: &[Fault], is_here: bool) {
         let well_for = well_for(call, faults.is_empty());
         let score = self.score(faults, is_here || well_for >= self.delay);
@@ -63,21 +63,21 @@ impl Scoring {
         not_needed(done(&mut tool, TOOL_PATIENCE).map(drop));
     }
 
-    /// Never less than 0, which would be a ban: a router that answers nobody would take the address from all.
+    /// The score is never negative, which would be a ban: a dead router would then remove the address from all nodes.
     fn score(&self, faults: &[Fault], has_waited: bool) -> u64 {
         let times = faults.iter().fold(0, |sum: u64, fault| sum.saturating_add(fault.times));
         match self.weight {
             _ if !has_waited => 0,
             Some(weight) => self.priority.saturating_sub(times.saturating_mul(weight)),
             None if faults.is_empty() => self.priority,
-            // It could not even start here.
+            // A start would fail here.
             None => 0,
         }
     }
 }
 
-/// For how long every look has found this host well, by a clock that nobody sets. A probe is the first
-/// look: the host was out of the cluster, and nobody knows how it was meanwhile.
+/// How long all checks have passed, by a monotonic clock. A probe restarts the period, because the node's health is
+/// unknown for the time that it was out of the cluster.
 fn well_for(call: &Call, is_well: bool) -> Duration {
     let note = Note::of(call, "vip");
     let now = clock_gettime(ClockId::CLOCK_BOOTTIME).map(Duration::from).unwrap_or_default();

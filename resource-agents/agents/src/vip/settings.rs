@@ -1,45 +1,45 @@
-//! The parameters, as what they mean.
+//! Parses the agent's parameters.
 
 use std::net::{IpAddr, Ipv4Addr};
 
 use super::kernel::bits;
 use crate::ocf::{Call, Failure};
 
-/// What a call asks for.
+/// The parsed parameters of a call.
 pub struct Settings {
-    /// The addresses, each with the bits of its network if they are said.
+    /// The addresses, with their prefix lengths if given.
     pub wanted: Vec<(IpAddr, Option<u8>)>,
-    /// The interface, if it is not to be found by the routes.
+    /// The interface. If unset, the routing table determines it.
     pub nic: Option<String>,
-    /// For IPv4: a name for old programs, without that of the interface.
+    /// The IPv4 address label, without the interface name.
     pub label: Option<String>,
     /// For IPv4.
     pub broadcast: Broadcast,
-    /// For how many seconds an IPv6 address may be the sender of new connections.
+    /// The preferred lifetime of an IPv6 address, in seconds.
     pub preferred_lifetime: u32,
 }
 
-/// Where all of an IPv4 network is reached.
+/// How the IPv4 broadcast address is chosen.
 #[derive(Clone, Copy)]
 pub enum Broadcast {
     /// The last address of the network.
     Last,
     /// Its first address, as in very old networks.
     First,
-    /// This one.
+    /// An explicit address.
     At(Ipv4Addr),
 }
 
 impl Settings {
-    /// Reads them.
+    /// Reads the parameters.
     ///
     /// # Errors
-    /// When one of them has no meaning.
+    /// If they are invalid.
     pub fn read(call: &Call) -> Result<Self, Failure> {
         let for_all = call.text("cidr_netmask").map(netmask).transpose()?;
         let all: Vec<(IpAddr, Option<u8>)> =
             words(call.needed("ip")?).map(address).collect::<Result<_, _>>()?;
-        // Beside an address of version 4 it is about that: with 24 bits of version 6 half of the world would be here.
+        // With mixed families, `cidr_netmask` applies only to IPv4. An IPv6 /24 would make a huge range on-link.
         let has_old = all.iter().any(|(ip, _)| ip.is_ipv4());
         let mut wanted = Vec::new();
         for (ip, prefix) in all {
@@ -91,7 +91,7 @@ pub fn nic(call: &Call) -> (Option<&str>, Option<&str>) {
     text.and_then(|text| text.split_once(':')).map_or((text, None), |(n, l)| (Some(n), Some(l)))
 }
 
-/// The addresses that a stop removes. What cannot be read was never started.
+/// The addresses that a stop removes. Invalid ones are skipped, because they were never added.
 pub fn to_remove(call: &Call) -> Vec<IpAddr> {
     let text = call.text("ip").unwrap_or_default();
     words(text).filter_map(|word| Some(address(word).ok()?.0)).collect()
@@ -111,7 +111,7 @@ impl Broadcast {
     }
 }
 
-/// What spaces or commas separate.
+/// Splits a list at whitespace and commas.
 pub fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split([' ', ',', '\t', '\n']).filter(|word| !word.is_empty())
 }

@@ -1,8 +1,7 @@
-//! Whether this host is a good place for the address, beyond its own interface: what Keepalived
-//! tracks.
+//! Keepalived-style tracking checks.
 //!
-//! Without `track_weight`, what is not well fails the start and the monitor, and the cluster takes
-//! the address elsewhere. With it, it lowers the [score](super::score), and the cluster's rules decide.
+//! Without `track_weight`, a failed check fails the start and the monitor, so the address moves. With it, a failed
+//! check lowers the [score](super::score) and the location rules decide.
 
 use std::fs;
 use std::net::IpAddr;
@@ -16,20 +15,20 @@ use super::{kernel, peer};
 use crate::ocf::{Call, Failure};
 use crate::program::run;
 
-/// Something that is not well.
+/// A failed check.
 pub struct Fault {
     /// The check that failed, as one word.
     pub check: String,
-    /// In words.
+    /// The message.
     pub what: String,
-    /// How often the weight counts; more than once only for the number in a file.
+    /// The weight's multiplier. Only `track_file` makes it greater than 1.
     pub times: u64,
 }
 
-/// All that is tracked and not well.
+/// Runs all checks and returns those that failed.
 ///
 /// # Errors
-/// When a parameter makes no sense.
+/// If a parameter is invalid.
 pub fn faults(call: &Call, links: &[Link]) -> Result<Vec<Fault>, Failure> {
     let mut faults = Vec::new();
     let mut find = |check: String, what: Option<String>, times| {
@@ -48,14 +47,14 @@ pub fn faults(call: &Call, links: &[Link]) -> Result<Vec<Fault>, Failure> {
     }
     let wait = Duration::from_millis(call.integer("track_peer_wait")?.unwrap_or(0));
     let peers: Vec<&str> = words(call.text("track_peer").unwrap_or_default()).collect();
-    // Should all be silent, half of the time is left: a monitor that is late would restart the address.
+    // Leave half of the timeout even if no peer answers, because a monitor timeout would restart the resource.
     let requests = peer::REQUESTS.saturating_mul(peers.len().try_into().unwrap_or(u32::MAX));
     let wait = wait.min(call.time_left() / 2 / requests.max(1));
     for word in peers {
         find(format!("track_peer={word}"), peer_fault(word, wait)?, 1);
     }
     for path in words(call.text("track_file").unwrap_or_default()) {
-        // Nobody has complained where there is no file.
+        // A missing file counts as 0.
         let text = fs::read_to_string(path).unwrap_or_default();
         let times = if text.trim().is_empty() { 0 } else { text.trim().parse().unwrap_or(1) };
         find(
@@ -76,10 +75,10 @@ pub fn faults(call: &Call, links: &[Link]) -> Result<Vec<Fault>, Failure> {
     Ok(faults)
 }
 
-/// Whether all that is to be tracked can be.
+/// Validates the tracking parameters.
 ///
 /// # Errors
-/// With the first that could never be well.
+/// The first check that could never pass.
 pub fn check(call: &Call, own: &[IpAddr]) -> Result<(), Failure> {
     let list = |name| words(call.text(name).unwrap_or_default());
     list("track_route").try_for_each(|word| address(word).map(drop))?;
@@ -110,7 +109,7 @@ fn peer_fault(word: &str, wait: Duration) -> Result<Option<String>, Failure> {
     })
 }
 
-/// What is wrong with the way to an address or a network.
+/// The problem with the route to an address or network, if any.
 fn route_fault(word: &str) -> Result<Option<String>, Failure> {
     let (ip, prefix) = address(word)?;
     let route = kernel::route(ip, None)

@@ -1,9 +1,9 @@
-//! What a server is told when another one is known to be stopped.
+//! The statements that a server receives after another one has stopped.
 
 use super::Cluster;
 
 #[test]
-fn a_server_is_evicted_when_it_is_known_to_be_stopped_and_no_trace_is_left() {
+fn stopped_member_is_evicted_and_settings_are_restored() {
     let cluster = Cluster::that_serves();
     let told = |kind: &str, action: &str| {
         let mut call = cluster.command("node1", "notify");
@@ -13,9 +13,9 @@ fn a_server_is_evicted_when_it_is_known_to_be_stopped_and_no_trace_is_left() {
         assert!(call.status().unwrap().success());
         std::fs::read_to_string(cluster.path("node1/data/told")).unwrap_or_default()
     };
-    // It may still run then.
+    // The server may still be running at these notifications.
     assert_eq!(told("pre", "stop") + &told("post", "demote"), "");
-    // Another node's server is called so.
+    // Another node has published this member ID.
     let said = cluster.path("store/db-galera-member");
     std::fs::create_dir_all(&said).unwrap();
     std::fs::write(said.join("node2"), "0c-3").unwrap();
@@ -25,7 +25,7 @@ fn a_server_is_evicted_when_it_is_known_to_be_stopped_and_no_trace_is_left() {
     let all = "'evs.join_retrans_period=PT0.1S'\n'evs.evict=0c-3'\n\
                'evs.join_retrans_period=PT2S'\n'evs.evict='\n";
     assert_eq!(told("post", "stop"), all);
-    // Another server was quicker, and has put it into this one's list.
+    // The list is cleared even if another member performed the eviction first.
     assert_eq!(told("post", "stop"), format!("{all}'evs.evict='\n"));
 }
 

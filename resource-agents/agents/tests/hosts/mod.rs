@@ -13,7 +13,7 @@ use nix::sched::{CloneFlags, setns, unshare};
 /// A network namespace.
 pub struct Host {
     namespace: File,
-    /// What it is plugged into lives as long as it does.
+    /// Keeps the switch alive as long as the host.
     _switch: Option<Arc<Host>>,
 }
 
@@ -29,7 +29,7 @@ impl Host {
         host
     }
 
-    /// Does something there.
+    /// Runs `work` in this namespace.
     pub fn on<T: Send>(&self, work: impl FnOnce() -> T + Send) -> T {
         thread::scope(|scope| {
             let done = scope.spawn(|| {
@@ -40,7 +40,7 @@ impl Host {
         })
     }
 
-    /// `ip` with these words; what it says.
+    /// Runs `ip` with these arguments and returns its output.
     pub fn ip(&self, words: &str) -> String {
         let mut ip = Command::new("ip");
         let said = self.on(|| ip.args(words.split(' ')).output().expect("ip is installed"));
@@ -57,7 +57,7 @@ impl Host {
             command.env("OCF_RESKEY_CRM_meta_interval", "10000");
         }
         for (name, value) in parameters {
-            // What is no parameter is a variable of another kind.
+            // Upper-case names are plain environment variables.
             let is_variable = name.chars().all(|letter| !letter.is_ascii_lowercase());
             let name = if is_variable { (*name).to_owned() } else { format!("OCF_RESKEY_{name}") };
             command.env(name, value);
@@ -71,7 +71,7 @@ impl Host {
 pub struct Ended {
     /// The exit code.
     pub code: i32,
-    /// The reason that the cluster is told.
+    /// The exit reason.
     pub reason: String,
 }
 
@@ -84,8 +84,7 @@ impl From<Output> for Ended {
     }
 }
 
-/// Hosts with `eth0` on one switch and the addresses 10.0.0.N and 2001:db8::N; none when the test
-/// cannot be made here.
+/// Hosts with `eth0` on one switch and the addresses 10.0.0.N and 2001:db8::N. `None` without root.
 pub fn hosts<const N: usize>() -> Option<[Host; N]> {
     if !nix::unistd::geteuid().is_root() {
         skip::missing("only root can make network namespaces");

@@ -31,7 +31,7 @@ fn follow(token: &str) -> Course {
 }
 
 #[test]
-fn the_newest_data_founds_when_all_others_have_voted_for_it() {
+fn newest_node_bootstraps_once_all_others_have_voted() {
     use Course::{Expect, Found, Join};
     check(
         &[("a", at(5), ""), ("b", at(9), ""), ("c", at(8), "")],
@@ -42,7 +42,7 @@ fn the_newest_data_founds_when_all_others_have_voted_for_it() {
 }
 
 #[test]
-fn a_vote_for_an_earlier_wait_counts_for_nothing() {
+fn vote_for_an_old_token_is_ignored() {
     check(
         &[("a", at(5), "old"), ("b", at(9), ""), ("c", at(8), "b")],
         [follow("b"), Course::Expect, Course::Expect],
@@ -50,7 +50,7 @@ fn a_vote_for_an_earlier_wait_counts_for_nothing() {
 }
 
 #[test]
-fn who_has_voted_begins_a_new_wait_before_it_founds() {
+fn voter_takes_a_new_token_before_it_bootstraps() {
     check(
         &[("a", at(9), "b"), ("b", at(5), "a"), ("c", at(8), "a")],
         [Course::WaitAnew, Course::Expect, Course::Expect],
@@ -58,7 +58,7 @@ fn who_has_voted_begins_a_new_wait_before_it_founds() {
 }
 
 #[test]
-fn nobody_founds_without_the_word_of_every_node_unless_told() {
+fn bootstrap_waits_for_every_node_unless_overridden() {
     let mut words = words(&[("a", at(5), ""), ("b", at(4), "a")]);
     let missing = Course::Wait(
         "node3 may have newer data and has not reported its Galera sequence number yet, so the bootstrap has to wait".to_owned(),
@@ -72,7 +72,7 @@ fn nobody_founds_without_the_word_of_every_node_unless_told() {
 }
 
 #[test]
-fn who_serves_is_joined_whatever_others_say() {
+fn running_or_bootstrapping_node_is_always_joined() {
     for word in [Word::Founds, Word::Serves] {
         let mut words = words(&[("a", at(5), "")]);
         words.insert("node3".to_owned(), word);
@@ -81,7 +81,7 @@ fn who_serves_is_joined_whatever_others_say() {
 }
 
 #[test]
-fn data_that_cannot_be_compared_is_for_the_administrator() {
+fn incomparable_data_needs_the_administrator() {
     let refuses = |waiting: &[(&str, Position, &str)], why: &str| {
         check(waiting, [(); 3].map(|()| Course::Wait(why.to_owned())));
     };
@@ -97,7 +97,7 @@ fn data_that_cannot_be_compared_is_for_the_administrator() {
 }
 
 #[test]
-fn the_only_one_with_data_founds_among_new_ones() {
+fn only_node_with_data_bootstraps_among_empty_ones() {
     use Course::{Found, Join};
     check(
         &[("a", Position::Empty, "c"), ("b", Position::Empty, "c"), ("c", Position::Alone, "")],
@@ -106,7 +106,7 @@ fn the_only_one_with_data_founds_among_new_ones() {
 }
 
 #[test]
-fn half_a_copy_founds_only_where_nothing_is_whole() {
+fn incomplete_data_bootstraps_only_if_no_node_is_complete() {
     let torn = |change| Position::Torn { history: "ea5c12e6".to_owned(), change };
     let founder = |positions: [Position; 3]| {
         let words = words(&positions.map(|position| ("a", position, "")));
@@ -127,13 +127,14 @@ fn half_a_copy_founds_only_where_nothing_is_whole() {
     assert!(why.starts_with("no node has a database"), "{why}");
 }
 
-/// Galera's note knows no history then, as of half a copy, and everybody waited for an administrator.
+/// Regression: `grastate.dat` then has a zero UUID, as during a state transfer, so all nodes waited for the
+/// administrator.
 #[test]
-fn who_went_down_while_a_table_was_altered_has_all_data() {
+fn crash_during_ddl_leaves_complete_data() {
     use Course::{Found, Join};
     let altering = |change| Position::Altering { history: "ea5c12e6".to_owned(), change };
     check(&[("a", at(8), "b"), ("b", altering(9), ""), ("c", at(8), "b")], [Join, Found, Join]);
-    // With the same data, the one that goes on with its history.
+    // With equal data, prefer the node that can continue the history.
     check(&[("a", altering(9), "b"), ("b", at(9), ""), ("c", at(8), "b")], [Join, Found, Join]);
     let all = [("a", altering(9), ""), ("b", altering(9), "a"), ("c", altering(9), "a")];
     check(&all, [Found, Join, Join]);
@@ -154,7 +155,7 @@ fn an_administrator_is_warned_of_newer_data() {
     assert_eq!(course("node2", &nodes(), &words), Course::Follow("a".to_owned()));
 }
 
-/// A backup that was restored looks like half a copy, and an empty cluster was founded beside it.
+/// Regression: a restored backup looks like an incomplete state transfer, and an empty node was bootstrapped instead.
 #[test]
 fn an_administrator_is_warned_of_restored_data() {
     let torn = |change| Position::Torn { history: "ea5c12e6".to_owned(), change };
@@ -170,13 +171,13 @@ fn an_administrator_is_warned_of_restored_data() {
         let Course::Wait(why) = &course else { panic!("{course:?}") };
         assert!(why.contains("interrupted state transfer"), "{why}");
     }
-    // The one that was restored is told, or has no more than the others.
+    // The restored node is the chosen one, or has no newer data.
     for (own, other) in [(torn(9), Position::Empty), (at(9), torn(9))] {
         assert_eq!(told(own, other), Course::Expect);
     }
 }
 
-/// Numbers that look like chance and are the same for the same seed (Knuth's linear congruence).
+/// A seeded pseudorandom generator (Knuth's linear congruential generator).
 struct Dice(u64);
 
 impl Dice {
@@ -187,7 +188,7 @@ impl Dice {
     }
 }
 
-/// Nodes that read each other's words late, and every word that each has ever said.
+/// Simulated nodes with stale reads, and every state that each has published.
 struct World {
     dice: Dice,
     said: [Vec<Word>; 3],
@@ -202,7 +203,7 @@ impl World {
         Word::Waits(Waiting { token, position, follows: None, is_told: false })
     }
 
-    /// Its own word as it is, of the others now and then one from the past.
+    /// The node's own current state and the other nodes' states, which are sometimes stale.
     fn seen_by(&mut self, me: usize) -> BTreeMap<String, Word> {
         let mut seen = BTreeMap::new();
         for (node, said) in self.said.iter().enumerate() {
@@ -222,7 +223,7 @@ impl World {
         happens
     }
 
-    /// What a node does in its turn; whether it has founded a cluster.
+    /// Runs one step of a node, and returns whether it bootstrapped.
     fn turn(&mut self, me: usize) -> bool {
         let now = self.said[me].last().unwrap().clone();
         // Now and then it is restarted, with whatever data it has by then.
@@ -245,7 +246,7 @@ impl World {
 }
 
 #[test]
-fn there_are_never_two_founders_however_old_the_words_are_that_are_read() {
+fn stale_reads_never_cause_two_bootstraps() {
     let mut founded = 0;
     for seed in 0..300 {
         let mut world = World { dice: Dice(seed), said: [const { Vec::new() }; 3], waits: 0 };

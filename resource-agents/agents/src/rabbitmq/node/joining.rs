@@ -1,4 +1,4 @@
-//! How this node gets into the others' cluster, and what is done when it is in one of its own.
+//! Joins the RabbitMQ cluster, and handles a node that formed its own.
 
 use std::process::Command;
 use std::time::Duration;
@@ -13,20 +13,20 @@ use crate::process::done;
 const REACH: Duration = Duration::from_secs(30);
 
 impl Node<'_> {
-    /// Whether its data are what a join has left that reached nobody: RabbitMQ makes a cluster of its own
-    /// then, of which the next start would know nothing bad.
+    /// Whether the database was left by a join that reached no peer. RabbitMQ then forms a single-node cluster, which
+    /// would look legitimate at the next start.
     pub(super) fn is_blank(&self, members: &[String]) -> Result<bool, Failure> {
         Ok(members == [Server::name()] && self.server.mark().read()? == Some(Known::Joins))
     }
 
-    /// Makes room for another attempt. Clients may have been in that cluster: it is kept.
+    /// Moves the database aside for another join. It is kept because clients may have used it.
     pub(super) fn move_aside(&self, peers: &[String]) -> Result<(), Failure> {
         let is_reached = |peer: &String| {
             let mut tool = Command::new("rabbitmqctl");
             tool.args(["-n", &Server::name_on(peer), "ping"]);
             done(&mut tool, REACH.min(self.call.time_left())).is_ok()
         };
-        // Each attempt that reaches nobody would leave one more.
+        // Otherwise every failed attempt would leave another directory.
         if !peers.iter().any(is_reached) {
             return Err(unreached());
         }
@@ -45,7 +45,7 @@ impl Node<'_> {
         Ok(())
     }
 
-    /// A node that has lost its data may still be a member for the others, who would not let it in.
+    /// Removes the old membership of a node that has lost its data, because the others would refuse its join.
     pub(super) fn leave_old_place(&self) -> Result<(), Failure> {
         let me = Server::name();
         let words = peers::words(&self.attribute)?;
@@ -60,14 +60,13 @@ impl Node<'_> {
         done(&mut tool, self.call.time_left()).map(drop)
     }
 
-    /// A new node that reaches nobody makes a cluster of its own, and would take its share of the
-    /// clients there.
+    /// Fails if a new node reached no peer and formed its own cluster, which would receive a share of the clients.
     pub(super) fn check_has_joined(&self) -> Result<(), Failure> {
         if self.members()? == [Server::name()] { Err(unreached()) } else { Ok(()) }
     }
 
-    /// A node that is a cluster of its own, while others are one, would take half of the clients. Which
-    /// of the two has what people need is not known here.
+    /// Fails if this node is a single-node cluster while another cluster is serving, because clients would be split
+    /// between them. The agent cannot tell which data to keep.
     pub(super) fn check_is_no_stranger(&self, members: &[String]) -> Result<(), Failure> {
         let words = self.words()?;
         let me = self.call.node();
@@ -83,8 +82,7 @@ impl Node<'_> {
         }
     }
 
-    /// Whether another node has this one for a member. With Khepri it may have joined since this one was
-    /// asked last.
+    /// Whether `other` lists this node as a member. With Khepri, it may have joined since the local list was saved.
     fn is_member_for(&self, other: &str) -> Result<bool, Failure> {
         let words = peers::words(&self.attribute)?;
         let names_me = |word: &String| word.split(',').any(|member| member == Server::name());
