@@ -1,10 +1,10 @@
-//! Starting a process, aside from the thread that asks for it.
+//! Spawns a process on a blocking thread.
 //!
-//! The kernel reads a program from the disk before it says that it runs. On a slow disk that takes seconds, on a
-//! dead one it never ends; and on the thread that asks peers are answered, who take a silent node for lost.
+//! A spawn returns only after the kernel has read the program, which takes seconds on a slow disk and never ends on a
+//! dead one. The calling thread also answers peers, which would consider the node lost.
 //!
-//! Spawned by `posix_spawn` (std takes that road as long as nothing runs between fork and exec), so that a big
-//! daemon pays no page tables for each agent.
+//! std uses `posix_spawn` as long as no code runs between fork and exec, so a large daemon does not copy its page
+//! tables for each agent.
 
 use std::io;
 use std::os::fd::OwnedFd;
@@ -25,9 +25,8 @@ use crate::limits::SPAWN_AGAIN;
 /// A process, and the reading ends of its two outputs.
 pub(crate) type Spawned = (Child, Receiver, Receiver);
 
-/// Starts it; where the host is short of something for the moment it is tried again, as long as the
-/// action may take. That the manager ran out of files is no failure of the service. The error is how it ended
-/// without having begun.
+/// Spawns the process, retrying transient errors until the deadline. The daemon running out of file descriptors is not
+/// a failure of the resource.
 pub(crate) async fn begin(
     invocation: Invocation,
     stdin: fn() -> Stdio,
@@ -89,9 +88,9 @@ fn spawn(invocation: &Invocation, stdin: Stdio) -> io::Result<Spawned> {
     Ok((child, receiver(stdout)?, receiver(stderr)?))
 }
 
-/// Its action counts as over: what begins after all ends at once.
+/// Kills the process if its spawn completes after the action has ended.
 fn end_when_begun(spawning: JoinHandle<io::Result<Spawned>>) {
-    // What has not come to its turn need not.
+    // Cancel the spawn if it has not started.
     spawning.abort();
     tokio::spawn(async move {
         let Ok(Ok((child, ..))) = spawning.await else { return };
@@ -106,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_the_host_is_short_of_for_the_moment_is_tried_again() {
+    fn only_transient_spawn_errors_are_retried() {
         use nix::errno::Errno::{E2BIG, EACCES, EAGAIN, EMFILE, ENFILE, ENOENT, ENOMEM};
         let of = |errno| is_passing(&io::Error::from(errno));
         assert!([EMFILE, ENFILE, EAGAIN, ENOMEM].into_iter().all(of));

@@ -1,7 +1,6 @@
-//! One process from spawn to end: own process group, bounded output, sure end.
+//! Runs one process in its own process group, with bounded output and a deadline.
 //!
-//! The pipes are ours and not tokio's: at the end we read what is in them without waiting for the reactor to
-//! tell us.
+//! The pipes are not managed by tokio's `Child`, so that they can be drained at exit without waiting for the reactor.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -27,10 +26,10 @@ use crate::guard::Guard;
 use crate::limits::{KILL_POLL, KILL_WAIT, TERM_GRACE};
 use crate::tail::Tail;
 
-/// What is started.
+/// A program to run.
 #[derive(Debug)]
 pub struct Invocation {
-    /// Its file.
+    /// The program's path.
     pub program: PathBuf,
     /// Its arguments.
     pub args: Vec<OsString>,
@@ -43,9 +42,9 @@ pub struct Invocation {
 /// How a process ended.
 #[derive(Debug, PartialEq, Eq)]
 pub enum End {
-    /// By itself, with this code.
+    /// The process exited with this code.
     Exited(i32),
-    /// By this signal of somebody else.
+    /// The process was killed by this external signal.
     Signaled(i32),
     /// It was killed at its deadline.
     TimedOut,
@@ -67,31 +66,31 @@ impl From<ExitStatus> for End {
     }
 }
 
-/// A process that has ended, and what it said.
+/// A finished process and its output.
 #[derive(Debug)]
 pub struct Ended {
-    /// How.
+    /// How the process ended.
     pub end: End,
-    /// The end of what it printed; bytes that are no text are replaced.
+    /// The end of standard output, with invalid UTF-8 replaced.
     pub stdout: String,
-    /// The same of its errors.
+    /// The end of standard error.
     pub stderr: String,
     /// How long it ran.
     pub ran: Duration,
-    /// Its process group, if something of it outlived its killing: it hangs in the kernel, and what it
-    /// was about to do there may yet come to pass.
+    /// The process group, if part of it survived SIGKILL. It is blocked in the kernel, and its system call may still
+    /// take effect.
     pub stuck: Option<Pid>,
 }
 
 impl Ended {
-    /// What never began.
+    /// The result for a process that never started.
     pub fn unstarted(end: End) -> Self {
         Self { end, stdout: String::new(), stderr: String::new(), ran: Duration::ZERO, stuck: None }
     }
 }
 
-/// Starts a process and waits until it has ended, at the latest a little after `timeout`. It outlives a caller that
-/// goes away: the next daemon finds it.
+/// Runs a process, and returns shortly after `timeout` at the latest. The process outlives its caller, so that the next
+/// daemon can adopt it.
 pub async fn run(invocation: Invocation, timeout: Duration, stop: &Notify) -> Ended {
     let begun = Instant::now();
     let (mut child, group, mut streams) =
@@ -105,8 +104,8 @@ pub async fn run(invocation: Invocation, timeout: Duration, stop: &Notify) -> En
     Ended { end, stdout, stderr, ran: begun.elapsed(), stuck }
 }
 
-/// The same for an agent that reads what it is to do, and must not do it late: its group is killed without being
-/// asked first, at the deadline and when the caller goes away, be it by SIGKILL.
+/// Runs an agent that reads its request from standard input and must not act late. Its group gets SIGKILL without a
+/// grace period at the deadline, or when the caller is dropped or killed.
 pub async fn run_with_input(
     invocation: Invocation,
     input: &Zeroizing<String>,
@@ -119,7 +118,7 @@ pub async fn run_with_input(
             Err(end) => return Ended::unstarted(end),
         };
     let mut doomed = KilledWhenDropped(Some(group));
-    // Before it is told what to do. Where there can be none, a host must be fenced all the same.
+    // Start the guard before the agent gets its input. Fencing must proceed even without a guard.
     let _guard = Guard::post(group, deadline).await.inspect_err(|error| {
         tracing::warn!(%error, "could not start the helper process that kills a running agent if Rota dies, so the agent could be left \
          running");
@@ -132,13 +131,13 @@ pub async fn run_with_input(
             () = streams.flow() => {}
             () = sleep_until(deadline) => {
                 signal_group(group, Signal::SIGKILL);
-                // Not even that ends at once what hangs in the kernel, on a dead disk or a lost server.
+                // SIGKILL does not end a process that is blocked on a dead disk or server.
                 let _ = tokio::time::timeout(KILL_WAIT / 2, child.wait()).await;
                 break End::TimedOut;
             }
         }
     };
-    // Its number may belong to somebody else from now on.
+    // The process group ID may now be reused.
     doomed.0 = None;
     let (stdout, stderr) = streams.finish();
     Ended { end, stdout, stderr, ran: begun.elapsed(), stuck: None }
@@ -161,7 +160,7 @@ async fn end_of(child: &mut Child) -> End {
     child.wait().await.map_or(End::Lost, End::from)
 }
 
-/// Never ends. An agent that closes its input early, or never reads it, is fine.
+/// Writes the input and then never completes. An agent may close its input early or ignore it.
 async fn feed(pipe: Option<ChildStdin>, input: &[u8]) {
     if let Some(mut pipe) = pipe {
         let _ = pipe.write_all(input).await;
@@ -179,15 +178,15 @@ impl Drop for KilledWhenDropped {
     }
 }
 
-/// How far we are with a process that has to go.
+/// The stage of terminating a process.
 enum Patience {
     Running,
     Asked(End),
     Killed(End),
 }
 
-/// Waits for `ended`, keeps the pipes flowing, and kills the group at the deadline or when told to
-/// stop. A group is never killed after a normal exit: the service lives in it.
+/// Waits for `ended` while reading the pipes, and kills the group at the deadline or on `stop`. The group is never
+/// killed after a normal exit, because the service may run in it.
 pub async fn watch(
     mut ended: Pin<&mut impl Future<Output = End>>,
     group: Pid,
@@ -204,14 +203,14 @@ pub async fn watch(
                 return match patience {
                     Patience::Running => {
                         if matches!(end, End::Signaled(_)) {
-                            // Somebody ended it, perhaps only its keeper, and it counts as over: what
-                            // goes on behind it would bring the service up twice.
+                            // The signal may have hit only the keeper. The action counts as finished, so anything that
+                            // continued could start the service twice.
                             signal_group(group, Signal::SIGKILL);
                         }
                         end
                     }
                     Patience::Asked(why) | Patience::Killed(why) => {
-                        // The agent went; its children may have ignored the TERM.
+                        // The agent has exited, but its children may have ignored SIGTERM.
                         signal_group(group, Signal::SIGKILL);
                         why
                     }
@@ -232,13 +231,13 @@ pub async fn watch(
                 timer.as_mut().reset(Instant::now() + KILL_WAIT);
                 Patience::Killed(why)
             }
-            // Stuck in the kernel. Whoever asked must know now; init will reap it one day.
+            // The process is blocked in the kernel. Report now and leave the reaping for later.
             Patience::Killed(why) => return why,
         };
     }
 }
 
-/// The group of what had to be killed, if something of it outlived that.
+/// The process group, if it was killed and part of it survived.
 pub async fn left_hanging(end: &End, group: Pid) -> Option<Pid> {
     let was_killed = matches!(end, End::TimedOut | End::Cancelled | End::Signaled(_));
     (was_killed && outlives_killing(group).await).then_some(group)
@@ -256,7 +255,7 @@ async fn outlives_killing(group: Pid) -> bool {
     false
 }
 
-/// Whether a process of a group lives; one that has ended and waits for its parent does not.
+/// Whether the group has a process that is not a zombie.
 pub fn is_alive(group: Pid) -> bool {
     killpg(group, None).is_ok() && members(group).next().is_some()
 }
@@ -267,11 +266,11 @@ pub fn members(group: Pid) -> impl Iterator<Item = PathBuf> {
     let processes = std::fs::read_dir("/proc").into_iter().flatten().flatten();
     processes.map(|entry| entry.path()).filter(move |process| {
         let Ok(stat) = std::fs::read_to_string(process.join("stat")) else { return false };
-        // State, group and number of threads are the first, third and eighteenth word behind the name.
+        // State, group and thread count are fields 1, 3 and 18 after the name.
         let words = stat.rsplit_once(')').map_or("", |(_, rest)| rest).split_whitespace();
         let words: Vec<&str> = words.collect();
         let word = |at: usize| words.get(at).copied().unwrap_or_default();
-        // The first thread of a killed process ends at once, though others hang in the kernel.
+        // The main thread of a killed process exits at once, while others may be blocked in the kernel.
         let is_dead = matches!(word(0), "Z" | "X") && matches!(word(17), "0" | "1");
         word(2) == group && !is_dead
     })
@@ -279,7 +278,7 @@ pub fn members(group: Pid) -> impl Iterator<Item = PathBuf> {
 
 /// Signals whatever is left of a process group.
 pub fn signal_group(group: Pid, signal: Signal) {
-    // ESRCH: everybody is gone already, which is what we want.
+    // ESRCH means that the group is already gone.
     if let Err(error) = killpg(group, signal) {
         tracing::debug!(%group, %signal, %error, "could not signal the process group");
     }
@@ -299,13 +298,13 @@ struct Stream {
 }
 
 impl Streams {
-    /// Of these pipes the last `limit` bytes each are kept.
+    /// Keeps the last `limit` bytes of each pipe.
     pub fn new(stdout: Option<Receiver>, stderr: Option<Receiver>, limit: usize) -> Self {
         let stream = |pipe| Stream { pipe, tail: Tail::new(limit) };
         Self { stdout: stream(stdout), stderr: stream(stderr) }
     }
 
-    /// Takes in the next piece of output; pending for ever when both pipes are closed.
+    /// Reads the next chunk of output. Never completes once both pipes are closed.
     async fn flow(&mut self) {
         tokio::select! {
             () = self.stdout.flow() => {}
@@ -313,7 +312,7 @@ impl Streams {
         }
     }
 
-    /// Takes what is in the pipes now, without waiting, and closes them.
+    /// Drains the pipes without waiting, and closes them.
     pub fn finish(mut self) -> (String, String) {
         self.stdout.drain();
         self.stderr.drain();
@@ -321,7 +320,7 @@ impl Streams {
     }
 }
 
-/// A pipe holds 64 kB unless somebody enlarges it; more than this is a flood that goes on.
+/// Bounds the final drain. A pipe holds 64 kB by default, so more than this means that a process is still writing.
 const DRAIN_BYTES: usize = 1024 * 1024;
 
 impl Stream {
@@ -355,9 +354,9 @@ impl Stream {
 mod tests {
     use super::*;
 
-    /// As an agent's program that writes to a dead disk shows itself after SIGKILL.
+    /// Imitates a killed process that is blocked on a dead disk.
     #[test]
-    fn a_group_lives_as_long_as_any_thread_in_it() {
+    fn group_is_alive_while_any_thread_is() {
         use std::os::unix::process::CommandExt as _;
         let program = "import ctypes, threading, time
 threading.Thread(target=time.sleep, args=(60,)).start()

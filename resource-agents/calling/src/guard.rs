@@ -1,8 +1,8 @@
-//! A process that ends an agent's group when the caller cannot: it was killed, or stands still.
+//! A guard process that kills an agent's group if the caller is killed or frozen.
 //!
-//! A fence agent that outlives its daemon has no deadline, and nobody knows of it. (One switched a supply on in the
-//! middle of the next fencing: the host never lost its power, and counted as off.) A signal at the parent's death
-//! would reach the agent alone, and not the program that it talks to the device with.
+//! A fence agent that outlives its daemon has no deadline. It could switch a power supply on during the next fencing,
+//! so that a host counts as off without ever losing power. A parent-death signal would reach only the agent, and not
+//! the tool that it runs.
 
 use std::io;
 use std::process::Stdio;
@@ -17,10 +17,11 @@ use crate::limits::GUARD_LATER;
 /// `sh` cannot wait for a pipe and for a time at once.
 const SHELL: &str = "/bin/bash";
 
-/// Nobody writes to its input, which ends with the caller. It is in the group itself: that number is nobody else's.
+/// `read` returns when the caller's end of the pipe closes, or at the timeout. The guard is a member of the group, so
+/// the group ID cannot have been reused.
 const SCRIPT: &str = r#"read -r -t "$1"; kill -KILL 0"#;
 
-/// Stands by until it is dropped.
+/// The guard process. Dropping it disarms the guard.
 pub(crate) struct Guard(Child);
 
 impl Guard {
@@ -29,7 +30,7 @@ impl Guard {
     /// # Errors
     /// When it cannot be started before the deadline.
     pub(crate) async fn post(group: Pid, deadline: Instant) -> io::Result<Self> {
-        // Aside, for the reason in `begin`.
+        // Use a blocking thread, for the reason given in `begin`.
         let spawning = spawn_blocking(move || {
             let patience = deadline.saturating_duration_since(Instant::now()) + GUARD_LATER;
             let seconds = format!("{:.3}", patience.as_secs_f64());
@@ -49,7 +50,7 @@ impl Guard {
 }
 
 impl Drop for Guard {
-    /// Before its input ends: what an agent that has ended by itself leaves running is meant to.
+    /// Kills the guard before its input closes, so that processes left by a normal exit survive.
     fn drop(&mut self) {
         if let Err(error) = self.0.start_kill() {
             tracing::debug!(%error, "the guard process has already exited");

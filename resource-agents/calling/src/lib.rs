@@ -1,8 +1,7 @@
-//! Calling an agent, be it of a resource or of a fence device.
+//! Runs resource agents and fence agents.
 //!
-//! [`child`] runs one process in a group of its own and always comes to an end; [`metadata`] is what agents of both
-//! kinds say of themselves. What their words and exit codes mean is known by `rota-runner` and
-//! `rota-fencing-devices`.
+//! [`child`] runs one process in its own group with a deadline. [`metadata`] parses the metadata of both kinds of
+//! agent. `rota-runner` and `rota-fencing-devices` interpret the output and exit codes.
 
 mod begin;
 pub mod child;

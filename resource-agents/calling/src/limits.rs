@@ -1,4 +1,4 @@
-//! Every limit of this crate, each with its reason.
+//! Limits and timeouts.
 
 use std::time::Duration;
 
@@ -10,15 +10,14 @@ pub const TERM_GRACE: Duration = Duration::from_millis(500);
 /// disk, a dead NFS server) takes longer; its action has failed all the same.
 pub const KILL_WAIT: Duration = Duration::from_secs(2);
 
-/// How often a killed group is looked at until it is gone.
+/// The polling interval while waiting for a killed group to exit.
 pub const KILL_POLL: Duration = Duration::from_millis(10);
 
 /// How deep meta-data may nest; the standard needs five levels.
 pub const METADATA_DEPTH: usize = 32;
 
-/// An agent that could not be started for want of memory, processes or files is tried again after
-/// this long: others end all the time.
+/// The delay before retrying a spawn that failed for lack of memory, processes or file descriptors.
 pub const SPAWN_AGAIN: Duration = Duration::from_millis(100);
 
-/// How long after an agent's deadline its guard ends it. The caller comes first: it can say that the time was up.
+/// How long after the deadline the guard kills an agent. The caller should act first, so that it can report a timeout.
 pub(crate) const GUARD_LATER: Duration = Duration::from_millis(250);

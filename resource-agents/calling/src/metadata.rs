@@ -1,24 +1,24 @@
-//! What an agent says of itself, typed: OCF resource agent API 1.1, and what fence agents add to it.
+//! Agent metadata: the OCF resource agent API 1.1 and the fence agent extensions.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 mod read;
 
-/// An agent's description of itself.
+/// An agent's metadata.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Metadata {
     /// The agent's name, as it gives it.
     pub name: String,
-    /// Version of the standard that it follows (`1.0` when it says nothing else).
+    /// The OCF version. The default is `1.0`.
     pub standard: String,
-    /// One line about it.
+    /// The one-line description.
     pub shortdesc: String,
-    /// More about it.
+    /// The long description.
     pub longdesc: String,
-    /// Its parameters, in its order.
+    /// The parameters, in document order.
     pub parameters: Vec<Parameter>,
-    /// What it can do, in its order.
+    /// The actions, in document order.
     pub actions: Vec<ActionSpec>,
 }
 
@@ -33,11 +33,11 @@ pub struct Parameter {
     pub unique: bool,
     /// No two resources may have the same values in all parameters of this group.
     pub unique_group: Option<String>,
-    /// A changed value can be taken over by `reload-agent`.
+    /// `reload-agent` can apply a changed value.
     pub reloadable: bool,
     /// Its value is a secret.
     pub private: bool,
-    /// It should not be used any more; with the names that replace it, if the agent says so.
+    /// Set if the parameter is deprecated, with the names of any replacements.
     pub deprecated: Option<Vec<String>>,
     /// The older name that it replaces (fence agents).
     pub obsoletes: Option<String>,
@@ -47,22 +47,22 @@ pub struct Parameter {
     pub default: Option<String>,
     /// The values that a `select` allows.
     pub choices: Vec<String>,
-    /// One line about it.
+    /// The one-line description.
     pub shortdesc: String,
-    /// More about it.
+    /// The long description.
     pub longdesc: String,
 }
 
-/// One action of an agent, with what it advises.
+/// An action with its suggested settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ActionSpec {
-    /// The word.
+    /// The action name.
     pub name: String,
-    /// How long it may take at least.
+    /// The suggested minimum timeout.
     pub timeout: Option<Duration>,
     /// How often a monitor should run.
     pub interval: Option<Duration>,
-    /// How deep a monitor looks.
+    /// The monitor's check level.
     pub depth: Option<u32>,
     /// For which role it is meant.
     pub role: Option<String>,
@@ -72,11 +72,11 @@ pub struct ActionSpec {
     pub on_target: bool,
 }
 
-/// What an agent printed is no meta-data.
+/// Invalid metadata.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("meta-data, byte {at}: {what}")]
 pub struct Unreadable {
-    /// Position in what was printed.
+    /// The byte offset of the error.
     pub at: u64,
     /// What is wrong there.
     pub what: String,
@@ -85,14 +85,14 @@ pub struct Unreadable {
 /// What is wrong with a set of parameters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ParameterFault {
-    /// The agent does not know it; `meant` is the one it looks like.
+    /// The agent has no such parameter.
     Unknown {
         /// The name given.
         name: String,
-        /// A name that the agent knows and that is spelled nearly so.
+        /// A known parameter with a similar name.
         meant: Option<String>,
     },
-    /// It has to be given and is not.
+    /// A required parameter is missing.
     Missing(String),
     /// It must be one of these values.
     NotAllowed {
@@ -104,10 +104,10 @@ pub enum ParameterFault {
 }
 
 impl Metadata {
-    /// Reads what an agent printed.
+    /// Parses an agent's metadata XML.
     ///
     /// # Errors
-    /// With the place.
+    /// If the input is not valid metadata.
     pub fn parse(xml: &str) -> Result<Self, Unreadable> {
         read::parse(xml)
     }
@@ -199,7 +199,7 @@ impl Metadata {
     }
 }
 
-/// How many letters have to be changed, added or left out.
+/// The Levenshtein distance.
 pub fn distance(a: &str, b: &str) -> usize {
     let b: Vec<char> = b.chars().collect();
     let mut row: Vec<usize> = (0..=b.len()).collect();

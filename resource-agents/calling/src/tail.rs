@@ -1,4 +1,4 @@
-//! A bounded memory of what a process printed.
+//! A bounded buffer for process output.
 
 use std::collections::VecDeque;
 
@@ -48,7 +48,7 @@ mod tests {
     }
 
     #[test]
-    fn foreign_bytes_do_no_harm() {
+    fn invalid_utf8_is_replaced() {
         let mut tail = Tail::new(10);
         tail.push(&[b'a', 0xff, b'b']);
         assert_eq!(tail.into_text(), "a\u{fffd}b");

@@ -1,4 +1,4 @@
-//! An agent that must not act late does not, whatever becomes of its caller.
+//! Tests that a fence agent cannot act late, whatever happens to its caller.
 
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::process::{Command, Stdio};
@@ -9,7 +9,7 @@ use nix::unistd::Pid;
 use rota_calling::child::{End, Ended, Invocation, is_alive, run_with_input};
 use tokio::time::Instant;
 
-/// Makes this program the caller, and says how many seconds its agent may take.
+/// Makes the test executable act as the caller. The value is the agent's timeout in seconds.
 const AS_CALLER: &str = "ROTA_TEST_CALLS_FOR";
 
 async fn call(script: &str, seconds: u64) -> Ended {
@@ -20,7 +20,7 @@ async fn call(script: &str, seconds: u64) -> Ended {
     run_with_input(invocation, &"action=on\n".to_owned().into(), deadline).await
 }
 
-/// Whether the agent of a caller that gets this signal ends, with the child that it waits for.
+/// Whether the agent and its child exit after the caller receives this signal.
 async fn ends_without_its_caller(test: &str, signal: Signal, seconds: u64) -> bool {
     if let Ok(seconds) = std::env::var(AS_CALLER) {
         let script = "read order; sleep 100 & echo \"group $$\" >/proc/$PPID/fd/2; wait";
@@ -61,7 +61,7 @@ async fn it_ends_in_time_though_its_caller_stands_still() {
 }
 
 #[tokio::test]
-async fn what_it_leaves_running_when_it_ends_well_goes_on() {
+async fn background_child_survives_a_normal_exit() {
     let ended = call("read order; sleep 100 >/dev/null 2>&1 & echo $$", 60).await;
     assert_eq!(ended.end, End::Exited(0));
     let group = Pid::from_raw(ended.stdout.trim().parse().unwrap());

@@ -1,4 +1,4 @@
-//! Meta-data XML -> [`Metadata`]. Unknown elements are passed over, as the standard asks.
+//! Parses metadata XML into [`Metadata`]. Unknown elements are ignored, as the standard requires.
 
 use quick_xml::Reader;
 use quick_xml::events::{BytesRef, BytesStart, Event};
@@ -53,7 +53,7 @@ fn name(element: &BytesStart<'_>) -> String {
     element.local_name().as_ref().to_owned()
 }
 
-/// The five entities of XML and characters by number; agents need no others.
+/// Resolves predefined entities and character references. Agents need no others.
 fn resolve(reference: &BytesRef<'_>) -> Result<String, String> {
     if let Some(character) = reference.resolve_char_ref().map_err(|e| e.to_string())? {
         return Ok(character.to_string());
@@ -215,7 +215,7 @@ mod tests {
 "#;
 
     #[test]
-    fn a_description_is_read() {
+    fn metadata_is_parsed() {
         let m = Metadata::parse(VIP).unwrap();
         assert_eq!((m.name.as_str(), m.standard.as_str()), ("Vip", "1.1"));
         assert_eq!(m.longdesc, "Holds an address & announces it.");
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn wrong_parameters_are_all_named() {
+    fn all_parameter_errors_are_reported() {
         let m = Metadata::parse(VIP).unwrap();
         assert_eq!(m.check([("ip", "10.0.0.1"), ("mode", "safe")]), []);
         assert_eq!(m.check([("address", "10.0.0.1")]), [], "the old name stands for the new");
@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn rubbish_is_refused_with_its_place() {
+    fn invalid_metadata_is_rejected() {
         let deep = "<resource-agent>".to_owned() + &"<x>".repeat(100);
         for (xml, what) in [
             ("", "truncated"),
