@@ -1,4 +1,4 @@
-//! An agent's process: what [`rota_calling::child`] knows of every one, and what only those of resources have.
+//! Agent process helpers: [`rota_calling::child`] plus what is specific to resource agents.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -14,7 +14,7 @@ pub(crate) fn wall_now() -> WallTime {
     WallTime(i64::try_from(since.as_secs()).unwrap_or(i64::MAX))
 }
 
-/// Whether a group is one of agents, and not of somebody who was given its number later.
+/// Whether the group belongs to an agent, as opposed to a process that has reused its ID.
 pub(crate) fn is_of_an_agent(group: Pid) -> bool {
     let mark = format!("{}={}", crate::environment::MARK.0, crate::environment::MARK.1);
     members(group).any(|process| {
@@ -33,7 +33,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn what_cannot_be_handed_over_says_that_it_was_not_executed() {
+    async fn oversized_environment_is_reported_as_not_executed() {
         let env = BTreeMap::from([("OCF_RESKEY_big".to_owned(), "x".repeat(200_000))]);
         let program = "/bin/true".into();
         let invocation = Invocation { program, args: Vec::new(), env, output_limit: 100 };

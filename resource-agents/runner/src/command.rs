@@ -1,4 +1,4 @@
-//! From a request to a program, and from an exit code back to OCF's words.
+//! Maps a request to a program, and its exit status to an OCF result.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -36,7 +36,7 @@ pub(crate) fn plan(config: &Config, request: &Request) -> Result<Plan, Box<Outco
         }
         Class::Lsb => lsb(config, request),
         Class::Systemd => Ok(Plan::Unit),
-        // One that cannot be looked at is there, or a probe would find nothing running.
+        // Assume that an inaccessible script exists, or a probe would wrongly report the resource as stopped.
         Class::Service if init_script(config, request).try_exists().unwrap_or(true) => {
             lsb(config, request)
         }
@@ -79,7 +79,7 @@ fn invocation(config: &Config, request: &Request, program: PathBuf, word: &str) 
     Invocation { program, args: vec![word.into()], env: environment(config, request), output_limit }
 }
 
-/// Whether this is a file that somebody may execute.
+/// Whether this is a file with any execute bit set.
 pub(crate) fn is_executable(path: &Path) -> bool {
     fs::metadata(path).is_ok_and(|found| found.is_file() && found.permissions().mode() & 0o111 != 0)
 }
@@ -100,7 +100,7 @@ fn executable(path: PathBuf) -> Result<PathBuf, Box<Outcome>> {
         Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
             missing(format!("{}: {error}", path.display()))
         }
-        // It may be there, and what it has begun may run: "not installed" would say that nothing does.
+        // The agent may exist and its service may be running, which "not installed" would deny.
         Err(error) => {
             let ended = Ended::unstarted(End::Failed(error.to_string()));
             Err(Box::new(outcome(wall_now(), ended, OcfCode::from)))
@@ -108,7 +108,7 @@ fn executable(path: PathBuf) -> Result<PathBuf, Box<Outcome>> {
     }
 }
 
-/// Puts a keeper before a program: it starts the program and writes the result file.
+/// Wraps the invocation in a keeper, which runs the program and writes the result file.
 pub(crate) fn below_keeper(
     config: &Config,
     request: &Request,
@@ -133,14 +133,14 @@ pub(crate) fn lsb_code(action: Action, code: i32) -> OcfCode {
         // Dead, with or without a pid file or a lock left behind.
         (Action::Monitor, 1..=3) => OcfCode::NotRunning,
         (Action::Monitor, _) => OcfCode::UnknownError,
-        // "Not running": just what a stop is for.
+        // "Not running" is a successful stop.
         (Action::Stop, 7) => OcfCode::Ok,
         (_, code) => OcfCode::from(code),
     }
 }
 
-/// Whether the system could not execute something because this host's disk fails. No other host would
-/// repeat that, and this one can stop nothing any more: it has to be fenced for it.
+/// Whether an exec error means that the local disk has failed. The error is specific to this node, which can no longer
+/// stop anything and must be fenced.
 fn is_of_a_dead_disk(why: &str) -> bool {
     use nix::errno::Errno::{EBADMSG, EIO, ENODEV, ENXIO, EUCLEAN};
     let number = why.rsplit_once("(os error ").and_then(|(_, rest)| rest.strip_suffix(')'));
@@ -149,7 +149,7 @@ fn is_of_a_dead_disk(why: &str) -> bool {
     number.is_some_and(|number| of_disks.contains(&number))
 }
 
-/// Joins how a process ended with what its exit code means.
+/// Builds the outcome from how the process ended and the meaning of its exit code.
 pub(crate) fn outcome(
     started: WallTime,
     ended: Ended,
@@ -194,8 +194,8 @@ pub(crate) fn outcome(
     }
 }
 
-/// Gives a failure its reason: what the agent said last, where it only logs and marks no reason. A probe
-/// that finds nothing is no failure.
+/// Uses the last line of standard error as the exit reason of a failure that has none. "Not running" from a probe is
+/// not a failure.
 pub(crate) fn explained(is_probe: bool, outcome: Outcome) -> Outcome {
     let is_good = match outcome.code {
         OcfCode::Ok | OcfCode::RunningPromoted => true,
@@ -209,7 +209,7 @@ pub(crate) fn explained(is_probe: bool, outcome: Outcome) -> Outcome {
     Outcome { exit_reason: last_words(&outcome.stderr), ..outcome }
 }
 
-/// The last line that says anything, fit for a status.
+/// The last non-empty line, sanitised and truncated for the status display.
 fn last_words(stderr: &str) -> String {
     let last = stderr.lines().rfind(|line| !line.trim().is_empty()).unwrap_or_default();
     let readable = last.trim().chars().map(|c| if c.is_control() { ' ' } else { c });
@@ -220,10 +220,10 @@ fn last_words(stderr: &str) -> String {
 mod tests {
     use super::*;
 
-    /// A stop that "could not be executed" fences nobody, and the service stayed on the host with the dead
+    /// Regression: a stop that was "not executed" causes no fencing, so the service stayed on the node with the dead
     /// disk.
     #[test]
-    fn a_dead_disk_is_the_hosts_failure_and_a_damaged_agent_is_not() {
+    fn disk_error_is_a_failure_and_a_damaged_agent_is_not_executed() {
         use nix::errno::Errno::{E2BIG, EIO, ENOENT, ENOEXEC, EUCLEAN};
         let of = |errno| {
             let ended = Ended::unstarted(End::Failed(std::io::Error::from(errno).to_string()));
@@ -237,14 +237,14 @@ mod tests {
         }
     }
 
-    /// "Not installed" is what a probe finds where nothing runs: the service would be started elsewhere beside
-    /// the one that the agent has begun here.
+    /// A probe's "not installed" means that nothing is running, so the service would be started a second time
+    /// elsewhere.
     #[test]
-    fn an_agent_that_cannot_be_looked_at_is_not_missing() {
+    fn inaccessible_agent_is_not_reported_as_not_installed() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("agent");
         assert_eq!(executable(path.clone()).unwrap_err().status, Status::NotInstalled);
-        // As good an error as that of a disk.
+        // A symlink loop stands in for a disk error.
         std::os::unix::fs::symlink(&path, &path).unwrap();
         let found = executable(path).unwrap_err();
         assert_eq!(found.code, OcfCode::UnknownError);
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn init_scripts_are_understood() {
+    fn lsb_exit_codes_map_to_ocf_codes() {
         use Action::*;
         for (action, code, meaning) in [
             (Monitor, 0, OcfCode::Ok),

@@ -1,10 +1,9 @@
-//! What a unit of systemd is told while the cluster runs it: a drop-in below `/run`, gone when the unit
-//! is stopped.
+//! A systemd drop-in under `/run` that exists while the cluster runs a unit.
 //!
-//! * The cluster decides whether and where it is started again, not systemd (`Restart=no`).
-//! * When the host goes down, it stops after the daemon, which stops it in its turn: otherwise systemd
-//!   would take the database away from under its address (`Before=`, systemd.unit(5)). A target stands
-//!   between the two: what stops goes before what starts, and a daemon that died would have to wait.
+//! * `Restart=no` leaves recovery to the cluster.
+//! * `Before=` makes systemd stop the unit after the daemon at shutdown, so that the daemon can stop resources in
+//!   constraint order (systemd.unit(5)). The ordering goes through a target: stop jobs precede start jobs, so a direct
+//!   dependency would delay the restart of a crashed daemon.
 
 use std::path::Path;
 
@@ -12,10 +11,10 @@ const NAME: &str = "50-rota.conf";
 
 const ORDER: &str = "# The cluster runs this unit.\n[Unit]\nBefore=rota-units.target\n";
 
-/// Only services know it (systemd.service(5)).
+/// Valid only for service units (systemd.service(5)).
 const NO_RESTART: &str = "[Service]\nRestart=no\n";
 
-/// Puts it there or takes it away. Whether systemd has to read its units again.
+/// Creates or removes the drop-in. Returns whether systemd needs a reload.
 pub(crate) fn change(units: &Path, unit: &str, is_ours: bool) -> std::io::Result<bool> {
     let dir = units.join(format!("{unit}.d"));
     let path = dir.join(NAME);
@@ -28,7 +27,7 @@ pub(crate) fn change(units: &Path, unit: &str, is_ours: bool) -> std::io::Result
         std::fs::write(path, [ORDER, if is_service { NO_RESTART } else { "" }].concat())?;
     } else {
         std::fs::remove_file(path)?;
-        // Not empty when others have something to say, too.
+        // This fails if the directory has other drop-ins.
         let _ = std::fs::remove_dir(dir);
     }
     Ok(true)
@@ -39,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_is_there_while_the_cluster_runs_the_unit() {
+    fn drop_in_exists_while_the_cluster_runs_the_unit() {
         let units = tempfile::tempdir().unwrap();
         let dir = units.path().join("web.service.d");
         for (is_ours, must_reload) in [(true, true), (true, false), (false, true), (false, false)] {
@@ -49,7 +48,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_made_where_systemd_does_not_run() {
+    fn no_drop_in_is_created_without_systemd() {
         let nowhere = Path::new("/nonexistent/units");
         assert!(!change(nowhere, "web.service", true).unwrap());
     }

@@ -1,7 +1,7 @@
-//! The environment that an agent is given: exactly what a real cluster gives, nothing inherited.
+//! The environment of an agent. It matches Pacemaker's and inherits nothing from the daemon.
 //!
-//! `SHELL` is never set: agents run `"$SHELL" -c` with syntax that only bash understands, and bash
-//! sets it itself when it is missing.
+//! `SHELL` is never set: agents run `"$SHELL" -c` with syntax that only bash understands, and bash sets it itself when
+//! it is missing.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::runner::Config;
 /// `--output-as=xml`. Equals what our compatible tools print.
 pub const FEATURE_SET: &str = "3.16.1";
 
-/// What every agent is given: by it its processes are known.
+/// A variable that every agent gets, which identifies agent processes.
 pub(crate) const MARK: (&str, &str) = ("PCMK_service", "pacemaker-execd");
 
 /// All variables of one call, by name. The process that is started gets these and no others.

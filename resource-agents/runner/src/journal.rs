@@ -1,8 +1,8 @@
-//! This host's own memory of its operations, which survives the daemon but not the host.
+//! The local operation journal, which survives a daemon restart but not a reboot.
 //!
-//! One file of records, each with length and checksum, appended by single writes: what a killed
-//! daemon has written is in the page cache, so nothing is synced. A torn or damaged end is cut off
-//! when the file is opened. It lives under /run: after a reboot nothing runs and nothing is owed.
+//! Each record has a length and a checksum and is appended with a single write. Nothing is synced, because the page
+//! cache outlives a killed daemon. A damaged tail is truncated on open. The file is under /run, because after a reboot
+//! nothing is running and no result is pending.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -18,36 +18,36 @@ use crate::limits::{JOURNAL_BYTES, RECORD_BYTES};
 use crate::outcome::Outcome;
 use crate::request::{Action, Agent, Class, OpId};
 
-/// An operation as it was begun.
+/// The start record of an operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Begun {
     /// The operation.
     pub op: OpId,
-    /// What the caller wants back with the result.
+    /// Opaque caller data that is returned with the result.
     pub note: String,
     /// The resource.
     pub resource: Text,
     /// The class of its agent, which says what an exit code means.
     pub class: Class,
-    /// The agent itself; an older daemon has not written it down.
+    /// The agent. Older daemons did not record it.
     #[serde(default)]
     pub agent: Option<Agent>,
-    /// What is done to it.
+    /// The action.
     pub action: Action,
     /// Its time limit.
     pub timeout: Duration,
-    /// When it began, by the clock that counts from the boot (all processes share it).
+    /// The start time on the monotonic clock, which all processes share.
     pub begun: Duration,
-    /// When it began, as people count.
+    /// The wall-clock start time.
     pub started: WallTime,
 }
 
-/// An operation whose result is not yet known to be in the log.
+/// An operation whose result is not yet known to be in the Raft log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
-    /// What was begun.
+    /// The start record.
     pub begun: Begun,
-    /// How it ended; `None` while nobody knows.
+    /// The outcome, if known.
     pub outcome: Option<Outcome>,
 }
 
@@ -65,19 +65,19 @@ pub struct Journal {
     file: File,
     bytes: u64,
     open: BTreeMap<OpId, Entry>,
-    /// A write failed, perhaps in the middle: what comes behind it would be cut off with it.
+    /// A write failed and may have left a partial record, so anything appended after it would be lost.
     behind: bool,
 }
 
 impl Journal {
-    /// Opens the journal of a directory, which is made when it is missing.
+    /// Opens the journal, creating its directory if needed.
     ///
     /// # Errors
-    /// What the file system says. A damaged end is no error: it is cut off and logged.
+    /// On an I/O error. A damaged tail is truncated and logged instead.
     pub fn open(dir: &Path) -> io::Result<Self> {
         fs::create_dir_all(dir)?;
         let path = dir.join("journal");
-        // What agents are given and say may be secret.
+        // Agent input and output may contain secrets.
         let mut file =
             File::options().read(true).append(true).create(true).mode(0o600).open(&path)?;
         let mut bytes = Vec::new();
@@ -106,10 +106,10 @@ impl Journal {
         self.dir.join(format!("{}.result", op.0))
     }
 
-    /// An operation begins now; to be called before its process is started.
+    /// Records the start of an operation. Call this before spawning its process.
     ///
     /// # Errors
-    /// What the file system says; memory keeps the operation all the same.
+    /// On an I/O error. After a failed write, the operation is still kept in memory.
     pub fn begin(&mut self, begun: Begun) -> io::Result<()> {
         match fs::remove_file(self.result_path(begun.op)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -118,10 +118,10 @@ impl Journal {
         self.append(Record::Begun(begun))
     }
 
-    /// An operation has ended. What its keeper wrote is not needed any more.
+    /// Records the outcome of an operation and removes its keeper's result file.
     ///
     /// # Errors
-    /// What the file system says; memory keeps the outcome all the same.
+    /// On an I/O error. The outcome is still kept in memory.
     pub fn end(&mut self, op: OpId, outcome: &Outcome) -> io::Result<()> {
         self.append(Record::Ended(op, outcome.clone()))?;
         match fs::remove_file(self.result_path(op)) {
@@ -130,10 +130,10 @@ impl Journal {
         }
     }
 
-    /// The log holds the outcome: it may be forgotten here. Unknown operations are fine.
+    /// Drops an operation whose outcome is in the Raft log. Unknown operations are ignored.
     ///
     /// # Errors
-    /// What the file system says; the worst that follows is that the outcome is told twice.
+    /// On an I/O error. At worst, the outcome is reported twice.
     pub fn reported(&mut self, op: OpId) -> io::Result<()> {
         if !self.open.contains_key(&op) {
             return Ok(());
@@ -156,7 +156,7 @@ impl Journal {
         Ok(())
     }
 
-    /// Writes a file with only the open entries, and puts it in the old one's place.
+    /// Replaces the file with one that holds only the open entries.
     fn rewrite(&mut self) -> io::Result<()> {
         let (path, new) = (self.dir.join("journal"), self.dir.join("journal.new"));
         let mut bytes = Vec::new();
@@ -209,7 +209,7 @@ fn encode(record: &Record) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// The first record of `bytes` and its whole length; `None` when there is no sound one.
+/// The first record of `bytes` and its total length, or `None` if it is incomplete or damaged.
 fn decode(bytes: &[u8]) -> Option<(Record, usize)> {
     let (length, rest) = bytes.split_first_chunk::<4>()?;
     let (checksum, rest) = rest.split_first_chunk::<4>()?;
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_reported_is_there_after_a_restart() {
+    fn unreported_operations_survive_a_restart() {
         let dir = tempfile::tempdir().unwrap();
         let mut journal = Journal::open(dir.path()).unwrap();
         for op in 1..=3 {
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn every_torn_end_loses_the_last_record_and_no_other() {
+    fn truncation_loses_only_the_last_record() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("journal");
         let mut journal = Journal::open(dir.path()).unwrap();
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_behind_a_torn_record_is_not_cut_off_with_it() {
+    fn records_after_a_failed_write_are_kept() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("journal");
         let mut journal = Journal::open(dir.path()).unwrap();
@@ -332,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn it_does_not_grow_for_ever_and_nobody_else_reads_it() {
+    fn journal_is_compacted_and_private() {
         use std::os::unix::fs::PermissionsExt;
         let dir = tempfile::tempdir().unwrap();
         let mut journal = Journal::open(dir.path()).unwrap();

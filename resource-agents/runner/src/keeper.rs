@@ -1,7 +1,7 @@
-//! The keeper: parent of one agent, outlives the daemon, writes down how the agent ended.
+//! The keeper is the parent process of one agent. It outlives the daemon and records how the agent ended.
 //!
-//! It holds the reading ends of the agent's pipes as well, so that an agent whose daemon died is
-//! not killed by its next message, and a new daemon can take the pipes over.
+//! It also holds the read ends of the agent's pipes, so that the agent gets no SIGPIPE if the daemon dies, and a new
+//! daemon can reopen them.
 //!
 //! Called as `KEEPER RESULT-FILE PROGRAM ARGS...`. The daemon waits for it as if it were the agent.
 
@@ -22,14 +22,14 @@ use rota_calling::is_passing;
 /// What the keeper exits with when it could not start the agent.
 const NOT_STARTED: u8 = 127;
 
-/// The word before the process group, in a result file that has no result yet.
+/// The prefix of the process group ID, which the result file holds until there is a result.
 const GROUP: &str = "group";
 
-/// A variable of the keeper alone, by which a daemon without a journal learns what it is at.
+/// A variable in the keeper's environment that tells a daemon without a journal the timeout and the resource.
 pub(crate) const KEEPS: &str = "ROTA_KEEPS";
 
-/// Runs the keeper to its end and gives its own exit code: the agent's. One that was killed takes the
-/// keeper with it.
+/// Runs the agent and returns its exit code. If the agent is killed, the keeper kills its whole group, including
+/// itself.
 ///
 /// `args` are the result file, the program and its arguments.
 pub fn main(args: impl IntoIterator<Item = OsString>) -> u8 {
@@ -37,20 +37,20 @@ pub fn main(args: impl IntoIterator<Item = OsString>) -> u8 {
     let (Some(result), Some(program)) = (args.next(), args.next()) else {
         return NOT_STARTED;
     };
-    // Should the keeper be killed, a new daemon finds what it had started.
+    // Lets a new daemon find the agent if the keeper is killed.
     let _ = write_line(Path::new(&result), &format!("{GROUP} {}", std::process::id()));
     let _pipes = [File::open("/proc/self/fd/1"), File::open("/proc/self/fd/2")];
     let mut command = Command::new(program);
     command.args(args).env_remove(KEEPS);
     let agent = loop {
         match command.spawn() {
-            // The daemon ends us when the action's time is up.
+            // The daemon kills the keeper at the action's timeout.
             Err(error) if is_passing(&error) => std::thread::sleep(SPAWN_AGAIN),
             done => break done,
         }
     };
-    // Signals to the group are for the agent; we only report. Not before the agent is there: it
-    // and every service that it starts would inherit the mask, and could not be ended.
+    // Signals to the group are meant for the agent. Block them only after the spawn, or the agent and its services
+    // would inherit the mask.
     let _ = SigSet::all().thread_block();
     let end = match agent.and_then(|mut agent| agent.wait()) {
         Ok(status) => match (status.code(), status.signal()) {
@@ -59,11 +59,11 @@ pub fn main(args: impl IntoIterator<Item = OsString>) -> u8 {
         },
         Err(error) => End::Failed(error.to_string()),
     };
-    // Nobody is there to be told of a failure; a missing result counts as lost.
+    // A write error cannot be reported. The missing result then counts as lost.
     let _ = write_result(Path::new(&result), &end);
     if matches!(end, End::Signaled(_)) && getpgrp() == getpid() {
-        // The action counts as over, and a `mount` of it that went on would bring the service up behind
-        // the stop that follows. By our own end the daemon sees that there was something to kill.
+        // The action counts as finished, so a surviving child such as `mount` could start the service after the
+        // following stop. The keeper's own death tells the daemon that the group was killed.
         let _ = killpg(getpgrp(), Signal::SIGKILL);
     }
     match end {
@@ -95,7 +95,7 @@ pub(crate) fn read_group(path: &Path) -> Option<Pid> {
     value.parse().ok().filter(|group| kind == GROUP && *group > 1).map(Pid::from_raw)
 }
 
-/// Reads what a keeper wrote. `None` while it is not complete, or makes no sense.
+/// Reads a keeper's result, or returns `None` if it is incomplete or invalid.
 pub(crate) fn read_result(path: &Path) -> Option<End> {
     let text = std::fs::read_to_string(path).ok()?;
     let (kind, value) = text.strip_suffix('\n')?.split_once(' ')?;
@@ -112,7 +112,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_agent_starts_with_all_signals_open() {
+    fn agent_starts_with_no_blocked_signals() {
         let dir = tempfile::tempdir().unwrap();
         let seen = dir.path().join("seen");
         let script = format!("grep SigBlk /proc/self/status > {}", seen.display());
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn a_result_is_read_as_it_was_written() {
+    fn result_file_round_trips() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("7.result");
         assert_eq!(read_result(&path), None);

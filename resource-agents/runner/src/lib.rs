@@ -1,15 +1,13 @@
 //! Runs OCF, systemd and LSB agents.
 //!
-//! [`Runner::run`] takes one [`Request`] and gives one [`Outcome`]. It never blocks its caller's
-//! thread, however slow the disk is, and it always ends: an agent that overstays its timeout is
-//! killed with its process group. It waits for the agent's exit and never for the end of its
-//! output, because a service that an agent leaves behind may hold the pipes open for ever.
+//! [`Runner::run`] takes one [`Request`] and returns one [`Outcome`]. A slow disk does not block the caller's thread,
+//! and an agent that exceeds its timeout is killed with its process group. The runner waits for the agent's exit and
+//! not for the end of its output, because a service may keep the pipes open forever.
 //!
-//! Actions that change something run below a *keeper* ([`keeper`]), a tiny process that survives
-//! the daemon and writes down how the agent ended. With the [`journal`] a daemon that was killed and
-//! restarted knows every result that nobody has heard of yet, and every agent still running.
+//! Actions that change state run under a [`keeper`], a small process that survives the daemon and records how the agent
+//! ended. With the [`journal`], a restarted daemon finds every unreported result and every running agent.
 //!
-//! [`metadata`] is pure: no clock, no process, no disk. When a monitor is due, `rota-node` knows.
+//! [`metadata`] fetches and caches agent metadata. `rota-node` schedules recurring monitors.
 
 mod child;
 mod command;

@@ -1,4 +1,4 @@
-//! Asking an OCF agent what it says of itself, once for each version of its file.
+//! Fetches an OCF agent's metadata and caches it until the agent's file changes.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -16,7 +16,7 @@ use crate::runner::Config;
 
 pub use rota_calling::metadata::{ActionSpec, Metadata, Parameter, ParameterFault, Unreadable};
 
-/// Why there is no meta-data. Nothing was changed.
+/// Why metadata is unavailable.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MetadataError {
     /// There is no such agent on this host.
@@ -24,30 +24,30 @@ pub enum MetadataError {
     NotInstalled {
         /// The agent.
         agent: Agent,
-        /// What was looked for.
+        /// The lookup error.
         reason: String,
     },
     /// Agents of this class do not describe themselves.
     #[error("{0} has no meta-data: only OCF agents provide it")]
     NoSuchThing(Agent),
-    /// It did not answer properly.
+    /// The `meta-data` action failed.
     #[error("{agent} did not print its meta-data: {reason}")]
     NoAnswer {
         /// The agent.
         agent: Agent,
-        /// What it did instead.
+        /// How the action ended, and its error output.
         reason: String,
     },
-    /// What it printed cannot be read.
+    /// The output is not valid metadata.
     #[error(transparent)]
     Unreadable(#[from] Unreadable),
 }
 
-/// Meta-data that was asked for, with the file it came from.
+/// Each agent's metadata and the version of the file that it came from.
 #[derive(Debug, Default)]
 pub(crate) struct Cache(Mutex<BTreeMap<Agent, (Stamp, Arc<Metadata>)>>);
 
-/// A file as it was: a package update makes it another one.
+/// A file's path, mtime and size, which detect a package update.
 type Stamp = (PathBuf, Option<SystemTime>, u64);
 
 impl Cache {
@@ -57,7 +57,7 @@ impl Cache {
         agent: &Agent,
     ) -> Result<Arc<Metadata>, MetadataError> {
         let (config, asked) = (config.clone(), agent.clone());
-        // Aside: the disk may be slow (see `crate::begin`).
+        // Use a blocking thread, because the disk may be slow.
         let located = spawn_blocking(move || locate(&config, &asked)).await;
         let (invocation, stamp) = located.unwrap_or_else(|lost| {
             Err(MetadataError::NoAnswer { agent: agent.clone(), reason: lost.to_string() })
@@ -89,7 +89,7 @@ impl Cache {
     }
 }
 
-/// How an agent is asked, and its file as it is now.
+/// The `meta-data` invocation and the current version of the agent's file.
 fn locate(config: &Config, agent: &Agent) -> Result<(Invocation, Stamp), MetadataError> {
     let invocation = match command::plan(config, &question(agent)) {
         Ok(Plan::Ocf(invocation)) => invocation,

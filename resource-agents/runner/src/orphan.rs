@@ -1,4 +1,4 @@
-//! After a restart of the daemon: results that nobody has heard of, and agents that still run.
+//! Recovers unreported results and running agents after a daemon restart.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -24,13 +24,12 @@ use crate::queue::{Queues, Turn};
 use crate::redact::Secrets;
 use crate::request::{Action, Agent, OpId};
 
-/// What the journal knows when the daemon comes back.
+/// The operations recovered from the journal.
 #[derive(Debug, Default)]
 pub struct Recovered {
     /// Operations with a result (which may be [`crate::Status::Lost`]) that was never reported.
     pub finished: Vec<RecoveredOutcome>,
-    /// Operations whose agent still runs. Their resources are taken until
-    /// [`crate::Runner::adopt`] has seen them end.
+    /// Operations whose agent is still running. Their resources stay locked until [`crate::Runner::adopt`] returns.
     pub in_flight: Vec<InFlight>,
 }
 
@@ -39,13 +38,13 @@ pub struct Recovered {
 pub struct RecoveredOutcome {
     /// The operation.
     pub op: OpId,
-    /// What the caller gave with it.
+    /// The caller's opaque data.
     pub note: String,
     /// The resource.
     pub resource: Text,
-    /// Its agent, if an earlier daemon has written it down.
+    /// The agent, if the earlier daemon recorded it.
     pub agent: Option<Agent>,
-    /// What was done to it.
+    /// The action.
     pub action: Action,
     /// How it ended.
     pub outcome: Outcome,
@@ -56,11 +55,11 @@ pub struct RecoveredOutcome {
 pub struct InFlight {
     /// The operation.
     pub op: OpId,
-    /// What the caller gave with it.
+    /// The caller's opaque data.
     pub note: String,
     /// The resource.
     pub resource: Text,
-    /// What is being done to it.
+    /// The action.
     pub action: Action,
     pub(crate) begun: Begun,
     result: PathBuf,
@@ -76,7 +75,7 @@ pub(crate) fn boot_clock() -> Duration {
 }
 
 impl InFlight {
-    /// The agent, if the earlier daemon has written it down.
+    /// The agent, if the earlier daemon recorded it.
     pub fn agent(&self) -> Option<&Agent> {
         self.begun.agent.as_ref()
     }
@@ -101,7 +100,7 @@ impl InFlight {
         })
     }
 
-    /// Waits for the agent's end, with what is left of its time. The turn comes back with it.
+    /// Waits for the agent for the rest of its timeout. Also returns the resource's lock.
     pub(crate) async fn watch(mut self) -> (Begun, Ended, Turn) {
         let deadline = self.begun.begun + self.begun.timeout;
         let left = deadline.saturating_sub(boot_clock());
@@ -117,7 +116,7 @@ impl InFlight {
 
 async fn poll_end(keeper: Pid, result: &Path) -> End {
     loop {
-        // In this order: a keeper that went between the two looks has written before it went.
+        // Check the process first: a keeper that is gone has already written its result.
         let gone = !is_keeper_of(keeper, result);
         if let Some(end) = read_result(result) {
             return end;
@@ -129,7 +128,7 @@ async fn poll_end(keeper: Pid, result: &Path) -> End {
     }
 }
 
-/// What the agent of a keeper writes from now on.
+/// Reopens the output pipes of a keeper's agent.
 pub(crate) fn streams_of(keeper: Pid) -> Streams {
     let pipe = |fd: u8| open_pipe(keeper, fd).ok();
     Streams::new(pipe(1), pipe(2), OUTPUT_BYTES)
@@ -162,9 +161,8 @@ pub(crate) fn processes() -> impl Iterator<Item = Pid> {
     entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).map(Pid::from_raw)
 }
 
-/// Whether a process is the keeper that will write this file. Its own child looks the same for the
-/// moment between fork and exec, but does not lead a group. Anybody may give a process of his own the
-/// same arguments: a keeper runs as the user that we are.
+/// Whether a process is the keeper for this result file. It must lead its group, which excludes its child between fork
+/// and exec. It must run as this user, because anyone can start a process with the same arguments.
 pub(crate) fn is_keeper_of(pid: Pid, result: &Path) -> bool {
     let owner = fs::metadata(format!("/proc/{pid}")).map(|found| found.uid());
     if owner.ok() != Some(nix::unistd::geteuid().as_raw()) {
@@ -197,14 +195,14 @@ mod tests {
             std::thread::yield_now();
         }
         let passes = is_keeper_of(Pid::from_raw(i32::try_from(child.id()).unwrap()), result);
-        // It reads the end of its input.
+        // End of input makes the child exit.
         drop(child.stdin.take());
         child.wait().unwrap();
         passes
     }
 
     #[test]
-    fn a_process_of_somebody_else_is_no_keeper() {
+    fn process_of_another_user_is_not_a_keeper() {
         let own = nix::unistd::geteuid();
         assert!(passes(own.as_raw()));
         if !own.is_root() {

@@ -12,9 +12,9 @@ use serde::{Deserialize, Serialize};
 pub enum OcfCode {
     /// 0: done, or running.
     Ok,
-    /// 1: it failed, nobody says how.
+    /// 1: unspecified failure.
     UnknownError,
-    /// 2: a parameter makes no sense on this host.
+    /// 2: a parameter is invalid on this node.
     InvalidParameter,
     /// 3: the agent cannot do this.
     Unimplemented,
@@ -30,9 +30,9 @@ pub enum OcfCode {
     RunningPromoted,
     /// 9: promoted, but failed.
     FailedPromoted,
-    /// 190: works, but is not well.
+    /// 190: running but degraded.
     Degraded,
-    /// 191: works as promoted, but is not well.
+    /// 191: promoted but degraded.
     DegradedPromoted,
     /// Anything else counts as a failure.
     Other(i32),
@@ -108,24 +108,24 @@ pub enum Status {
     TimedOut,
     /// There is no such agent on this host; the code is [`OcfCode::NotInstalled`].
     NotInstalled,
-    /// It did not end by itself.
+    /// The agent was killed by a signal, or could not be executed because of a disk error.
     Error(String),
     /// The system could not execute it: no program, no interpreter, too many arguments, no memory.
     NotExecuted(String),
-    /// It was cancelled, or given up for an action that may not wait. Nothing is to be recorded.
+    /// The operation was cancelled or preempted by another action. No result is recorded.
     Cancelled,
-    /// It ran when the daemon died, and nobody knows how it ended: look at the resource.
+    /// The result was lost when the daemon died. The resource must be probed.
     Lost,
 }
 
 /// How an action ended. Every time is measured on this host.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
-    /// The agent's code, or what stands for it (see [`Status`]).
+    /// The agent's exit code, or a substitute (see [`Status`]).
     pub code: OcfCode,
     /// Where the code comes from.
     pub status: Status,
-    /// The last line with which the agent said why (`ocf-exit-reason:`), else our own reason.
+    /// The agent's last `ocf-exit-reason:` line, or a reason supplied by the runner.
     pub exit_reason: String,
     /// The end of its standard output.
     pub stdout: String,

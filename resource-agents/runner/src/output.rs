@@ -1,8 +1,8 @@
-//! The reason that is hidden in what an agent printed.
+//! Extracts the exit reason from an agent's output.
 
 use crate::environment::EXIT_REASON_PREFIX;
 
-/// The last reason that stands in an agent's error output, without the prefix.
+/// The last exit reason in an agent's error output, without the prefix.
 pub(crate) fn exit_reason(stderr: &str) -> Option<&str> {
     stderr
         .lines()

@@ -1,4 +1,4 @@
-//! One action at a time for a resource, in the order of asking.
+//! Serialises each resource's actions in request order.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -11,7 +11,7 @@ use tokio::time::timeout;
 use crate::limits::{MONITOR_GRACE, MONITOR_GRACE_OF_NEWS};
 use crate::request::{Action, OpId, Request};
 
-/// All resources that something runs for or waits for.
+/// The queue of every resource with a running or waiting action.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Queues(Arc<Mutex<BTreeMap<Text, Line>>>);
 
@@ -21,16 +21,16 @@ struct Line {
     waiting: VecDeque<(Ticket, oneshot::Sender<Turn>)>,
 }
 
-/// Who runs, or wants to.
+/// A running or waiting operation.
 #[derive(Clone, Debug)]
 struct Ticket {
     op: OpId,
-    /// Interval of a recurring monitor: such a one gives way to everything else.
+    /// The interval of a recurring monitor, which other actions may preempt.
     recurring: Option<Duration>,
     stop: Arc<Notify>,
 }
 
-/// The right to run an action of a resource; given back when dropped.
+/// The lock on a resource, released on drop.
 #[derive(Debug)]
 pub(crate) struct Turn {
     queues: Queues,
@@ -50,8 +50,8 @@ impl Queues {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Waits for the resource. `None`: this monitor is not needed (an equal one is there already),
-    /// or it was cancelled while it waited.
+    /// Waits for the resource's lock. Returns `None` for a duplicate recurring monitor, or if the operation is
+    /// cancelled while it waits.
     pub(crate) async fn turn(&self, request: &Request) -> Option<Turn> {
         let ticket = Ticket {
             op: request.op,
@@ -64,7 +64,7 @@ impl Queues {
             Entered::Waiting(receiver, holder) => (receiver, holder),
         };
         if holder.recurring.is_some() && ticket.recurring.is_none() {
-            // Nothing waits for what is told afterwards. A promotion may wait for what is told before it.
+            // Post notifications are not urgent, but a promotion may be waiting for a pre notification.
             let kind = request.meta.get("notify_type").map(Text::as_str);
             let is_news = request.action == Action::Notify && kind == Some("post");
             let grace = if is_news { MONITOR_GRACE_OF_NEWS } else { MONITOR_GRACE };
@@ -76,7 +76,7 @@ impl Queues {
         receiver.await.ok()
     }
 
-    /// Takes a resource for an action that runs already. Only at the start, when all are free.
+    /// Locks a resource for an action that is already running. Used only at startup, when all resources are free.
     pub(crate) fn occupy(&self, resource: &Text, op: OpId) -> Option<Turn> {
         let ticket = Ticket { op, recurring: None, stop: Arc::new(Notify::new()) };
         match self.enter(resource, ticket) {
@@ -102,7 +102,7 @@ impl Queues {
         Entered::Waiting(receiver, line.holder.clone())
     }
 
-    /// Ends what runs for a resource, if it is still this operation.
+    /// Stops the resource's running operation if it is still `op`.
     fn hurry(&self, resource: &Text, op: OpId) {
         if let Some(line) = self.lock().get(resource)
             && line.holder.op == op
@@ -111,14 +111,14 @@ impl Queues {
         }
     }
 
-    /// Takes an operation out of its line, or ends it when it runs.
+    /// Removes an operation from its queue, or stops it if it is running.
     pub(crate) fn cancel(&self, op: OpId) {
-        // Senders are dropped after the lock is free: those who wait wake up and look again.
+        // Drop the senders after releasing the lock, because that wakes the waiters.
         let mut dropped = Vec::new();
         for line in self.lock().values_mut() {
             if line.holder.op == op {
                 line.holder.stop.notify_one();
-                // Who comes next with the same interval is not its double.
+                // A new monitor with the same interval must not be dropped as a duplicate.
                 line.holder.recurring = None;
             }
             while let Some(at) = line.waiting.iter().position(|(ticket, _)| ticket.op == op) {
@@ -145,7 +145,7 @@ impl Drop for Turn {
         line.holder = ticket.clone();
         drop(lines);
         let (queues, resource) = (self.queues.clone(), self.resource.clone());
-        // A receiver that is gone hands the turn back to us: it is dropped, and the next one called.
+        // If the receiver is gone, the returned turn is dropped and passes to the next waiter.
         let _ = sender.send(Turn { queues, resource, stop: ticket.stop });
     }
 }

@@ -1,4 +1,4 @@
-//! What is asked of an agent.
+//! Agent names, actions and requests.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,8 +8,8 @@ use std::time::Duration;
 use rota_ids::{NodeName, Text};
 use serde::{Deserialize, Serialize};
 
-/// Names one operation on this host. The caller gives it; it must not be used twice within one boot
-/// of the host (a counter under the start number of the daemon will do).
+/// Identifies an operation on this host. The caller must keep it unique within one boot, for example by combining the
+/// daemon's start number with a counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct OpId(pub u64);
@@ -60,7 +60,7 @@ impl Agent {
                 return Err(AgentError::Name(part.to_owned()));
             }
         }
-        // `@` and `:` may stand in names of units, but a leading dash would be an option.
+        // Unit names may contain `@` and `:`, but a leading dash would be read as an option.
         if name.is_empty() || name.starts_with('-') {
             return Err(AgentError::Name(name.to_owned()));
         }
@@ -134,30 +134,30 @@ impl FromStr for Class {
     }
 }
 
-/// What the agent is to do.
+/// An agent action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Action {
-    /// Bring the resource up.
+    /// Start the resource.
     Start,
-    /// Bring it down.
+    /// Stop the resource.
     Stop,
-    /// Look at it: a probe when the request has no interval.
+    /// Check the resource. Without an interval, this is a probe.
     Monitor,
-    /// Give it the promoted role.
+    /// Promote the instance.
     Promote,
-    /// Take the promoted role from it.
+    /// Demote the instance.
     Demote,
-    /// The same by its old name, which some configurations repeat.
+    /// The legacy name of `monitor`, which some configurations still use.
     Status,
-    /// Tell it of what happens to its peers.
+    /// Notify the instance of an action on its peers.
     Notify,
     /// Read the service's configuration again.
     Reload,
-    /// Take over changed reloadable parameters (OCF 1.1).
+    /// Apply changed reloadable parameters (OCF 1.1).
     ReloadAgent,
-    /// Send it to another host.
+    /// The source side of a live migration.
     MigrateTo,
-    /// Receive it from another host.
+    /// The target side of a live migration.
     MigrateFrom,
     /// Print the agent's description.
     MetaData,
@@ -172,7 +172,7 @@ impl AsRef<str> for Action {
 }
 
 impl Action {
-    /// The word that the agent is called with.
+    /// The action name that is passed to the agent.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Start => "start",
@@ -191,8 +191,7 @@ impl Action {
         }
     }
 
-    /// Whether the result must be known even if the daemon dies meanwhile. The others change
-    /// nothing and are simply asked again.
+    /// Whether the result must survive a daemon crash. Other actions change nothing and can be repeated.
     pub fn changes_something(self) -> bool {
         !matches!(self, Self::Monitor | Self::Status | Self::MetaData | Self::ValidateAll)
     }
@@ -201,7 +200,7 @@ impl Action {
 impl FromStr for Action {
     type Err = String;
 
-    /// The word itself is the error: no such action.
+    /// The error is the unknown action name.
     fn from_str(text: &str) -> Result<Self, String> {
         use Action::*;
         [
@@ -236,8 +235,7 @@ impl fmt::Display for Action {
 pub struct Request {
     /// Names this operation in the journal, for [`crate::Runner::cancel`] and in the answer.
     pub op: OpId,
-    /// What the caller wants back with the result after a restart of the daemon: the order that is
-    /// answered. Not looked at here.
+    /// Opaque caller data that is returned with the result after a daemon restart, to identify the action request.
     pub note: String,
     /// The resource, with its instance for clones (`web:0`). One action at a time for each.
     pub resource: Text,
@@ -246,10 +244,9 @@ pub struct Request {
     pub instance: Text,
     /// Which agent.
     pub agent: Agent,
-    /// What it is to do.
+    /// The action.
     pub action: Action,
-    /// Set for recurring monitors alone; their presence in the environment is how agents tell a
-    /// probe from a monitor.
+    /// Set only for recurring monitors. Agents use it to tell a monitor from a probe.
     pub interval: Option<Duration>,
     /// After this time the agent is killed.
     pub timeout: Duration,
@@ -280,7 +277,7 @@ impl Request {
         }
     }
 
-    /// Whether this is a monitor that comes back.
+    /// Whether this is a recurring operation.
     pub fn is_recurring(&self) -> bool {
         self.interval.is_some_and(|interval| !interval.is_zero())
     }
@@ -291,14 +288,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn agent_names_are_read_and_written() {
+    fn agent_names_round_trip() {
         for name in ["ocf:heartbeat:IPaddr2", "systemd:getty@tty1", "lsb:ssh", "service:cron"] {
             assert_eq!(name.parse::<Agent>().unwrap().to_string(), name);
         }
     }
 
     #[test]
-    fn names_that_lead_elsewhere_are_refused() {
+    fn invalid_agent_names_are_rejected() {
         for name in [
             "ocf:heartbeat:../../bin/sh",
             "ocf:..:sh",
@@ -322,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn every_action_is_found_by_its_word() {
+    fn action_names_round_trip() {
         for word in ["start", "reload-agent", "migrate_to", "meta-data", "validate-all"] {
             assert_eq!(word.parse::<Action>().unwrap().as_str(), word);
         }

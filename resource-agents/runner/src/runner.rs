@@ -1,4 +1,4 @@
-//! The runner: requests in, outcomes out.
+//! Executes requests and returns their outcomes.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -25,7 +25,7 @@ use crate::stuck::Stuck;
 use crate::systemd;
 use crate::unlisted::occupy;
 
-/// Where things are on this host, and what agents are told beside their request.
+/// Host paths, and the settings passed to every agent.
 #[derive(Clone, Debug)]
 pub struct Config {
     /// `OCF_ROOT`; agents are below `resource.d/PROVIDER/TYPE`.
@@ -34,9 +34,9 @@ pub struct Config {
     pub init_dir: PathBuf,
     /// The program that talks to systemd.
     pub systemctl: PathBuf,
-    /// Where systemd looks for what holds until the next boot.
+    /// systemd's runtime unit directory.
     pub units: PathBuf,
-    /// Where the kernel shows which processes belong together (cgroups(7)).
+    /// The cgroup file system (cgroups(7)).
     pub cgroups: PathBuf,
     /// Directory of the tools that agents call (`crm_attribute`...): first in their `PATH`.
     pub tools: Option<PathBuf>,
@@ -57,12 +57,12 @@ pub struct Config {
 pub struct Keeper {
     /// A program that calls [`crate::keeper::main`].
     pub program: PathBuf,
-    /// What stands before the keeper's own arguments.
+    /// Arguments that precede the keeper's own.
     pub args: Vec<String>,
 }
 
 impl Keeper {
-    /// The program `rota-keeper` in this directory, if it is there: beside the daemon's own.
+    /// The `rota-keeper` program in this directory, normally the daemon's, if it exists.
     pub fn in_directory(dir: &Path) -> Option<Self> {
         let program = dir.join("rota-keeper");
         program.is_file().then_some(Self { program, args: Vec::new() })
@@ -87,10 +87,10 @@ impl Default for Config {
     }
 }
 
-/// Why a runner cannot begin. Nothing was started.
+/// Why a runner could not be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The journal's directory or file.
+    /// The journal could not be opened.
     #[error("could not open the directory {0}, where running resource operations are recorded")]
     Journal(PathBuf, #[source] io::Error),
 }
@@ -110,13 +110,12 @@ struct Inner {
 }
 
 impl Runner {
-    /// Opens the journal and finds what an earlier daemon left. Needs a tokio runtime around it.
+    /// Opens the journal and recovers the operations of an earlier daemon. Must be called within a tokio runtime.
     ///
-    /// Agents that still run occupy their resources until [`Runner::adopt`] has ended: call it for
-    /// each of them.
+    /// Call [`Runner::adopt`] for each agent that is still running. Its resource stays locked until that returns.
     ///
     /// # Errors
-    /// The journal cannot be opened.
+    /// If the journal cannot be opened.
     pub fn open(config: Config) -> Result<(Self, Recovered), Error> {
         let queues = Queues::default();
         let mut recovered = Recovered::default();
@@ -137,9 +136,9 @@ impl Runner {
         Ok((Self(inner), recovered))
     }
 
-    /// Runs one action: waits for the resource's turn, then for the agent. Always ends.
+    /// Runs one action after the resource's earlier actions have finished.
     ///
-    /// Dropping the future gives the turn back but leaves a running agent alone.
+    /// Dropping the future unlocks the resource but leaves a running agent alone.
     pub async fn run(&self, mut request: Request) -> Outcome {
         let asked = Instant::now();
         let Some(turn) = self.0.queues.turn(&request).await else {
@@ -153,13 +152,14 @@ impl Runner {
         outcome
     }
 
-    /// Waits for resources that are monitored, and of which systemd tells that a unit has ended. For one caller.
+    /// Waits until systemd signals that a unit has stopped, and returns the affected monitored resources. Supports only
+    /// one caller.
     pub async fn ended_units(&self) -> std::collections::BTreeSet<rota_ids::Text> {
         self.0.systemd.signals().ended().await
     }
 
-    /// Cancels an operation: takes it out of its line, or kills it when it runs. Its `run` then ends
-    /// with [`Status::Cancelled`]. Meant for monitors; unknown operations are fine.
+    /// Dequeues or kills an operation, whose `run` then returns [`Status::Cancelled`]. Intended for monitors. Unknown
+    /// operations are ignored.
     pub fn cancel(&self, op: OpId) {
         self.0.queues.cancel(op);
     }
@@ -177,15 +177,15 @@ impl Runner {
         outcome
     }
 
-    /// The log holds the outcome of this operation: the journal may forget it.
+    /// Drops an operation from the journal once its outcome is in the Raft log.
     pub fn reported(&self, op: OpId) {
         self.with_journal(|journal| journal.reported(op));
     }
 
-    /// An agent's description of itself, asked once and cached until the agent's file changes.
+    /// An agent's metadata, cached until the agent's file changes.
     ///
     /// # Errors
-    /// There is no such agent, it does not answer, or what it says is no meta-data.
+    /// If the agent is missing, fails or prints invalid metadata.
     pub async fn metadata(&self, agent: &Agent) -> Result<Arc<Metadata>, MetadataError> {
         self.0.metadata.get(&self.0.config, agent).await
     }
@@ -235,7 +235,7 @@ impl Runner {
         outcome
     }
 
-    /// Looks for the agent, aside: the disk may be slow (see [`crate::begin`]).
+    /// Locates the agent on a blocking thread, because the disk may be slow.
     async fn plan(&self, request: &Request, stop: &Notify) -> Result<Plan, Box<Outcome>> {
         let (runner, asked) = (self.clone(), request.clone());
         let looking = spawn_blocking(move || command::plan(&runner.0.config, &asked));
@@ -249,7 +249,7 @@ impl Runner {
         Err(Box::new(Outcome::unstarted(OcfCode::UnknownError, status, reason.to_owned())))
     }
 
-    /// Calls an agent, below a keeper when its result must outlive us.
+    /// Runs an agent, under a keeper if its result must survive the daemon.
     async fn call(
         &self,
         request: &Request,
@@ -276,7 +276,7 @@ impl Runner {
         self.0.stuck.judge(&request.resource, request.action, outcome)
     }
 
-    /// Writes down that an action begins. False when there is no journal, or it does not take it.
+    /// Records the start of an action. Returns false if there is no journal or the write fails.
     fn begin(&self, request: &Request) -> bool {
         self.with_journal(|journal| {
             journal.begin(Begun {
@@ -301,7 +301,7 @@ impl Runner {
         self.0.journal.as_ref().map(|j| j.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// A full or broken /run must not keep services from being stopped: it is logged.
+    /// Journal errors are only logged, because a full or broken /run must not prevent a stop.
     fn with_journal(&self, write: impl FnOnce(&mut Journal) -> io::Result<()>) -> bool {
         let Some(mut journal) = self.journal() else { return false };
         match write(&mut journal) {
@@ -320,8 +320,8 @@ fn names(dir: &Path) -> Vec<(String, PathBuf)> {
     entries.filter_map(|e| Some((e.file_name().into_string().ok()?, e.path()))).collect()
 }
 
-/// How an agent ended, by what its keeper wrote: the keeper goes with an agent that was killed, and has
-/// no better code for one that could not be started.
+/// Corrects the keeper's exit status from its result file. The status alone cannot express the agent's signal or a
+/// failed spawn.
 fn true_end(result: &Path, end: child::End) -> child::End {
     match end {
         child::End::Exited(code) if code >= 127 => read_result(result).unwrap_or(end),
@@ -337,12 +337,12 @@ fn meaning(class: Class, action: Action, code: i32) -> OcfCode {
     match class {
         Class::Ocf => OcfCode::from(code),
         Class::Lsb | Class::Service => lsb_code(action, code),
-        // Units are read by `systemd`, which does not come here.
+        // Not reached: the `systemd` module handles units.
         Class::Systemd => OcfCode::from(code),
     }
 }
 
-/// Sorts what the journal knows: told to us, written by a keeper, still running, or lost.
+/// Classifies journal entries as finished, finished under a keeper, still running, or lost.
 fn recover(journal: &Journal, queues: &Queues, stuck: &Stuck) -> Recovered {
     let mut recovered = Recovered::default();
     let unfinished: Vec<PathBuf> = journal
@@ -378,7 +378,7 @@ fn recover(journal: &Journal, queues: &Queues, stuck: &Stuck) -> Recovered {
 fn written_outcome(journal: &Journal, begun: &Begun, stuck: &Stuck) -> Outcome {
     let result = journal.result_path(begun.op);
     let end = read_result(&result).unwrap_or_else(|| {
-        // Whoever ended the keeper may have left the agent, which would go on unseen.
+        // The agent may have survived its keeper, and would continue unsupervised.
         if let Some(group) = read_group(&result).filter(|group| child::is_of_an_agent(*group)) {
             child::signal_group(group, Signal::SIGKILL);
             stuck.note(&begun.resource, begun.action, Some(group));

@@ -1,9 +1,8 @@
-//! Agents that were killed and hang in the kernel all the same.
+//! Tracks killed agents that remain blocked in the kernel.
 //!
-//! A `mount` that waits for a dead path to its disk cannot be ended. It may go on when the path is back,
-//! minutes after a stop found nothing mounted and said "stopped"; by then another node uses the disk. So
-//! nothing of that resource has stopped here while such a process lives, whoever looks and whichever
-//! daemon asks.
+//! A `mount` on a dead storage path cannot be killed. It may complete when the path returns, long after a stop found
+//! nothing mounted and another node took over the disk. While such a process exists, the resource is never reported as
+//! stopped, even after a daemon restart.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -17,22 +16,22 @@ use crate::child::is_alive;
 use crate::outcome::{OcfCode, Outcome};
 use crate::request::{Action, Request};
 
-/// How often is looked whether something still hangs.
+/// The polling interval for blocked processes.
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
 
 /// The process groups, by resource.
 type Groups = BTreeMap<Text, Vec<i32>>;
 
-/// What hangs on this host.
+/// The blocked process groups on this host.
 #[derive(Debug, Default)]
 pub(crate) struct Stuck {
     known: Mutex<Groups>,
-    /// Where the next daemon of this boot finds it.
+    /// The file that preserves them across daemon restarts.
     file: Option<PathBuf>,
 }
 
 impl Stuck {
-    /// Takes over what an earlier daemon has noted beside its journal.
+    /// Loads the groups that an earlier daemon recorded in the journal directory.
     pub(crate) fn open(dir: Option<&Path>) -> Self {
         let file = dir.map(|dir| dir.join("hanging"));
         let noted = file.as_ref().and_then(|file| std::fs::read(file).ok());
@@ -40,7 +39,7 @@ impl Stuck {
         Self { known: Mutex::new(known), file }
     }
 
-    /// Remembers what an action left hanging, if that may yet bring the resource up.
+    /// Records a blocked group if its action could still activate the resource.
     pub(crate) fn note(&self, resource: &Text, action: Action, group: Option<Pid>) {
         let brings_up = matches!(
             action,
@@ -51,15 +50,15 @@ impl Stuck {
         }
     }
 
-    /// This group of a resource lives on, though it was killed.
+    /// Records a group that survived SIGKILL.
     pub(crate) fn hangs(&self, resource: &Text, group: Pid) {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         known.entry(resource.clone()).or_default().push(group.as_raw());
         self.write(&known);
     }
 
-    /// Waits for what hangs, as long as a stop has time: a dead path may be back in seconds, and who cannot
-    /// stop is fenced.
+    /// Waits for blocked processes until a stop's timeout. A dead path may return within seconds, and a failed stop
+    /// causes fencing.
     pub(crate) async fn outlast(&self, request: &Request, outcome: &Outcome, began: Instant) {
         let is_stop = matches!(request.action, Action::Stop | Action::Demote);
         let hangs = || {
@@ -73,7 +72,8 @@ impl Stuck {
         }
     }
 
-    /// What it is worth that something was stopped, or was not found, while something hangs.
+    /// Turns a successful stop or demote, or a "not running" result, into a failure while the resource has a blocked
+    /// process.
     pub(crate) fn judge(&self, resource: &Text, action: Action, outcome: Outcome) -> Outcome {
         let is_down = match action {
             Action::Stop | Action::Demote => outcome.code == OcfCode::Ok,
@@ -97,7 +97,7 @@ impl Stuck {
         Outcome { code: OcfCode::UnknownError, exit_reason, ..outcome }
     }
 
-    /// Without room below /run this daemon still knows it.
+    /// Saves the groups. If that fails, they remain in memory.
     fn write(&self, known: &Groups) {
         let Some(file) = &self.file else { return };
         let written = serde_json::to_vec(known)
@@ -120,12 +120,12 @@ mod tests {
     use crate::outcome::Status;
 
     #[test]
-    fn nothing_has_stopped_while_a_start_hangs() {
+    fn stop_fails_while_a_killed_start_is_still_blocked() {
         let dir = tempfile::tempdir().unwrap();
         let mut hanging = Command::new("sleep").arg("60").process_group(0).spawn().unwrap();
         let group = Pid::from_raw(i32::try_from(hanging.id()).unwrap());
         Stuck::open(Some(dir.path())).note(&"data".into(), Action::Start, Some(group));
-        // The next daemon knows it, too.
+        // The record survives a daemon restart.
         let stuck = Stuck::open(Some(dir.path()));
         let ended = |code| Outcome::unstarted(code, Status::Done, String::new());
         let judge = |action, code| stuck.judge(&"data".into(), action, ended(code));
@@ -134,7 +134,7 @@ mod tests {
         assert!(told.exit_reason.contains("hangs in the kernel"), "{}", told.exit_reason);
         assert_eq!(judge(Action::Monitor, OcfCode::Ok).code, OcfCode::Ok);
         assert_eq!(judge(Action::Monitor, OcfCode::NotRunning).code, OcfCode::UnknownError);
-        // Not waited for: what has ended does nothing any more.
+        // The process is left unreaped, because a zombie must not count.
         hanging.kill().unwrap();
         std::thread::sleep(Duration::from_millis(200));
         assert_eq!(judge(Action::Stop, OcfCode::Ok).code, OcfCode::Ok);

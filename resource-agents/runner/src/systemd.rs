@@ -1,6 +1,6 @@
-//! Units of systemd, by `systemctl`, which waits for the job's end as an agent would.
+//! Controls systemd units with `systemctl`, which waits for the job as an agent would.
 //!
-//! No keeper: systemd itself carries the job out, and its state can be asked for at any time.
+//! No keeper is needed, because systemd runs the job and the unit's state can be queried at any time.
 
 use std::time::Duration;
 
@@ -30,7 +30,7 @@ use parts::Leaving;
 use signals::Signals;
 use state::{PROPERTIES, answer, value};
 
-/// One request, and how systemd is asked for its sake.
+/// The context of the `systemctl` calls for one request.
 struct Call<'a> {
     config: &'a Config,
     request: &'a Request,
@@ -48,8 +48,8 @@ impl Call<'_> {
         systemctl(self.config, self.request, args, self.left(), self.stop).await
     }
 
-    /// What systemd says of units, as `NAME=VALUE`; an empty line stands between two of them. Asked until it
-    /// answers: it hangs up on everybody when it is upgraded.
+    /// The units' properties as `NAME=VALUE` lines, with an empty line between units. Retries on failure, because
+    /// systemd drops its connections when it is upgraded.
     async fn show(&self, properties: &str, units: &[&str]) -> Ended {
         let properties = format!("--property={properties}");
         let words = [&["show", &properties, "--"], units].concat();
@@ -63,7 +63,7 @@ impl Call<'_> {
         }
     }
 
-    /// Whether this host is about to go down.
+    /// Whether the host is shutting down.
     async fn is_host_stopping(&self) -> bool {
         self.systemctl(&["is-system-running"]).await.stdout.trim() == "stopping"
     }
@@ -112,13 +112,13 @@ pub(crate) async fn run(
     if let Some(job) = job {
         let mut words = [&[job], units.as_slice()].concat();
         if request.action == Action::Stop && call.is_host_stopping().await {
-            // Its own job waits for us to end (see `drop_in`).
+            // The unit's stop job is otherwise ordered after the daemon's exit (see `drop_in`).
             words.push("--job-mode=ignore-dependencies");
         }
         let ended = call.systemctl(&words).await;
         match ended.end {
-            // The unit's state decides, not how the job was answered: a unit that is gone has stopped, and
-            // systemd hangs up on everybody when it is upgraded.
+            // The unit's state decides, not the exit status: a removed unit is stopped, and systemd drops its
+            // connections when it is upgraded.
             End::Exited(_) | End::Signaled(_) => said = reason::last_words(&ended.stderr),
             _ => return outcome(started, ended, |_| unanswered(config, request.action)),
         }
@@ -140,8 +140,8 @@ pub(crate) async fn run(
     outcome
 }
 
-/// Waits until the units have done what they were told, and says how that came out, and why. Without a
-/// code systemd has not answered in time.
+/// Waits for the units to reach a stable state. Returns the result code, the last query and the exit reason. The code
+/// is `None` if the query failed or timed out.
 async fn settle(
     call: &Call<'_>,
     signals: &Signals,
@@ -181,7 +181,7 @@ async fn settle(
     }
 }
 
-/// Why a unit is not as it should be, should it not be.
+/// The exit reason to use if the action has failed.
 fn why_not(request: &Request, unit: &str, properties: &str, said: &str) -> String {
     let is_probe = request.action == Action::Monitor && !request.is_recurring();
     if is_probe {
@@ -197,9 +197,8 @@ fn why_not(request: &Request, unit: &str, properties: &str, said: &str) -> Strin
     })
 }
 
-/// Whether systemd has a unit that goes before the init script of its name. Debian's scripts only hand on
-/// to the unit, and answer "done" for a masked one without doing anything; elsewhere systemd would restart
-/// the unit beside the cluster.
+/// Whether a unit takes precedence over the init script of the same name. Debian's scripts only delegate to the unit,
+/// and report success for a masked one. Elsewhere, systemd would restart the unit outside the cluster's control.
 pub(crate) async fn goes_before_script(config: &Config, request: &Request, stop: &Notify) -> bool {
     if !is_booted(config) {
         return false;
@@ -207,7 +206,7 @@ pub(crate) async fn goes_before_script(config: &Config, request: &Request, stop:
     let call = Call { config, request, stop, begun: Instant::now() };
     let unit = name::unit(request.agent.name());
     let said = call.show("LoadState,SourcePath", &[&unit]).await.stdout;
-    // What systemd has made of the script itself does not know whether the service lives.
+    // A unit generated from the script does not track whether the service is running.
     let is_of_script = || {
         let source = value(&said, "SourcePath").unwrap_or_default();
         std::path::Path::new(source).starts_with(&config.init_dir)
@@ -219,8 +218,8 @@ pub(crate) async fn goes_before_script(config: &Config, request: &Request, stop:
     }
 }
 
-/// What it means that systemd does not answer. Where it is not the host's init nothing of it can run,
-/// and a probe that "failed" would have the host fenced for a stop that cannot succeed.
+/// The result when systemd does not respond. If systemd is not the init system, no unit can be running, and a failed
+/// probe would lead to a failed stop and fencing.
 fn unanswered(config: &Config, action: Action) -> OcfCode {
     match (is_booted(config), action) {
         (true, _) => OcfCode::UnknownError,
@@ -229,7 +228,7 @@ fn unanswered(config: &Config, action: Action) -> OcfCode {
     }
 }
 
-/// Whether systemd is this host's init: what sd_booted(3) looks at.
+/// Whether systemd is the init system, by the same check as sd_booted(3).
 fn is_booted(config: &Config) -> bool {
     config.units.is_dir()
 }

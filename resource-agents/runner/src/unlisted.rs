@@ -1,7 +1,7 @@
-//! Agents that an earlier daemon began and that no journal names: somebody has emptied the run directory.
+//! Handles running agents of an earlier daemon that have no journal entry, because the run directory was emptied.
 //!
-//! Nobody waits for their results any more. But what is asked of their resources waits for their ends: a look in the
-//! middle of a start found nothing, the service was started elsewhere, and then it came up here.
+//! Their results are discarded, but new operations on their resources wait for them. Otherwise a probe during a start
+//! would find nothing, and the service would end up running on two nodes.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -22,10 +22,10 @@ use crate::queue::{Queues, Turn};
 use crate::request::{OpId, Request};
 use crate::stuck::Stuck;
 
-/// No run of a daemon has this number, so nobody cancels it.
+/// An ID that no daemon assigns, so the operation cannot be cancelled.
 const NOBODYS: OpId = OpId(u64::MAX);
 
-/// A keeper at work, as far as it says itself what it does.
+/// A running keeper, as described by its arguments and environment.
 #[derive(Debug)]
 pub(crate) struct Unlisted {
     keeper: Pid,
@@ -39,7 +39,7 @@ pub(crate) fn label(request: &Request) -> String {
     format!("{} {}", request.timeout.as_millis(), request.resource)
 }
 
-/// Takes the resources of all keepers that write into this directory and are not `known`.
+/// Locks the resources of all keepers that write to this directory and are not `known`.
 pub(crate) fn occupy(dir: &Path, known: &[InFlight], queues: &Queues) -> Vec<(Unlisted, Turn)> {
     let others = processes().filter(|pid| known.iter().all(|one| one.keeper != *pid));
     let found = others.filter_map(|pid| Unlisted::read(pid, dir));
@@ -66,12 +66,12 @@ impl Unlisted {
         Some(Self { keeper, result, resource: resource.into(), timeout })
     }
 
-    /// Keeps the turn until the agent has ended. When it began is not known: it has its whole time once more.
+    /// Holds the lock until the agent exits. Its start time is unknown, so it gets its full timeout again.
     pub(crate) async fn outlast(self, turn: Turn, stuck: &Stuck) {
         let Self { keeper, result, resource, timeout } = self;
         tracing::warn!(%resource, %keeper, "a resource agent that was started before the daemon restarted is still running; new operations on the \
          resource wait until that agent exits or times out");
-        // Its file says nothing: a new operation may have got its number.
+        // Ignore the result file, because a new operation may have reused its ID.
         let ended = pin!(async {
             while is_keeper_of(keeper, &result) {
                 sleep(ORPHAN_POLL).await;

@@ -1,4 +1,4 @@
-//! The contract between manager and agent, by agents that try to break it.
+//! Tests the runner with misbehaving agents.
 
 use std::io::{Read, Write};
 use std::process::{Command, Stdio};
@@ -40,7 +40,7 @@ async fn a_missing_agent_is_not_installed() {
 }
 
 #[tokio::test]
-async fn a_file_that_is_no_program_is_an_error() {
+async fn non_executable_agent_is_an_error() {
     let world = World::new();
     let path = world.path("ocf/resource.d/test/data");
     std::fs::write(&path, "not a program").unwrap();
@@ -67,7 +67,7 @@ async fn a_file_that_is_no_program_is_an_error() {
 }
 
 #[tokio::test]
-async fn an_agent_killed_by_a_signal_is_told_from_one_that_exits_so() {
+async fn death_by_signal_differs_from_exit_code_137() {
     let world = World::new();
     world.agent("die", "kill -9 $$");
     world.agent("say", "exit 137");
@@ -81,9 +81,9 @@ async fn an_agent_killed_by_a_signal_is_told_from_one_that_exits_so() {
     }
 }
 
-/// A `mount` that went on would bring the file system up behind the stop that finds nothing.
+/// A surviving `mount` would mount the file system after a stop found nothing to do.
 #[tokio::test]
-async fn what_a_killed_agent_has_begun_ends_with_it() {
+async fn children_of_a_killed_agent_are_killed() {
     let world = World::new();
     world.agent("die", "sleep 300 & echo $! > child; kill -TERM $$; sleep 300");
     let runner = world.runner();
@@ -95,7 +95,7 @@ async fn what_a_killed_agent_has_begun_ends_with_it() {
 }
 
 #[tokio::test]
-async fn the_end_is_the_exit_and_not_the_end_of_the_output() {
+async fn action_ends_at_exit_even_if_the_pipes_stay_open() {
     let world = World::new();
     // A service in the agent's group and one in a session of its own, both holding the pipes.
     world.agent(
@@ -121,7 +121,7 @@ fn end(pid: &str) {
 }
 
 #[tokio::test]
-async fn a_timeout_kills_the_group_and_what_ignores_the_term() {
+async fn timeout_kills_a_group_that_ignores_sigterm() {
     let world = World::new();
     world.agent(
         "hang",
@@ -157,7 +157,7 @@ async fn an_agent_may_clean_up_on_term() {
 }
 
 #[tokio::test]
-async fn a_flood_is_swallowed_and_its_end_kept() {
+async fn only_the_end_of_large_output_is_kept() {
     let world = World::new();
     world.agent("flood", "head -c 20000000 /dev/zero | tr '\\0' x >&2; echo; echo ocf-exit-reason:drowned >&2; exit 1");
     for action in [Action::Start, Action::Monitor] {
@@ -169,7 +169,7 @@ async fn a_flood_is_swallowed_and_its_end_kept() {
 }
 
 #[tokio::test]
-async fn an_endless_flood_ends_at_the_timeout() {
+async fn endless_output_ends_at_the_timeout() {
     let world = World::new();
     world.agent("flood", "trap '' TERM; yes");
     let mut asked = request("ocf:test:flood", "r", Action::Monitor);
@@ -178,7 +178,7 @@ async fn an_endless_flood_ends_at_the_timeout() {
 }
 
 #[tokio::test]
-async fn one_action_at_a_time_in_the_order_of_asking() {
+async fn actions_of_a_resource_run_in_request_order() {
     let world = World::new();
     world.agent("slow", "echo begin $1 >> log; sleep 0.1; echo end $1 >> log");
     let runner = world.runner();
@@ -216,8 +216,8 @@ fn monitor(seconds: u64) -> rota_runner::Request {
     asked
 }
 
-/// Holds up whoever opens a file until it is told a line. (What is held up has a copy of its input: that would never
-/// end.)
+/// Holds a lease that blocks opening a file until it reads a line. End of input would not work, because the blocked
+/// child holds a copy of the pipe.
 const LEASE: &str = "import fcntl, signal, sys
 signal.signal(signal.SIGIO, signal.SIG_IGN)
 file = open(sys.argv[1])
@@ -225,10 +225,10 @@ fcntl.fcntl(file, fcntl.F_SETLEASE, fcntl.F_WRLCK)
 print(flush=True)
 sys.stdin.readline()";
 
-/// The kernel reads a program before it says that it runs. On the thread that asked for it the daemon answers its
-/// peers, who take a node that is silent for three seconds for lost.
+/// A spawn blocks until the kernel has read the program. The calling thread also answers peers, which consider a node
+/// lost after three seconds of silence.
 #[tokio::test]
-async fn nobody_else_waits_for_a_slow_disk() {
+async fn blocked_spawn_does_not_block_other_tasks() {
     let world = World::new();
     world.agent("slow", "exit 0");
     let mut command = Command::new("python3");
@@ -255,7 +255,7 @@ async fn nobody_else_waits_for_a_slow_disk() {
 }
 
 #[tokio::test]
-async fn a_recurring_monitor_gives_way_and_its_double_is_dropped() {
+async fn recurring_monitor_is_preempted_and_its_duplicate_dropped() {
     let world = World::new();
     world.agent("slow", "[ $1 = monitor ] && sleep 300; exit 0");
     let runner = world.runner();
@@ -277,7 +277,7 @@ async fn a_recurring_monitor_gives_way_and_its_double_is_dropped() {
 }
 
 #[tokio::test]
-async fn a_probe_does_not_give_way() {
+async fn probe_is_not_preempted() {
     let world = World::new();
     world.agent("slow", "[ $1 = monitor ] && sleep 1; exit 0");
     let runner = world.runner();
@@ -290,7 +290,7 @@ async fn a_probe_does_not_give_way() {
 }
 
 #[tokio::test]
-async fn operations_can_be_cancelled_in_line_and_running() {
+async fn queued_and_running_operations_can_be_cancelled() {
     let world = World::new();
     world.agent("slow", "touch running; sleep 300");
     let runner = world.runner();
@@ -306,7 +306,7 @@ async fn operations_can_be_cancelled_in_line_and_running() {
     };
     let (a, b, ()) = tokio::join!(runner.run(running), runner.run(waiting), cancel);
     assert_eq!((a.status, b.status), (Status::Cancelled, Status::Cancelled));
-    // Not by its time: on a busy host the agent is at work before the runner has heard that it began.
+    // Do not check the execution time: on a busy host, the agent may run before the spawn has returned.
     assert_eq!(a.exit_reason, "cancelled");
     assert_eq!(
         (b.exit_reason.as_str(), b.exec_time),
@@ -315,7 +315,7 @@ async fn operations_can_be_cancelled_in_line_and_running() {
 }
 
 #[tokio::test]
-async fn a_dropped_future_gives_the_resource_back() {
+async fn dropped_future_unlocks_the_resource() {
     let world = World::new();
     world.agent("slow", "[ $1 = start ] && sleep 2; exit 0");
     let runner = world.runner();
@@ -326,7 +326,7 @@ async fn a_dropped_future_gives_the_resource_back() {
 }
 
 #[tokio::test]
-async fn init_scripts_speak_their_own_codes() {
+async fn init_script_exit_codes_are_translated() {
     let world = World::new();
     std::fs::create_dir(world.path("init.d")).unwrap();
     world.script(
@@ -353,9 +353,9 @@ async fn init_scripts_speak_their_own_codes() {
     }
 }
 
-/// Many agents only log; their words would stand in the journal of a host that is yet to be found.
+/// Many agents only log their errors, which would otherwise be visible only in that host's journal.
 #[tokio::test]
-async fn what_an_agent_said_last_is_the_reason_where_it_gives_none() {
+async fn last_error_line_is_the_default_exit_reason() {
     let world = World::new();
     world.agent("logs", "echo 'ERROR: the disk is gone' >&2; echo >&2; exit 7");
     world.agent("marks", "echo ocf-exit-reason:no disk >&2; echo ERROR: bye >&2; exit 1");
@@ -373,7 +373,7 @@ async fn what_an_agent_said_last_is_the_reason_where_it_gives_none() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_hundred_at_once() {
+async fn hundred_concurrent_agents_get_their_own_results() {
     let world = World::new();
     world.agent("quick", "echo $OCF_RESOURCE_INSTANCE; exit 7");
     let runner = world.runner();

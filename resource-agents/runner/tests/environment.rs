@@ -17,7 +17,7 @@ fn seen(output: &str) -> BTreeMap<String, String> {
 }
 
 #[tokio::test]
-async fn an_agent_sees_its_request_and_nothing_of_ours() {
+async fn agent_gets_its_request_and_inherits_no_variables() {
     let world = World::new();
     world.agent("env", "env");
     let config = Config { tools: Some("/opt/rota/compat".into()), ..world.config() };
@@ -61,7 +61,7 @@ async fn an_agent_sees_its_request_and_nothing_of_ours() {
     assert_eq!(recurring["OCF_RESKEY_CRM_meta_name"], "monitor");
 }
 
-/// Names that a real cluster gives and that say something of its own processes only.
+/// Variables that only describe Pacemaker's own processes.
 fn of_its_own(name: &str) -> bool {
     (name.starts_with("PCMK_") && name != "PCMK_service")
         || ["INVOCATION_ID", "JOURNAL_STREAM", "PWD", "SYSTEMD_EXEC_PID", "VALGRIND_OPTS", "PATH"]
@@ -69,7 +69,7 @@ fn of_its_own(name: &str) -> bool {
 }
 
 #[test]
-fn every_action_of_a_real_cluster_has_the_same_environment_here() {
+fn environment_matches_pacemaker_for_every_action() {
     let Some(golden) = skip::shared("reference/services/golden-env.txt") else { return };
     let golden = std::fs::read_to_string(golden).unwrap();
     let config = Config {
@@ -90,7 +90,7 @@ fn every_action_of_a_real_cluster_has_the_same_environment_here() {
     assert!(checked >= 15, "only {checked} sections found");
 }
 
-/// The request that the policy engine made there, found in what the agent saw.
+/// Reconstructs the request from the recorded environment.
 fn as_asked(action: Action, env: &BTreeMap<String, String>) -> Request {
     let mut asked = request("ocf:pacemaker:Stateful", "st:0", action);
     asked.node_name = env["OCF_RESKEY_CRM_meta_on_node"].as_str().into();

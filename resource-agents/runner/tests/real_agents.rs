@@ -17,7 +17,7 @@ fn missing(agent: &str) -> bool {
     missing
 }
 
-/// Lets an agent go through actions and compares each code.
+/// Runs the actions in order and checks each exit code.
 async fn walk(runner: &Runner, base: &Request, steps: &[(Action, OcfCode)]) {
     for (number, (action, code)) in (1..).zip(steps) {
         let asked = Request {
@@ -41,7 +41,7 @@ const LIFE: [(Action, OcfCode); 6] = [
 ];
 
 #[tokio::test]
-async fn dummies() {
+async fn dummy_agents_start_and_stop() {
     for agent in ["pacemaker/Dummy", "heartbeat/Dummy"] {
         if missing(agent) {
             continue;
@@ -55,7 +55,7 @@ async fn dummies() {
 }
 
 #[tokio::test]
-async fn anything_leaves_a_daemon_that_lives_on() {
+async fn anything_agent_leaves_its_daemon_running() {
     if missing("heartbeat/anything") {
         return;
     }
@@ -71,7 +71,7 @@ async fn anything_leaves_a_daemon_that_lives_on() {
     walk(&installed(&world), &base, &LIFE).await;
 }
 
-/// Stateful calls crm_attribute for its promotion score; here a tool of ours answers to the name.
+/// Stateful sets its promotion score with crm_attribute, which is mocked here.
 #[tokio::test]
 async fn stateful_is_promoted_with_our_tools_first_in_its_path() {
     if missing("pacemaker/Stateful") {
@@ -103,7 +103,7 @@ async fn stateful_is_promoted_with_our_tools_first_in_its_path() {
     assert!(world.read("calls").contains("--promotion"), "{}", world.read("calls"));
 }
 
-/// In a network namespace of its own: the whole test runs once more below `unshare`.
+/// Re-executes itself under `unshare` to get its own network namespace.
 #[test]
 fn ipaddr2_in_its_own_network() {
     const INSIDE: &str = "ROTA_TEST_INSIDE";
@@ -167,7 +167,7 @@ async fn every_installed_agent_describes_itself() {
                     read += 1;
                     assert!(metadata.can(Action::Start) && metadata.can(Action::Stop), "{agent}");
                 }
-                // Some need a program that is not here; none may print what we cannot read.
+                // Some agents need a missing program, but none may print unparsable metadata.
                 Err(MetadataError::NoAnswer { .. } | MetadataError::NotInstalled { .. }) => {}
                 Err(error) => panic!("{agent}: {error}"),
             }
@@ -178,7 +178,7 @@ async fn every_installed_agent_describes_itself() {
 }
 
 #[tokio::test]
-async fn a_description_is_asked_once_until_the_agent_changes() {
+async fn metadata_is_cached_until_the_agent_changes() {
     let world = World::new();
     let xml = "echo called >> calls; echo '<resource-agent name=\"a\"/>'";
     world.agent("a", xml);

@@ -16,7 +16,7 @@ const SLOW: &str = "echo $$ > agent
     echo still talking; echo still talking >&2
     echo ocf-exit-reason:because $OCF_RESKEY_password >&2; touch done; exit 3";
 
-/// Not a test of its own: the daemon of the other tests, which is killed in the middle of this.
+/// Not a test: the other tests re-execute it as the daemon that they kill.
 #[tokio::test]
 async fn daemon() {
     let Some(dir) = std::env::var_os(WORLD) else { return };
@@ -47,7 +47,7 @@ async fn daemon() {
     runner.run(slow).await;
 }
 
-/// A world with a daemon in it that has just been killed while `slow` runs.
+/// A fixture whose daemon was killed while the agent `slow` was running.
 fn orphaned() -> World {
     orphaned_with(Duration::from_secs(20))
 }
@@ -96,9 +96,9 @@ async fn a_running_agent_is_adopted_and_its_result_known() {
     let in_flight = recovered.in_flight.pop().unwrap();
     assert_eq!((in_flight.op, in_flight.note.as_str()), (OpId(7), "order 7"));
     assert_eq!((in_flight.resource.as_str(), in_flight.action), ("web", Action::Start));
-    // Its meta-data say what of its parameters goes with the result.
+    // The agent's metadata determines which parameters are recorded with the result.
     assert_eq!(in_flight.agent().map(ToString::to_string).unwrap(), "ocf:test:slow");
-    // A new order for the same resource waits for the old one's end.
+    // A new action on the same resource waits for the adopted one.
     let stop = runner.run(request("ocf:test:quick", "web", Action::Stop));
     let adopted = async {
         go(&world);
@@ -111,7 +111,7 @@ async fn a_running_agent_is_adopted_and_its_result_known() {
     assert_eq!(outcome.exit_reason, "because ********");
     assert_eq!(outcome.stdout, "still talking\n");
     assert_eq!(stop.code, OcfCode::Ok);
-    // Known until it is reported, and not longer.
+    // The result is kept until it is reported.
     let (runner, recovered) = restart(&world);
     assert!(recovered.finished.iter().any(|r| r.op == OpId(7) && r.outcome == outcome));
     for result in &recovered.finished {
@@ -122,7 +122,7 @@ async fn a_running_agent_is_adopted_and_its_result_known() {
 }
 
 #[tokio::test]
-async fn an_agent_that_ends_while_nobody_is_there_is_not_disturbed() {
+async fn agent_finishes_normally_without_a_daemon() {
     let world = orphaned();
     go(&world);
     eventually("the keeper wrote", || world.read("journal/7.result").starts_with("exit"));
@@ -160,7 +160,7 @@ async fn an_adopted_agent_can_be_cancelled() {
 }
 
 #[tokio::test]
-async fn without_its_keeper_a_result_is_lost_and_said_to_be() {
+async fn result_is_reported_as_lost_if_the_keeper_was_killed() {
     let world = orphaned();
     let agent = world.read("agent");
     let stat = std::fs::read_to_string(format!("/proc/{}/stat", agent.trim())).unwrap();
@@ -176,9 +176,9 @@ async fn without_its_keeper_a_result_is_lost_and_said_to_be() {
     eventually("the agent ends by itself", || !alive(&agent));
 }
 
-/// A `mount` may go on when its disk is back, whatever a stop found, and whichever daemon hears of that.
+/// A blocked `mount` may complete when its disk returns, also after a stop and a daemon restart.
 #[tokio::test]
-async fn a_stop_is_not_believed_while_an_earlier_start_hangs() {
+async fn recovered_stop_fails_while_an_earlier_start_is_blocked() {
     for is_adopted in [true, false] {
         let well = "echo $$ > agent; while [ ! -e go ]; do sleep 0.02; done";
         let world = orphaned_during(Action::Stop, well, Duration::from_secs(20));
@@ -202,7 +202,7 @@ async fn a_stop_is_not_believed_while_an_earlier_start_hangs() {
     }
 }
 
-/// A look found nothing in the middle of a start, and the service was started on another node as well.
+/// Regression: a probe during a start found nothing, so the service was also started on another node.
 #[tokio::test]
 async fn an_agent_is_waited_for_also_when_the_journal_is_gone() {
     let world = orphaned();
@@ -220,7 +220,7 @@ async fn an_agent_is_waited_for_also_when_the_journal_is_gone() {
 }
 
 #[tokio::test]
-async fn an_agent_that_no_journal_names_is_ended_when_its_time_is_up() {
+async fn agent_missing_from_the_journal_is_killed_at_its_timeout() {
     let world = orphaned_with(Duration::from_secs(4));
     std::fs::remove_dir_all(world.path("journal")).unwrap();
     let (runner, _) = restart(&world);

@@ -1,4 +1,4 @@
-//! Units of systemd, by a `systemctl` that says what a test wants.
+//! Tests systemd resources with a mock `systemctl`.
 
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
@@ -10,7 +10,7 @@ use rota_test_programs::Log;
 use crate::common::{World, request};
 
 impl World {
-    /// A runner whose systemd answers with this part of a shell's `case`.
+    /// A runner whose mock `systemctl` has these shell `case` branches.
     fn systemd(&self, answers: &str) -> Runner {
         let systemctl = self.path("systemctl");
         self.script(&systemctl, &format!("case \"$*\" in {answers} esac"));
@@ -19,9 +19,9 @@ impl World {
     }
 }
 
-/// A unit that was purged, or that systemd was upgraded under: what counts is what is left of it.
+/// The stop job can fail because the unit was purged or systemd was upgraded.
 #[tokio::test]
-async fn a_unit_that_is_gone_has_stopped_whatever_its_job_came_to() {
+async fn unit_state_decides_a_stop_whose_job_failed() {
     let world = World::new();
     for (state, code) in [
         ("LoadState=not-found; ActiveState=inactive", OcfCode::Ok),
@@ -45,10 +45,10 @@ const GIVEN_UP: &str = "
     *ControlGroup*) echo ControlGroup=/system.slice/web.service; echo KillMode=control-group;;
     show*) echo LoadState=loaded; echo ActiveState=failed; echo Result=timeout;;";
 
-/// systemd has sent SIGKILL twice and calls the unit failed. What hangs on a dead disk would write again
-/// when the disk is back, and by then another host uses it.
+/// systemd has sent SIGKILL twice and marked the unit as failed. A process blocked on a dead disk would resume writing
+/// after another node has taken over.
 #[tokio::test]
-async fn a_unit_has_not_stopped_while_a_process_of_it_lives() {
+async fn stop_fails_while_a_process_of_the_unit_survives() {
     let world = World::new();
     let group = world.path("cgroups/system.slice/web.service/worker");
     std::fs::create_dir_all(&group).unwrap();
@@ -56,7 +56,7 @@ async fn a_unit_has_not_stopped_while_a_process_of_it_lives() {
     std::fs::write(group.join("cgroup.procs"), format!("{}\n", hanging.id())).unwrap();
     let runner = world.systemd(GIVEN_UP);
     let stopped = runner.run(request("systemd:web", "w", Action::Stop)).await;
-    // Nor is it "not running" for whoever looks afterwards.
+    // A later probe must not report "not running" either.
     let looked = runner.run(request("systemd:web", "w", Action::Monitor)).await;
     hanging.kill().unwrap();
     hanging.wait().unwrap();
@@ -71,7 +71,7 @@ async fn a_unit_has_not_stopped_while_a_process_of_it_lives() {
 
 /// Debian's `postgresql.service` is "active (exited)" whether its servers live or not.
 #[tokio::test]
-async fn a_unit_that_stands_for_others_works_as_long_as_one_of_them_does() {
+async fn wrapper_unit_fails_only_if_no_part_is_running() {
     let world = World::new();
     for (servers, code) in [
         (["failed", "inactive"], OcfCode::UnknownError),
@@ -94,9 +94,9 @@ async fn a_unit_that_stands_for_others_works_as_long_as_one_of_them_does() {
     }
 }
 
-/// systemd would restart it beside the cluster, and stop it before its turn when the host goes down.
+/// Without the drop-in, systemd would restart the unit itself and stop it too early at shutdown.
 #[tokio::test]
-async fn a_unit_that_ran_already_belongs_to_the_cluster_once_it_is_watched() {
+async fn recurring_monitor_installs_the_drop_in() {
     let world = World::new();
     let drop_in = world.path("units/web.service.d/50-rota.conf");
     std::fs::create_dir_all(world.path("units")).unwrap();
@@ -114,7 +114,7 @@ async fn a_unit_that_ran_already_belongs_to_the_cluster_once_it_is_watched() {
     }
 }
 
-/// A systemd of `pg.service`, which stands for one server. That needs three looks to stop.
+/// A mock with the wrapper `pg.service` and one server, which takes three queries to stop.
 const STANDS_FOR_A_SERVER: &str = r#"
     stop*) echo "$*" > asked;;
     show*) for unit in $*; do case $unit in
@@ -129,22 +129,22 @@ const STANDS_FOR_A_SERVER: &str = r#"
             echo LoadState=loaded; echo ActiveState=$state; echo;;
         esac; done;;"#;
 
-/// Debian's `postgresql.service` goes first and at once; its servers write their checkpoint after that,
-/// and another host would start its own beside them.
+/// Debian's `postgresql.service` stops at once, while its servers are still writing their checkpoints. Another node
+/// must not start the service before they finish.
 #[tokio::test]
-async fn a_unit_that_stands_for_others_has_stopped_when_they_have() {
+async fn wrapper_unit_stop_waits_for_its_parts() {
     let world = World::new();
     let runner = world.systemd(STANDS_FOR_A_SERVER);
     let stopped = runner.run(request("systemd:pg", "db", Action::Stop)).await;
     assert_eq!(stopped.code, OcfCode::Ok);
     assert_eq!(world.read("looks").lines().count(), 3, "it waited for the server");
-    // By name: the job of a host that goes down is not passed on.
+    // The parts are named explicitly, because the job is not propagated during a host shutdown.
     assert_eq!(world.read("asked").trim(), "stop pg.service pg@main.service");
 }
 
-/// Somebody has started the server by its own name.
+/// The server was started directly.
 #[tokio::test]
-async fn a_unit_that_stands_for_others_runs_while_one_of_them_does() {
+async fn wrapper_unit_is_running_while_a_part_is() {
     let world = World::new();
     std::fs::write(world.path("umbrella-down"), "").unwrap();
     let runner = world.systemd(STANDS_FOR_A_SERVER);
@@ -152,7 +152,7 @@ async fn a_unit_that_stands_for_others_runs_while_one_of_them_does() {
     assert_eq!(looked.code, OcfCode::Ok);
 }
 
-/// systemd knows no state of it. A probe that "fails" is followed by a stop, and that by a fencing.
+/// A template has no state. A failed probe would lead to a failed stop and fencing.
 #[tokio::test]
 async fn a_template_without_an_instance_is_not_installed() {
     let world = World::new();
@@ -174,7 +174,7 @@ async fn a_template_without_an_instance_is_not_installed() {
 
 const SAID: &str = "Job for web.service failed because a timeout was exceeded.";
 
-/// systemd would try again after `RestartSec`, as often as it likes; another host may do better.
+/// systemd would keep retrying after `RestartSec`, but another node may succeed.
 #[tokio::test]
 async fn a_start_has_failed_when_systemd_is_about_to_try_again() {
     let world = World::new();
@@ -194,7 +194,7 @@ async fn a_start_has_failed_when_systemd_is_about_to_try_again() {
 }
 
 #[tokio::test]
-async fn systemd_is_asked_why_a_unit_does_not_run() {
+async fn exit_reason_comes_from_the_unit_result() {
     let world = World::new();
     let often = Some(Duration::from_secs(10));
     for (action, interval, result, reason) in [
@@ -207,7 +207,7 @@ async fn systemd_is_asked_why_a_unit_does_not_run() {
             "web.service has exited or was stopped outside the cluster",
         ),
         (Action::Start, None, "exit-code; ExecMainStatus=3", "web.service has failed: exit-code 3"),
-        // Nobody expects it to run.
+        // A probe does not expect the unit to be running.
         (Action::Monitor, None, "exit-code; ExecMainStatus=3", ""),
     ] {
         let result = result.replace("; ", "\\n");
@@ -221,9 +221,9 @@ async fn systemd_is_asked_why_a_unit_does_not_run() {
     }
 }
 
-/// Each boot of the host would bring up a second one beside that of the cluster.
+/// Each boot would start a second instance in addition to the cluster's.
 #[tokio::test]
-async fn a_unit_that_systemd_starts_at_boot_is_complained_of_once() {
+async fn unit_enabled_at_boot_is_warned_about_once() {
     let log = Log::default();
     let writer = log.clone();
     let listener = tracing_subscriber::fmt().with_writer(move || writer.clone()).finish();
@@ -248,9 +248,9 @@ async fn a_unit_that_systemd_starts_at_boot_is_complained_of_once() {
     assert_eq!(said.matches("systemctl disable").count(), 1, "{said}");
 }
 
-/// Each is a run of all generators, while systemd is to start services.
+/// Each reload runs all generators while systemd should be starting services.
 #[tokio::test]
-async fn many_units_at_once_do_not_have_systemd_read_its_files_for_each() {
+async fn daemon_reloads_are_coalesced() {
     let world = World::new();
     std::fs::create_dir_all(world.path("units")).unwrap();
     let runner = world.systemd(
@@ -272,10 +272,10 @@ async fn many_units_at_once_do_not_have_systemd_read_its_files_for_each() {
     assert!((1..=3).contains(&count("reloads")), "{} for 12 units", count("reloads"));
 }
 
-/// With both, systemd would restart the unit beside the cluster; and Debian's scripts answer "done" for a
-/// masked unit and do nothing.
+/// Otherwise systemd would restart the unit outside the cluster's control, and Debian's scripts report success for a
+/// masked unit.
 #[tokio::test]
-async fn a_unit_goes_before_the_init_script_of_its_name() {
+async fn unit_takes_precedence_over_the_init_script() {
     let world = World::new();
     for dir in ["units", "init.d"] {
         std::fs::create_dir_all(world.path(dir)).unwrap();
@@ -287,7 +287,7 @@ async fn a_unit_goes_before_the_init_script_of_its_name() {
         ("lsb:web", "LoadState=masked", "unit"),
         ("lsb:web", "LoadState=loaded", "script"),
         ("service:web", "LoadState=not-found", "script"),
-        // Made from the script by systemd: it does not know whether the service lives.
+        // A generated unit does not track whether the service is running.
         ("service:web", "LoadState=loaded; echo SourcePath=$PWD/init.d/web", "script"),
     ] {
         let answers =

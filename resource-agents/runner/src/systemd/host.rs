@@ -1,4 +1,4 @@
-//! What all units of this host have in common.
+//! State shared by all systemd resources on this host.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,37 +14,37 @@ use crate::drop_in;
 use crate::request::{Action, Request};
 use crate::runner::Config;
 
-/// How long systemd may take to read its units again.
+/// The timeout of `daemon-reload`.
 const RELOAD_PATIENCE: Duration = Duration::from_secs(90);
 
-/// What is remembered from one action to the next. Clones share it.
+/// State kept between actions. Clones share it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Host(Arc<Inner>);
 
 #[derive(Debug, Default)]
 struct Inner {
-    /// Held while systemd reads its units.
+    /// Held during `daemon-reload`.
     reload: Turn<()>,
-    /// Whether somebody will have it read them again after that: he does it for all.
+    /// Whether another reload is already queued, which covers all pending changes.
     is_reload_due: AtomicBool,
-    /// Units that were complained of.
+    /// Units already reported as enabled at boot.
     at_boot: Mutex<BTreeSet<String>>,
     signals: Signals,
 }
 
 impl Host {
-    /// What systemd tells by itself.
+    /// The listener for systemd's D-Bus signals.
     pub(crate) fn signals(&self) -> &Signals {
         &self.0.signals
     }
 
-    /// Tells systemd whose unit this is from now on. Nobody waits for that.
+    /// Installs or removes the unit's drop-in, and reloads systemd in the background.
     pub(super) fn mark(&self, config: &Config, request: &Request, unit: &str) {
         let is_left_alone = request.meta.get("is_managed").is_some_and(|value| value == "false");
         let is_ours = match request.action {
             Action::Start => true,
             Action::Stop => false,
-            // It ran already when the cluster found it.
+            // The unit may have been running before the cluster probed it.
             Action::Monitor if request.is_recurring() && !is_left_alone => true,
             _ => return,
         };
@@ -61,8 +61,8 @@ impl Host {
         }
     }
 
-    /// Has systemd read its units again. That runs all its generators, while it is to start services: for
-    /// what is written while one such run is under way, a single one more will do.
+    /// Runs `daemon-reload`. Reloads are coalesced, because each runs all generators while systemd should be starting
+    /// services.
     async fn reload(&self, config: &Config, request: &Request) {
         if self.0.is_reload_due.swap(true, Ordering::SeqCst) {
             return;
@@ -73,8 +73,7 @@ impl Host {
         systemctl(config, request, &["daemon-reload"], RELOAD_PATIENCE, &never).await;
     }
 
-    /// Complains, once, of a unit that systemd starts by itself when this host boots: it would run beside the
-    /// one that the cluster has elsewhere.
+    /// Warns once about a unit that is enabled at boot, because it would run in addition to the cluster's instance.
     pub(super) fn complain_of_boot(&self, request: &Request, unit: &str, properties: &str) {
         let is_enabled =
             value(properties, "UnitFileState").is_some_and(|state| state.starts_with("enabled"));

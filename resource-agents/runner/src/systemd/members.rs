@@ -1,8 +1,7 @@
-//! The processes of a unit that outlive its stop.
+//! Detects processes that survive the stop of their unit.
 //!
-//! systemd gives up on what does not end even by SIGKILL, calls the unit "failed" and forgets whose
-//! control group it was. What hangs on a dead disk goes on writing when the disk is back, and by then the
-//! service runs elsewhere.
+//! systemd gives up on processes that survive SIGKILL, marks the unit as failed and forgets its control group. A
+//! process blocked on a dead disk resumes writing when the disk returns, while the service runs elsewhere.
 
 use std::path::{Path, PathBuf};
 
@@ -14,12 +13,12 @@ use crate::limits::{KILL_POLL, KILL_WAIT};
 use crate::request::Request;
 use crate::stuck::Stuck;
 
-/// The control groups of units that are to stop.
+/// The control groups of the units being stopped.
 #[derive(Default)]
 pub(super) struct Members(Vec<PathBuf>);
 
 impl Members {
-    /// Looks for that of one more unit; none where nothing runs, or where some are left alone on purpose.
+    /// Adds a unit's control group, unless it has none or its `KillMode` deliberately leaves processes running.
     pub(super) fn add(&mut self, cgroups: &Path, properties: &str) {
         let ends_all = matches!(value(properties, "KillMode"), Some("control-group" | "mixed"));
         let group = value(properties, "ControlGroup").filter(|_| ends_all).unwrap_or_default();
@@ -27,12 +26,12 @@ impl Members {
         if group.is_empty() {
             return;
         }
-        // With cgroups of the first version systemd has a tree of its own.
+        // With cgroup v1, systemd has its own hierarchy.
         let places = [cgroups.join(group), cgroups.join("systemd").join(group)];
         self.0.extend(places.into_iter().find(|place| place.is_dir()));
     }
 
-    /// The units have stopped: writes down who lives on although its time was up.
+    /// Records a process that remains after systemd's stop timed out.
     pub(super) async fn note_survivor(&self, said: &str, request: &Request, stuck: &Stuck) {
         if !each(said).any(|unit| value(unit, "Result") == Some("timeout")) {
             return;
@@ -47,7 +46,7 @@ impl Members {
     }
 }
 
-/// The process group of anybody in a control group, or below it.
+/// The process group of any process in this control group or its descendants.
 fn somebody(place: &Path) -> Option<Pid> {
     let here = std::fs::read_to_string(place.join("cgroup.procs")).unwrap_or_default();
     let group = here.lines().find_map(|pid| {

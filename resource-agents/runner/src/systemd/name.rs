@@ -10,8 +10,7 @@ pub(super) fn unit(name: &str) -> String {
     }
 }
 
-/// What a template lacks to be a unit; none for a unit. systemd has no state of a template, and would
-/// answer every question with an error.
+/// The error message if `unit` is a template without an instance. A template has no state, so every query would fail.
 pub(super) fn lacks_instance(unit: &str) -> Option<String> {
     let (template, _) = unit.rsplit_once('.')?;
     let template = template.strip_suffix('@')?;
@@ -30,7 +29,7 @@ mod tests {
     }
 
     #[test]
-    fn a_template_is_no_unit() {
+    fn template_without_an_instance_is_detected() {
         let is_template = |name| lacks_instance(&unit(name)).is_some();
         assert!(is_template("db@") && is_template("db@.service") && is_template("db@.socket"));
         assert!(!is_template("db@main") && !is_template("db") && !is_template("db@a.b"));

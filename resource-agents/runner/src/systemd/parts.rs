@@ -1,6 +1,5 @@
-//! Units that stop with another (`PartOf=`), and units that only stand for such others, as Debian's
-//! `postgresql.service` does for its servers: systemd calls those "active (exited)" whatever becomes of
-//! the servers, and "inactive" while the servers still write.
+//! Handles `PartOf=` units and wrapper units such as Debian's `postgresql.service`. systemd reports a wrapper as
+//! "active (exited)" even if its servers have failed, and as "inactive" while they are still shutting down.
 
 use super::Call;
 use super::members::Members;
@@ -13,8 +12,7 @@ pub(super) struct Leaving {
 }
 
 impl Leaving {
-    /// Looks for the parts of a unit, and for theirs. Before the stop: systemd forgets afterwards who was a
-    /// part.
+    /// Collects a unit's parts recursively. This must precede the stop, after which systemd forgets them.
     pub(super) async fn of(call: &Call<'_>, unit: &str) -> Self {
         let mut all = Self { units: vec![unit.to_owned()], members: Members::default() };
         let mut asked = 0;
@@ -39,13 +37,13 @@ pub(super) fn names(properties: &str) -> impl Iterator<Item = &str> {
     value(properties, "ConsistsOf").unwrap_or_default().split_whitespace()
 }
 
-/// Whether a unit has no process of its own that could run or not.
+/// Whether the unit is a wrapper without a process of its own.
 fn stands_for_others(properties: &str) -> bool {
     value(properties, "RemainAfterExit") == Some("yes")
         || value(properties, "Id").is_some_and(|name| name.ends_with(".target"))
 }
 
-/// How far a unit that was told to stop has come, with all its parts; the unit comes first.
+/// The combined state of a stopping unit, which comes first in `said`, and its parts.
 pub(super) fn state_of_all(said: &str) -> UnitState {
     let own = parse_state(said.split("\n\n").next().unwrap_or_default());
     let parts: Vec<UnitState> = each(said).skip(1).map(parse_state).collect();
@@ -53,14 +51,13 @@ pub(super) fn state_of_all(said: &str) -> UnitState {
     match own {
         UnitState::Active | UnitState::Changing | UnitState::Returning => own,
         _ if is_any(UnitState::Changing) || is_any(UnitState::Returning) => UnitState::Changing,
-        // Beside a service of its own it is a helper that a timer may have woken again.
+        // An active part of a real service is only a helper, which a timer may have restarted.
         _ if is_any(UnitState::Active) && stands_for_others(said) => UnitState::Active,
         _ => own,
     }
 }
 
-/// Whether a unit runs. One that only stands for others does while one of them does: somebody may have
-/// started that by its own name.
+/// A unit's state. A wrapper is active while any part is, because a part may have been started directly.
 pub(super) async fn state(call: &Call<'_>, properties: &str) -> UnitState {
     let own = parse_state(properties);
     let parts: Vec<&str> = names(properties).collect();
@@ -77,8 +74,7 @@ pub(super) async fn state(call: &Call<'_>, properties: &str) -> UnitState {
     }
 }
 
-/// What has failed of a unit that stands for others, when nothing of it works. (One of several that never
-/// worked is no reason to restart the others for ever.)
+/// Names a wrapper's failed part if no part is running. One broken part must not cause endless restarts of the others.
 pub(super) async fn fault(call: &Call<'_>, properties: &str) -> Option<String> {
     let parts: Vec<&str> = names(properties).collect();
     if value(properties, "SubState") != Some("exited") || parts.is_empty() {

@@ -2,7 +2,7 @@
 
 use super::state::value;
 
-/// What systemd has noted of a unit's end; none if that was no failure.
+/// The failure that systemd recorded for a unit, if any.
 pub(super) fn noted(unit: &str, properties: &str) -> Option<String> {
     let result = value(properties, "Result").filter(|result| !matches!(*result, "" | "success"))?;
     // The exit code or the signal; 0 where it was not the main process that failed.
@@ -12,7 +12,7 @@ pub(super) fn noted(unit: &str, properties: &str) -> Option<String> {
     Some(format!("{unit} has failed: {result}{number}"))
 }
 
-/// What `systemctl` said last, without the line that only says where to read on.
+/// The last line of `systemctl`'s error output, skipping the "See ..." hint.
 pub(super) fn last_words(stderr: &str) -> String {
     let says_something = |line: &&str| !line.trim().is_empty() && !line.starts_with("See ");
     stderr.lines().rfind(says_something).unwrap_or_default().to_owned()

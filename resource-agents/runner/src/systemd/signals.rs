@@ -1,7 +1,7 @@
-//! What systemd tells by itself, on the system's D-Bus (org.freedesktop.systemd1(5)).
+//! Listens for systemd's signals on the system D-Bus (org.freedesktop.systemd1(5)).
 //!
-//! A signal is a reason to look at once, and never a result: that is what `systemctl` says. So a bus that is
-//! missing, restarted, or stopped early when the host goes down costs time and nothing else.
+//! A signal only triggers an immediate check, and the result always comes from `systemctl`. A bus that is missing,
+//! restarted or stopped early at shutdown therefore only delays detection.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
@@ -19,14 +19,14 @@ use super::state::value;
 
 const SYSTEMD: &str = "org.freedesktop.systemd1";
 
-/// Changes of units. Anybody on the host may send signals; the bus vouches for the sender.
+/// Matches unit property changes. Any local process can send signals, but the bus authenticates the sender.
 const RULE: &str = "type='signal',sender='org.freedesktop.systemd1',member='PropertiesChanged',\
                     interface='org.freedesktop.DBus.Properties',arg0='org.freedesktop.systemd1.Unit'";
 
 /// The pause before the bus is tried again.
 const RETRY: Duration = Duration::from_secs(5);
 
-/// Who waits for signals. Clones share it.
+/// The signal listener. Clones share it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Signals(Arc<Inner>);
 
@@ -35,7 +35,7 @@ struct Inner {
     listening: Once,
     /// The objects of the units that each resource consists of.
     watched: Mutex<BTreeMap<Text, BTreeSet<String>>>,
-    /// Resources of which a unit has ended, until somebody asks.
+    /// Resources with a stopped unit that have not been collected yet.
     ended: Mutex<BTreeSet<Text>>,
     has_ended: Notify,
     has_changed: Notify,
@@ -50,28 +50,28 @@ impl Default for Inner {
 }
 
 impl Signals {
-    /// Begins to listen, unless that has begun: a host without units in the cluster needs no bus.
+    /// Starts listening on first use, so that a host without systemd resources needs no bus.
     pub(super) fn listen(&self) {
         self.0.listening.call_once(|| drop(tokio::spawn(self.clone().for_ever())));
     }
 
-    /// From now on the end of this unit, or of a part of it, is news of the resource.
+    /// Reports the resource when this unit or one of its parts stops.
     pub(super) fn watch(&self, resource: &Text, properties: &str) {
         let units = value(properties, "Id").into_iter().chain(names(properties));
         locked(&self.0.watched).insert(resource.clone(), units.map(object).collect());
     }
 
-    /// It is no more.
+    /// Stops watching the resource.
     pub(super) fn forget(&self, resource: &Text) {
         locked(&self.0.watched).remove(resource);
     }
 
-    /// Waits until any unit comes to rest, or for so long.
+    /// Waits until any unit reaches a stable state, or for `at_most`.
     pub(super) async fn pause(&self, at_most: Duration) {
         let _ = tokio::time::timeout(at_most, self.0.has_changed.notified()).await;
     }
 
-    /// Waits for resources of which a unit has ended.
+    /// Waits for watched units to stop and returns their resources.
     pub(crate) async fn ended(&self) -> BTreeSet<Text> {
         self.0.has_ended.notified().await;
         std::mem::take(&mut locked(&self.0.ended))
@@ -93,7 +93,7 @@ impl Signals {
     async fn until_hung_up(&self) -> zbus::Result<()> {
         let bus = Connection::system().await?;
         let mut signals = MessageStream::for_match_rule(RULE, &bus, None).await?;
-        // systemd says nothing as long as nobody has asked it to.
+        // systemd sends no signals until a client subscribes.
         let manager = Some("org.freedesktop.systemd1.Manager");
         bus.call_method(Some(SYSTEMD), "/org/freedesktop/systemd1", manager, "Subscribe", &())
             .await?;
@@ -141,7 +141,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_end_of_a_watched_unit_or_of_its_parts_is_news() {
+    fn only_the_stop_of_a_watched_unit_or_part_is_reported() {
         let (signals, db) = (Signals::default(), Text::from("db"));
         let news = |unit: &str, state| {
             signals.take(&format!("/org/freedesktop/systemd1/unit/{unit}"), state);

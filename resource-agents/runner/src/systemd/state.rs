@@ -1,13 +1,13 @@
-//! What systemd says of a unit, and what that means for an action.
+//! Parses unit states and maps them to action results.
 
 use crate::outcome::OcfCode;
 use crate::request::Action;
 
-/// What a unit is asked for, whatever is done to it.
+/// The properties queried for every action.
 pub(super) const PROPERTIES: &str = "Id,LoadState,ActiveState,SubState,Result,ExecMainStatus,\
                                      ConsistsOf,RemainAfterExit,UnitFileState";
 
-/// What systemd says of a unit, as far as it matters here.
+/// A simplified unit state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum UnitState {
     Active,
@@ -24,7 +24,7 @@ pub(super) fn value<'a>(properties: &'a str, name: &str) -> Option<&'a str> {
     properties.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix('='))
 }
 
-/// What `systemctl show` says of several units, one by one.
+/// Splits the output of `systemctl show` into units.
 pub(super) fn each(said: &str) -> impl Iterator<Item = &str> {
     said.split("\n\n").filter(|unit| !unit.trim().is_empty())
 }
@@ -35,7 +35,7 @@ pub(super) fn parse_state(properties: &str) -> UnitState {
         Some("active" | "reloading" | "refreshing") => UnitState::Active,
         Some("activating") if returns() => UnitState::Returning,
         Some("activating" | "deactivating" | "maintenance") => UnitState::Changing,
-        // Looked at last: the file of a unit may go while its service runs.
+        // Checked last, because a unit file may be removed while its service is running.
         _ if value(properties, "LoadState") == Some("not-found") => UnitState::NotFound,
         Some(_) | None => UnitState::Inactive,
     }
@@ -78,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn states_answer_actions() {
+    fn unit_states_map_to_action_results() {
         use UnitState::*;
         assert_eq!(answer(Action::Monitor, Inactive), Some(OcfCode::NotRunning));
         assert_eq!(answer(Action::Monitor, NotFound), Some(OcfCode::NotInstalled));

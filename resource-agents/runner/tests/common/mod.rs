@@ -1,4 +1,4 @@
-//! What the tests share: a directory of agents written for one test, and requests to them.
+//! Shared test fixtures: a temporary agent directory, and requests.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -9,7 +9,7 @@ use rota_runner::{Action, Agent, Config, Keeper, OpId, Request, Runner};
 use rota_test_programs::write_program;
 use tempfile::TempDir;
 
-/// A private world: agents, journal, a place for the agents' marks.
+/// A temporary directory for agents, the journal and the agents' output files.
 pub struct World {
     pub dir: TempDir,
 }
@@ -63,7 +63,7 @@ pub fn installed(world: &World) -> Runner {
     Runner::open(config).expect("runner").0
 }
 
-/// A request with a generous timeout; tests change what they are about.
+/// A request with a generous timeout and default fields.
 pub fn request(agent: &str, resource: &str, action: Action) -> Request {
     static NEXT: AtomicU64 = AtomicU64::new(1);
     Request {
@@ -82,7 +82,7 @@ pub fn request(agent: &str, resource: &str, action: Action) -> Request {
     }
 }
 
-/// Waits for a fact that another process brings about.
+/// Polls until the condition holds.
 #[track_caller]
 pub fn eventually(what: &str, mut fact: impl FnMut() -> bool) {
     let end = Instant::now() + Duration::from_secs(20);
