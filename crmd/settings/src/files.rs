@@ -14,17 +14,17 @@ use crate::settings::{Roster, Settings};
 /// Why a file of this host could not be used.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The file system refused. Nothing was changed.
+    /// A file operation failed. Nothing was changed.
     #[error("{doing} {}", path.display())]
     File {
-        /// What was being done.
+        /// The operation.
         doing: &'static str,
-        /// To what.
+        /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The I/O error.
         source: io::Error,
     },
-    /// The file is there but says something else than it should.
+    /// The file's content is invalid.
     #[error("{} is invalid: {why}", path.display())]
     Damaged {
         /// The file.
@@ -35,13 +35,13 @@ pub enum Error {
     /// A certificate or key could not be made or read.
     #[error("certificate: {0}")]
     Certificate(String),
-    /// The kernel gave no randomness.
+    /// The kernel returned no random bytes.
     #[error("could not get random numbers: {source}")]
     Random {
-        /// What the system said.
+        /// The system error.
         source: getrandom::Error,
     },
-    /// The join line is not one.
+    /// The join token is invalid.
     #[error("the join token is invalid: {why}; copy all of it from 'rota cluster token'")]
     JoinLine {
         /// What is wrong with it.
@@ -59,16 +59,16 @@ impl Error {
 #[derive(Clone, Debug)]
 pub struct Directory(PathBuf);
 
-/// More than all that makes a host a node takes on a disk.
+/// An upper bound on the size of the files that provisioning writes.
 const ROOM: usize = 64 << 10;
 
-/// The settings of the last daemon that came up.
+/// The settings of the last successful daemon start.
 pub(crate) const LAST_SETTINGS: &str = "last-settings.toml";
 
-/// Made once, and never changed.
+/// The Raft log's encryption key, which is created once and never changed.
 const STORE_KEY: &str = "store.key";
 
-/// Settings that hosts begin without.
+/// Optional settings that an operator may append to the file.
 const ADDED_BY_HAND: [&str; 7] =
     ["bind", "log", "metrics", "ocf_root", "tools_dir", "watchdog", "web"];
 
@@ -98,7 +98,7 @@ impl Directory {
         &self.0
     }
 
-    /// Where the settings are.
+    /// The path of `rotad.toml`.
     pub fn settings_path(&self) -> PathBuf {
         self.0.join("rotad.toml")
     }
@@ -131,38 +131,38 @@ impl Directory {
         Ok(settings)
     }
 
-    /// Writes the settings anew.
+    /// Replaces `rotad.toml`.
     ///
     /// # Errors
-    /// When the file system refuses.
+    /// If the write fails.
     pub fn write_settings(&self, settings: &Settings) -> Result<(), Error> {
         self.write_toml("rotad.toml", 0o644, settings)
     }
 
-    /// Reads the settings with which the last daemon came up.
+    /// Reads the settings of the last successful daemon start.
     ///
     /// # Errors
-    /// When none has yet, or the file cannot be read.
+    /// If no daemon has started yet, or the file cannot be read.
     pub fn last_settings(&self) -> Result<Settings, Error> {
         self.read_toml(LAST_SETTINGS)
     }
 
-    /// Keeps the settings with which a daemon comes up. Nothing is written when they are those of the last one.
+    /// Saves the settings of a successful daemon start, if they have changed.
     ///
     /// # Errors
-    /// When the file system refuses.
+    /// If the write fails.
     pub fn keep_settings(&self, settings: &Settings) -> Result<(), Error> {
         if self.last_settings().is_ok_and(|last| last == *settings) {
             return Ok(());
         }
-        // Agents may be given passwords in them, and nobody but a daemon reads this copy.
+        // `agent_env` may hold passwords, and only the daemon reads this copy.
         self.write_toml(LAST_SETTINGS, 0o600, settings)
     }
 
-    /// Reads who the other nodes were when that last changed; nobody, if nothing was written.
+    /// Reads the last known node list, which is empty if none was saved.
     ///
     /// # Errors
-    /// When the file is there but cannot be read.
+    /// If the file exists but cannot be read.
     pub fn roster(&self) -> Result<Roster, Error> {
         if !self.0.join("roster.toml").exists() {
             return Ok(Roster::default());
@@ -170,28 +170,27 @@ impl Directory {
         self.read_toml("roster.toml")
     }
 
-    /// Writes who the nodes are.
+    /// Saves the node list.
     ///
     /// # Errors
-    /// When the file system refuses.
+    /// If the write fails.
     pub fn write_roster(&self, roster: &Roster) -> Result<(), Error> {
         self.write_toml("roster.toml", 0o644, roster)
     }
 
-    /// Reads the cluster's authority.
+    /// Reads the cluster's CA certificate and key.
     ///
     /// # Errors
-    /// When its files cannot be read.
+    /// If the files cannot be read.
     pub fn authority(&self) -> Result<Authority, Error> {
         Ok(Authority { certificate: self.read("ca.pem")?, key: self.read("ca.key")? })
     }
 
-    /// Tells the cluster that this host belongs to from any other that it was in or will be in. It is
-    /// kept in a file of its own from the first call on, so that it outlives a change of the authority;
-    /// other nodes need not have the same.
+    /// An ID that distinguishes this host's current cluster from its past and future ones. The first call saves it, so
+    /// that it survives a CA rotation. It may differ between nodes.
     ///
     /// # Errors
-    /// When the files cannot be read or written.
+    /// If the files cannot be read or written.
     pub fn cluster_id(&self) -> Result<String, Error> {
         const NAME: &str = "cluster-id";
         if self.0.join(NAME).exists() {
@@ -211,11 +210,11 @@ impl Directory {
         Ok(Identity { certificate: self.read("node.pem")?, key: self.read("node.key")? })
     }
 
-    /// Reads what this host proves itself by to browsers; makes it for these names if it is not there. Who
-    /// has a certificate that their browsers believe puts it in its place.
+    /// Reads the web UI's certificate and key, or creates a self-signed pair for these names. An operator may replace
+    /// them with a certificate that browsers trust.
     ///
     /// # Errors
-    /// When the files cannot be read or written.
+    /// If the files cannot be read or written.
     pub fn browser_identity(&self, names: Vec<String>) -> Result<Identity, Error> {
         if !self.0.join("web.key").exists() {
             let made = Identity::for_browsers(names)?;
@@ -233,19 +232,19 @@ impl Directory {
         self.key("link.key").map(LinkKey)
     }
 
-    /// What this host's copy of the log is sealed with; none on a host that became a node before logs were.
+    /// The key that encrypts this host's Raft log. `None` on a node provisioned before log encryption existed.
     ///
     /// # Errors
-    /// When the file is there and cannot be read, or has the wrong length.
+    /// If the file exists but cannot be read or has the wrong length.
     pub fn store_key(&self) -> Result<Option<[u8; 32]>, Error> {
         let is_missing = self.0.join(STORE_KEY).try_exists().is_ok_and(|is_there| !is_there);
         (!is_missing).then(|| self.key(STORE_KEY)).transpose()
     }
 
-    /// Makes that key where there is none.
+    /// Creates the Raft log's key if it is missing.
     ///
     /// # Errors
-    /// When one is there that cannot be read, or the file system refuses.
+    /// If an existing key cannot be read, or the write fails.
     pub fn make_store_key(&self) -> Result<(), Error> {
         match self.store_key()? {
             Some(_) => Ok(()),
@@ -266,10 +265,10 @@ impl Directory {
         })
     }
 
-    /// Reads what the daemon keeps of changes of the keys, in its own format; none before the first.
+    /// Reads the daemon's encoded key ring. `None` before the first key rotation.
     ///
     /// # Errors
-    /// When the file is there but cannot be read.
+    /// If the file exists but cannot be read.
     pub fn ring(&self) -> Result<Option<Vec<u8>>, Error> {
         let path = self.0.join("keys.ring");
         match fs::read(&path) {
@@ -279,18 +278,18 @@ impl Directory {
         }
     }
 
-    /// Keeps that; from now on it counts, and not the files of [`Self::write_keys`].
+    /// Saves the key ring, which takes precedence over the files of [`Self::write_keys`].
     ///
     /// # Errors
-    /// When the file system refuses.
+    /// If the write fails.
     pub fn write_ring(&self, ring: &[u8]) -> Result<(), Error> {
         self.write("keys.ring", 0o600, ring)
     }
 
-    /// Writes the keys that this host uses.
+    /// Writes this host's certificates and keys.
     ///
     /// # Errors
-    /// When the file system refuses.
+    /// If a write fails.
     pub fn write_keys(
         &self,
         authority: &Authority,
@@ -304,16 +303,16 @@ impl Directory {
         self.write("link.key", 0o600, &link_key.0)
     }
 
-    /// Finds out whether [`Self::provision`] could write: what a cluster says to a newcomer it says once.
-    /// Nothing is left but the directory.
+    /// Checks that [`Self::provision`] will be able to write, because the cluster answers a join only once. Leaves only
+    /// the directory behind.
     ///
     /// # Errors
-    /// When the file system refuses.
+    /// If the test write fails.
     pub fn try_out(&self) -> Result<(), Error> {
         const NAME: &str = "tried";
         self.create()?;
         let tried = self.write(NAME, 0o600, &[0; ROOM]);
-        // A full disk took a part of it.
+        // A full disk may have left the temporary file.
         for left in [NAME, ".tried.new"] {
             let _ = fs::remove_file(self.0.join(left));
         }
@@ -328,11 +327,11 @@ impl Directory {
         })
     }
 
-    /// Writes everything that makes this host a node. The settings come last: a host without
-    /// them belongs to no cluster, so that a failure half-way can simply be repeated.
+    /// Writes all files of a new node. The settings come last: without them the host belongs to no cluster, so an
+    /// interrupted call can be repeated.
     ///
     /// # Errors
-    /// When the file system refuses.
+    /// If a write fails.
     pub fn provision(
         &self,
         settings: &Settings,
@@ -370,16 +369,16 @@ impl Directory {
         self.write(name, mode, text.as_bytes())
     }
 
-    /// Writes a file whole or not at all, and onto the disk.
+    /// Writes a file atomically and durably.
     fn write(&self, name: &str, mode: u32, content: &[u8]) -> Result<(), Error> {
         let path = self.0.join(name);
         let new = self.0.join(format!(".{name}.new"));
-        // Whoever has closed a file to others wants that of the next one, too.
+        // Keep any stricter permissions of the existing file.
         let mode = fs::metadata(&path).map_or(mode, |old| mode & old.permissions().mode());
         let attempt = || -> io::Result<()> {
             let mut file =
                 OpenOptions::new().write(true).create(true).truncate(true).mode(mode).open(&new)?;
-            // One that a crash has left may have another one.
+            // A temporary file left by a crash may have another mode.
             file.set_permissions(fs::Permissions::from_mode(mode))?;
             file.write_all(content)?;
             file.sync_all()?;

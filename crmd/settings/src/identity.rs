@@ -1,4 +1,4 @@
-//! Certificates and keys: who a node is, and who says so.
+//! Node certificates, the cluster CA and the link key.
 
 use rcgen::{
     BasicConstraints, CertificateParams, CertificateSigningRequestParams, DnType, IsCa, Issuer,
@@ -13,13 +13,12 @@ pub fn server_name(node: NodeId) -> String {
     format!("node-{node}.rota")
 }
 
-/// The name that every node's certificate has too: a newcomer knows the cluster, but not yet the
-/// numbers of its nodes.
+/// A name in every node's certificate, for joining nodes that do not know the node IDs yet.
 pub const ANY_MEMBER: &str = "member.rota";
 
-/// Whose certificate (DER) this is; none when it is not one that [`Authority`] gives to nodes.
+/// The node that a DER certificate names, or `None` if it is not a node certificate from an [`Authority`].
 ///
-/// The caller must have checked the signature.
+/// The caller must have verified the signature.
 pub fn node_of_certificate(der: &[u8]) -> Option<NodeId> {
     let (_, certificate) = x509_parser::parse_x509_certificate(der).ok()?;
     let name = certificate.subject().iter_common_name().next()?.as_str().ok()?;
@@ -27,7 +26,7 @@ pub fn node_of_certificate(der: &[u8]) -> Option<NodeId> {
     number.parse().ok().map(NodeId)
 }
 
-/// The cluster's certificate authority. Each full node has it, so that each can let others in.
+/// The cluster's certificate authority. Every full node has it, so that any of them can admit new nodes.
 #[derive(Clone)]
 pub struct Authority {
     /// The certificate, PEM.
@@ -45,7 +44,7 @@ pub struct Identity {
     pub key: String,
 }
 
-/// The key that seals datagrams between the nodes.
+/// The key that encrypts datagrams between nodes.
 #[derive(Clone)]
 pub struct LinkKey(pub [u8; 32]);
 
@@ -53,7 +52,7 @@ impl LinkKey {
     /// A new random key.
     ///
     /// # Errors
-    /// When the kernel gives no randomness.
+    /// If the kernel returns no random bytes.
     pub fn random() -> Result<Self, Error> {
         let mut key = [0; 32];
         getrandom::fill(&mut key).map_err(|source| Error::Random { source })?;
@@ -62,10 +61,10 @@ impl LinkKey {
 }
 
 impl Authority {
-    /// Founds the authority of a new cluster.
+    /// Creates the CA of a new cluster.
     ///
     /// # Errors
-    /// When the keys cannot be made.
+    /// If key generation fails.
     pub fn found(cluster: &str) -> Result<Self, Error> {
         let key = KeyPair::generate_for(&PKCS_ED25519).map_err(Error::certificate)?;
         let name = format!("Rota cluster {cluster}");
@@ -74,10 +73,10 @@ impl Authority {
         Ok(Self { certificate: certificate.pem(), key: key.serialize_pem() })
     }
 
-    /// A certificate for a node whose key is made here (the founder's own).
+    /// Generates a key and a certificate for a node, such as the bootstrap node.
     ///
     /// # Errors
-    /// When the authority's files are damaged.
+    /// If the CA's files are damaged.
     pub fn issue(&self, node: NodeId) -> Result<Identity, Error> {
         let key = KeyPair::generate_for(&PKCS_ED25519).map_err(Error::certificate)?;
         let issuer = self.issuer()?;
@@ -86,11 +85,10 @@ impl Authority {
         Ok(Identity { certificate: certificate.pem(), key: key.serialize_pem() })
     }
 
-    /// A certificate for a newcomer's request. Only the key is taken from the request: the name
-    /// is ours to give.
+    /// Signs a joining node's certificate request. Only the public key is used, because the cluster assigns the name.
     ///
     /// # Errors
-    /// When the request cannot be read or does not prove possession of its key.
+    /// If the request is invalid or does not prove possession of its key.
     pub fn sign(&self, request: &[u8], node: NodeId) -> Result<String, Error> {
         let request = CertificateSigningRequestParams::from_der(&request.to_vec().into())
             .map_err(Error::certificate)?;
@@ -100,11 +98,11 @@ impl Authority {
         Ok(certificate.pem())
     }
 
-    /// A certificate, PEM, that `successor` is an authority of the same cluster: by it those find who follows
-    /// it believable who know this one only.
+    /// Cross-signs `successor`, so that nodes that know only this CA can verify the successor's certificates. Returns
+    /// PEM.
     ///
     /// # Errors
-    /// When the files of one of them are damaged.
+    /// If either CA's files are damaged.
     pub fn vouch_for(&self, successor: &Self) -> Result<String, Error> {
         let key = KeyPair::from_pem(&successor.key).map_err(Error::certificate)?;
         let name = common_name(&successor.certificate).unwrap_or_default();
@@ -120,10 +118,10 @@ impl Authority {
 }
 
 impl Identity {
-    /// A new key and the request (DER) to have it certified.
+    /// A new key and its certificate request (DER).
     ///
     /// # Errors
-    /// When the key cannot be made.
+    /// If key generation fails.
     pub fn request() -> Result<(String, Vec<u8>), Error> {
         let key = KeyPair::generate_for(&PKCS_ED25519).map_err(Error::certificate)?;
         let params = CertificateParams::new(Vec::new()).map_err(Error::certificate)?;
@@ -131,17 +129,16 @@ impl Identity {
         Ok((key.serialize_pem(), request.der().to_vec()))
     }
 
-    /// Whose it is; none when it is not a node's.
+    /// The node that the certificate names, if any.
     pub fn node(&self) -> Option<NodeId> {
         let pem = x509_parser::pem::parse_x509_pem(self.certificate.as_bytes()).ok()?.1;
         node_of_certificate(&pem.contents)
     }
 
-    /// A key for browsers, and a certificate that nobody but itself vouches for: browsers take no Ed25519,
-    /// and so nothing that [`Authority`] has signed.
+    /// A self-signed P-256 certificate for the web UI. Browsers do not accept Ed25519, so [`Authority`] cannot sign it.
     ///
     /// # Errors
-    /// When a name cannot stand in a certificate.
+    /// If a name is not valid in a certificate.
     pub fn for_browsers(names: Vec<String>) -> Result<Self, Error> {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(Error::certificate)?;
         let common = names.first().cloned().unwrap_or_default();

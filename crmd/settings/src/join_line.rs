@@ -1,4 +1,4 @@
-//! The join line: all that a newcomer needs, in one word to paste.
+//! The join token: everything that a joining node needs, as one string.
 
 use std::net::SocketAddr;
 use std::str::FromStr;
@@ -15,29 +15,29 @@ pub const SECRET_LEN: usize = 16;
 
 const PREFIX: &str = "rota1-";
 
-/// Where to ask, whom to believe, and the one-time secret that opens the door.
+/// The content of a join token.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JoinLine {
-    /// Addresses of members, each worth a try.
+    /// The member addresses to try.
     pub addresses: Vec<SocketAddr>,
-    /// The cluster's CA certificate, PEM: the newcomer believes nobody else.
+    /// The cluster's CA certificate (PEM), which is the only one that the joining node trusts.
     pub ca_certificate: String,
-    /// Good for one newcomer, until it expires.
+    /// A secret that is valid for one join, until it expires.
     pub secret: [u8; SECRET_LEN],
 }
 
 impl JoinLine {
-    /// A line with a new secret.
+    /// A token with a new secret.
     ///
     /// # Errors
-    /// When the kernel gives no randomness.
+    /// If the kernel returns no random bytes.
     pub fn new(addresses: Vec<SocketAddr>, ca_certificate: String) -> Result<Self, Error> {
         let mut secret = [0; SECRET_LEN];
         getrandom::fill(&mut secret).map_err(|source| Error::Random { source })?;
         Ok(Self { addresses, ca_certificate, secret })
     }
 
-    /// The line as one word.
+    /// The token as a string without whitespace.
     ///
     /// # Errors
     /// None in practice: the fields always encode.
@@ -63,7 +63,7 @@ impl FromStr for JoinLine {
     }
 }
 
-/// What the cluster's log holds of a secret: enough to know it again, not enough to use it.
+/// The digest that the Raft log stores instead of the secret.
 pub fn secret_digest(secret: &[u8]) -> [u8; 32] {
     Sha256::digest(secret).into()
 }

@@ -1,16 +1,16 @@
-//! What one host keeps in files: its settings, the cluster's keys, the join line.
+//! A host's local files: its settings and the cluster's keys. Also defines the join token.
 //!
-//! | file | what | who may read it |
+//! | file | content | readable by |
 //! |---|---|---|
 //! | `rotad.toml` | [`Settings`] | everybody, unless agents are given passwords in it |
 //! | `rotad.toml.d/*.toml` | an operator's overrides of those | the same |
-//! | `last-settings.toml` | the settings of the last daemon that came up, should those above be damaged | root |
+//! | `last-settings.toml` | the last settings that worked, used if those above are damaged | root |
 //! | `ca.pem`, `ca.key` | the cluster's certificate authority | root |
 //! | `node.pem`, `node.key` | this node's certificate | root |
-//! | `link.key` | the key that seals datagrams | root |
-//! | `keys.ring` | the keys after a first change of them; it counts then | root |
-//! | `web.pem`, `web.key` | what browsers are shown; yours, if you put it there | root |
-//! | `roster.toml` | the other nodes as last known, should the store be lost | root |
+//! | `link.key` | the key that encrypts datagrams | root |
+//! | `keys.ring` | the keys after a rotation, which override those above | root |
+//! | `web.pem`, `web.key` | the web UI certificate, which an operator may replace | root |
+//! | `roster.toml` | the last known nodes, used if the store is lost | root |
 
 mod drop_in;
 mod files;

@@ -1,22 +1,22 @@
-//! What the run directory tells of the daemon that was here last.
+//! Marker files in the run directory that describe the previous daemon.
 
 use std::fs;
 use std::path::Path;
 
-/// Tells boots of the host apart; there from the first start of a daemon on.
+/// Identifies the host's current boot. It is created when the first daemon starts.
 pub const BOOT: &str = "boot";
 
-/// Says that the last daemon has left in order.
+/// Exists if the last daemon shut down gracefully.
 pub const LEFT: &str = "left";
 
-/// Of which boot of the host the run directory is: the kernel's id of it, and the start of process 1.
+/// The boot that the run directory belongs to: the kernel's boot ID and the start time of PID 1.
 pub const OF_BOOT: &str = "of-boot";
 
 /// The kernel's id of the present boot.
 pub const KERNEL_BOOT: &str = "/proc/sys/kernel/random/boot_id";
 
-/// Whether no service can run here that a daemon would have to look after: the host was booted, or the last
-/// daemon has left in order.
+/// Whether no cluster resource can be running here, because no daemon has started since the boot or the last one shut
+/// down gracefully.
 pub fn is_idle(run_dir: &Path) -> bool {
     let has_begun = run_dir.join(BOOT).exists();
     !has_begun || run_dir.join(LEFT).exists() || is_of_earlier_boot(run_dir)
@@ -24,7 +24,7 @@ pub fn is_idle(run_dir: &Path) -> bool {
 
 /// A run directory on a disk outlives a boot.
 fn is_of_earlier_boot(run_dir: &Path) -> bool {
-    // Where the kernel does not tell, anything may run.
+    // If the boot ID is unavailable, assume the same boot, in which resources may be running.
     let present = fs::read_to_string(KERNEL_BOOT).unwrap_or_default();
     fs::read_to_string(run_dir.join(OF_BOOT)).is_ok_and(|known| !known.starts_with(present.trim()))
 }
@@ -34,7 +34,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_host_is_idle_after_a_boot_and_when_its_daemon_has_left() {
+    fn host_is_idle_after_a_boot_or_a_graceful_shutdown() {
         let run = tempfile::tempdir().unwrap();
         let write = |mark: &str, text: &str| fs::write(run.path().join(mark), text).unwrap();
         assert!(is_idle(run.path()));

@@ -1,5 +1,5 @@
-//! Files that hold secrets. The log, the memory and the journal know what the configuration knows,
-//! passwords of fence devices among it; whoever has the keys is a node.
+//! Restricts the permissions of files with secrets. The Raft log, the `memory` file and the journal contain
+//! configuration data, including fence device passwords. The keys allow impersonating a node.
 
 use std::fs::{self, DirBuilder, DirEntry, Permissions};
 use std::io;
@@ -12,8 +12,8 @@ use crate::drop_in::DropIn;
 use crate::files::{Directory, Error, LAST_SETTINGS};
 use crate::settings::Settings;
 
-/// Secrets among a host's files, the rights on them that nobody else is to have, and what to do when
-/// somebody had them. A group may have been let in on purpose: that of a web server, or `haclient`.
+/// Each secret file, its forbidden permission bits, and the advice if they were set. Some files allow group access,
+/// which may be deliberate for a web server or `haclient`.
 const SECRETS: [(&str, u32, &str); 8] = [
     ("ca.key", 0o077, ROTATE),
     ("node.key", 0o077, ROTATE),
@@ -28,11 +28,11 @@ const SETTINGS: &str = "rotad.toml";
 const ROTATE: &str = "run 'rota cluster keys rotate' to invalidate any copy";
 const PASSWORDS: &str = "change the passwords in [agent_env]";
 
-/// Shuts a host's secrets for everybody else: a backup that was put back may have opened them. Says of each
-/// that stood open what to do about it.
+/// Restricts the permissions of the secret files, which a restored backup may have widened. Returns a warning for each
+/// file that was exposed.
 ///
 /// # Errors
-/// When the file system refuses.
+/// If the permissions cannot be changed.
 pub fn secrets(of: &Directory, settings: &Settings) -> Result<Vec<String>, Error> {
     let is_harmless = !settings.agent_env.keys().any(|name| is_secret(name));
     let mut open = Vec::new();
@@ -42,7 +42,7 @@ pub fn secrets(of: &Directory, settings: &Settings) -> Result<Vec<String>, Error
     let drop_ins = of.drop_ins().into_iter().flatten().filter(has_secret);
     let mut own =
         SECRETS.map(|(name, others, advice)| (of.path().join(name), others, advice)).to_vec();
-    // A password in a drop-in is no reason to close rotad.toml.
+    // A password in a drop-in is no reason to restrict rotad.toml.
     let base = of.base_settings().unwrap_or_else(|_| settings.clone());
     if !base.agent_env.keys().any(|name| is_secret(name)) {
         own.retain(|(path, ..)| *path != of.settings_path());
@@ -67,20 +67,19 @@ pub fn secrets(of: &Directory, settings: &Settings) -> Result<Vec<String>, Error
     Ok(open)
 }
 
-/// Makes the state directory, or shuts one that is there, with all files in it, for everybody but its
-/// owner.
+/// Creates the state directory if needed, and restricts it and its files to the owner.
 ///
 /// # Errors
-/// When the file system refuses.
+/// On an I/O error.
 pub fn state_dir(dir: &Path) -> Result<(), Error> {
     own(dir, 0o700)
 }
 
-/// The same for the run directory. Others may pass through it: the socket for the command line lies
-/// there, and says itself who may use it.
+/// Like [`state_dir`], but lets other users traverse the directory to reach the CLI socket, which has its own
+/// permissions.
 ///
 /// # Errors
-/// When the file system refuses.
+/// On an I/O error.
 pub fn run_dir(dir: &Path) -> Result<(), Error> {
     own(dir, 0o711)
 }
@@ -98,11 +97,11 @@ fn own(dir: &Path, mode: u32) -> Result<(), Error> {
     })
 }
 
-/// Takes the rights of others from all files of a directory and of those below it.
+/// Removes group and other permissions from all files under a directory.
 fn shut_files(dir: &Path) -> io::Result<()> {
     for item in fs::read_dir(dir)? {
         match shut(&item?) {
-            // Agents that an earlier daemon began go on writing and removing files.
+            // Agents started by an earlier daemon may remove files concurrently.
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             shut => shut?,
         }

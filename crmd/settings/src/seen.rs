@@ -1,4 +1,4 @@
-//! Whether the daemon of another host runs, seen from outside: who knocks need not be a member.
+//! Checks with a TCP connection whether another host's daemon is running. The caller need not be a member.
 
 use std::io::{ErrorKind, Read as _};
 use std::net::{SocketAddr, TcpStream};
@@ -6,30 +6,29 @@ use std::time::Duration;
 
 use crate::settings::Member;
 
-/// How long a host may take to answer one knock.
+/// The connection timeout.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(1);
 
-/// Whoever takes a call for a host that is off (a relay, an address that is translated) hangs up at once. A
-/// daemon waits for what the caller says.
+/// How long to wait for the peer to close the connection. A relay or NAT in front of a dead host closes it at once,
+/// while a daemon waits for a request.
 const HANGS_UP_WITHIN: Duration = Duration::from_millis(300);
 
-/// What a knock tells of a daemon.
+/// The result of the check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Seen {
-    /// It listens.
+    /// The daemon is listening.
     Runs,
-    /// The host is there and nobody listens.
+    /// The connection was refused or closed at once.
     Ended,
     /// The host does not answer.
     Silent,
 }
 
 impl Member {
-    /// Knocks at the port between nodes, on one link after the other. Takes up to 1 s for each link that is
-    /// silent.
+    /// Connects to the node's peer port on each link in turn. Takes up to 1 s per unresponsive link.
     pub fn look(&self) -> Seen {
         let mut seen = Seen::Silent;
-        // A link that all nodes have given up has no address.
+        // A removed link has an unspecified address.
         for address in self.links.iter().filter(|address| !address.ip().is_unspecified()) {
             match knock(address) {
                 Seen::Runs => return Seen::Runs,
@@ -66,13 +65,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_waits_for_words_runs_and_who_hangs_up_does_not() {
+    fn open_connection_means_running_and_closed_means_ended() {
         let door = TcpListener::bind("127.0.0.1:0").expect("a port");
         let links = vec![SocketAddr::from(([0; 4], 0)), door.local_addr().expect("its address")];
         let member = Member { node_id: NodeId(2), name: "n2".to_owned(), links };
         assert_eq!(member.look(), Seen::Runs);
         let relay = std::thread::spawn(move || {
-            // The first one has gone by now; the next one is hung up on.
+            // Accept and close both the earlier connection and the next one.
             (0..2).for_each(|_| drop(door.accept()));
             door
         });

@@ -11,58 +11,56 @@ use serde::{Deserialize, Serialize};
 /// The port for datagrams (UDP) and peers (TCP) where none is given.
 pub const DEFAULT_PORT: u16 = 7610;
 
-/// What `rotad.toml` says. Unknown fields are refused: a typing error must not be silence.
+/// The content of `rotad.toml`. Unknown fields are rejected, so that typos are reported.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Settings {
-    /// The cluster's name, for people.
+    /// The cluster's display name.
     pub cluster: String,
     /// This node's name.
     pub node: String,
-    /// This node's number.
+    /// This node's ID.
     pub node_id: NodeId,
     /// This host's address on each link, in the cluster's order of links.
     pub links: Vec<SocketAddr>,
-    /// Where to listen on each link when that differs from the address that others know, as
-    /// behind NAT; peers are called from there too. Empty: on `links`.
+    /// The local address on each link if it differs from the advertised one, as behind NAT. It is also the source of
+    /// outgoing connections. If empty, `links` is used.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub bind: Vec<SocketAddr>,
-    /// Whether this node founded the cluster: the only one that may begin a log on its own.
+    /// Whether this node bootstrapped the cluster. Only that node may create a new Raft log.
     #[serde(default)]
     pub founder: bool,
-    /// Which keys of the cluster this host joined with: they are counted from the founding.
+    /// The generation of the cluster keys that this host joined with, counted from the bootstrap.
     #[serde(default, skip_serializing_if = "is_founding")]
     pub key_number: u64,
-    /// Where the log is kept.
+    /// The directory of the Raft log.
     pub state_dir: PathBuf,
-    /// Where the socket, the boot's mark and the journal are kept; lost when power goes.
+    /// The directory of the socket, the boot marker and the journal. It does not survive a power loss.
     pub run_dir: PathBuf,
-    /// Directory of our tools under the names that agents call; put first in their PATH.
+    /// The directory of the compatibility tools, which comes first in the agents' PATH.
     #[serde(default)]
     pub tools_dir: Option<PathBuf>,
     /// Root of the OCF agents; `/usr/lib/ocf` if absent.
     #[serde(default)]
     pub ocf_root: Option<PathBuf>,
-    /// Where metrics are served to whoever asks, over HTTP and without a password: the loopback, or
-    /// an address that only the monitoring reaches. Absent: nowhere.
+    /// The address of the unauthenticated HTTP metrics endpoint. Use loopback, or an address that only monitoring can
+    /// reach. Disabled if absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub metrics: Option<SocketAddr>,
-    /// Where people sign in with a browser, over TLS: an address that administrators reach. Absent: only
-    /// at `metrics`, and there only if that is the loopback.
+    /// The address of the web UI, served over TLS. If absent, sign-in is available only at `metrics`, and only if that
+    /// is a loopback address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub web: Option<SocketAddr>,
     /// The watchdog device, used where `stonith-watchdog-timeout` is set. Absent: `/dev/watchdog`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub watchdog: Option<PathBuf>,
-    /// How much the daemon writes into its log. Absent: what `ROTA_LOG` says, which a reload leaves as it
-    /// was at the start.
+    /// The log level. If absent, `ROTA_LOG` applies, which a reload does not change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub log: Option<LogLevel>,
-    /// Further environment of agents, beside what OCF prescribes.
+    /// Additional environment variables for agents.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub agent_env: BTreeMap<String, String>,
-    /// Times of the membership protocol. Left out while empty: a line that somebody appends to the file would
-    /// belong to this table.
+    /// Membership protocol timing. An empty table is not written, or a line appended to the file would belong to it.
     #[serde(default, skip_serializing_if = "Timing::is_unset")]
     pub timing: Timing,
 }
@@ -78,7 +76,7 @@ impl Settings {
         if self.bind.is_empty() { &self.links } else { &self.bind }
     }
 
-    /// Whether this is the one daemon of its host. Those of a sandbox are not, and must not reset the machine.
+    /// Whether this is the host's system daemon. Sandbox daemons are not, and must not reset the machine.
     pub fn is_the_hosts_own(&self) -> bool {
         self.run_dir == std::path::Path::new("/run/rota")
     }
@@ -88,33 +86,32 @@ impl Settings {
         self.watchdog.clone().or_else(|| self.is_the_hosts_own().then(|| "/dev/watchdog".into()))
     }
 
-    /// Where agents find their tools: those of the settings, if they are there, else the daemon's own. A
-    /// cluster may have been founded from a directory of a build that is gone, and no agent could write a
-    /// score.
+    /// The agents' tools directory: `tools_dir` if it exists, otherwise the daemon's own. `tools_dir` may name a build
+    /// directory that was removed, and agents could then not set scores.
     pub fn tools(&self) -> PathBuf {
         let configured = self.tools_dir.clone().filter(|dir| dir.is_dir());
         configured.unwrap_or_else(|| self.run_dir.join("tools"))
     }
 }
 
-/// How much is written into a log.
+/// A log level. Each includes the previous ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum LogLevel {
-    /// What keeps the node from its work.
+    /// Failures that keep the node from working.
     Error,
-    /// And what should not be.
+    /// Unexpected conditions.
     Warn,
-    /// And what is done.
+    /// Actions taken.
     Info,
-    /// And how.
+    /// Details of those actions.
     Debug,
-    /// All.
+    /// Everything.
     Trace,
 }
 
 impl LogLevel {
-    /// The word for it.
+    /// The level's name.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -127,18 +124,18 @@ impl LogLevel {
     }
 }
 
-/// Times of the membership protocol, in milliseconds; absent ones have the protocol's defaults.
+/// Membership protocol timing in milliseconds. Absent values use the defaults.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Timing {
-    /// Between two heartbeats on a link.
+    /// The heartbeat interval on each link.
     pub heartbeat_ms: Option<u64>,
     /// Silence on all links after which a node counts as lost.
     pub lost_after_ms: Option<u64>,
 }
 
 impl Timing {
-    /// Whether all is as the protocol has it.
+    /// Whether all values use their defaults.
     #[must_use]
     pub fn is_unset(&self) -> bool {
         *self == Self::default()
@@ -166,7 +163,7 @@ pub struct Roster {
 /// A node and how it is reached.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
-    /// Its number.
+    /// The node ID.
     pub node_id: NodeId,
     /// Its name.
     pub name: String,

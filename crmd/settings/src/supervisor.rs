@@ -1,23 +1,23 @@
-//! The lock by which one supervisor at most looks after a host's daemon.
+//! The lock that allows only one supervisor per daemon.
 //!
-//! It lies on the directory of the settings, which nobody empties while the daemon runs, and no program that is
-//! started by its holder has it.
+//! It is taken on the settings directory, which is not emptied while the daemon runs. Child processes do not inherit
+//! it.
 
 use std::fs::{File, TryLockError};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// How long a supervisor may take to end when its daemon has.
+/// How long a supervisor may take to exit after its daemon.
 pub const ENDS_WITHIN: Duration = Duration::from_secs(5);
 
 /// How often the lock is tried.
 const TRY_AGAIN: Duration = Duration::from_millis(20);
 
-/// Keeps supervisors from the daemon of these settings as long as the file is open. None if one still has the lock
-/// when `patience` is over.
+/// Takes the lock, which is held until the file is closed. Returns `None` if another process still holds it after
+/// `patience`.
 ///
 /// # Errors
-/// When the directory cannot be opened, or its file system knows no locks.
+/// If the directory cannot be opened, or its file system does not support locks.
 pub fn lock(settings: &Path, patience: Duration) -> std::io::Result<Option<File>> {
     let place = File::open(settings)?;
     let deadline = Instant::now() + patience;
@@ -35,7 +35,7 @@ pub fn lock(settings: &Path, patience: Duration) -> std::io::Result<Option<File>
 mod tests {
     use super::*;
 
-    /// 'rota cluster start' twice at once, where there is no systemd.
+    /// Covers two concurrent runs of 'rota cluster start' without systemd.
     #[test]
     fn one_daemon_has_one_supervisor() {
         let place = tempfile::tempdir().unwrap();
@@ -43,7 +43,7 @@ mod tests {
         assert!(first.is_some());
         assert!(lock(place.path(), Duration::ZERO).unwrap().is_none());
         drop(first);
-        // A process that another test begins may have the file for a moment.
+        // A process spawned by another test may hold the descriptor briefly.
         assert!(lock(place.path(), ENDS_WITHIN).unwrap().is_some(), "it has ended");
     }
 }

@@ -1,14 +1,13 @@
-//! The zone of this host's clocks, as the environment (`TZ`) or `/etc/localtime` says.
+//! The host's time zone, from `TZ` or `/etc/localtime`.
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use rota_cib::zone::Zone;
 
-/// How far ahead summer times are worked out: to the year 2100, further than rules look.
+/// Daylight saving transitions are computed up to the year 2100, beyond the horizon of date rules.
 const HORIZON_S: i64 = 4_102_444_800;
 
-/// The zone in which this host's people mean dates; UTC where nothing says, or nothing that can be
-/// read. A daemon asks once, when it starts.
+/// The system time zone, or UTC if it cannot be determined. The daemon reads it once at startup.
 pub fn system_zone() -> Zone {
     TimeZone::try_system().map(|zone| table(&zone)).unwrap_or_default()
 }

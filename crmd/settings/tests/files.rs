@@ -1,4 +1,4 @@
-//! A host's files survive being written and read, and say so when they do not.
+//! Tests writing, reading and validating a host's files.
 
 use rota_ids::NodeId;
 use rota_settings::{
@@ -29,7 +29,7 @@ fn settings() -> Settings {
 }
 
 #[test]
-fn a_provisioned_host_finds_everything_again() {
+fn provisioned_files_round_trip() {
     let dir = tempfile::tempdir().unwrap();
     let directory = Directory::at(dir.path().join("rota"));
     assert!(!directory.is_provisioned());
@@ -50,7 +50,7 @@ fn a_provisioned_host_finds_everything_again() {
 }
 
 #[test]
-fn a_place_is_tried_out_and_left_as_it_was() {
+fn write_test_leaves_no_files() {
     let dir = tempfile::tempdir().unwrap();
     let directory = Directory::at(dir.path().join("rota"));
     directory.try_out().unwrap();
@@ -61,7 +61,7 @@ fn a_place_is_tried_out_and_left_as_it_was() {
 
 /// With ansible's `lineinfile`, or `echo … >>`.
 #[test]
-fn a_line_at_the_end_of_the_file_is_a_setting() {
+fn appended_line_is_a_top_level_setting() {
     let dir = tempfile::tempdir().unwrap();
     let directory = Directory::at(dir.path());
     let new = Settings { agent_env: [].into(), timing: Timing::default(), ..settings() };
@@ -73,7 +73,7 @@ fn a_line_at_the_end_of_the_file_is_a_setting() {
 }
 
 #[test]
-fn the_settings_of_the_last_daemon_are_for_their_owner_only_and_written_once() {
+fn last_settings_are_private_and_written_only_on_change() {
     use std::os::unix::fs::{MetadataExt, PermissionsExt};
     let dir = tempfile::tempdir().unwrap();
     let directory = Directory::at(dir.path());
@@ -91,7 +91,7 @@ fn the_settings_of_the_last_daemon_are_for_their_owner_only_and_written_once() {
 }
 
 #[test]
-fn how_much_is_logged_is_a_setting() {
+fn log_level_is_parsed_and_validated() {
     let dir = tempfile::tempdir().unwrap();
     let directory = Directory::at(dir.path());
     directory.write_settings(&settings()).unwrap();
@@ -105,7 +105,7 @@ fn how_much_is_logged_is_a_setting() {
 }
 
 #[test]
-fn a_setting_among_the_variables_of_agents_is_no_variable() {
+fn setting_inside_agent_env_is_rejected() {
     let dir = tempfile::tempdir().unwrap();
     let directory = Directory::at(dir.path());
     directory.write_settings(&Settings { timing: Timing::default(), ..settings() }).unwrap();
@@ -138,7 +138,7 @@ fn secrets_are_for_their_owner_only() {
 }
 
 #[test]
-fn a_field_that_nobody_knows_is_an_error_that_names_it() {
+fn unknown_field_is_named_in_the_error() {
     let dir = tempfile::tempdir().unwrap();
     let text = "cluster = 'a'\nnode = 'b'\nnode_id = 1\nlinks = []\nstate_dir = '/x'\nrun_dir = '/y'\ntokn = 3\n";
     std::fs::write(dir.path().join("rotad.toml"), text).unwrap();
@@ -147,7 +147,7 @@ fn a_field_that_nobody_knows_is_an_error_that_names_it() {
 }
 
 #[test]
-fn a_newcomers_request_is_certified_under_the_name_that_the_cluster_gives() {
+fn only_a_valid_certificate_request_is_signed() {
     let authority = Authority::found("lab").unwrap();
     let (_key, request) = Identity::request().unwrap();
     assert!(authority.sign(&request, NodeId(2)).unwrap().contains("BEGIN CERTIFICATE"));
@@ -155,7 +155,7 @@ fn a_newcomers_request_is_certified_under_the_name_that_the_cluster_gives() {
 }
 
 #[test]
-fn a_join_line_is_one_word_and_says_when_it_was_cut_off() {
+fn join_token_round_trips_and_detects_truncation() {
     let authority = Authority::found("lab").unwrap();
     let line =
         JoinLine::new(vec!["10.0.0.1:7610".parse().unwrap()], authority.certificate).unwrap();
@@ -167,7 +167,7 @@ fn a_join_line_is_one_word_and_says_when_it_was_cut_off() {
 }
 
 #[test]
-fn what_stood_open_is_shut_for_all_others() {
+fn state_and_run_directories_are_made_private() {
     use std::fs;
     use std::os::unix::fs::PermissionsExt;
     let host = tempfile::tempdir().unwrap();
@@ -185,9 +185,9 @@ fn what_stood_open_is_shut_for_all_others() {
     assert_eq!((mode(&state), mode(&run)), (0o700, 0o711), "the socket can be reached");
 }
 
-/// `/etc` came back from a backup with `cp -r`.
+/// Simulates `/etc` restored from a backup with `cp -r`.
 #[test]
-fn keys_that_stand_open_are_shut_and_told_of() {
+fn exposed_keys_are_restricted_and_reported() {
     use std::fs;
     use std::os::unix::fs::PermissionsExt;
     let host = tempfile::tempdir().unwrap();
