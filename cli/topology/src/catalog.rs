@@ -59,7 +59,7 @@ pub const ENTRIES: [Entry; 24] = {
     ]
 };
 
-/// The units beside OpenStack's.
+/// The infrastructure units.
 pub const INFRASTRUCTURE: [&str; 4] = ["haproxy", "mariadb", "memcached", "rabbitmq-server"];
 
 /// The names of all built-in services.

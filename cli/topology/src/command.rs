@@ -1,4 +1,4 @@
-//! Commands for `rota`, with passwords that only the cluster gets to see.
+//! Generated `rota` commands, whose passwords are hidden when displayed.
 
 use std::fmt;
 
@@ -13,24 +13,24 @@ enum Word {
 }
 
 impl Command {
-    /// A command of words that have no blanks in them.
+    /// A command from whitespace-separated arguments.
     pub(crate) fn new(words: &str) -> Self {
         Self(Vec::new()).then(words)
     }
 
-    /// More such words.
+    /// Appends whitespace-separated arguments.
     pub(crate) fn then(mut self, words: &str) -> Self {
         self.0.extend(words.split_whitespace().map(|word| Word::Plain(word.to_owned())));
         self
     }
 
-    /// `name=value`, whatever is in the value.
+    /// Appends `name=value` as one argument.
     pub(crate) fn with(mut self, name: &str, value: &str) -> Self {
         self.0.push(Word::Plain(format!("{name}={value}")));
         self
     }
 
-    /// The same, shown as a variable of the shell.
+    /// Appends `name=value`, with the value displayed as a shell variable.
     pub(crate) fn secret(
         mut self,
         name: &'static str,
@@ -41,7 +41,7 @@ impl Command {
         self
     }
 
-    /// What `rota` is given, passwords included.
+    /// The arguments for `rota`, including passwords.
     pub fn words(&self) -> Vec<String> {
         let word = |word: &Word| match word {
             Word::Plain(word) => word.clone(),
@@ -51,7 +51,7 @@ impl Command {
     }
 }
 
-/// As one types it, with variables in place of passwords.
+/// The shell command line, with variables in place of passwords.
 impl fmt::Display for Command {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(out, "rota")?;
@@ -75,14 +75,14 @@ mod tests {
     use super::Command;
 
     #[test]
-    fn a_password_is_given_and_not_shown() {
+    fn password_is_passed_but_not_displayed() {
         let command = Command::new("stonith create bmc").secret("password", "BMC_PASSWORD", "a b");
         assert_eq!(command.words(), ["stonith", "create", "bmc", "password=a b"]);
         assert_eq!(command.to_string(), r#"rota stonith create bmc password="${BMC_PASSWORD:?}""#);
     }
 
     #[test]
-    fn the_shell_gives_back_what_was_meant() {
+    fn arguments_are_quoted_for_the_shell() {
         let command = Command::new("resource create db").with("node_list", "it's two words");
         assert_eq!(command.to_string(), r"rota resource create db 'node_list=it'\''s two words'");
     }

@@ -1,4 +1,4 @@
-//! Specs to begin with: those of docs/topologies.
+//! The example specs from docs/topologies.
 
 use crate::places::Topology;
 

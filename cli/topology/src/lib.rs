@@ -1,11 +1,10 @@
-//! From one short file to the whole configuration of an OpenStack control plane.
+//! Generates the configuration of an OpenStack control plane from a short spec.
 //!
-//! [`generate`] reads a spec (hosts, addresses, services) and gives, for each cluster that the
-//! topology has, the commands that configure it and the files that its services need. It does
-//! nothing itself: no file is written and no cluster asked here.
+//! [`generate`] reads a spec (hosts, addresses, services) and returns the commands for each cluster in the topology and
+//! the files for its services. It writes no file and contacts no cluster.
 //!
-//! [`spec`](mod@spec) is the file as it is written, [`site`](mod@site) what it means once it is
-//! found right, [`places`] who does what in which cluster. `services` and `files` write it out.
+//! [`spec`](mod@spec) is the file's syntax, [`site`](mod@site) its validated form, and [`places`] assigns services to
+//! hosts and clusters. `services` and `files` produce the output.
 
 mod catalog;
 pub mod check;
@@ -34,11 +33,11 @@ use site::Site;
 /// The whole configuration, of one cluster or several.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// What each cluster is told. Only a segregated topology has more than one.
+    /// The clusters. Only a segregated topology has more than one.
     pub clusters: Vec<Cluster>,
-    /// What services read on their hosts.
+    /// The configuration files for all hosts.
     pub files: Vec<File>,
-    /// What OpenStack's own configuration is to name, and which hosts are no members; sentences.
+    /// Notes for the operator: the endpoints to configure in OpenStack, and the hosts that are not members.
     pub notes: Vec<String>,
 }
 
@@ -49,14 +48,14 @@ pub struct Cluster {
     pub name: String,
     /// The names of its members.
     pub members: Vec<String>,
-    /// What configures it, from nothing.
+    /// The commands that configure an empty cluster.
     pub commands: Vec<Command>,
 }
 
-/// Works out the configuration that a spec asks for.
+/// Generates the configuration for a spec.
 ///
 /// # Errors
-/// With the first mistake in the spec: its line, what is wrong and what to write.
+/// The first error in the spec, with its line and a remedy.
 pub fn generate(topology: Topology, spec: &str) -> Result<Plan, Mistake> {
     let site = Site::read(spec)?;
     let places = Places::new(topology, &site)?;

@@ -1,8 +1,8 @@
-//! What is wrong in a spec.
+//! Errors in a spec.
 
 use std::ops::Range;
 
-/// A mistake in a spec. Nothing was worked out.
+/// An error in a spec.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{wrong}; {instead}")]
 pub struct Mistake {
@@ -10,14 +10,14 @@ pub struct Mistake {
     pub line: usize,
     /// What is wrong.
     pub wrong: String,
-    /// What to write.
+    /// The remedy.
     pub instead: String,
 }
 
-/// A mistake whose line is not counted yet: only who has the text can do that.
+/// An error with a byte range that has not been converted to a line number yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Found {
-    /// Where it is, in bytes.
+    /// The byte range in the spec.
     pub at: Range<usize>,
     /// See [`Mistake`].
     pub wrong: String,
@@ -26,12 +26,12 @@ pub(crate) struct Found {
 }
 
 impl Found {
-    /// A mistake at a place.
+    /// An error at this byte range.
     pub fn at(at: Range<usize>, wrong: impl Into<String>, instead: impl Into<String>) -> Self {
         Self { at, wrong: wrong.into(), instead: instead.into() }
     }
 
-    /// The same with its line in the text.
+    /// Converts the byte range to a line number in `text`.
     pub fn in_text(self, text: &str) -> Mistake {
         let before = text.as_bytes().iter().take(self.at.start);
         let line = 1 + before.filter(|byte| **byte == b'\n').count();

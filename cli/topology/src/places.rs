@@ -1,4 +1,4 @@
-//! Who does what, in which cluster: all that the three topologies differ in.
+//! Assigns jobs to hosts and clusters, which is the only difference between the topologies.
 
 use crate::catalog::{ENTRIES, Entry};
 use crate::mistake::{Found, Mistake};
@@ -17,10 +17,10 @@ pub enum Topology {
 }
 
 impl Topology {
-    /// All of them.
+    /// All topologies.
     pub const ALL: [Self; 3] = [Self::Collapsed, Self::Segregated, Self::Mixed];
 
-    /// What people type.
+    /// The name on the command line.
     pub fn name(self) -> &'static str {
         match self {
             Self::Collapsed => "collapsed",
@@ -30,7 +30,7 @@ impl Topology {
     }
 }
 
-/// Something that hosts do.
+/// A group of services that run on the same hosts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Job {
     /// VIPs and HAProxy.
@@ -43,7 +43,7 @@ pub enum Job {
     Api,
     /// Neutron's agents.
     Network,
-    /// What serves volumes and shares, of which there is one each.
+    /// The single-instance volume and share services.
     Volume,
 }
 
@@ -52,7 +52,7 @@ impl Job {
     pub const ALL: [Self; 6] =
         [Self::Balancer, Self::Database, Self::Queue, Self::Api, Self::Network, Self::Volume];
 
-    /// The hosts that are there for it.
+    /// The role of the hosts dedicated to this job.
     fn role(self) -> Role {
         match self {
             Self::Balancer => Role::Balancer,
@@ -72,24 +72,24 @@ pub struct Part<'a> {
     pub name: String,
     /// Its members.
     pub members: Vec<&'a Host>,
-    /// What it does.
+    /// The jobs that the cluster runs.
     pub jobs: Vec<Job>,
 }
 
-/// Who does what.
+/// The assignment of jobs to hosts and clusters.
 #[derive(Debug)]
 pub struct Places<'a> {
-    /// What is to be placed.
+    /// The validated spec.
     pub site: &'a Site,
     topology: Topology,
     clusters: Vec<Part<'a>>,
 }
 
 impl<'a> Places<'a> {
-    /// Spreads the site's services.
+    /// Assigns the site's jobs.
     ///
     /// # Errors
-    /// When a cluster cannot be made of its hosts; the line is that of one of them.
+    /// If the hosts cannot form a valid cluster. The error names the line of one of them.
     pub fn new(topology: Topology, site: &'a Site) -> Result<Self, Mistake> {
         let mut places = Self { site, topology, clusters: Vec::new() };
         for job in Job::ALL.into_iter().filter(|job| is_wanted(*job, site)) {
@@ -201,7 +201,7 @@ impl<'a> Places<'a> {
         Ok(())
     }
 
-    /// Whether the hosts of a job vote among themselves, beside the cluster.
+    /// Whether the job's service has a quorum of its own.
     pub(crate) fn has_votes(&self, job: Job) -> bool {
         let copies_decide = matches!(self.site.database.kind, Kind::Galera | Kind::Drbd);
         job == Job::Queue || job == Job::Database && copies_decide
@@ -212,7 +212,7 @@ impl<'a> Places<'a> {
         Found::at(at, wrong, instead).in_text(&self.site.text)
     }
 
-    /// What is to be known beside the configuration.
+    /// Notes for the operator on endpoints, remote nodes and non-members.
     pub fn notes(&self) -> Vec<String> {
         let names = |hosts: Vec<&Host>| {
             hosts.iter().map(|host| host.name.as_str()).collect::<Vec<_>>().join(", ")
@@ -249,7 +249,7 @@ impl<'a> Places<'a> {
 /// The smallest group whose majority survives the loss of a host.
 const MEMBERS_MIN: usize = 3;
 
-/// Whether there is anything to do of this kind.
+/// Whether the site has any service of this job.
 fn is_wanted(job: Job, site: &Site) -> bool {
     match job {
         Job::Balancer | Job::Database | Job::Queue | Job::Api => true,

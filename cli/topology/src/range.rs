@@ -1,12 +1,12 @@
-//! Many names in one word: `ctl[1-3]` is `ctl1 ctl2 ctl3`.
+//! Expands ranges: `ctl[1-3]` is `ctl1 ctl2 ctl3`.
 
-/// More hosts of one kind than anybody writes into one line.
+/// The largest accepted range.
 const NAMES_MAX: u32 = 1000;
 
-/// The names that a text stands for: words, each with at most one list of numbers in brackets.
+/// Expands whitespace-separated names, each with at most one bracketed list of numbers.
 ///
 /// # Errors
-/// With what is wrong.
+/// If the text is empty or a range is invalid.
 pub fn expand(text: &str) -> Result<Vec<String>, String> {
     let mut names = Vec::new();
     for word in text.split_whitespace() {
@@ -46,7 +46,7 @@ mod tests {
     use super::expand;
 
     #[test]
-    fn brackets_count() {
+    fn ranges_and_lists_are_expanded() {
         let names = |text| expand(text).unwrap().join(" ");
         assert_eq!(names("ctl[1-3]"), "ctl1 ctl2 ctl3");
         assert_eq!(names("10.3.1.[100,200]"), "10.3.1.100 10.3.1.200");
@@ -54,7 +54,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_count_is_refused() {
+    fn invalid_ranges_are_rejected() {
         for text in ["", "ctl[1-3", "ctl[a-b]", "ctl[3-1]", "ctl[1-4000000000]", "ctl[]"] {
             assert!(expand(text).is_err(), "{text}");
         }

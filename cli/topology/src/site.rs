@@ -1,4 +1,4 @@
-//! What a spec means, once it is found right.
+//! The validated form of a spec.
 
 mod settings;
 mod units;
@@ -14,16 +14,16 @@ use crate::spec::{Agents, Bmc, Database, Document, Hosts, Kind, Pdu, Placed, Rol
 pub(crate) use settings::Settings;
 pub use units::{Port, Unit};
 
-/// The address that services of the cloud use among each other.
+/// The name of the VIP that the services use to reach each other.
 pub const INTERNAL: &str = "internal";
 
-/// The address of a database that has one place at a time.
+/// The name of the database's own VIP.
 pub const DATABASE: &str = "database";
 
 /// Everything that is to be configured.
 #[derive(Debug)]
 pub struct Site {
-    /// What the cluster is called.
+    /// The cluster's name.
     pub name: String,
     /// Whose agents run the services.
     pub agents: Agents,
@@ -31,15 +31,15 @@ pub struct Site {
     pub openstack: Vec<Service>,
     /// All hosts, members or not.
     pub hosts: Vec<Host>,
-    /// All addresses that move.
+    /// All virtual IPs.
     pub vips: Vec<Vip>,
-    /// How controllers of hosts are reached.
+    /// The agent and account for the hosts' BMCs.
     pub bmc: Bmc,
-    /// What cuts the power if they are not.
+    /// The PDU that fences a host whose BMC does not answer.
     pub pdu: Option<Pdu>,
     /// The database.
     pub database: Database,
-    /// Where each role stands in the spec: mistakes that show later are on its line.
+    /// Each role's position in the spec, for errors that are found later.
     pub(crate) lines: BTreeMap<Role, Placed>,
     /// The services of OpenStack and the additional ones, in the catalogue's order.
     pub(crate) units: Vec<Unit>,
@@ -57,17 +57,17 @@ pub struct Site {
 pub struct Host {
     /// Its name.
     pub name: String,
-    /// By which the others reach it.
+    /// The address that other hosts use.
     pub address: Ipv4Addr,
-    /// What it is there for.
+    /// The host's role.
     pub role: Role,
-    /// The address of the controller that switches it off.
+    /// The BMC's address.
     pub bmc: Option<String>,
-    /// Its outlet on the power strip.
+    /// The PDU outlet.
     pub outlet: Option<String>,
 }
 
-/// An address that moves.
+/// A virtual IP.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Vip {
     /// The name that it has in the spec; several may share it.
@@ -137,7 +137,7 @@ impl Site {
         Ok(site)
     }
 
-    /// Rules about several parts of the spec.
+    /// Checks the rules that involve several parts of the spec.
     fn check(
         &self,
         vips: &BTreeMap<String, Placed>,
@@ -244,7 +244,7 @@ fn all(written: &Placed) -> Result<Vec<String>, Found> {
     expand(written.get_ref()).map_err(|wrong| Found::at(written.span(), wrong, instead))
 }
 
-/// One for each host, in the order of their names.
+/// Expands a list that must have one value per host.
 fn each(written: Option<&Placed>, names: &[String]) -> Result<Vec<Option<String>>, Found> {
     let Some(written) = written else { return Ok(vec![None; names.len()]) };
     let found = all(written)?;

@@ -1,4 +1,4 @@
-//! The spec as it is written: TOML, every table and key here and no other.
+//! The TOML syntax of a spec. Unknown tables and keys are rejected.
 
 mod basic;
 mod values;
@@ -11,7 +11,7 @@ use toml::Spanned;
 pub use basic::{Database, Spec};
 pub use values::Seconds;
 
-/// A text with its place, so that a mistake can name its line.
+/// A string with its position, for error messages.
 pub type Placed = Spanned<String>;
 
 /// The whole file.
@@ -19,25 +19,25 @@ pub type Placed = Spanned<String>;
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Document {
-    /// What the cluster is called.
+    /// The cluster's name.
     pub name: Placed,
     /// Whose agents run the services.
     #[serde(default)]
     pub agents: Agents,
     /// The hosts' distribution. If it is not set, Debian's unit names and paths are used.
     pub distribution: Option<Distribution>,
-    /// The parts of OpenStack that are there.
+    /// The selected parts of OpenStack.
     pub openstack: Vec<Service>,
     /// Networks by name, as `10.3.1.0/24`.
     pub networks: BTreeMap<String, Placed>,
-    /// Addresses that move, by name; several as `10.3.1.[100,200]`.
+    /// Virtual IPs by name; several as `10.3.1.[100,200]`.
     #[serde(deserialize_with = "values::table_of_lists")]
     pub vips: BTreeMap<String, Placed>,
-    /// Hosts by what they are there for.
+    /// Hosts by role.
     pub hosts: BTreeMap<Role, Hosts>,
-    /// How a host's own controller is reached that switches it off.
+    /// The agent and account for the hosts' BMCs.
     pub bmc: Bmc,
-    /// What cuts the power of a host whose controller does not answer.
+    /// The PDU that fences a host whose BMC does not answer.
     pub pdu: Option<Pdu>,
     /// The database.
     #[serde(default)]
@@ -216,11 +216,11 @@ pub enum Service {
     Horizon,
 }
 
-/// What a host is there for.
+/// A host's role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
-    /// APIs and schedulers, and whatever has no hosts of its own.
+    /// APIs and schedulers, and every job without dedicated hosts.
     Control,
     /// VIPs and HAProxy.
     Balancer,
@@ -230,11 +230,11 @@ pub enum Role {
     Queue,
     /// Neutron's agents.
     Network,
-    /// cinder-volume and what else there is one of.
+    /// cinder-volume and the other single-instance services.
     BlockStorage,
-    /// Swift's proxies: HAProxy sends them requests, and notices when one is gone.
+    /// Swift's proxies, which HAProxy balances and checks.
     ObjectProxy,
-    /// Swift's disks: it keeps copies itself.
+    /// Swift's storage nodes. Swift handles their replication.
     ObjectStorage,
     /// Virtual machines.
     Compute,
@@ -244,31 +244,31 @@ pub enum Role {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Hosts {
-    /// As `uname -n` says them: `ctl[1-3]`.
+    /// The names as printed by `uname -n`: `ctl[1-3]`.
     #[serde(deserialize_with = "values::list")]
     pub names: Placed,
-    /// By which the others reach them: `10.3.1.[11-13]`.
+    /// The addresses that other hosts use: `10.3.1.[11-13]`.
     #[serde(deserialize_with = "values::list")]
     pub addresses: Placed,
-    /// Addresses of the controllers that switch them off.
+    /// The BMC addresses.
     #[serde(default, deserialize_with = "values::optional_list")]
     pub bmcs: Option<Placed>,
-    /// Outlets of the power strip that they hang on.
+    /// The PDU outlets.
     #[serde(default, deserialize_with = "values::optional_list")]
     pub outlets: Option<Placed>,
 }
 
-/// How controllers of hosts (iDRAC, iLO, any IPMI) are reached.
+/// The agent and account for the hosts' BMCs (iDRAC, iLO or any IPMI BMC).
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Bmc {
     /// The fence agent.
     #[serde(default = "ipmi")]
     pub agent: Placed,
-    /// Who logs in.
+    /// The login name.
     #[serde(deserialize_with = "values::line")]
     pub username: String,
-    /// With which password.
+    /// The login password.
     #[serde(deserialize_with = "values::line")]
     pub password: String,
     /// More parameters of the agent.
@@ -280,19 +280,19 @@ fn ipmi() -> Placed {
     Spanned::new(0..0, "fence_ipmilan".to_owned())
 }
 
-/// A switched power strip.
+/// A switched PDU.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Pdu {
     /// The fence agent.
     pub agent: Placed,
-    /// The strip's address.
+    /// The PDU's address.
     #[serde(deserialize_with = "values::line")]
     pub address: String,
-    /// Who logs in.
+    /// The login name.
     #[serde(deserialize_with = "values::line")]
     pub username: String,
-    /// With which password.
+    /// The login password.
     #[serde(deserialize_with = "values::line")]
     pub password: String,
 }
@@ -302,7 +302,7 @@ pub struct Pdu {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct DatabaseTable {
-    /// How it survives a host.
+    /// How the database survives the loss of a host.
     #[serde(default)]
     pub kind: Kind,
     /// `shared`: the disk that all its hosts see. `drbd`: the disk that each of them has.
@@ -327,17 +327,17 @@ pub enum Sst {
     Mariabackup,
 }
 
-/// How the database survives a host.
+/// How the database survives the loss of a host.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {
     /// Each host has all data and takes writes.
     #[default]
     Galera,
-    /// One host takes writes, the others follow.
+    /// A primary with replicas.
     Replication,
-    /// One host at a time has the disk.
+    /// A shared disk, mounted on one host at a time.
     Shared,
-    /// One host at a time has the disk, and its copies follow.
+    /// A DRBD-replicated disk, mounted on one host at a time.
     Drbd,
 }

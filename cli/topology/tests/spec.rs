@@ -1,4 +1,4 @@
-//! What a spec becomes, and how its mistakes are answered.
+//! Tests the generated output and the error messages.
 
 use std::io::Write as _;
 use std::path::Path;
@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use rota_test_programs::skip;
 use rota_topology::{File, Plan, Topology, example, generate};
 
-/// All of a plan as one text.
+/// Renders a whole plan as text.
 fn written(plan: &Plan) -> String {
     let mut text = String::new();
     for cluster in &plan.clusters {
@@ -15,7 +15,7 @@ fn written(plan: &Plan) -> String {
         cluster.commands.iter().for_each(|command| text += &format!("{command}\n"));
     }
     for file in &plan.files {
-        // What is alike on all hosts is read once.
+        // Print a file that is identical on several hosts only once.
         let is_known = |other: &&File| other.path == file.path;
         match plan.files.iter().find(is_known) {
             Some(first) if first != file && first.text == file.text => {
@@ -28,7 +28,7 @@ fn written(plan: &Plan) -> String {
     text
 }
 
-/// `ROTA_BLESS=1` writes the files anew, to be read as a difference.
+/// Compares with a golden file. `ROTA_BLESS=1` rewrites the file, for review as a diff.
 fn compare(name: &str, text: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name);
     if std::env::var_os("ROTA_BLESS").is_some() {
@@ -39,14 +39,14 @@ fn compare(name: &str, text: &str) {
 }
 
 #[test]
-fn each_example_becomes_what_its_golden_file_says() {
+fn examples_match_their_golden_files() {
     for topology in Topology::ALL {
         let plan = generate(topology, example(topology)).unwrap();
         compare(&format!("{}.txt", topology.name()), &written(&plan));
     }
 }
 
-/// The members that a topology makes of an example for another one.
+/// The cluster members that `topology` produces from another topology's example.
 fn members(topology: Topology, spec: Topology) -> Vec<String> {
     let plan = generate(topology, example(spec)).expect("a plan");
     plan.clusters.iter().map(|cluster| cluster.members.join(" ")).collect()
@@ -58,20 +58,19 @@ fn one_spec_serves_several_topologies() {
     assert_eq!(members(Collapsed, Mixed), ["ctl1 ctl2 ctl3"]);
     assert_eq!(members(Collapsed, Segregated), ["ctl1 ctl2 ctl3"]);
     assert_eq!(members(Mixed, Collapsed), ["ctl1 ctl2 ctl3"]);
-    // Two hosts are no cluster.
+    // Two hosts are too few for a cluster.
     assert!(generate(Segregated, example(Mixed)).is_err());
 }
 
 #[test]
-fn our_own_agents_are_a_word_in_the_spec() {
+fn rota_agents_match_their_golden_file() {
     let spec = example(Topology::Collapsed).replace("agents = \"upstream\"", "agents = \"rota\"");
     compare("collapsed-rota.txt", &written(&generate(Topology::Collapsed, &spec).unwrap()));
 }
 
-/// What is written in an example's place, and how that is answered: with its line, what is wrong and
-/// what to write.
+/// Each case replaces one string in an example. The golden file has the line, the error and the remedy.
 #[test]
-fn mistakes_are_answered_as_the_golden_file_says() {
+fn errors_match_their_golden_file() {
     use Topology::{Collapsed, Mixed};
     let cases = [
         (Collapsed, "[vips]", "[vipz]"),
@@ -134,7 +133,7 @@ fn mistakes_are_answered_as_the_golden_file_says() {
 }
 
 #[test]
-fn a_cluster_of_an_even_number_gets_a_warning() {
+fn even_member_count_gets_a_warning() {
     // One host less for the balancers leaves eight.
     let spec = example(Topology::Mixed)
         .replace("lb[1-2]", "lb1")
@@ -148,7 +147,7 @@ fn a_cluster_of_an_even_number_gets_a_warning() {
     );
 }
 
-/// What HAProxy says to a file of ours, warnings included; nothing, if it is right.
+/// HAProxy's errors and warnings for a generated file, or `None` if it is valid.
 pub fn objection(file: &File) -> Option<String> {
     let mut child = match Command::new("haproxy")
         .args(["-c", "-dW", "-L", &file.host, "-f", "/dev/stdin"])
@@ -171,7 +170,7 @@ pub fn objection(file: &File) -> Option<String> {
 }
 
 #[test]
-fn haproxy_takes_its_configuration() {
+fn haproxy_accepts_the_generated_configuration() {
     for topology in Topology::ALL {
         for agents in ["upstream", "rota"] {
             let spec = example(topology).replace("\"upstream\"", &format!("\"{agents}\""));
@@ -183,9 +182,8 @@ fn haproxy_takes_its_configuration() {
     }
 }
 
-/// The commands for the database, one of each kind.
 #[test]
-fn a_database_survives_a_host_in_four_ways() {
+fn database_kinds_match_their_golden_files() {
     for (kind, more) in [
         ("replication", "password = \"CHANGE-ME\""),
         ("shared", "device = \"/dev/disk/by-id/scsi-1\""),

@@ -1,4 +1,4 @@
-//! What the database reads on each host.
+//! The database configuration files.
 
 use std::collections::BTreeMap;
 
@@ -81,7 +81,7 @@ rpl_semi_sync_master_wait_point = AFTER_SYNC
     )
 }
 
-/// The disk that is copied to all of its hosts.
+/// The DRBD resource that replicates the database disk.
 pub(super) fn drbd(places: &Places<'_>) -> String {
     let mut hosts = places.hosts(Job::Database);
     // DRBD stores the node IDs in its metadata, so they keep following the order of the spec.

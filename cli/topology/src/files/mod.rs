@@ -19,9 +19,9 @@ pub(crate) use balancer::{frontend_ports, revision};
 pub struct File {
     /// The host's name.
     pub host: String,
-    /// Where it belongs, from the root.
+    /// The absolute path.
     pub path: &'static str,
-    /// What is in it.
+    /// The content.
     pub text: String,
 }
 

@@ -1,4 +1,4 @@
-//! The database, in each of the ways in which it can survive a host.
+//! The resources for each kind of database.
 
 use super::order::Stage;
 use super::{AGAIN, Orders, traffic};
@@ -7,12 +7,12 @@ use crate::places::Job;
 use crate::site::DATABASE;
 use crate::spec::{Distribution, Kind, Sst};
 
-/// The user by which replicas follow their primary.
+/// The account that replicas use to connect to the primary.
 pub const REPLICATION_USER: &str = "replication";
 
 const RHEL_FILES: &str = "log=/var/log/mariadb/mariadb.log pid=/run/mariadb/mariadb.pid socket=/var/lib/mysql/mysql.sock";
 
-/// The database as the spec wants it.
+/// Adds the resources for the spec's kind of database.
 pub(super) fn add(orders: &mut Orders<'_>) {
     match orders.places.site.database.kind {
         Kind::Galera => galera(orders),
@@ -34,8 +34,8 @@ fn device(orders: &Orders<'_>) -> String {
     device.map(|device| device.get_ref().clone()).unwrap_or_default()
 }
 
-/// "Promoted" is who serves, and all do. It is in no order: a node that gets all data from another one
-/// is promoted for long, and others serve meanwhile.
+/// Adds Galera with all instances promoted. No start is ordered after it, because a promotion with a full state
+/// transfer takes long while the other nodes are serving.
 fn galera(orders: &mut Orders<'_>) {
     let names = names(orders);
     let (all, count) = (names.join(","), names.len());
@@ -62,7 +62,7 @@ fn galera(orders: &mut Orders<'_>) {
     };
     orders.give(&format!("resource create galera {create}"));
     orders.place("galera-clone", Job::Database);
-    // HAProxy asks it which of them takes queries. Upstream has no agent for that.
+    // HAProxy's health check. There is no upstream agent for it.
     let hosts = orders.places.hosts(Job::Database);
     let addresses: Vec<String> =
         hosts.iter().map(|host| format!("{}:{}", host.name, host.address)).collect();
@@ -106,7 +106,7 @@ fn replication(orders: &mut Orders<'_>) {
     orders.give(&format!("constraint order promote mariadb-clone then start {}", vip.id));
 }
 
-/// The disk, the address and the server, in this order and on one host.
+/// Adds a group of the file system, the virtual IP and the server.
 fn one_at_a_time(orders: &mut Orders<'_>, device: &str) {
     let disk = Command::new("resource create database-disk ocf:heartbeat:Filesystem")
         .with("device", device)
@@ -126,7 +126,7 @@ fn one_at_a_time(orders: &mut Orders<'_>, device: &str) {
     orders.stages.push((Stage::Ground, "database".to_owned()));
 }
 
-/// The disk is where its primary copy is.
+/// Adds DRBD and colocates the database group with its primary.
 fn drbd(orders: &mut Orders<'_>) {
     let count = names(orders).len();
     orders.give(&format!(

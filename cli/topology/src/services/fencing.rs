@@ -1,9 +1,9 @@
-//! Who switches a lost host off: its BMC, and where that does not answer, the power strip.
+//! Fence devices: each host's BMC, with the PDU as a fallback.
 
 use super::Orders;
 use crate::command::Command;
 
-/// Devices for all members and remote nodes, and their levels where there are two kinds.
+/// Adds devices for all members and remote nodes, and fencing levels if there is a PDU.
 pub(super) fn add(orders: &mut Orders<'_>) {
     let (site, remotes) = (orders.places.site, orders.places.remotes(orders.part));
     let members = &[orders.part.members.as_slice(), &remotes].concat();
@@ -19,7 +19,7 @@ pub(super) fn add(orders: &mut Orders<'_>) {
         }
         let rest = format!("pcmk_host_list={} op monitor interval=60s", host.name);
         orders.commands.push(device.then(&rest));
-        // Many a host cannot reach its own BMC, and whoever is to use it is another one anyway.
+        // Many hosts cannot reach their own BMC, and only other nodes use it.
         if !remotes.contains(host) {
             orders.give(&format!("constraint location bmc-{0} avoids {0}", host.name));
         }

@@ -1,4 +1,4 @@
-//! What a cluster is told: fencing first, then services in the order in which they start.
+//! A cluster's commands: fencing first, then the services in start order.
 
 mod database;
 mod fencing;
@@ -10,7 +10,7 @@ use crate::command::Command;
 use crate::places::{Job, Part, Places, role_name};
 use crate::spec::Agents;
 
-/// The node attribute that says what a member is there for.
+/// The node attribute that holds a member's role.
 const ROLE: &str = "host-role";
 
 /// The tag that holds all services made from a spec.
@@ -19,10 +19,10 @@ pub const TAG: &str = "topology";
 /// The tag of the services that need a bootstrapped database: OpenStack's and the additional ones.
 pub const OPENSTACK_TAG: &str = "topology-openstack";
 
-/// What did not start is tried again after this: what it needs may have come up since.
+/// Expires failures, so that a failed start is retried after its dependencies have come up.
 const AGAIN: &str = "failure-timeout=60s";
 
-/// The commands that configure a cluster, from nothing.
+/// The commands that configure an empty cluster.
 pub fn commands(places: &Places<'_>, part: &Part<'_>) -> Vec<Command> {
     let mut orders = Orders {
         places,
@@ -59,12 +59,12 @@ pub fn commands(places: &Places<'_>, part: &Part<'_>) -> Vec<Command> {
     orders.commands
 }
 
-/// The commands of one cluster, as they come together.
+/// Collects the commands of one cluster.
 struct Orders<'a> {
     places: &'a Places<'a>,
     part: &'a Part<'a>,
     commands: Vec<Command>,
-    /// What is started together, stage after stage.
+    /// The start stage of each ordered resource.
     stages: Vec<(order::Stage, String)>,
     /// All services.
     all: Vec<String>,
@@ -77,11 +77,11 @@ impl Orders<'_> {
         self.commands.push(Command::new(words));
     }
 
-    /// Notes that a service is there, and binds it to the hosts of its job.
+    /// Registers a resource and restricts it to the hosts of its job.
     fn place(&mut self, id: &str, job: Job) {
         self.all.push(id.to_owned());
         if let Some(role) = self.places.bound_to(job, self.part) {
-            // Elsewhere its agent need not even be installed: nobody asks there whether it runs.
+            // Exclusive discovery skips probes on other nodes, where the agent may not be installed.
             self.give(&format!(
                 "constraint location {id} rule resource-discovery=exclusive score=0 {ROLE} eq {}",
                 role_name(role)

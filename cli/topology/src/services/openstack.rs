@@ -6,7 +6,7 @@ use crate::places::Job;
 use crate::site::Unit;
 use crate::spec::{Seconds, Service, Timeouts};
 
-/// RabbitMQ, which makes its cluster itself and keeps its messages when all hosts lose power.
+/// Adds RabbitMQ, which forms its own cluster and keeps its messages through a full power failure.
 pub(super) fn add_queue(orders: &mut Orders<'_>) {
     let names: Vec<&str> =
         orders.places.hosts(Job::Queue).iter().map(|host| host.name.as_str()).collect();
@@ -20,7 +20,7 @@ pub(super) fn add_queue(orders: &mut Orders<'_>) {
             orders.places.site.unit("rabbitmq-server")
         ),
     };
-    // Our agent, once told that a host is off, has nobody wait for it.
+    // With notifications, Rota's agent keeps the brokers from waiting for a fenced node.
     let told = if orders.is_own() { " notify=true" } else { "" };
     orders.give(&format!("{create} meta {AGAIN} clone interleave=true{told}"));
     orders.place("rabbitmq-clone", Job::Queue);

@@ -1,15 +1,15 @@
-//! What is started before what, when several start at once.
+//! Ordering constraints.
 
 use super::Orders;
 
-/// Stages of a start; what is in one starts together.
+/// The start stages. Resources in one stage start in parallel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Stage {
-    /// The database; what counts is its promotion.
+    /// A promotable database, ordered by its promotion.
     PromotedData,
     /// A database without roles, and memcached.
     Ground,
-    /// Whom all others ask who somebody is.
+    /// Keystone, which all other services use for authentication.
     Identity,
     /// All others.
     Rest,

@@ -1,4 +1,4 @@
-//! HAProxy on each of its hosts, and VIPs where it serves.
+//! The HAProxy clone and the VIPs colocated with it.
 
 use super::{AGAIN, Orders};
 use crate::files::{frontend_ports, revision};
@@ -33,7 +33,7 @@ pub(super) fn add(orders: &mut Orders<'_>) {
                 vip.id
             ));
         }
-        // Addresses of one name share the work.
+        // Spread VIPs of the same name over the nodes to share the load.
         for other in vips[..at].iter().filter(|other| other.name == vip.name) {
             orders.give(&format!(
                 "constraint colocation add {} with {} score=-100",
@@ -43,8 +43,7 @@ pub(super) fn add(orders: &mut Orders<'_>) {
     }
 }
 
-/// The command that makes a VIP. It stays where it is when a host comes back: each move is an
-/// outage.
+/// The command that creates a VIP. Stickiness prevents failback, because each move is an outage.
 pub(super) fn create(orders: &Orders<'_>, vip: &Vip) -> String {
     let (agent, interval) =
         if orders.is_own() { ("ocf:rota:vip", "2s") } else { ("ocf:heartbeat:IPaddr2", "10s") };
