@@ -1,4 +1,4 @@
-//! The same document planned by `crm_simulate`, now or when it was recorded, and where the two differ.
+//! Compares a transition with that of `crm_simulate`, run live or recorded.
 
 use std::io::Write;
 use std::process::Command;
@@ -7,8 +7,8 @@ use anyhow::Context;
 
 use crate::trial::Outcome;
 
-/// A part of the report that differs. The status after it is shown, but not compared: where
-/// things are in the end follows from the actions, and versions word it differently.
+/// A report section that differs. The final status is shown but not compared, because it follows from the actions and
+/// its wording varies between versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
     /// The transition summary, reasons left out.
@@ -17,26 +17,26 @@ pub enum Level {
     Actions,
 }
 
-/// What `crm_simulate` says of a document.
+/// The parsed output of `crm_simulate`.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
     /// Lines of the summary.
     pub summary: Vec<String>,
     /// Lines of the execution.
     pub actions: Vec<String>,
-    /// The status after it.
+    /// The status after the transition.
     pub status: Vec<String>,
 }
 
-/// Whether the program is there and is one that can be compared with.
+/// Whether the program can be run.
 pub fn is_installed(program: &str) -> bool {
     Command::new(program).arg("--version").output().is_ok_and(|out| out.status.success())
 }
 
-/// Asks the program.
+/// Runs the program on a document.
 ///
 /// # Errors
-/// When it cannot be run or refuses the document; its words are in the error.
+/// If it cannot be run or rejects the document. The error includes its output.
 pub fn ask(program: &str, text: &str) -> anyhow::Result<Report> {
     let mut file = tempfile::Builder::new().suffix(".xml").tempfile()?;
     file.write_all(text.as_bytes())?;
@@ -55,7 +55,7 @@ pub fn ask(program: &str, text: &str) -> anyhow::Result<Report> {
     Ok(report(&stdout))
 }
 
-/// What a report in words, fresh or recorded, says.
+/// Parses the text of a report.
 pub fn report(text: &str) -> Report {
     Report {
         summary: items(text, "Transition Summary:"),
@@ -107,7 +107,7 @@ fn real(lines: &[String]) -> Vec<String> {
     sorted(lines.iter().filter(|l| !l.starts_with("Pseudo action:")).map(|l| collapsed(l)))
 }
 
-/// Where the two differ, the weightiest first.
+/// The sections that differ, most significant first.
 pub fn differences(ours: &Outcome, theirs: &Report) -> Vec<Level> {
     let mut levels = Vec::new();
     let bares = |lines: &[String]| sorted(lines.iter().map(|line| bare(line)));
@@ -120,8 +120,8 @@ pub fn differences(ours: &Outcome, theirs: &Report) -> Vec<Level> {
     levels
 }
 
-/// Which operations only one of the two carries out, or else which words only one of the summaries
-/// begins with: the kind of a difference. None when there is none.
+/// Classifies a difference by the operations that only one side executes, or else by the summary verbs that only one
+/// side has. `None` if there is no difference.
 pub fn kind(ours: &Outcome, theirs: &Report) -> Option<String> {
     let level = *differences(ours, theirs).first()?;
     let word = |line: &String| {
@@ -150,7 +150,7 @@ pub fn kind(ours: &Outcome, theirs: &Report) -> Option<String> {
     Some(format!("{level:?}: rota {we:?} other {they:?}"))
 }
 
-/// What only one of the two says: ours with a minus, theirs with a plus.
+/// The lines that only one side has, prefixed with `rota` or `other`.
 pub fn side_by_side(ours: &Outcome, theirs: &Report) -> String {
     let mut out = String::new();
     let mut part = |title: &str, ours: Vec<String>, theirs: Vec<String>| {

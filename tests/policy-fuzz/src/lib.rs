@@ -1,8 +1,8 @@
-//! Random CIBs for the policy engine: made from a seed, planned, checked, executed in simulation,
-//! and compared with `crm_simulate` where that is installed.
+//! Fuzzes the policy engine with random CIBs. Each is planned, checked, executed in simulation and, if `crm_simulate`
+//! is installed, compared with it.
 //!
-//! `generate` makes documents, `trial` holds what must be so for each of them, `compare` asks the
-//! other program, `reduce` thins out a document that shows something.
+//! `generate` creates documents from a seed, `trial` checks the invariants, `compare` runs `crm_simulate`, and `reduce`
+//! minimises a failing document.
 
 pub mod compare;
 pub mod generate;

@@ -1,6 +1,5 @@
-//! Suites of recorded results: `xml/NAME.xml` with what Pacemaker made of it in
-//! `summary/NAME.summary`. Differences are sorted by their kind, so that causes can be mended, the
-//! most frequent first.
+//! Compares with recorded suites: `xml/NAME.xml` and Pacemaker's result in `summary/NAME.summary`. Differences are
+//! grouped by kind, so that the most frequent causes can be fixed first.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -14,10 +13,10 @@ use crate::trial::once;
 /// The names of the cases that differ, by the kind of their difference.
 pub type Kinds = BTreeMap<String, Vec<String>>;
 
-/// The difference of one case, with what only one of the two says.
+/// The kind of one case's difference, and the differing lines.
 ///
 /// # Errors
-/// When a file cannot be read.
+/// If a file cannot be read.
 pub fn difference(suite: &Path, name: &str) -> anyhow::Result<Option<(String, String)>> {
     let read = |path: PathBuf| {
         std::fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))

@@ -1,9 +1,8 @@
-//! Makes a document smaller while it still shows what it shows.
+//! Minimises a document while preserving its failure.
 
 use crate::xml::Element;
 
-/// The smallest document that can be reached by taking away elements and attributes one after
-/// another while `shows` says yes; it must say yes for `document`.
+/// Removes elements and attributes one at a time while `shows` stays true. It must be true for `document`.
 pub fn reduce(document: &Element, mut shows: impl FnMut(&Element) -> bool) -> Element {
     let mut best = document.clone();
     loop {
@@ -16,8 +15,8 @@ pub fn reduce(document: &Element, mut shows: impl FnMut(&Element) -> bool) -> El
     }
 }
 
-/// Paths of all elements below the root, deepest last among brothers' ends first, so that big
-/// parts are tried before what is in them.
+/// The paths of all elements below the root, breadth first and last sibling first, so that large subtrees are tried
+/// before their contents.
 fn paths(element: &Element) -> Vec<Vec<usize>> {
     let mut all = Vec::new();
     let mut layer = vec![Vec::new()];
@@ -55,7 +54,7 @@ fn elements(best: &mut Element, shows: &mut impl FnMut(&Element) -> bool) {
         let Some(parent) = at_mut(&mut smaller, above) else { return };
         let gone = parent.children.remove(last);
         if gone.name == "node" || gone.name == "node_state" {
-            // A node goes with its state.
+            // Remove a node and its state together.
             without_node(&mut smaller, gone.get("id").unwrap_or_default());
         }
         if !needed(&gone) && shows(&smaller) {
@@ -66,8 +65,8 @@ fn elements(best: &mut Element, shows: &mut impl FnMut(&Element) -> bool) {
     }
 }
 
-/// What the schema asks for, and the option and the device without which a plan is about fencing
-/// alone.
+/// Whether an element must stay: the schema requires it, or removing it would change the fencing setup and obscure the
+/// original failure.
 fn needed(gone: &Element) -> bool {
     let parts = ["lrm", "lrm_resources", "crm_config", "constraints", "resources", "expression"];
     let fencing = |e: &Element| {
@@ -91,7 +90,7 @@ fn attributes(best: &mut Element, shows: &mut impl FnMut(&Element) -> bool) {
             at(best, &path).and_then(|element| element.attributes.get(index)).cloned()
         {
             let mut smaller = best.clone();
-            // Records and nodes stay whole, or the small document shows only how odd ones are read.
+            // Keep these elements complete, or the result would only show how malformed ones are parsed.
             let whole = at(best, &path).is_some_and(|e| {
                 matches!(e.name.as_str(), "node" | "node_state" | "lrm" | "lrm_resource")
                     || matches!(e.name.as_str(), "lrm_rsc_op" | "nvpair" | "primitive" | "rule")

@@ -19,7 +19,7 @@ impl Rng {
         mixed ^ (mixed >> 31)
     }
 
-    /// A place in a list of this length; 0 when it is empty.
+    /// A random index below `length`, or 0 if `length` is 0.
     pub fn below(&mut self, length: usize) -> usize {
         let length = u64::try_from(length.max(1)).unwrap_or(1);
         usize::try_from(self.any() % length).unwrap_or(0)
@@ -30,12 +30,12 @@ impl Rng {
         low + self.below(high.saturating_sub(low) + 1)
     }
 
-    /// True so many times in a hundred.
+    /// True with a probability of `percent`.
     pub fn chance(&mut self, percent: usize) -> bool {
         self.below(100) < percent
     }
 
-    /// One of these; there must be one.
+    /// A random element of a non-empty slice.
     pub fn pick<'a, T>(&mut self, of: &'a [T]) -> &'a T {
         &of[self.below(of.len())]
     }

@@ -1,5 +1,5 @@
-//! What must hold for every document: no panic, a plan that the checker accepts, the same plan
-//! twice, and an end: what a plan leads to needs no further plan.
+//! The invariants for every document: planning does not panic, the checker accepts the transition, planning is
+//! deterministic, and repeated transitions converge.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -20,16 +20,16 @@ pub enum Problem {
     Unread(String),
     /// A panic, with its message.
     Panic(String),
-    /// What the checker says.
+    /// The checker's findings.
     Refused(Vec<String>),
     /// Two plans for the same state differ.
     Undetermined,
-    /// What a plan leads to is changed by the next one, again and again; the last actions.
+    /// The transitions do not converge. Holds the last actions.
     Restless(Vec<String>),
 }
 
 impl Problem {
-    /// The kind in one word; a reduction keeps it.
+    /// A short classification, which a reduction preserves.
     pub fn kind(&self) -> String {
         match self {
             Self::Unread(_) => "unread".into(),
@@ -53,27 +53,26 @@ impl Problem {
     }
 }
 
-/// What came out.
+/// The result of planning and executing a document.
 #[derive(Clone, Debug, Default)]
 pub struct Outcome {
     /// Lines of the summary.
     pub summary: Vec<String>,
     /// Lines of the execution.
     pub actions: Vec<String>,
-    /// The status after it.
+    /// The status after the first transition.
     pub status: String,
-    /// How many plans it took until nothing was left to do.
+    /// The number of transitions until convergence.
     pub rounds: usize,
 }
 
-/// How many plans may follow each other until all is quiet: failures that are forgotten, nodes
-/// that were fenced and resources that were cleaned up may each need another one.
+/// The most transitions allowed before convergence. Expired failures, fencing and cleanups may each need another one.
 const ROUNDS: usize = 4;
 
-/// Plans and executes a document, and holds it to the rules.
+/// Plans and executes a document, and checks the invariants.
 ///
 /// # Errors
-/// What is wrong with it.
+/// The violated invariant.
 pub fn trial(text: &str) -> Result<Outcome, Problem> {
     match catch_unwind(AssertUnwindSafe(|| steps(text))) {
         Ok(result) => result,
@@ -87,10 +86,10 @@ pub fn trial(text: &str) -> Result<Outcome, Problem> {
     }
 }
 
-/// Plans and executes a document once, and asks nothing of the plan.
+/// Plans and executes a document once, without checking the invariants.
 ///
 /// # Errors
-/// When it cannot be read.
+/// If the document cannot be parsed.
 pub fn once(text: &str) -> Result<Outcome, Problem> {
     let mut cib =
         rota_cib::xml::read(text.as_bytes()).map_err(|error| Problem::Unread(error.to_string()))?;
@@ -126,8 +125,8 @@ fn steps(text: &str) -> Result<Outcome, Problem> {
     }
 }
 
-/// What the daemons do beyond what a simulation shows: cancelled operations and forgotten
-/// failures leave the history, a node that was let in says so, one that was told to leave is gone.
+/// Applies the daemon's effects that the simulation omits: removing cancelled operations and cleared failures from the
+/// history, recording unfencing, and taking shut-down nodes offline.
 fn settle(cib: &mut Cib, graph: &Graph, now: WallTime) {
     for action in &graph.actions {
         let id = action.node.as_ref().and_then(|name| {
@@ -174,20 +173,19 @@ fn settle(cib: &mut Cib, graph: &Graph, now: WallTime) {
             | Task::Maintenance { .. }
             | Task::LiftShutdownLock { .. } => continue,
         };
-        // Refused only for nodes that are not there.
+        // This fails only for unknown nodes.
         let _ = apply(cib, &change, now);
     }
 }
 
-/// Whether a line is of something that is carried out. That a node is told to leave, or what mode
-/// it is in, changes nothing in a simulation.
+/// Whether a line is a real action. Shutdown and maintenance requests change nothing in a simulation.
 fn is_real(line: &str) -> bool {
     !line.starts_with("Pseudo action:")
         && !line.contains("do_shutdown")
         && !line.contains("maintenance_nodeattr")
 }
 
-/// Plans twice and asks the checker.
+/// Plans twice to check determinism, then runs the checker.
 fn checked(cib: &Cib, now: WallTime) -> Result<Plan, Problem> {
     let options = Options { scores: true, ..Options::default() };
     let first = plan(cib, now, &options);

@@ -1,4 +1,4 @@
-//! Documents as trees: what the generator makes, the reducer thins out and the mutator spoils.
+//! A minimal XML tree for the generator and the reducer.
 
 use quick_xml::events::Event;
 
@@ -9,7 +9,7 @@ pub struct Element {
     pub name: String,
     /// Its attributes as written.
     pub attributes: Vec<(String, String)>,
-    /// What is in it.
+    /// The child elements.
     pub children: Vec<Element>,
 }
 
@@ -19,21 +19,21 @@ impl Element {
         Self { name: name.to_owned(), ..Self::default() }
     }
 
-    /// The same with an attribute more.
+    /// Adds an attribute.
     #[must_use]
     pub fn with(mut self, name: &str, value: impl ToString) -> Self {
         self.attributes.push((name.to_owned(), value.to_string()));
         self
     }
 
-    /// The same with a child more.
+    /// Adds a child.
     #[must_use]
     pub fn holding(mut self, child: Self) -> Self {
         self.children.push(child);
         self
     }
 
-    /// The same with more children.
+    /// Adds several children.
     #[must_use]
     pub fn all(mut self, children: impl IntoIterator<Item = Self>) -> Self {
         self.children.extend(children);
@@ -50,7 +50,7 @@ impl Element {
         1 + self.children.iter().map(Self::count).sum::<usize>()
     }
 
-    /// The document as text, two blanks a level.
+    /// The document as text, indented by two spaces per level.
     pub fn text(&self) -> String {
         let mut out = String::new();
         self.write(0, &mut out);

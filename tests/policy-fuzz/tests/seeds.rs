@@ -1,5 +1,4 @@
-//! The first seeds, in every run of the tests: what must hold for all of them, and that they
-//! differ from `crm_simulate` in nothing that is not known.
+//! Runs the first seeds, checking the invariants and that only known differences from `crm_simulate` occur.
 
 use rota_policy_fuzz::generate::document;
 use rota_policy_fuzz::known::{KNOWN, SEEDS};
@@ -9,7 +8,7 @@ use rota_policy_fuzz::{compare, reduce};
 use rota_test_programs::skip;
 
 #[test]
-fn plans_are_accepted_the_same_twice_and_lead_to_rest() {
+fn transitions_are_valid_deterministic_and_converge() {
     let failed: Vec<String> = (1..=300)
         .filter_map(|seed| {
             let problem = trial(&document(seed).text()).err()?;
@@ -20,7 +19,7 @@ fn plans_are_accepted_the_same_twice_and_lead_to_rest() {
 }
 
 #[test]
-fn a_seed_is_the_same_document_at_all_times() {
+fn documents_are_deterministic_and_round_trip() {
     for seed in 1..=20 {
         let text = document(seed).text();
         assert_eq!(text, document(seed).text(), "seed {seed}");
@@ -58,7 +57,7 @@ fn differences_from_crm_simulate_are_the_known_ones() {
 }
 
 #[test]
-fn a_reduction_keeps_what_is_asked_for_and_little_else() {
+fn reduction_shrinks_a_document_and_keeps_the_property() {
     let document = (1..)
         .map(document)
         .find(|document| document.text().contains("<clone "))
@@ -69,7 +68,7 @@ fn a_reduction_keeps_what_is_asked_for_and_little_else() {
 }
 
 #[test]
-fn what_the_planner_says_of_garbage_is_no_panic() {
+fn malformed_xml_is_an_error_and_not_a_panic() {
     let problem = trial("<cib><configuration>").err();
     assert!(matches!(problem, Some(trial::Problem::Unread(_))), "{problem:?}");
 }

@@ -1,4 +1,4 @@
-//! Tries many seeds and prints those that fail or differ, or makes one small.
+//! Runs a range of seeds and prints those that fail or differ, or minimises one document.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -54,7 +54,7 @@ struct Args {
     output: PathBuf,
 }
 
-/// What a document shows, in a word that a reduction keeps; none when all is well.
+/// The kind and details of a document's failure or difference, if any. A reduction preserves the kind.
 fn shown(args: &Args, text: &str) -> anyhow::Result<Option<(String, String)>> {
     let outcome = match trial(text) {
         Ok(outcome) => outcome,

@@ -1,11 +1,11 @@
-//! Constraints of all kinds, between whatever stands at the top.
+//! Generates constraints of all kinds.
 
 use super::{Feature, Maker, Top};
 use crate::xml::Element;
 
 const ROLES: [&str; 3] = ["Master", "Slave", "Started"];
 
-/// Makes one constraint, if what it needs is there.
+/// Generates one constraint, if suitable resources exist.
 type Make = fn(&mut Maker) -> Option<Element>;
 
 /// All constraints.
@@ -56,7 +56,7 @@ fn top(maker: &mut Maker) -> Top {
     maker.tops[at].clone()
 }
 
-/// What a constraint may name: mostly tops, now and then a member of a group.
+/// A resource for a constraint: usually a top-level one, sometimes a group member.
 fn target(maker: &mut Maker) -> Top {
     if maker.rng.chance(12) {
         let members: Vec<String> = maker
@@ -142,7 +142,7 @@ fn colocation(maker: &mut Maker) -> Option<Element> {
     Some(element)
 }
 
-/// Some tops, each once, in random order.
+/// At least `least` distinct top-level resources in random order.
 fn some(maker: &mut Maker, least: usize) -> Option<Vec<Top>> {
     let mut rest = maker.tops.clone();
     let wanted = maker.rng.between(least, 4).min(rest.len());

@@ -1,4 +1,4 @@
-//! The status: node states, attributes, what every resource did on every node.
+//! Generates the status section: node states, attributes and operation histories.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use super::nodes::Standing;
 use super::{Cloned, Feature, Leaf, Maker, NOW, pair};
 use crate::xml::Element;
 
-/// The histories and attributes of one node in the making.
+/// The histories and attributes collected for one node.
 #[derive(Default)]
 struct Page {
     histories: Vec<Element>,
@@ -18,7 +18,7 @@ struct Page {
 /// The whole status.
 pub(crate) fn section(maker: &mut Maker) -> Element {
     let mut pages: BTreeMap<usize, Page> = BTreeMap::new();
-    // How far the cluster has come: nothing known, all stopped, at work.
+    // The cluster's stage: 0 is unprobed, 1 is all stopped, 2 is running.
     let age = *maker.rng.pick(&[0, 1, 2, 2, 2, 2]);
     let mut homes: BTreeMap<String, usize> = BTreeMap::new();
     let leaves = maker.leaves.clone();
@@ -80,7 +80,7 @@ fn state(maker: &mut Maker, at: usize, page: Page) -> Option<Element> {
         let holder = Element::new("transient_attributes").with("id", node.id);
         element = element.holding(holder.holding(set));
     }
-    // Who left in good order took its history along, or not.
+    // A node that shut down gracefully may or may not keep its history.
     let keeps = match node.standing {
         Standing::Online | Standing::Unclean | Standing::Leaving => true,
         Standing::Offline | Standing::Joining => maker.rng.chance(30),
@@ -111,7 +111,7 @@ fn write(maker: &mut Maker, leaf: &Leaf, node: usize, name: &str, life: Life, pa
     }
 }
 
-/// What an inactive instance looks like.
+/// A random history for an inactive instance.
 fn inactive(maker: &mut Maker) -> Option<Life> {
     if maker.rng.chance(4) {
         return None;
@@ -125,7 +125,7 @@ fn inactive(maker: &mut Maker) -> Option<Life> {
     Some(*maker.rng.pick(&[Life::Absent, Life::Absent, Life::Stopped]))
 }
 
-/// What an active instance looks like.
+/// A random history for an active instance.
 fn active(maker: &mut Maker, promotable: bool, promoted: bool) -> Life {
     if maker.now(Feature::Failures, 25) {
         let lives = [
@@ -152,7 +152,7 @@ fn active(maker: &mut Maker, promotable: bool, promoted: bool) -> Life {
     if maker.rng.chance(6) { Life::Found } else { Life::Running }
 }
 
-/// A node to be at: one that can hold something, in most cases.
+/// A random node that can have active resources.
 fn home(maker: &mut Maker) -> usize {
     for _ in 0..4 {
         let at = maker.rng.below(maker.nodes.len());
@@ -229,7 +229,7 @@ fn instances(
     lives
 }
 
-/// Something that is no longer configured.
+/// Adds the history of a resource that is no longer configured.
 fn orphan(maker: &mut Maker, pages: &mut BTreeMap<usize, Page>) {
     let leaf = Leaf {
         id: "gone".into(),

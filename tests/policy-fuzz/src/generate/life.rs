@@ -1,20 +1,20 @@
-//! What a resource has been through on a node, as records of operations.
+//! Generates the operation history of a resource on a node.
 
 use md5::{Digest, Md5};
 
 use super::{Leaf, NOW};
 use crate::xml::Element;
 
-/// What the history of a resource on a node tells.
+/// The state that a history represents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Life {
-    /// Looked for and not found.
+    /// Probed and not running.
     Absent,
-    /// Was here and was stopped.
+    /// Stopped.
     Stopped,
-    /// Started, runs.
+    /// Started and running.
     Running,
-    /// Found running.
+    /// Found running by a probe.
     Found,
     /// Promoted.
     Promoted,
@@ -30,7 +30,7 @@ pub(crate) enum Life {
     FailedPromote,
     /// Could not be demoted.
     FailedDemote,
-    /// The agent is not there.
+    /// The agent is not installed.
     NotInstalled,
     /// The probe failed.
     FailedProbe,
@@ -206,7 +206,7 @@ pub(crate) fn history(
     for record in life.records(leaf) {
         *call += 1;
         let failure = record.rc != record.expected && !record.pending;
-        // What failed is kept beside the last of its kind.
+        // A failure is recorded in addition to the last operation.
         if failure {
             element.children.push(operation(&record, name, node, &params, *call, "last_failure_0"));
         }
@@ -220,8 +220,7 @@ pub(crate) fn history(
         element.children.push(operation(&record, name, node, &params, *call, &id));
     }
     let mut seen: Vec<String> = Vec::new();
-    // Later records of the same id take the place of earlier ones, but `last_0` of a failed probe
-    // after a start would hide the start: the failure alone tells of it.
+    // Keep only the first record of each ID. Otherwise the `last_0` of a failed probe would hide the earlier start.
     element.children.retain(|op| {
         let id = op.get("id").unwrap_or_default().to_owned();
         let fresh = !seen.contains(&id);

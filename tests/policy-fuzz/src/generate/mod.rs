@@ -13,7 +13,7 @@ mod resources;
 use crate::rng::Rng;
 use crate::xml::Element;
 
-/// The moment of all documents (seconds since 1970).
+/// The execution date of all documents, in seconds since 1970.
 pub const NOW: i64 = 1_700_000_000;
 
 /// What a document may use.
@@ -24,7 +24,7 @@ pub enum Feature {
     Groups,
     /// Anonymous clones.
     Clones,
-    /// Clones with instances that differ.
+    /// Globally unique clones.
     Unique,
     /// Clones with a promoted role.
     Promotable,
@@ -58,9 +58,9 @@ pub enum Feature {
     Standby,
     /// Maintenance mode, unmanaged resources.
     Maintenance,
-    /// Nodes that left in good order.
+    /// Nodes that shut down gracefully.
     Offline,
-    /// Nodes that left without a word.
+    /// Unclean nodes.
     Unclean,
     /// Nodes that are just joining or shutting down.
     Passage,
@@ -76,7 +76,7 @@ pub enum Feature {
     Notify,
     /// Changed parameters.
     Changed,
-    /// Histories of what is not configured.
+    /// Histories of orphaned resources.
     Orphans,
     /// Cluster options beyond the common ones.
     Options,
@@ -94,7 +94,7 @@ const FEATURES: u8 = Feature::Twice as u8 + 1;
 pub(crate) struct Leaf {
     /// Its id in the configuration.
     pub id: String,
-    /// What it stands in, itself if in nothing.
+    /// The ID of its top-level resource, which may be itself.
     pub top: String,
     /// Set when it is in a clone.
     pub clone: Option<Cloned>,
@@ -106,20 +106,20 @@ pub(crate) struct Leaf {
     pub stonith: bool,
 }
 
-/// What a clone says of its instances.
+/// The settings of the enclosing clone.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Cloned {
-    /// Whether instances differ.
+    /// `globally-unique`.
     pub unique: bool,
     /// Whether there is a promoted role.
     pub promotable: bool,
-    /// How many there may be.
+    /// `clone-max`.
     pub max: usize,
-    /// How many on one node.
+    /// `clone-node-max`.
     pub node_max: usize,
 }
 
-/// What stands at the top of the resources.
+/// A top-level resource.
 #[derive(Clone, Debug)]
 pub(crate) struct Top {
     /// Its id.
@@ -128,7 +128,7 @@ pub(crate) struct Top {
     pub promotable: bool,
 }
 
-/// A document in the making.
+/// The generator's state for one document.
 pub(crate) struct Maker {
     pub rng: Rng,
     features: u64,
@@ -165,18 +165,18 @@ impl Maker {
         self.features & (1 << feature as u8) != 0
     }
 
-    /// Whether it uses it here: so many times in a hundred where it is on.
+    /// True with a probability of `percent` if the feature is enabled.
     pub fn now(&mut self, feature: Feature, percent: usize) -> bool {
         self.on(feature) && self.rng.chance(percent)
     }
 
-    /// An id that nothing else has.
+    /// A new unique ID.
     pub fn id(&mut self, stem: &str) -> String {
         self.ids += 1;
         format!("{stem}-{}", self.ids)
     }
 
-    /// A list of names and values as the CIB has them; none when it would be empty.
+    /// An attribute set, or `None` if `pairs` is empty.
     pub fn pairs(&mut self, set: &str, pairs: &[(String, String)]) -> Option<Element> {
         if pairs.is_empty() {
             return None;
@@ -185,7 +185,7 @@ impl Maker {
         Some(self.pairs_of(set, &id, pairs))
     }
 
-    /// The same with an id.
+    /// An attribute set with this ID.
     pub fn pairs_of(&mut self, set: &str, id: &str, pairs: &[(String, String)]) -> Element {
         let mut element = Element::new(set).with("id", id);
         for (name, value) in pairs {
@@ -196,14 +196,14 @@ impl Maker {
         element
     }
 
-    /// A score from the ones in use.
+    /// A random typical score.
     pub fn score(&mut self) -> &'static str {
         let scores = ["INFINITY", "INFINITY", "-INFINITY", "100", "50", "10", "1", "-10", "-50"];
         scores[self.rng.below(scores.len())]
     }
 }
 
-/// The document of a seed: the same at all times and everywhere.
+/// The document for a seed. It is deterministic across runs and machines.
 pub fn document(seed: u64) -> Element {
     let mut maker = Maker::new(seed);
     let nodes = nodes::section(&mut maker);

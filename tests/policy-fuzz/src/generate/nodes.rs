@@ -1,14 +1,14 @@
-//! Nodes: who is there, in which state, with which attributes.
+//! Generates nodes with their states and attributes.
 
 use super::{Feature, Maker, pair};
 use crate::xml::Element;
 
-/// How a node stands to the cluster.
+/// A node's membership state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Standing {
     /// A full member.
     Online,
-    /// Left in good order.
+    /// Shut down gracefully.
     Offline,
     /// Lost.
     Unclean,

@@ -33,7 +33,7 @@ pub(crate) fn section(maker: &mut Maker) -> (bool, Element) {
     (quorum, Element::new("crm_config").holding(set))
 }
 
-/// Options that few set, and how often they are.
+/// Uncommon options, with their probability in percent.
 const ODD: [(&str, &str, usize); 10] = [
     ("stop-all-resources", "true", 5),
     ("stop-orphan-resources", "false", 20),
