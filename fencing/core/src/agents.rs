@@ -1,8 +1,7 @@
-//! What the fencer knows of upstream agents before any of them has run, for it plans with it. All of it
-//! stands in their manual pages.
+//! Properties of upstream agents that the fencer needs before running them. All are from their manual pages.
 
-/// Agents that shut a host out of its disks or its network and leave it on. Their "on" lets it in again:
-/// done as a part of a reboot, it would give back to a host that lives on what others have taken over.
+/// Fabric fencing agents, which cut a host off from its storage or network and leave it on. Their "on" is unfencing. As
+/// part of a reboot, it would restore a running host's access to resources that were recovered elsewhere.
 const SHUT_OUT: [&str; 7] = [
     "fence_brocade",
     "fence_cisco_mds",
@@ -13,18 +12,18 @@ const SHUT_OUT: [&str; 7] = [
     "fence_scsi",
 ];
 
-/// Whether an agent shuts hosts out in place of switching them off.
+/// Whether an agent performs fabric fencing.
 pub(crate) fn shuts_out(agent: &str) -> bool {
     SHUT_OUT.contains(&agent)
 }
 
-/// Whether an agent would be deceived by a parameter: with the network of a machine cut it takes the machine for off,
-/// and its "on" gives the network back to one that may run.
+/// Whether a parameter makes an agent unsafe: it reports a VM with its network cut as off, and "on" reconnects a VM
+/// that may still be running.
 pub fn is_deceived_by(agent: &str, parameter: &str) -> bool {
     agent == "fence_azure_arm" && matches!(parameter, "network_fencing" | "network-fencing")
 }
 
-/// Whether an agent asks a cloud, which says yes at once and switches the machine off some time later.
+/// Whether an agent uses a cloud API, which accepts a request at once and executes it later.
 pub(crate) fn acts_later(agent: &str) -> bool {
     const CLOUDS: [&str; 7] = [
         "fence_aliyun",
@@ -38,19 +37,19 @@ pub(crate) fn acts_later(agent: &str) -> bool {
     CLOUDS.contains(&agent)
 }
 
-/// Whether an agent switches nothing: its "off" says whether the others of its level may.
+/// Whether an agent is a heuristic. Its "off" switches nothing, and only permits the other devices of its level to act.
 pub fn only_permits(agent: &str) -> bool {
     agent.starts_with("fence_heuristics_") || agent == "fence_crosslink"
 }
 
-/// Whether an agent tells OpenStack that a host is dead and has its instances started elsewhere. That
-/// switches nothing off, and must not come before the proof.
+/// Whether an agent marks a host as down in OpenStack and evacuates its instances. That powers nothing off, and must
+/// not happen before fencing is confirmed.
 pub fn buries(agent: &str) -> bool {
     matches!(agent, "fence_compute" | "fence_evacuate")
 }
 
-/// Whether an agent waits for word from a host's crash kernel. That is a proof by itself: nothing else
-/// runs there any more, and the host boots when its memory is written down.
+/// Whether an agent waits for a message from the host's crash kernel. That confirms fencing, because nothing else runs
+/// there and the host reboots after the dump.
 pub fn hears_a_crash(agent: &str) -> bool {
     agent == "fence_kdump"
 }

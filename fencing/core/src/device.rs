@@ -1,4 +1,4 @@
-//! What a fence device is: its agent, its parameters, whom it can reach, how patient to be.
+//! A fence device's agent, parameters, targets and timeouts.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -27,20 +27,20 @@ impl std::fmt::Display for DeviceId {
     }
 }
 
-/// A configured fence device. [`Device::from_params`] builds one from the parameters people write.
+/// A configured fence device, built by [`Device::from_params`].
 ///
-/// Its `Debug` form names the parameters and never their values: there is a password among them.
+/// `Debug` omits the parameter values, which include the password.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Device {
     /// Its name.
     pub id: DeviceId,
     /// The agent that drives it, such as `fence_ipmilan`.
     pub agent: Text,
-    /// What the agent is given; the `pcmk_*` parameters are not among them.
+    /// The agent's parameters, plus the `pcmk_*` ones that the executing node interprets.
     pub params: Vec<(Text, Text)>,
-    /// Whom it can fence.
+    /// The nodes that it can fence.
     pub targets: Targets,
-    /// What nodes are called in its own list, where that is not their name (`pcmk_host_map`).
+    /// The names of nodes in the device's own list, where they differ (`pcmk_host_map`).
     pub aliases: BTreeMap<NodeName, Text>,
     /// How long each action may take.
     pub timeouts: Timeouts,
@@ -48,7 +48,7 @@ pub struct Device {
     pub attempts: Attempts,
     /// Actions that may run on it at once (`pcmk_action_limit`); `None` is no limit.
     pub action_limit: Option<u32>,
-    /// The pause before it fences.
+    /// The delay before fencing.
     pub delay: Delay,
     /// Its "on" is unfencing (`automatic` in its meta-data), so it is not part of a reboot.
     pub unfences: bool,
@@ -56,20 +56,18 @@ pub struct Device {
     pub stays_off: bool,
 }
 
-/// Whom a device can fence, and under which name it knows them.
+/// The nodes that a device can fence, with their plug names.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Targets {
-    /// `pcmk_host_list` and `pcmk_host_map`: the node and the plug(s) it hangs on. The plug text
-    /// goes to the agent as it is ("2,3" means both, in the agents' own language).
+    /// From `pcmk_host_list` and `pcmk_host_map`. The plug text is passed on unchanged, and "2,3" means both outlets.
     Static(BTreeMap<NodeName, Text>),
-    /// The agent's `list` action knows; `None` until the caller has asked it. A device whose list
-    /// is unknown fences nobody: shooting the wrong host would be taken for a proof.
+    /// From the agent's `list` action, or `None` until that has run. Until then the device fences no node, because
+    /// powering off the wrong host would count as successful fencing.
     Listed(Option<BTreeMap<NodeName, Text>>),
-    /// `pcmk_host_check=none`: the administrator says that it reaches every node. Some have
-    /// another name there (`pcmk_host_map`).
+    /// `pcmk_host_check=none`: the device can fence every node. The map holds `pcmk_host_map`.
     Any(BTreeMap<NodeName, Text>),
-    /// `pcmk_host_check=status`: whoever runs the device asks it for the node's state first, and
-    /// refuses where it knows none. Some have another name there.
+    /// `pcmk_host_check=status`: the executing node first queries the target's status, and refuses if the device
+    /// reports none. The map holds `pcmk_host_map`.
     Asked(BTreeMap<NodeName, Text>),
 }
 
@@ -119,8 +117,7 @@ impl Timeouts {
     }
 }
 
-/// How often an action is tried in one round (`pcmk_<action>_retries`, which counts attempts, not repeats);
-/// `None` where nobody says.
+/// The total attempts per round (`pcmk_<action>_retries`), or `None` if not configured.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Attempts {
     /// Off.
@@ -130,7 +127,7 @@ pub struct Attempts {
 }
 
 impl Attempts {
-    /// Those at this action; others are repeated by whoever drives the agent.
+    /// The attempts for this action. The executing node retries status and monitor itself.
     fn at(&self, action: Action) -> Option<u32> {
         match action {
             Action::Off => self.off,
@@ -140,19 +137,19 @@ impl Attempts {
     }
 }
 
-/// The pause before fencing, so that two sides that shoot at each other do not both hit.
+/// The delay before fencing, which keeps both sides of a fence race from succeeding.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Delay {
     /// `pcmk_delay_base` for every target that has none of its own.
     pub base: Duration,
-    /// `pcmk_delay_base` as a map from node to pause.
+    /// `pcmk_delay_base` as a map from node to delay.
     pub base_by_node: BTreeMap<NodeName, Duration>,
     /// `pcmk_delay_max`: the base plus a random part never exceeds it. Zero: no random part.
     pub max: Duration,
 }
 
 impl Delay {
-    /// The pause before this target is fenced, given the dice's answer.
+    /// The delay for this target and random value.
     pub fn before(&self, target: &NodeName, chance: Chance) -> Duration {
         let base = self.base_by_node.get(target).copied().unwrap_or(self.base);
         base + chance.of(self.max.saturating_sub(base))
@@ -160,7 +157,7 @@ impl Delay {
 }
 
 impl Device {
-    /// A device with Pacemaker's defaults that reaches nobody yet.
+    /// A device with Pacemaker's defaults and no targets.
     pub fn new(id: impl Into<DeviceId>, agent: impl Into<Text>) -> Self {
         let agent = agent.into();
         Self {
@@ -178,39 +175,38 @@ impl Device {
         }
     }
 
-    /// Whether it switches nothing: its "off" says whether the others of its level may.
+    /// Whether this is a heuristic, whose "off" only permits the other devices of its level to act.
     pub fn only_permits(&self) -> bool {
         agents::only_permits(&self.agent)
     }
 
-    /// Whether it can make this node harmless.
+    /// Whether the device can fence this node.
     pub fn fences(&self, node: &NodeName) -> bool {
         !self.only_permits() && self.targets.plug(node).is_some()
     }
 
-    /// How often it is asked for an action in one round, where so many nodes can drive it.
+    /// The attempts per round when this many nodes can use the device.
     pub(crate) fn attempts_from(&self, nodes: usize, action: Action) -> usize {
         if let Some(given) = self.attempts.at(action) {
             return given.max(1) as usize;
         }
-        // A crashed host tells all nodes at once: who has heard nothing in a minute need not ask the next
-        // one.
+        // A crash kernel notifies all nodes at once, so waiting again on another node is pointless.
         let is_word_to_all = agents::hears_a_crash(&self.agent);
         if is_word_to_all { 1 } else { nodes.clamp(ATTEMPTS_MIN, EXECUTORS_PER_ROUND) }
     }
 
-    /// Whether "unreachable" from it means just that. Others' agents end alike for a wrong password, and for an
-    /// action that they do not have.
+    /// Whether "unreachable" from this device is reliable. External agents return the same code for a wrong password or
+    /// an unsupported action.
     pub fn knows_silence(&self) -> bool {
         self.agent.starts_with("fence_rota_")
     }
 
-    /// Whether what it was told may happen long after it has answered.
+    /// Whether a command may take effect long after the device has replied.
     pub fn acts_later(&self) -> bool {
         agents::acts_later(&self.agent)
     }
 
-    /// Whether a node that it shows off is off. One that is shut out of its disks lives on.
+    /// Whether the device's status is the node's power state. A fabric-fenced node keeps running.
     pub fn shows_power(&self) -> bool {
         !self.unfences && !self.only_permits() && !agents::hears_a_crash(&self.agent)
     }
@@ -221,7 +217,7 @@ impl Device {
         !(has_none || self.unfences || self.stays_off)
     }
 
-    /// The device has listed its hosts. Only one that is to know them by itself is believed.
+    /// Records the result of the `list` action. It is ignored unless the device uses a dynamic list.
     pub fn has_listed(&mut self, hosts: &BTreeMap<NodeName, Text>) {
         let Targets::Listed(known) = &mut self.targets else { return };
         let mut hosts = hosts.clone();

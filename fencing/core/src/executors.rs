@@ -1,4 +1,4 @@
-//! Who drives a device.
+//! Chooses the nodes that execute a device's actions.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use rota_ids::{NodeId, NodeName};
 
 use crate::device::{Device, DeviceId};
 
-/// Who would drive a device, and who would after that one.
+/// The number of nodes that keep a session: the first executor and its fallback.
 const KEEPERS: usize = 2;
 
 /// A node that may drive fence devices: an online member.
@@ -22,8 +22,8 @@ pub struct Executor {
     pub barred: BTreeSet<DeviceId>,
 }
 
-/// Who may drive this device, best first: verified access, then the node that decides; the target itself only when
-/// nobody else is left.
+/// The nodes that may use this device, best first: those with verified access, then the deciding node. The target comes
+/// last.
 pub(crate) fn executors_of<'n>(
     device: &DeviceId,
     target: &NodeName,
@@ -38,8 +38,8 @@ pub(crate) fn executors_of<'n>(
     able
 }
 
-/// Whether `me` is among the first to drive this device against some other node: a session that it keeps open
-/// would be used, and takes none of the BMC's few slots in vain.
+/// Whether `me` is one of the first executors of this device for another node, so that a persistent session does not
+/// waste one of the BMC's few slots.
 pub fn keeps_session(device: &Device, nodes: &[Executor], decides: NodeId, me: NodeId) -> bool {
     let targets = nodes.iter().filter(|node| node.id != me && device.fences(&node.name));
     let first = |target: &Executor| {

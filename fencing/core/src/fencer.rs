@@ -15,17 +15,17 @@ use crate::request::{Action, Chance, Pause, Request, Wish};
 use crate::strangers::{Mistaken, Strangers};
 use crate::topology::Topology;
 
-/// What happens to the fencer.
+/// An input to the fencer.
 #[derive(Clone, Debug)]
 pub enum Event {
     /// A node is to be fenced or switched on. `chance` feeds the random part of delays.
     Asked {
-        /// The request; one that already stands changes nothing.
+        /// The request. A duplicate of a pending one has no effect.
         request: Request,
-        /// A throw of the dice.
+        /// A random value.
         chance: Chance,
     },
-    /// Nobody wants this target fenced any more.
+    /// All requests for this target are withdrawn.
     Withdrawn {
         /// The target.
         target: NodeName,
@@ -34,7 +34,7 @@ pub enum Event {
     Replied {
         /// From [`Effect::Run`].
         attempt: AttemptId,
-        /// What came of it.
+        /// The result.
         reply: Reply,
     },
     /// Time has passed; send it at each [`Effect::WakeAt`], or more often.
@@ -46,119 +46,119 @@ pub enum Event {
         /// All levels.
         topology: Topology,
     },
-    /// An earlier leader has found out that a device switches another host than the one that it is for, or a look has.
+    /// An earlier leader or a device test found that a device controls the wrong host.
     Mistaken(Box<Mistaken>),
-    /// This device shows this node on. What a shot has taught stands.
+    /// The device reports the node as on. This can clear a finding from a device test, but not one from a fencing
+    /// attempt.
     ShownOn {
-        /// Whom it is for.
+        /// The node.
         target: NodeName,
-        /// Which.
+        /// The device.
         device: DeviceId,
-        /// Who is heard.
+        /// The nodes that are sending heartbeats.
         heard: BTreeSet<NodeName>,
     },
-    /// An earlier leader has switched this node off to stay off, and it was not seen since.
+    /// An earlier leader powered this node off permanently, and it has not been seen since.
     LeftOff {
         /// The node.
         target: NodeName,
     },
-    /// Who may execute: all online members, complete.
+    /// The complete list of online members, which may execute actions.
     Nodes(Vec<Executor>),
-    /// Whose heartbeats arrive now: complete.
+    /// The complete set of nodes that are sending heartbeats.
     Heard {
-        /// In the life that is (or may be) asked about. They are not off, whatever a device says.
+        /// Nodes alive in the incarnation that is, or may be, a target. They are not off, whatever a device reports.
         nodes: BTreeSet<NodeName>,
-        /// From another machine than the one that was lost. A device may be for that one by now, and its word
-        /// no proof for the other.
+        /// Nodes alive on different hardware than the lost incarnation. Their devices may now control the new hardware,
+        /// so they cannot confirm that the old is off.
         copies: BTreeSet<NodeName>,
     },
-    /// An administrator vouches that a node is off. Believed as it stands; the caller asks back.
+    /// An administrator confirms that a node is off. The fencer does not verify this, so the caller must prompt first.
     Confirmed {
         /// The node.
         target: NodeName,
-        /// Which life; `None` for every life asked about.
+        /// The incarnation, or `None` for all with a pending request.
         incarnation: Option<Incarnation>,
-        /// Who vouches.
+        /// The administrator.
         who: Text,
     },
-    /// The log holds that the watchdog of this node has had its time.
+    /// The Raft log records that this node's watchdog timeout has elapsed.
     Waited {
         /// The node.
         target: NodeName,
-        /// What was waited for.
+        /// The watchdog proof.
         proof: Proof,
     },
-    /// Whether devices that fail again and again are left alone for longer than usual.
+    /// Sets the extended backoff for devices that fail repeatedly.
     Pauses(Option<Pause>),
-    /// A node was seen alive under this boot. The caller says it only of sightings younger than
-    /// the requests that stand.
+    /// A node was seen alive in this boot. The caller must report only observations newer than the pending requests.
     Reborn {
         /// The node.
         target: NodeName,
-        /// Its present life.
+        /// The current incarnation.
         incarnation: Incarnation,
     },
 }
 
-/// What must now be done.
+/// An output of the fencer, for the caller to execute.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Let a node drive a device, and send its [`Event::Replied`].
+    /// Run a device action on a node, then send [`Event::Replied`].
     Run {
         /// Names the attempt in the reply.
         attempt: AttemptId,
-        /// Which node.
+        /// The executing node.
         executor: NodeId,
-        /// Which device; its parameters are in the configuration.
+        /// The device. Its parameters are in the configuration.
         device: DeviceId,
         /// What the device is to do. `Off` includes the verification.
         action: Action,
-        /// The node it is done to.
+        /// The target node.
         target: NodeName,
         /// The target's name at the device.
         plug: Text,
-        /// One deadline for all of it.
+        /// The timeout for the whole attempt.
         timeout: Duration,
     },
-    /// Nobody waits for this attempt any more; stop it if it has not begun.
+    /// The attempt is no longer needed. Stop it if it has not begun.
     Cancel {
-        /// Which.
+        /// The attempt.
         attempt: AttemptId,
-        /// Where.
+        /// The executing node.
         executor: NodeId,
     },
-    /// The life is over: commit it, recovery may start then.
+    /// The incarnation is fenced. Recovery may start once the verdict is committed.
     Proven(Verdict),
-    /// Every level failed; the target stays unclean. Tried again without being asked.
+    /// Every level failed, and the target stays unclean. The fencer retries automatically.
     Exhausted {
         /// The node.
         target: NodeName,
-        /// What each device said.
+        /// Each device's failure.
         why: Text,
         /// When the next round begins.
         retry_at: Moment,
     },
-    /// Something for the history.
+    /// Add an entry to the fencing history.
     Note(HistoryEntry),
     /// Send [`Event::Woken`] then.
     WakeAt(Moment),
 }
 
-/// A job as people see it.
+/// A job's status, for display.
 #[derive(Clone, Debug)]
 pub struct JobView<'a> {
     /// The node.
     pub target: &'a NodeName,
-    /// How far it is.
+    /// The job's phase.
     pub phase: Phase,
-    /// Who asked, and why.
+    /// The pending requests.
     pub requests: Vec<&'a Request>,
-    /// Whether somebody wants the target to stay off.
+    /// Whether the target must stay off.
     pub stays_off: bool,
 }
 
-/// All fencing jobs; lives on the leader only. A new leader starts an empty one and asks again:
-/// a node that is already off is proven at once, one that came back is not shot.
+/// All fencing jobs. Only the leader has a fencer. A new leader starts an empty one and repeats the requests: a node
+/// that is already off is confirmed at once, and one that has rebooted is not fenced.
 pub struct Fencer {
     local: NodeId,
     next: AttemptId,
@@ -169,11 +169,11 @@ pub struct Fencer {
     heard: BTreeSet<NodeName>,
     copies: BTreeSet<NodeName>,
     jobs: BTreeMap<NodeName, FencingJob>,
-    /// The last life of each target that devices or a new boot proved over: a request for it that
-    /// comes again (its verdict may still be on its way into the log) is answered, not carried out.
+    /// Each target's last verdict from a device or a new boot. A repeated request gets this verdict instead of a second
+    /// fencing, because the first may not be committed yet.
     over: BTreeMap<NodeName, Verdict>,
-    /// Who was switched off to stay off, and was not seen since. A plan may yet ask for the reboot of a
-    /// life that was lost before: it must not switch the host on.
+    /// Nodes that were powered off permanently and have not been seen since. A transition may still request a reboot
+    /// for an earlier incarnation, which must not power the host on.
     left_off: BTreeSet<NodeName>,
     strangers: Strangers,
 }
@@ -210,7 +210,7 @@ impl Fencer {
             Event::Replied { attempt, reply } => {
                 self.tell_all(now, &JobEvent::Replied(attempt, reply), todo);
             }
-            // `settle_down` wakes everybody.
+            // `settle_down` wakes all jobs.
             Event::Woken => {}
             Event::Heard { nodes, copies } => {
                 self.heard = nodes;
@@ -248,7 +248,7 @@ impl Fencer {
             }
             Event::Pauses(pause) => self.pause = pause,
             Event::Reborn { target, incarnation } => {
-                // A life seen after its end shows that the proof was wrong: forget it.
+                // If a fenced incarnation is seen alive, its verdict was wrong.
                 self.over.retain(|t, v| *t != target || !ended(v, incarnation));
                 self.left_off.remove(&target);
                 self.tell(&target, now, JobEvent::Reborn(incarnation), todo);
@@ -284,23 +284,22 @@ impl Fencer {
         })
     }
 
-    /// Devices that switch another host than the one that they are for. A later leader is to hear of them
-    /// ([`Event::Mistaken`]).
+    /// The devices known to control the wrong host. Pass them to the next leader with [`Event::Mistaken`].
     pub fn strangers(&self) -> impl Iterator<Item = Mistaken> {
         self.strangers.certain()
     }
 
-    /// Whether it still has to know who is heard ([`Event::Heard`]), though there may be no job.
+    /// Whether the fencer needs [`Event::Heard`] even if it has no job.
     pub fn is_looking(&self) -> bool {
         self.strangers.next_look().is_some()
     }
 
-    /// The nodes whose devices are suspected or known to switch another host.
+    /// The nodes with a device that is suspected or known to control the wrong host.
     pub fn suspected(&self) -> impl Iterator<Item = &NodeName> {
         self.strangers.targets()
     }
 
-    /// The verdict that already ended the life this request is about.
+    /// An existing verdict for the request's incarnation.
     fn known(&self, request: &Request) -> Option<&Verdict> {
         let life = request.incarnation?;
         let verdict = self.over.get(&request.target)?;
@@ -321,13 +320,13 @@ impl Fencer {
                 Proof::PoweredOff { .. } | Proof::NewBoot { .. } => {
                     self.over.insert(verdict.target.clone(), verdict.clone());
                 }
-                // A word can be wrong; whoever asks again gets the real thing.
+                // These can be wrong, so a repeated request uses the devices.
                 Proof::Administrator { .. } | Proof::Watchdog { .. } => {}
             }
         }
     }
 
-    /// An administrator's word counts also where no job stands, as with fencing just disabled.
+    /// Handles a manual confirmation. It counts even without a job, as when fencing has just been disabled.
     fn confirmed(
         &mut self,
         target: &NodeName,
@@ -355,7 +354,7 @@ impl Fencer {
         }));
     }
 
-    /// A slot that one job freed may be what another waits for, before or after it in order.
+    /// Wakes all jobs twice, because a device slot that one frees may be awaited by an earlier one.
     fn settle_down(&mut self, now: Moment, todo: &mut Vec<Effect>) {
         self.tell_all(now, &JobEvent::Woken, todo);
         self.tell_all(now, &JobEvent::Woken, todo);

@@ -1,4 +1,4 @@
-//! What was done to whom, for people and for a new leader. Bounded.
+//! The bounded fencing history, for operators and for a new leader.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -10,30 +10,30 @@ use crate::limits::HISTORY_ENTRIES_MAX;
 use crate::proof::Proof;
 use crate::request::Wish;
 
-/// One step of a fencing that is worth remembering.
+/// One recorded fencing result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HistoryEntry {
     /// The node.
     pub target: NodeName,
-    /// The life that was to end, if known.
+    /// The target incarnation, if known.
     pub incarnation: Option<Incarnation>,
-    /// What was wanted.
+    /// The requested action.
     pub wish: Wish,
-    /// Who wanted it; several when equal requests were merged.
+    /// The requesters. There are several if requests were merged.
     pub requested_by: Text,
-    /// Why.
+    /// The reason.
     pub why: Text,
-    /// What came of it.
+    /// The result.
     pub outcome: Outcome,
     /// From the first request to this outcome.
     pub took: Duration,
 }
 
-/// Why a wish is withdrawn that somebody has taken back. The words are in logs and snapshots: they stay.
+/// The reason recorded for a manual cancellation. It is stored in Raft logs and snapshots, so it must not change.
 const TAKEN_BACK: &str = "taken back by hand";
 
 impl HistoryEntry {
-    /// That somebody wants no longer what was wished for this life of a node.
+    /// An entry for a manually cancelled request.
     pub fn taken_back(target: NodeName, life: Option<Incarnation>, wish: Wish, by: Text) -> Self {
         Self {
             target,
@@ -46,40 +46,40 @@ impl HistoryEntry {
         }
     }
 
-    /// Whether it was made by [`Self::taken_back`]. The fencer withdraws too, what is answered in another way.
+    /// Whether the entry is from [`Self::taken_back`]. The fencer also withdraws requests that were resolved otherwise.
     pub fn is_taken_back(&self) -> bool {
         self.outcome == Outcome::Withdrawn && self.why == TAKEN_BACK
     }
 }
 
-/// What came of a fencing.
+/// The result of a fencing job.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
-    /// The life is over.
+    /// Fencing is confirmed.
     Proven(Proof),
     /// Switched on again, or on as asked.
     TurnedOn,
-    /// "On" failed. Says nothing against an earlier proof.
+    /// The power-on failed. An earlier confirmation remains valid.
     OnFailed {
-        /// What each device said.
+        /// Each device's failure.
         why: Text,
     },
     /// Every level failed in this round; another follows.
     Exhausted {
-        /// What each device said.
+        /// Each device's failure.
         why: Text,
     },
-    /// Nobody wants it any more.
+    /// The request was withdrawn.
     Withdrawn,
 }
 
 /// An entry with the time of day at which the caller recorded it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recorded {
-    /// When.
+    /// The time of recording.
     pub at: WallTime,
-    /// What.
+    /// The entry.
     pub entry: HistoryEntry,
 }
 
@@ -94,7 +94,8 @@ pub struct History {
 }
 
 impl History {
-    /// Whether this only says once more that nobody could prove that life of a node off, or that it is on.
+    /// Whether the entry repeats the target's last one: another failed round for the same incarnation, or another
+    /// requested power-on.
     pub fn repeats(&self, entry: &HistoryEntry) -> bool {
         let last = self.entries.iter().rev().find(|e| e.entry.target == entry.target);
         let is_same = |last: &Recorded| match entry.outcome {
@@ -108,7 +109,7 @@ impl History {
         last.is_some_and(is_same)
     }
 
-    /// Remembers an entry and forgets the oldest when there are too many.
+    /// Adds an entry, or replaces the one that it repeats. Drops the oldest entry if the history is full.
     pub fn push(&mut self, at: WallTime, entry: HistoryEntry) {
         if self.repeats(&entry)
             && let Some(last) =
@@ -133,7 +134,7 @@ impl History {
         self.entries.iter()
     }
 
-    /// Forgets what concerns a node, or everything.
+    /// Removes the entries of one node, or all.
     pub fn clear(&mut self, target: Option<&NodeName>) {
         match target {
             Some(target) => self.entries.retain(|e| e.entry.target != *target),

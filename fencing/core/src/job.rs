@@ -1,5 +1,5 @@
-//! One target being made harmless: from the first request until the proof, and on again if all
-//! who asked wanted that.
+//! The fencing of one target, from the first request to the confirmation, followed by a power-on if all requests are
+//! reboots.
 
 mod doubt;
 mod end;
@@ -25,7 +25,7 @@ use crate::request::{Action, Chance, Request};
 use doubt::Doubt;
 pub use phase::Phase;
 
-/// What can happen to a job.
+/// An input to a job.
 #[derive(Clone, Debug)]
 pub enum JobEvent {
     /// One more request for this target.
@@ -34,27 +34,27 @@ pub enum JobEvent {
     Replied(AttemptId, Reply),
     /// Time has passed.
     Woken,
-    /// Devices, topology or nodes are not what they were.
+    /// The devices, topology or nodes have changed.
     Changed,
-    /// An administrator vouches that the target is off: this life, or every one.
+    /// An administrator confirms that this incarnation, or every one, is off.
     Confirmed(Option<Incarnation>, Text),
     /// The target was seen alive under this boot.
     Reborn(Incarnation),
-    /// The target's watchdog has had its time, and the log knows it.
+    /// The Raft log records that the target's watchdog timeout has elapsed.
     Waited(Proof),
-    /// Nobody wants it any more.
+    /// All requests are withdrawn.
     Withdrawn,
 }
 
 #[derive(Debug)]
 enum State {
-    /// Waiting out the delay, so that two survivors do not shoot each other.
+    /// Waiting for the delay that keeps two survivors from fencing each other.
     Delaying { level: usize, until: Moment },
-    /// Trying `levels[level]`; the target may already be off, we have no proof.
+    /// Trying `levels[level]`. The target may be off, but that is not confirmed.
     Trying { level: usize, legs: Vec<Leg> },
     /// Every level failed. The target stays unclean; the next round begins at `retry_at`.
     Exhausted { retry_at: Moment },
-    /// The proof has been said, or none was wanted; now on again, as far as it goes.
+    /// Powering on, best effort, after the confirmation or for an "on" request.
     TurningOn { legs: Vec<Leg> },
     /// Nothing left to do.
     Ended,
@@ -72,10 +72,10 @@ pub struct FencingJob {
     requests: Requests,
     levels: Vec<Vec<DeviceId>>,
     proofs: BTreeMap<DeviceId, Found>,
-    /// What has switched the target off and not on again, and who drove it.
+    /// The devices that have powered the target off and not on again, with their executors.
     off: BTreeMap<DeviceId, NodeId>,
     doubt: Option<Doubt>,
-    /// The level whose supplies are asked for the second time in this round.
+    /// The level whose power supplies are in their second pass in this round.
     asked_twice: Option<usize>,
     ledger: Ledger,
     state: State,
@@ -113,7 +113,7 @@ impl FencingJob {
         use JobEvent::{Asked, Changed, Confirmed, Reborn, Replied, Waited, Withdrawn, Woken};
         use State::{Delaying, Ended, Exhausted, Trying, TurningOn};
         match (&self.state, event) {
-            // Equal requests are one; a new one ends the pause of a job that had given up.
+            // Duplicate requests are merged. A new one ends the backoff of an exhausted job.
             (Delaying { .. } | Trying { .. }, Asked(request, _)) => {
                 self.join(request);
             }
@@ -129,7 +129,7 @@ impl FencingJob {
                 }
             }
 
-            // A late proof is still a proof, whichever attempt it comes from.
+            // A late confirmation counts, whichever attempt it comes from.
             (
                 Delaying { .. } | Trying { .. } | Exhausted { .. },
                 Replied(id, Reply::ProvenOff { how }),
@@ -151,13 +151,13 @@ impl FencingJob {
             (TurningOn { .. }, Woken | Changed) => self.drive_turning_on(now, around, todo),
             // What failed may work with other devices or from other nodes.
             (Exhausted { .. }, Changed) => self.enter_round(now, around, todo),
-            // An early wake-up; a delay looks at devices when it is over.
+            // Ignore early wake-ups. A delayed job reads the devices when its delay ends.
             (Delaying { .. } | Exhausted { .. }, Woken) | (Delaying { .. }, Changed) => {}
 
             (Ended, Asked(..) | Replied(..) | Woken | Changed) => {}
             (Ended, Confirmed(..) | Reborn(..) | Waited(..) | Withdrawn) => {}
 
-            // In whichever state else.
+            // These apply in all other states.
             (_, Confirmed(life, who)) => self.vouched_for(life, who, now, around, todo),
             (_, Reborn(seen)) => self.reborn(seen, now, around, todo),
             (_, Waited(proof)) => self.waited(&proof, now, around, todo),
@@ -167,7 +167,7 @@ impl FencingJob {
 
     // ---- entering states -------------------------------------------------------------------
 
-    /// Begins again at the first level, with the devices and nodes of now.
+    /// Starts a round at the first level, with the current devices and nodes.
     fn enter_round(&mut self, now: Moment, around: &mut Surroundings<'_>, todo: &mut Vec<Effect>) {
         self.ledger.round = self.ledger.round.saturating_add(1);
         self.ledger.reasons.clear();
@@ -232,7 +232,7 @@ impl FencingJob {
         todo.push(Effect::WakeAt(retry_at));
     }
 
-    /// The level has shown the target off.
+    /// Handles a level that has confirmed the power-off.
     fn enter_proven(
         &mut self,
         level: usize,
@@ -254,7 +254,7 @@ impl FencingJob {
         if self.requests.off_wanted() {
             self.enter_round(now, around, todo);
         } else if self.requests.stay_off() {
-            // An "on" that was asked beside it loses.
+            // "Off" overrides a concurrent "on" request.
             self.withdraw(now, around, todo);
         } else {
             self.switch_on_again(level, now, around, todo);
@@ -275,7 +275,7 @@ impl FencingJob {
             return;
         }
         let State::Trying { level, legs } = &mut self.state else { return };
-        // Who only permits is asked first, then all others at once: two supplies must be off together.
+        // Run heuristics first, then all other devices at once, because power supplies must be off together.
         let (gates, others): (Vec<&mut Leg>, Vec<&mut Leg>) =
             legs.iter_mut().partition(|leg| around.only_permits(&leg.device));
         let is_permitted = gates.iter().all(|leg| leg.is_done());
@@ -317,13 +317,13 @@ impl FencingJob {
         let Some(attempt) = self.ledger.outstanding.get(&id).cloned() else { return };
         let Attempt { device, agent, executor, round, seen, action } = attempt;
         if around.only_permits(&device) {
-            // An older Rota on that node takes it for one.
+            // An older release on the executor reports a heuristic's success as a confirmed power-off.
             return self.reply_arrived(id, &Reply::Works, now, around, todo);
         }
         self.ledger.outstanding.remove(&id);
         let proves = |device: &&DeviceId| !around.only_permits(device);
-        // Supplies of one level must be off together, so each counts for its round only; a
-        // device that is a level by itself needs no such company.
+        // The supplies of a level must be off together, so their results count only in their own round. The result of a
+        // single-device level counts in any round.
         let alone = self.levels.iter().any(|level| level.iter().filter(proves).eq([&device]));
         if action != Action::Off || !(alone || round == self.ledger.round) {
             return;
@@ -376,7 +376,7 @@ impl FencingJob {
 
     // ---- requests ----------------------------------------------------------------------------
 
-    /// Adds a request; `false` when the same one already stands.
+    /// Adds a request. Returns `false` for a duplicate.
     fn join(&mut self, request: Request) -> bool {
         let new = self.requests.join(request);
         self.ledger.seen = self.requests.newest();
@@ -384,7 +384,7 @@ impl FencingJob {
     }
 
     fn delay_before(&self, level: usize, around: &Surroundings<'_>) -> Duration {
-        // Later rounds: whoever was to win the race has won it.
+        // Later rounds have no delay, because any fence race is already decided.
         let Some(extra) = self.requests.delay().filter(|_| self.ledger.round <= 1) else {
             return Duration::ZERO;
         };

@@ -1,5 +1,4 @@
-//! One device of a level being made to do one action: which node drives it, how often it is
-//! tried, when it counts as failed.
+//! One action on one device of a level: executor selection, retries and failure.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +14,7 @@ use crate::request::{Action, Pause};
 use crate::strangers::Strangers;
 use crate::topology::Topology;
 
-/// Names one attempt; a reply brings it back. Never used twice if each leader starts higher.
+/// Identifies an attempt and its reply. IDs are unique if each leader starts above the previous one.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -31,15 +30,15 @@ pub struct Surroundings<'a> {
     pub devices: &'a [Device],
     /// The levels.
     pub topology: &'a Topology,
-    /// How long devices that go on failing are left alone.
+    /// The extended backoff for devices that fail repeatedly.
     pub pause: Option<Pause>,
-    /// Who may execute.
+    /// The nodes that may execute actions.
     pub nodes: &'a [Executor],
     /// Nodes whose heartbeats arrive.
     pub heard: &'a BTreeSet<NodeName>,
-    /// Nodes that are heard from another machine than the one that was lost.
+    /// Nodes that are alive on different hardware than the lost incarnation.
     pub copies: &'a BTreeSet<NodeName>,
-    /// Devices that have switched another host.
+    /// Devices that control the wrong host.
     pub(crate) strangers: &'a mut Strangers,
     /// Actions running on each device, for its limit.
     pub busy: BTreeMap<DeviceId, u32>,
@@ -52,12 +51,12 @@ impl Surroundings<'_> {
         self.devices.iter().find(|device| device.id == *id)
     }
 
-    /// Whether this device switches nothing, and only says whether the others of its level may.
+    /// Whether the device is a heuristic, which only permits the other devices of its level to act.
     pub(crate) fn only_permits(&self, id: &DeviceId) -> bool {
         self.device(id).is_some_and(Device::only_permits)
     }
 
-    /// Whether nobody switches a host on that these have switched off for a reboot.
+    /// Whether a reboot through this level leaves the host off.
     pub(crate) fn stays_off_after(&self, level: &[DeviceId]) -> bool {
         let devices: Vec<&Device> = level.iter().filter_map(|id| self.device(id)).collect();
         let has_none = !devices.is_empty() && !devices.iter().any(|one| one.switches_on_again());
@@ -94,7 +93,7 @@ impl Surroundings<'_> {
     }
 }
 
-/// An attempt given out and not yet answered.
+/// An attempt that has not been answered.
 #[derive(Clone, Debug)]
 pub(crate) struct Attempt {
     pub device: DeviceId,
@@ -102,11 +101,11 @@ pub(crate) struct Attempt {
     pub executor: NodeId,
     pub action: Action,
     pub round: u32,
-    /// The newest request that stood when it began.
+    /// The number of the newest request when the attempt began.
     pub seen: u64,
 }
 
-/// Why a device is not asked to switch a node off that is heard from another machine.
+/// The reason for skipping a device when the node is alive on different hardware.
 const HAS_MOVED: &str = "not used, because the node now runs on different hardware, which the device may control: \
      verify that the old host is off, then run 'rota stonith confirm'";
 
@@ -147,7 +146,7 @@ impl Ledger {
         }
     }
 
-    /// Takes back the orders for an action that nobody waits for any more.
+    /// Cancels all outstanding attempts of this action.
     pub fn cancel(&mut self, action: Action, todo: &mut Vec<Effect>) {
         self.outstanding.retain(|id, attempt| {
             if attempt.action == action {
@@ -170,14 +169,14 @@ pub(crate) struct Leg {
     pub device: DeviceId,
     action: Action,
     asked: Vec<NodeId>,
-    /// Executors whose no is final for this round.
+    /// Executors that the device has refused in this round.
     refused: BTreeSet<NodeId>,
     stage: Stage,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Stage {
-    /// Not begun, or to be tried again; maybe for want of a free slot at the device.
+    /// Waiting for the first attempt, a retry or a free device slot.
     Waiting,
     /// An executor works on it.
     Running {
@@ -327,8 +326,8 @@ impl Leg {
         self.stage = Stage::Failed;
     }
 
-    /// Who tries next: every able node in turn, starting one further after each failed round, and from the
-    /// front again while the device's own count of attempts is not used up.
+    /// The next executor. Eligible nodes take turns until the device's attempts are used up, and each failed round
+    /// shifts the starting node by one.
     fn next_executor(
         &self,
         device: &Device,
@@ -344,7 +343,7 @@ impl Leg {
         }
         let turn = ledger.failures as usize;
         let rotated = (0..willing.len()).map(|i| willing[(i + turn) % willing.len()]);
-        // The one asked least often; the first of equals.
+        // Pick the least-used node, and the first on a tie.
         rotated.min_by_key(|id| self.asked.iter().filter(|asked| *asked == id).count())
     }
 }

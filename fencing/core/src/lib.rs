@@ -1,15 +1,15 @@
-//! Making sure that a node is off: the planning half, without sockets, clock or randomness.
+//! The fencing state machine, without I/O, clock or randomness.
 //!
-//! The promise: [`Effect::Proven`] is said only with a [`Proof`]: every device of one level has
-//! shown the power off, or the administrator vouched for it, or a new boot of the target was seen.
-//! (The time of a watchdog is counted by the caller, who knows the log: [`Event::Waited`].)
-//! It is said as soon as the power is off; switching on again afterwards is best effort.
+//! [`Effect::Proven`] is emitted only with a [`Proof`]: every device of one level confirmed the power-off, an
+//! administrator confirmed it, or the target was seen in a new boot. The caller times watchdog fencing and reports it
+//! with [`Event::Waited`]. The verdict is emitted as soon as the power is off, and the following power-on is best
+//! effort.
 //!
-//! What it does not promise: that a proof ever comes. A target whose devices all fail stays
-//! [`Effect::Exhausted`]: visible, tried again at intervals and whenever devices or nodes change.
+//! Success is not guaranteed. A target whose devices all fail is reported as [`Effect::Exhausted`], and is retried
+//! periodically and whenever devices or nodes change.
 //!
-//! The crate knows no configuration format: the caller hands in [`Device`]s and a [`Topology`],
-//! carries out [`Effect`]s and feeds [`Event`]s back into [`Fencer::step`].
+//! The crate has no configuration format. The caller supplies [`Device`]s and a [`Topology`], executes [`Effect`]s and
+//! feeds [`Event`]s into [`Fencer::step`].
 
 pub mod agents;
 mod compat;

@@ -161,7 +161,7 @@ impl NodeRecord {
         match event {
             NodeEvent::Cancelled => true,
             NodeEvent::Joined(new) => request.life.is_none_or(|meant| meant.boot != new.boot),
-            // An administrator and a watchdog speak of the host, whichever boot it is in.
+            // Manual and watchdog confirmations apply to the host in any boot.
             NodeEvent::Answered(verdict) => {
                 let boots = request.life.zip(verdict.incarnation);
                 !(request.wish.needs_off()

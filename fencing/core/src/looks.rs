@@ -1,7 +1,7 @@
-//! Looking again and again whether a node is heard that was shown off.
+//! Repeated checks of whether a node that was reported off is still sending heartbeats.
 //!
-//! Looks are counted, not the time: a leader that stood still has heard nobody meanwhile, and takes for
-//! present whoever spoke before. (It held a good device for a wrong one, and had the host switched on again.)
+//! Checks are counted instead of elapsed time, because a stalled leader has a stale view of the heartbeats. It would
+//! reject a correct device and power the host on again.
 
 use std::time::Duration;
 
@@ -9,10 +9,10 @@ use rota_ids::Moment;
 
 use crate::limits::LOOKS_AFTER_OFF;
 
-/// Between two looks. Longer than it takes to notice silence.
+/// The interval between checks, which is longer than it takes to detect silence.
 const EVERY: Duration = Duration::from_secs(1);
 
-/// Looks that are still to come, one after the other.
+/// The remaining checks.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Looks {
     left: u32,
@@ -20,12 +20,12 @@ pub(crate) struct Looks {
 }
 
 impl Looks {
-    /// None was taken yet.
+    /// Starts a series of checks.
     pub fn begin(now: Moment) -> Self {
         Self { left: LOOKS_AFTER_OFF, next: now + EVERY }
     }
 
-    /// Takes a look, if one is due. Whether that was the last one.
+    /// Counts a check if one is due, and returns whether none remain.
     pub fn take(&mut self, now: Moment) -> bool {
         if now >= self.next {
             self.left = self.left.saturating_sub(1);
@@ -34,7 +34,7 @@ impl Looks {
         self.left == 0
     }
 
-    /// When the next one is due.
+    /// When the next check is due.
     pub const fn next(&self) -> Moment {
         self.next
     }

@@ -1,5 +1,5 @@
-//! The requests that stand for one target: equal ones are one, and each proof settles those whose
-//! life it ends.
+//! The pending requests for one target. Duplicates are merged, and a proof completes the requests for the incarnations
+//! that it covers.
 
 use std::time::Duration;
 
@@ -12,10 +12,10 @@ use crate::request::{Request, RequestDelay, Wish};
 #[derive(Debug, Default)]
 pub(crate) struct Requests {
     standing: Vec<Standing>,
-    /// The request settled last, so that the history of the "on" still names its author.
+    /// The last completed request, so that the history entry of the power-on can name its requester.
     settled: Option<Request>,
-    /// Somebody wants "off", and has not wanted anything else by hand since: nobody switches it on
-    /// again, whatever plans want.
+    /// "Off" was requested and no manual request has overridden it, so a transition's reboot does not power the host
+    /// on.
     stay_off: bool,
     newest: u64,
 }
@@ -27,7 +27,7 @@ struct Standing {
 }
 
 impl Requests {
-    /// Adds a request; `false` when the same one already stands.
+    /// Adds a request. Returns `false` for a duplicate.
     pub fn join(&mut self, request: Request) -> bool {
         let same = |r: &Request| {
             r.wish == request.wish
@@ -68,7 +68,7 @@ impl Requests {
         self.iter().any(|r| r.wish == Wish::On)
     }
 
-    /// What has switched it off switches nothing on for a reboot.
+    /// Suppresses the power-on of a reboot.
     pub fn leave_off(&mut self) {
         self.stay_off = true;
     }
@@ -77,10 +77,10 @@ impl Requests {
         self.stay_off
     }
 
-    /// The boots asked about when request `seen` was the newest.
+    /// The target boots of the requests up to number `seen`.
     ///
-    /// "Off" seen by an attempt that began then has ended them; a boot asked about afterwards may
-    /// have begun since.
+    /// An attempt that began after those requests fences these boots. A boot that was requested later may have started
+    /// after the power-off.
     pub fn boots_until(&self, seen: u64) -> Vec<Option<BootId>> {
         self.standing
             .iter()
@@ -89,7 +89,7 @@ impl Requests {
             .collect()
     }
 
-    /// Takes out the requests that need "off" and whose life has ended, grouped by life.
+    /// Removes the off and reboot requests whose incarnation has ended, and returns them grouped by incarnation.
     pub fn settle(
         &mut self,
         ends: impl Fn(Option<Incarnation>) -> bool,
@@ -126,7 +126,7 @@ impl Requests {
         Some(shortest.unwrap_or_default())
     }
 
-    /// An entry of the history about what stands, or else about what was settled last.
+    /// A history entry for the pending requests, or else for the last completed one.
     pub fn entry(&self, target: &NodeName, outcome: Outcome, took: Duration) -> HistoryEntry {
         let mut about: Vec<&Request> = self.iter().collect();
         if about.is_empty() {
@@ -135,7 +135,7 @@ impl Requests {
         self.entry_about(&about, target, outcome, took)
     }
 
-    /// An entry of the history about these requests.
+    /// A history entry for these requests.
     pub fn entry_about(
         &self,
         about: &[&Request],
@@ -148,7 +148,7 @@ impl Requests {
         HistoryEntry {
             target: target.clone(),
             incarnation: last.and_then(|r| r.incarnation),
-            // What will be done: who reads "reboot" owes the "on".
+            // Record the actual action, because "reboot" obliges any leader to power the host on.
             wish: if self.stay_off && wish == Wish::Reboot { Wish::Off } else { wish },
             requested_by: joined(about.iter().map(|r| &r.requested_by)),
             why: joined(about.iter().map(|r| &r.why)),

@@ -1,4 +1,4 @@
-//! The `pcmk_*` parameters of a device: those that speak to the fencer, not to the agent.
+//! Parses a device's `pcmk_*` parameters, which configure the fencer.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use rota_ids::{NodeName, Text};
 use crate::agents;
 use crate::device::{Attempts, Device, DeviceId, Targets, Timeouts};
 
-/// Something odd in a device's parameters. The device was built all the same, without it.
+/// An invalid device parameter. The device is built without it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{parameter}: {problem}")]
 pub struct Finding {
@@ -19,20 +19,20 @@ pub struct Finding {
     pub problem: Text,
 }
 
-/// Understood elsewhere, by the shell that runs the agent; so are the `pcmk_<action>_action`s but for
-/// that of a reboot, and `pcmk_host_check` where the device is to be asked.
+/// Parameters that the executing node interprets. So are `pcmk_<action>_action`, except for reboot, and
+/// `pcmk_host_check=status`.
 const FOR_THE_SHELL: [&str; 4] =
     ["pcmk_host_argument", "pcmk_status_retries", "pcmk_list_retries", "pcmk_monitor_retries"];
 
-/// The time of all actions that have none of their own (`pcmk_<action>_timeout`): of one device, or as a
-/// property of the cluster, which is to be handed in before the device's parameters.
+/// The timeout of actions without a `pcmk_<action>_timeout`. It is a device parameter or a cluster property. Pass the
+/// cluster property before the device's parameters.
 pub const TIMEOUT: &str = "stonith-timeout";
 
 impl Device {
-    /// Builds a device from all parameters that people wrote for it.
+    /// Builds a device from its configured parameters.
     ///
-    /// `pcmk_*` is taken out and understood, the rest goes to the agent. What cannot be
-    /// understood is returned as a finding, and the default holds.
+    /// `pcmk_*` parameters are interpreted here, and the rest go to the agent. An invalid one is returned as a finding,
+    /// and its default applies.
     pub fn from_params<'a>(
         id: DeviceId,
         agent: impl Into<Text>,
@@ -59,8 +59,7 @@ impl Device {
             }
         }
         let mut rest: Vec<_> = params.into_iter().filter(|(name, _)| *name != TIMEOUT).collect();
-        // A reboot is off, verified, then on: what is said of it holds for those that have nothing of their
-        // own.
+        // A reboot is an off and an on. Apply its settings first, so that their own override them.
         rest.sort_by_key(|(name, _)| !name.starts_with("pcmk_reboot_"));
         for (name, value) in rest {
             if agents::is_deceived_by(&device.agent, name) {
@@ -81,7 +80,7 @@ impl Device {
             device.aliases.clone_from(&hosts.named);
         }
         if device.only_permits() && hosts.check.is_none() && hosts.named.is_empty() {
-            // It is asked for whomever its level is for.
+            // A heuristic applies to every node whose level includes it.
             hosts.check = Some("none".into());
         }
         match hosts.targets() {
@@ -214,7 +213,7 @@ impl Timeouts {
     }
 }
 
-/// Sets a limit of time; a limit of 0, which nothing could keep, is the default.
+/// Sets a timeout. A value of 0 keeps the default.
 fn limit(of: &mut Duration, text: &str) -> Result<(), &'static str> {
     let given = duration(text).ok_or(NO_TIME)?;
     if !given.is_zero() {
@@ -226,7 +225,7 @@ fn limit(of: &mut Duration, text: &str) -> Result<(), &'static str> {
 const NO_NUMBER: &str = "not a number";
 const NO_TIME: &str = "the value is not a time (30, 30s, 500ms, 2min, 1h)";
 
-/// `n1:1;n2:2,3`, separated by `;` or blanks; a backslash keeps the next character.
+/// Parses `n1:1;n2:2,3`. Entries are separated by `;` or whitespace, and a backslash escapes the next character.
 fn host_map(value: &str) -> Result<Vec<(NodeName, Text)>, String> {
     let mut entries = Vec::new();
     let (mut node, mut text) = (None, String::new());

@@ -5,11 +5,11 @@ use rota_ids::NodeName;
 use crate::device::DeviceId;
 use crate::leg::Surroundings;
 
-/// The levels of one round: the topology's, or else each device that can fence the target as a
-/// level of its own, those first that some other node is known to reach.
+/// The levels of one round. Without a topology, each capable device is its own level, and those that another node has
+/// verified come first.
 pub(crate) fn levels(target: &NodeName, around: &Surroundings<'_>) -> Vec<Vec<DeviceId>> {
     if let Some(mut levels) = around.topology.levels_of(target) {
-        // Where nobody switches anything there is nothing to permit.
+        // A level with only heuristics cannot fence.
         levels.retain(|level| !level.iter().all(|device| around.only_permits(device)));
         return levels;
     }

@@ -1,4 +1,4 @@
-//! What counts as a proof, and what a device can answer.
+//! Device replies, and the evidence that confirms fencing.
 
 use rota_ids::{Incarnation, NodeId, NodeName, Text, ViewId};
 use serde::{Deserialize, Serialize};
@@ -9,28 +9,28 @@ use crate::device::DeviceId;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Reply {
-    /// The power is off and was verified to be off after the order; `how` says by which means.
+    /// The power-off was executed and verified.
     ProvenOff {
-        /// Means and observations, for the history.
+        /// How it was verified, for the history.
         how: Text,
     },
-    /// The power was seen off once: an answer to "status", not a proof.
+    /// A status query reported the power as off. This does not confirm fencing.
     Off,
     /// The power is on.
     On,
-    /// The device works (answer to "monitor"); to "off": it only permits others to do it, and does.
+    /// The monitor succeeded, or a heuristic permits the fencing.
     Works,
-    /// The device or its agent says no; asking the same way again will not help.
+    /// The device or its agent refused. Retrying will not help.
     Refused {
         /// Its reason.
         why: Text,
     },
-    /// Nobody answered at the device's address, or its agent could not be run.
+    /// The device did not respond, or its agent could not be run.
     Unreachable {
         /// What was tried.
         why: Text,
     },
-    /// It began, and time ran out: the power state is unknown.
+    /// The action timed out, so the power state is unknown.
     TimedOut {
         /// How far it got.
         why: Text,
@@ -58,13 +58,13 @@ pub struct DeviceProof {
     pub device: DeviceId,
     /// Its agent.
     pub agent: Text,
-    /// The node that drove it.
+    /// The executing node.
     pub executor: NodeId,
     /// How "off" was verified.
     pub how: Text,
 }
 
-/// Why a life of a node is known to be over.
+/// The evidence that an incarnation has ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Proof {
@@ -73,21 +73,21 @@ pub enum Proof {
         /// One entry for each device of the level.
         devices: Vec<DeviceProof>,
     },
-    /// An administrator vouched for it.
+    /// An administrator confirmed it.
     Administrator {
-        /// Who.
+        /// The administrator.
         who: Text,
     },
-    /// The host has booted anew, so everything of the earlier boot is gone.
+    /// The host has rebooted, so nothing of the earlier boot is running.
     NewBoot {
-        /// The life that was seen.
+        /// The new incarnation.
         seen: Incarnation,
     },
-    /// It has stopped everything, or its watchdog has reset it: it was not let feed that for long enough.
+    /// The node was not allowed to feed its watchdog for long enough, so it has stopped all resources or been reset.
     Watchdog {
-        /// The view since which it was not.
+        /// The view since which feeding was not allowed.
         since: ViewId,
-        /// Seconds from a feeding to the reset.
+        /// The watchdog timeout in seconds.
         timeout_s: u32,
         /// Seconds that were waited.
         waited_s: u64,
@@ -115,23 +115,23 @@ impl std::fmt::Display for Proof {
     }
 }
 
-/// A proof and the life it ends. The log stores it; recovery may start once it is committed.
+/// A proof and the incarnation that it covers. Recovery may start once it is committed to the Raft log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Verdict {
     /// The node.
     pub target: NodeName,
-    /// The life that is over; `None` for a node never seen.
+    /// The fenced incarnation, or `None` for a node that was never seen.
     pub incarnation: Option<Incarnation>,
-    /// Why that is certain.
+    /// The evidence.
     pub proof: Proof,
-    /// The life on another machine that is heard instead of it. With that a word counts for a member, which is
-    /// silent then; without it a member that has come back meanwhile is alive.
+    /// The incarnation on other hardware that is sending heartbeats under this node's name. If set, a manual
+    /// confirmation applies to a member, which must be silent. Otherwise a member that has rejoined counts as alive.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub in_place_of: Option<Incarnation>,
 }
 
 impl Verdict {
-    /// This life of the target is over, and that is why.
+    /// A verdict that this incarnation of the target has ended.
     pub fn new(target: NodeName, incarnation: Option<Incarnation>, proof: Proof) -> Self {
         Self { target, incarnation, proof, in_place_of: None }
     }

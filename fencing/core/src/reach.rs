@@ -1,5 +1,5 @@
-//! Whether nodes could be fenced now: what each node found when it tried the devices, and who could
-//! therefore fence whom. Nothing here decides about a fencing; it tells people beforehand.
+//! Fencing coverage: the results of each node's device tests, and which nodes could fence which. This only informs the
+//! operator and decides no fencing.
 
 mod agenda;
 mod flaws;
@@ -20,43 +20,43 @@ use crate::executors::Executor;
 use crate::proof::Reply;
 use crate::topology::Topology;
 
-/// What one node found when it tried one device.
+/// The result of testing one device from one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Look {
-    /// Who tried.
+    /// The testing node.
     pub node: NodeName,
-    /// What.
+    /// The device.
     pub device: DeviceId,
-    /// For whom; none of a device that covers nobody.
+    /// The target, or `None` if the device has none.
     pub target: Option<NodeName>,
-    /// When.
+    /// The time of the test.
     pub at: WallTime,
     /// The power state, or why there is none.
     pub reply: Reply,
-    /// Milliseconds until it was known, the login included.
+    /// The test's duration in milliseconds, including the login.
     pub took_ms: u64,
-    /// Microseconds for one question in an open session, where there is one.
+    /// The round-trip time in an open session, in microseconds.
     pub round_trip_us: Option<u64>,
-    /// How the device was talked to: cipher suite and privilege, or certificate.
+    /// The connection details: cipher suite and privilege, or certificate.
     pub session: Option<Text>,
-    /// What is not as it should be though the device answers.
+    /// Warnings about a device that responds.
     pub concerns: Vec<Text>,
-    /// It shows a node off that is heard: it switches another host.
+    /// The device reports a live node as off, so it controls another host.
     #[serde(default)]
     pub misleads: bool,
 }
 
 impl Look {
-    /// Whether the device would have done it.
+    /// Whether the test succeeded.
     pub fn is_good(&self) -> bool {
         matches!(self.reply, Reply::On | Reply::Off | Reply::Works)
     }
 }
 
-/// What a device says of a node, which was `heard` in these boots: at that moment, and when its loss would have been
-/// noticed. If it shows one off that has gone on, it switches another host, and its "off" would pass for a proof.
+/// Turns "off" into a refusal if the target was alive in the same boot, both at the test and after its loss would have
+/// been detected (`heard`). The device then controls another host, and would wrongly confirm fencing.
 pub fn judged(reply: Reply, target: &NodeName, heard: [Option<BootId>; 2]) -> Reply {
-    // A virtual machine that was off may be back by then: its device was right.
+    // A VM may have rebooted in between, in which case the device was right.
     let is_heard = matches!(heard, [Some(then), Some(later)] if then == later);
     match reply {
         Reply::Off if is_heard => Reply::Refused {
@@ -69,71 +69,71 @@ pub fn judged(reply: Reply, target: &NodeName, heard: [Option<BootId>; 2]) -> Re
     }
 }
 
-/// Takes in what was found. A node tries a device for all nodes at once, so that what it found before
-/// at the same device is forgotten.
+/// Adds test results. A node tests a device for all targets at once, so its earlier results for that device are
+/// replaced.
 pub fn learn(known: &mut Vec<Look>, news: Vec<Look>) {
     let replaced: BTreeSet<_> = news.iter().map(|new| (&new.node, &new.device)).collect();
     known.retain(|old| !replaced.contains(&(&old.node, &old.device)));
     known.extend(news);
 }
 
-/// The cluster as far as it matters here.
+/// The inputs of the coverage analysis.
 #[derive(Clone, Copy, Debug)]
 pub struct World<'a> {
     /// The devices.
     pub devices: &'a [Device],
     /// Their levels.
     pub topology: &'a Topology,
-    /// The nodes that are there: they may have to fence, and to be fenced.
+    /// The online nodes, as executors and as targets.
     pub nodes: &'a [Executor],
 }
 
-/// Who could fence a node now.
+/// The fencing coverage of one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cover {
     /// The node.
     pub target: NodeName,
-    /// Devices that are for it.
+    /// The devices configured for it.
     pub devices: Vec<DeviceId>,
-    /// Others that can do it, each by itself.
+    /// The other nodes that can each fence it alone.
     pub by: Vec<NodeName>,
-    /// Others that have not tried yet.
+    /// The other nodes that have not tested the devices yet.
     pub unasked: Vec<NodeName>,
-    /// No other can do it by itself, but together they reach all devices of a level.
+    /// No single node can fence it, but together they reach all devices of a level.
     pub together: bool,
-    /// Why others cannot.
+    /// The failed tests.
     pub failures: Vec<Failure>,
-    /// What is wrong with its devices and levels as they are configured.
+    /// Configuration errors in its devices and levels.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub flaws: Vec<Text>,
 }
 
-/// A device that would not do it.
+/// A failed device test.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
-    /// Asked by whom.
+    /// The testing node.
     pub node: NodeName,
-    /// Which.
+    /// The device.
     pub device: DeviceId,
-    /// Its answer.
+    /// The device's reply.
     pub why: Text,
 }
 
-/// All that is known of who could fence whom.
+/// The fencing coverage of the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reach {
-    /// What was found.
+    /// The test results.
     pub looks: Vec<Look>,
-    /// What follows for each node that is there.
+    /// The coverage of each target.
     pub covers: Vec<Cover>,
-    /// The same in a sentence.
+    /// A one-sentence summary.
     pub verdict: Text,
-    /// What is wrong, each with what to do.
+    /// The problems, each with its remedy.
     pub troubles: Vec<Text>,
 }
 
 impl Reach {
-    /// Draws the conclusions. What was found by nodes or at devices that are gone is left out.
+    /// Computes the coverage, ignoring results from absent nodes and removed devices.
     pub fn new(world: World<'_>, looks: Vec<Look>) -> Self {
         Self::with_witnesses(world, looks, &[])
     }
@@ -173,7 +173,7 @@ impl Reach {
         }
     }
 
-    /// The part of it that concerns one node or one device.
+    /// Restricts the report to one node or device.
     #[must_use]
     pub fn about(mut self, node: Option<&str>, device: Option<&str>) -> Self {
         let others = self.others();
@@ -191,22 +191,21 @@ impl Reach {
         self
     }
 
-    /// How many nodes there are beside a target, witnesses included.
+    /// The number of nodes other than a target, including witnesses.
     pub fn others(&self) -> usize {
         let named = self.covers.iter().flat_map(|it| it.unasked.iter().chain([&it.target]));
         let nodes: BTreeSet<_> = named.chain(self.looks.iter().map(|look| &look.node)).collect();
         nodes.len().saturating_sub(1)
     }
 
-    /// Whether each node that is there can be fenced by another one.
+    /// Whether every target can be fenced by another node.
     pub fn is_whole(&self) -> bool {
         self.covers.iter().all(Cover::is_good)
     }
 }
 
 impl Cover {
-    /// What is wrong with its protection, and what to do; none if nothing is, or not enough is known.
-    /// `others`: how many nodes there are beside it.
+    /// The known problem with this node's coverage and its remedy, if any. `others` is the number of other nodes.
     pub fn trouble(&self, others: usize) -> Option<Text> {
         words::trouble(self, others)
     }
@@ -216,25 +215,25 @@ impl Cover {
         !self.devices.is_empty() || !self.flaws.is_empty()
     }
 
-    /// Why others cannot fence it; empty where all can.
+    /// The failed tests as one message, which is empty if there are none.
     pub fn reasons(&self) -> String {
         words::reasons(&self.failures)
     }
 
-    /// Whether somebody else can fence it.
+    /// Whether other nodes can fence it.
     pub fn is_good(&self) -> bool {
         !self.by.is_empty() || self.together
     }
 }
 
-/// Looks by who, what and for whom.
+/// Test results by testing node, device and target.
 struct Found<'a>(BTreeMap<(&'a NodeName, &'a DeviceId, &'a NodeName), &'a Look>);
 
-/// What is known of one way from a node to a device.
+/// The state of one node's access to a device.
 enum Known<'a> {
     Good,
     Bad(&'a Reply),
-    /// Nobody has tried, or nobody may.
+    /// The node has not tested the device.
     Untried,
     Barred,
 }
@@ -256,7 +255,7 @@ impl<'a> Found<'a> {
     }
 }
 
-/// Each entry is one way to fence the node: devices that all have to do it.
+/// The alternative sets of devices that can fence the node. All devices of a set must succeed.
 fn ways(world: World<'_>, index: &Index<'_>, target: &NodeName) -> Vec<Vec<DeviceId>> {
     let device = |id: &DeviceId| index.get(id);
     let covers =

@@ -1,65 +1,65 @@
-//! What is asked of the fencer.
+//! Fencing requests and device actions.
 
 use std::time::Duration;
 
 use rota_ids::{Incarnation, NodeName, Text};
 use serde::{Deserialize, Serialize};
 
-/// Somebody wants a node to be made harmless, or switched on.
+/// A request to fence a node or to power it on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
     /// The node.
     pub target: NodeName,
-    /// The life that must end; `None` for a node never seen. A newer boot is not touched.
+    /// The incarnation to fence, or `None` for a node that was never seen. A newer boot is not fenced.
     pub incarnation: Option<Incarnation>,
-    /// What to do.
+    /// The requested action.
     pub wish: Wish,
-    /// Extra pause before it, on top of the devices' own.
+    /// A delay in addition to the devices' own.
     pub delay: RequestDelay,
-    /// Whether the devices are asked although an earlier proof would answer: who asks again by hand
-    /// has seen that it was wrong, and may have corrected a device.
+    /// Use the devices even if an earlier verdict covers the request. An operator who repeats a request has seen that
+    /// the verdict was wrong, and may have corrected a device.
     pub anew: bool,
-    /// Who asked: a subsystem or an administrator.
+    /// The requesting subsystem or administrator.
     pub requested_by: Text,
-    /// Why, for the history and the status.
+    /// The reason, for the history and the status.
     pub why: Text,
 }
 
-/// What a request wants in the end.
+/// The action of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Wish {
-    /// Off, and let it stay off.
+    /// Power off and stay off.
     Off,
     /// Off, verified, then on again.
     Reboot,
-    /// On (unfencing, or an administrator's wish). Needs and gives no proof.
+    /// Power on or unfence. This produces no verdict.
     On,
 }
 
 impl Wish {
-    /// Whether a proof of "off" is wanted.
+    /// Whether the action needs a confirmed power-off.
     pub fn needs_off(self) -> bool {
         matches!(self, Self::Off | Self::Reboot)
     }
 }
 
-/// The extra pause of a request.
+/// The additional delay of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequestDelay {
     /// Added to the first level's own delay (`priority-fencing-delay` and the like).
     Add(Duration),
-    /// No pause at all, not even the devices' own.
+    /// No delay, not even the devices' own.
     Skip,
 }
 
-/// A longer pause for devices that go on failing: a card that is tried ever again may lock its user out. Whoever
-/// asks by hand, a change of the devices, and a node that comes or goes end it.
+/// An extended backoff for devices that keep failing, because constant retries may lock a BMC account. A manual
+/// request, a device change or a membership change ends it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Pause {
-    /// After so many rounds in which every level has failed.
+    /// The number of failed rounds after which it applies.
     pub after: u32,
-    /// So long until each further one.
+    /// The time between further rounds.
     pub lasts: Duration,
 }
 
@@ -72,7 +72,7 @@ pub enum Action {
     Off,
     /// Switch on.
     On,
-    /// Look whether it is on.
+    /// Query the power state.
     Status,
     /// Check that the device works, without a target.
     Monitor,
@@ -90,12 +90,12 @@ impl Action {
     }
 }
 
-/// A throw of the dice, handed in so that the core stays deterministic: 0 is 0.0, `u32::MAX` 1.0.
+/// A random fraction, passed in to keep the state machine deterministic. 0 is 0.0 and `u32::MAX` is 1.0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Chance(pub u32);
 
 impl Chance {
-    /// That part of a span.
+    /// This fraction of a duration.
     pub fn of(self, span: Duration) -> Duration {
         span.mul_f64(f64::from(self.0) / f64::from(u32::MAX))
     }

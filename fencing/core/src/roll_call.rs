@@ -1,8 +1,8 @@
-//! Of two nodes that have lost each other, which one could still reach a fence device?
+//! Decides from an ARP reachability check which of two partitioned nodes can still reach the fence devices.
 //!
-//! One of two waits for seconds only lest both are switched off. Where both hosts and all their devices are in one
-//! Ethernet, a host that is gone from there while the devices answer cannot shoot, and need not be waited for.
-//! That proves nothing about its services: it is fenced all the same.
+//! One node delays its fencing only to avoid a fence race. If both hosts and all devices share an Ethernet segment, a
+//! host that has vanished from it while the devices respond cannot fence, so the delay can be skipped. Its services may
+//! still be running, so it is fenced anyway.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -12,24 +12,24 @@ use rota_ids::Text;
 
 use crate::device::Device;
 
-/// How often everybody is called. The devices have to answer each time and the other host never, so that a network
-/// that loses frames is not taken for one that has lost a host.
+/// The number of ARP rounds. The devices must answer in every round and the peer in none, so that frame loss is not
+/// mistaken for a lost host.
 pub const ROUNDS: usize = 4;
 
-/// How long a rehearsal counts. There is none while the other host is silent and not yet lost, which can
-/// take half a minute.
+/// How long a successful baseline check stays valid. None succeeds while the peer is silent but not yet declared lost,
+/// which can take half a minute.
 const REHEARSAL_COUNTS: Duration = Duration::from_secs(45);
 
-/// Who is gone from the network of the fence devices.
+/// The host that is cut off from the fence devices' network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CutOff {
     /// The other host.
     Rival,
-    /// The host that has called.
+    /// The local host.
     Caller,
 }
 
-/// Where these devices are, as names or numbers; none unless each one says it.
+/// The devices' host names or IP addresses, or `None` if any device lacks one.
 pub fn addresses(devices: &[Device]) -> Option<BTreeSet<Text>> {
     let of = |device: &Device| {
         let given = device.params.iter().find(|(name, _)| name == "ip" || name == "ipaddr");
@@ -38,14 +38,14 @@ pub fn addresses(devices: &[Device]) -> Option<BTreeSet<Text>> {
     devices.iter().filter(|device| !device.only_permits()).map(of).collect()
 }
 
-/// What follows from who has answered in each round. `rehearsed` is how long ago all of them did: many such
-/// networks keep their hosts apart.
+/// Evaluates the responders of each round. `rehearsed` is the age of the last check that the peer and all devices
+/// answered. It is required because many management networks isolate hosts from each other.
 pub fn cut_off(
     rounds: &[BTreeSet<Ipv4Addr>; ROUNDS],
     devices: &BTreeSet<Ipv4Addr>,
     rehearsed: Option<Duration>,
 ) -> Option<CutOff> {
-    // This counts in any case: the other one's rehearsal may have gone well.
+    // This needs no baseline, because the peer may have a valid one.
     if rounds.iter().any(BTreeSet::is_empty) {
         return Some(CutOff::Caller);
     }
@@ -59,7 +59,7 @@ mod tests {
 
     #[test]
     fn a_host_is_gone_only_if_it_never_answers_and_all_devices_always_do() {
-        // `a` and `b` are devices, `r` is the rival.
+        // `a` and `b` are devices, and `r` is the peer.
         let set = |who: &str| who.bytes().map(|last| Ipv4Addr::new(10, 9, 0, last)).collect();
         for (rounds, expected, what) in [
             (["ab"; 4], Some(CutOff::Rival), "its cables are out"),

@@ -1,17 +1,17 @@
-//! A device for several hosts must tell them apart. One that does not switches off the only host that it
-//! has in place of another, and that shot would pass for a proof.
+//! A device for several hosts must distinguish between them. Otherwise it powers off its only host for every target,
+//! and wrongly confirms the fencing.
 
 use rota_ids::NodeName;
 
 use crate::device::{Device, Targets};
 
-/// The parameter by which whoever drives a device learns how it is to know its hosts.
+/// The parameter that tells the executing node how a device's hosts are determined.
 pub const HOST_CHECK: &str = "pcmk_host_check";
 
-/// Its value for a device that was told of several hosts.
+/// The value for a device that is configured for several hosts.
 pub const SEVERAL: &str = "several";
 
-/// Its value for a device that names its hosts itself.
+/// The value for a device that lists its hosts itself.
 pub const LISTS: &str = "dynamic-list";
 
 /// The parameter that carries the target's node name. A plug that equals it is a default, not a choice.
@@ -21,7 +21,7 @@ pub const NODE_NAME: &str = "nodename";
 const TAKE_NAMES: [&str; 2] = ["fence_powerman", "fence_vmware"];
 
 impl Device {
-    /// Notes for whoever drives it whether it has several of these nodes.
+    /// Sets [`HOST_CHECK`] for the executing node if the device lists its hosts or covers several of these nodes.
     pub fn is_for<'a>(&mut self, nodes: impl IntoIterator<Item = &'a NodeName>) {
         if matches!(&self.targets, Targets::Static(hosts) if hosts.len() < 2) {
             return;
@@ -31,15 +31,15 @@ impl Device {
         let how = match self.targets {
             Targets::Listed(_) => LISTS,
             Targets::Static(_) | Targets::Any(_) if hosts > 1 => SEVERAL,
-            // Whoever is to be asked for its hosts is marked already.
+            // A device with `pcmk_host_check=status` is already marked.
             Targets::Static(_) | Targets::Any(_) | Targets::Asked(_) => return,
         };
         self.params.push((HOST_CHECK.into(), how.into()));
     }
 }
 
-/// Whether a device acts on the same host whichever it is asked for. `takes` says which parameters its
-/// agent has, `given` what they are.
+/// Whether a device acts on the same host for every target. `takes` tells which parameters the agent supports, and
+/// `given` returns the configured values.
 pub fn has_one_host<'a>(
     agent: &str,
     takes: impl Fn(&str) -> bool,

@@ -1,8 +1,7 @@
-//! Devices that have switched another host than the one that they are for.
+//! Tracks devices that control the wrong host.
 //!
-//! What is known of them outlives the fencing in which it was found out. Each further try would cost a
-//! healthy host its power; and once the node that is meant is silent, nobody could tell any more that what
-//! its device says is no proof.
+//! The finding outlives the fencing job. Each further attempt would power off a healthy host, and once the intended
+//! node is silent, the false confirmation could no longer be detected.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,53 +10,53 @@ use rota_ids::{Moment, NodeName};
 use crate::device::{Device, DeviceId};
 use crate::looks::Looks;
 
-/// A device that is not asked for a node, since what it switches is another host.
+/// A device that is not used for a node, because it controls another host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mistaken {
-    /// Whom it is for.
+    /// The node that the device is configured for.
     pub target: NodeName,
     /// The device as it was configured.
     pub device: Device,
-    /// When it was only looked at, and showed the node off that was heard: who was silent then. The power that it
-    /// showed may have been theirs. None when it has switched another host.
+    /// For a finding from a status query: the nodes that were silent at the time, one of which the device may control.
+    /// `None` if the device actually powered off another host.
     pub silent: Option<BTreeSet<NodeName>>,
 }
 
 impl Mistaken {
-    /// Whether that was over when the device showed the node on, with these heard: a virtual machine has moved to it,
-    /// or a cable. Where somebody has come up who was silent, it may have shown them.
+    /// Whether an "on" status clears the finding, as after a VM or cable was moved. It does not if a previously silent
+    /// node is now in `heard`, because the device may be reporting that node.
     pub fn is_over(&self, heard: &BTreeSet<NodeName>) -> bool {
         self.silent.as_ref().is_some_and(|silent| silent.is_disjoint(heard))
     }
 }
 
-/// What is known of such devices, by the node that they are for.
+/// The suspected and confirmed findings, by target.
 #[derive(Debug, Default)]
 pub(crate) struct Strangers(BTreeMap<NodeName, Vec<Stranger>>);
 
 #[derive(Debug)]
 struct Stranger {
     device: Device,
-    /// The node may yet fall silent: the device is right if it does.
+    /// The remaining checks of a suspicion. The device is cleared if the node falls silent.
     doubt: Option<Looks>,
     /// See [`Mistaken::silent`].
     silent: Option<BTreeSet<NodeName>>,
 }
 
 impl Strangers {
-    /// This device has switched another host than this one.
+    /// Records that the device powered off a host other than `target`.
     pub fn add(&mut self, target: &NodeName, device: Device) {
         self.put(target, Stranger { device, doubt: None, silent: None });
     }
 
-    /// Somebody has found that out. A look says less than a shot.
+    /// Records an external finding. One from a status query does not replace an existing one.
     pub fn learn(&mut self, Mistaken { target, device, silent }: Mistaken) {
         if silent.is_none() || !self.includes(&target, &device.id) {
             self.put(&target, Stranger { device, doubt: None, silent });
         }
     }
 
-    /// The same, if the node is still heard at all these looks.
+    /// Records a suspicion, which is confirmed if the node is alive at all remaining checks.
     pub fn suspect(&mut self, target: &NodeName, device: Device, looks: Looks) {
         self.put(target, Stranger { device, doubt: Some(looks), silent: None });
     }
@@ -68,7 +67,7 @@ impl Strangers {
         known.push(stranger);
     }
 
-    /// Looks at those that are suspected. Whether one of them turned out to be right.
+    /// Checks the suspected devices, and returns whether any was cleared.
     pub fn look(&mut self, now: Moment, heard: &BTreeSet<NodeName>) -> bool {
         let mut is_cleared = false;
         for (target, known) in &mut self.0 {
@@ -86,17 +85,17 @@ impl Strangers {
         is_cleared
     }
 
-    /// When somebody who is suspected is to be looked at again.
+    /// When the next check is due.
     pub fn next_look(&self) -> Option<Moment> {
         self.0.values().flatten().filter_map(|one| Some(one.doubt?.next())).min()
     }
 
-    /// Somebody asks for this node by hand, and may have corrected what is behind the device.
+    /// Clears a node's findings on a manual request, because the operator may have corrected the hardware.
     pub fn forgive(&mut self, target: &NodeName) {
         self.0.remove(target);
     }
 
-    /// The device shows this node on, and these are heard.
+    /// Handles a device that reports the node as on while the nodes in `heard` are alive.
     pub fn clear(&mut self, target: &NodeName, device: &DeviceId, heard: &BTreeSet<NodeName>) {
         let corrected = |one: &Mistaken| one.device.id == *device && one.is_over(heard);
         if let Some(known) = self.0.get_mut(target) {
@@ -105,7 +104,7 @@ impl Strangers {
         self.0.retain(|_, known| !known.is_empty());
     }
 
-    /// Devices that are not what they were may be right now.
+    /// Drops the findings for devices that were changed or removed.
     pub fn keep_those_of(&mut self, devices: &[Device]) {
         for known in self.0.values_mut() {
             known.retain(|one| devices.contains(&one.device));
@@ -113,12 +112,12 @@ impl Strangers {
         self.0.retain(|_, known| !known.is_empty());
     }
 
-    /// Whether this device is not to be asked for this node.
+    /// Whether the device must not be used for this node.
     pub fn includes(&self, target: &NodeName, device: &DeviceId) -> bool {
         self.0.get(target).into_iter().flatten().any(|one| one.device.id == *device)
     }
 
-    /// Why devices are not asked for this node.
+    /// Why each excluded device is not used for this node.
     pub fn reasons(&self, target: &NodeName) -> Vec<String> {
         let known = self.0.get(target).into_iter().flatten();
         known.map(|one| reason(&one.device, target, one.doubt.is_some())).collect()
@@ -129,7 +128,7 @@ impl Strangers {
         self.0.keys()
     }
 
-    /// All that is certain.
+    /// The confirmed findings.
     pub fn certain(&self) -> impl Iterator<Item = Mistaken> {
         self.0.iter().flat_map(|(target, known)| {
             let certain = known.iter().filter(|one| one.doubt.is_none());
@@ -145,7 +144,6 @@ impl Stranger {
     }
 }
 
-/// Why a device is not asked for a node.
 fn reason(device: &Device, target: &NodeName, is_doubtful: bool) -> String {
     let id = &device.id;
     let then = match is_doubtful {

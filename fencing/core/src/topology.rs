@@ -17,12 +17,12 @@ pub struct Topology {
 }
 
 impl Topology {
-    /// No levels: each device stands for itself.
+    /// An empty topology, in which each device is its own level.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Whether this device switches the target by itself, and not one of its power supplies.
+    /// Whether the device is alone in each of its levels, as opposed to controlling one of several power supplies.
     pub fn stands_alone(&self, target: &NodeName, device: &DeviceId) -> bool {
         let levels = self.levels.get(target).into_iter().flat_map(BTreeMap::values);
         levels.filter(|level| level.contains(device)).all(|level| level.len() == 1)

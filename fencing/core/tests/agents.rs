@@ -1,4 +1,4 @@
-//! Agents that are not like others: such as only permit, such as leave a host on, or off.
+//! Special agents: heuristics, and those that leave a host on or off.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ fn device_of(agent: &str, id: &str, params: &[(&str, &str)]) -> Device {
     device
 }
 
-/// A heuristics device, and a BMC and a power strip for n3.
+/// A heuristic, a BMC and a PDU for n3.
 fn guarded(levels: &[&[&str]]) -> World {
     let ping = device_of("fence_heuristics_ping", "ping", &[("ping_targets", "10.0.0.1")]);
     let devices = vec![ping, device("bmc", "n3"), device("pdu", "n3")];
@@ -24,8 +24,8 @@ fn guarded(levels: &[&[&str]]) -> World {
 }
 
 #[test]
-fn what_only_permits_is_asked_before_anything_is_switched_and_proves_nothing() {
-    // The reply of this Rota, and that of one which took a good end for a proof.
+fn heuristic_runs_first_and_confirms_nothing() {
+    // The reply of this release, and that of an older one that treated success as a confirmation.
     for reply in [Reply::Works, off_reply()] {
         let mut w = guarded(&[&["ping", "bmc", "pdu"]]);
         assert_eq!(w.ask(request("n3", Wish::Reboot, 7)), ["run 1 on n1: ping off n3"]);
@@ -44,7 +44,7 @@ fn what_only_permits_is_asked_before_anything_is_switched_and_proves_nothing() {
 }
 
 #[test]
-fn where_it_is_not_permitted_nothing_is_switched() {
+fn failed_heuristic_skips_its_level() {
     let mut w = guarded(&[&["bmc", "ping"], &["pdu"]]);
     assert_eq!(w.ask(request("n3", Wish::Off, 7)), ["run 1 on n1: ping off n3"]);
     let no = || Reply::Refused { why: "no ping is answered".into() };
@@ -52,7 +52,7 @@ fn where_it_is_not_permitted_nothing_is_switched() {
 }
 
 #[test]
-fn what_only_permits_is_no_level_by_itself() {
+fn heuristic_alone_is_not_a_level() {
     for mut w in [guarded(&[&["ping"], &["bmc"]]), guarded(&[])] {
         assert_eq!(w.ask(request("n3", Wish::Off, 7)), ["run 1 on n1: bmc off n3"]);
     }
@@ -64,9 +64,9 @@ fn what_only_permits_is_no_level_by_itself() {
     );
 }
 
-/// A proof of one supply of two must not complete a level in which nobody proves anything any more.
+/// One supply's confirmation must not complete another level that now has only heuristics.
 #[test]
-fn a_level_in_which_nobody_proves_anything_any_more_is_not_proven() {
+fn level_with_only_heuristics_left_is_not_confirmed() {
     let mut w = guarded(&[&["bmc", "pdu"], &["x"]]);
     w.ask(request("n3", Wish::Off, 7));
     let mut topology = Topology::new();
@@ -78,13 +78,13 @@ fn a_level_in_which_nobody_proves_anything_any_more_is_not_proven() {
 }
 
 #[test]
-fn a_reboot_by_a_device_that_reboots_with_off_ends_with_the_host_off() {
+fn reboot_action_off_leaves_the_host_off() {
     let params = [("pcmk_host_list", "n3"), ("pcmk_reboot_action", "off")];
     let mut w = World::new(vec![tuned("bmc", &params)], Topology::new(), vec![node(1, &[])]);
     w.ask(request("n3", Wish::Reboot, 7));
     let proven = [
         "PROVEN n3 boot 7: bmc (fence_test) by node 1: off twice",
-        // Who reads "reboot" there would owe the "on".
+        // "Reboot" here would oblige a leader to power the host on.
         "note n3 boot 7 Off by policy: proven",
     ];
     assert_eq!(w.reply(1, off_reply()), proven);
@@ -94,7 +94,7 @@ fn a_reboot_by_a_device_that_reboots_with_off_ends_with_the_host_off() {
 }
 
 #[test]
-fn who_is_shut_out_of_its_disks_is_not_let_in_as_a_part_of_its_reboot() {
+fn reboot_does_not_unfence_a_fabric_fenced_node() {
     let scsi = device_of("fence_scsi", "scsi", &[("pcmk_host_list", "n3")]);
     assert!(scsi.unfences, "though nobody has written provides=unfencing");
     let mut w = World::new(vec![scsi], Topology::new(), vec![node(1, &[])]);
@@ -104,7 +104,7 @@ fn who_is_shut_out_of_its_disks_is_not_let_in_as_a_part_of_its_reboot() {
 }
 
 #[test]
-fn a_common_time_is_that_of_every_action_without_its_own() {
+fn stonith_timeout_is_the_default_for_every_action() {
     let params = [("pcmk_off_timeout", "9s"), (TIMEOUT, "100s"), (TIMEOUT, "2min")];
     let device = device_of("fence_test", "d", &params);
     let Timeouts { off, on, status, monitor } = device.timeouts;
@@ -113,9 +113,9 @@ fn a_common_time_is_that_of_every_action_without_its_own() {
     assert_eq!(device.params, [], "it is nothing for the agent");
 }
 
-/// Level 1 hears crash kernels, level 2 is the BMC. A host that only lost its network has nothing to say.
+/// Level 1 is kdump and level 2 the BMC. A host that only lost its network sends no crash message.
 #[test]
-fn a_crash_is_listened_for_once() {
+fn kdump_is_tried_only_once() {
     let hosts = [("pcmk_host_list", "n3")];
     let devices = vec![device_of("fence_kdump", "kdump", &hosts), device("bmc", "n3")];
     let mut topology = Topology::new();
@@ -128,7 +128,7 @@ fn a_crash_is_listened_for_once() {
 }
 
 #[test]
-fn a_device_is_asked_as_often_as_it_says() {
+fn off_retries_sets_the_number_of_attempts() {
     for (tries, asked) in [("1", 1), ("2", 2), ("4", 4)] {
         let params = [("pcmk_host_list", "n3"), ("pcmk_off_retries", tries)];
         let nodes = (1..=5).map(|id| node(id, &[])).collect();

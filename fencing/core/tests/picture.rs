@@ -1,5 +1,5 @@
-//! The job's machine as a Graphviz picture, drawn by running it: every state, every event.
-//! A change of behaviour shows as a changed edge. Rewrite it with `ROTA_BLESS=1`.
+//! Draws the job's state machine as a Graphviz graph by sending every event in every state. A change of behaviour shows
+//! as a changed edge. `ROTA_BLESS=1` rewrites the golden file.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -76,7 +76,7 @@ const STEPS: [(&str, Step); 12] = [
 ];
 
 #[test]
-fn the_picture_in_the_golden_file_is_what_the_machine_does() {
+fn state_machine_matches_the_golden_graph() {
     let mut edges = BTreeSet::new();
     for state in ["Delaying", "Trying", "Trying (off)", "Exhausted", "TurningOn"] {
         for (name, step) in STEPS {

@@ -1,7 +1,7 @@
-//! Whatever happens: no verdict without a proof, and what is proven is what was asked.
+//! Property tests: every verdict has a proof and matches a request.
 //!
-//! Random devices, levels, nodes and events drive the fencer; an oracle that shares no code with
-//! it keeps its own account of what devices and people said. proptest prints the seed.
+//! Random devices, levels, nodes and events drive the fencer. An independent oracle records the device replies and
+//! manual confirmations. proptest prints the seed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -57,7 +57,7 @@ fn levels(shape: u8) -> Vec<Vec<&'static str>> {
     }
 }
 
-/// What was really said, by target and boot where it matters.
+/// The requests, replies and confirmations that were actually sent.
 #[derive(Default)]
 struct Oracle {
     given: BTreeMap<AttemptId, (DeviceId, NodeName, Action, usize)>,

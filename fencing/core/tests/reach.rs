@@ -1,4 +1,4 @@
-//! Who could fence whom, said before anybody has to be fenced.
+//! Tests the fencing coverage report and the scheduling of device tests.
 
 use std::collections::BTreeMap;
 
@@ -43,7 +43,7 @@ fn reach(devices: &[Device], topology: &Topology, nodes: &[Executor], looks: &[L
 }
 
 #[test]
-fn where_all_is_well_there_is_one_sentence() {
+fn full_coverage_has_a_summary_and_no_problems() {
     let (devices, nodes, looks) = all_well();
     let found = reach(&devices, &Topology::new(), &nodes, &looks);
     assert_eq!(found.verdict, "every node can be fenced by 2 others");
@@ -52,7 +52,7 @@ fn where_all_is_well_there_is_one_sentence() {
 }
 
 #[test]
-fn a_node_that_only_reaches_itself_is_covered_by_nobody() {
+fn node_is_uncovered_if_only_it_reaches_its_device() {
     let (devices, nodes, mut looks) = all_well();
     for look in looks.iter_mut().filter(|look| look.device.0 == "f-n2" && look.node != "n2".into())
     {
@@ -67,7 +67,7 @@ fn a_node_that_only_reaches_itself_is_covered_by_nobody() {
 }
 
 #[test]
-fn one_that_is_left_is_named() {
+fn single_remaining_executor_is_reported() {
     let (devices, nodes, mut looks) = all_well();
     let lost = looks.iter_mut().find(|look| look.node == "n3".into() && look.device.0 == "f-n1");
     lost.unwrap().reply = unreachable();
@@ -78,7 +78,7 @@ fn one_that_is_left_is_named() {
 }
 
 #[test]
-fn a_node_without_a_device_is_told_of_and_one_not_yet_tried_is_no_trouble() {
+fn missing_device_is_a_problem_and_an_untested_one_is_not() {
     let (mut devices, nodes, looks) = all_well();
     devices.pop();
     let found = reach(&devices, &Topology::new(), &nodes, &looks);
@@ -94,7 +94,7 @@ fn a_node_without_a_device_is_told_of_and_one_not_yet_tried_is_no_trouble() {
 }
 
 #[test]
-fn two_supplies_of_one_level_may_be_switched_by_two_nodes_and_both_must_be() {
+fn both_supplies_must_be_reachable_but_not_from_one_node() {
     let (mut devices, nodes, mut looks) = all_well();
     devices.push(device("second", "n1"));
     let mut topology = Topology::new();
@@ -113,7 +113,7 @@ fn two_supplies_of_one_level_may_be_switched_by_two_nodes_and_both_must_be() {
 }
 
 #[test]
-fn a_device_that_shows_a_living_node_off_switches_another_host() {
+fn device_that_reports_a_live_node_off_is_refused() {
     let (one, next) = (Some(BootId(1)), Some(BootId(2)));
     let said = judged(Reply::Off, &"n2".into(), [one, one]);
     assert!(matches!(said, Reply::Refused { .. }), "{said}");
@@ -124,14 +124,14 @@ fn a_device_that_shows_a_living_node_off_switches_another_host() {
 }
 
 #[test]
-fn what_a_device_no_longer_covers_is_forgotten_with_the_next_look() {
+fn new_results_replace_a_nodes_old_ones_for_the_device() {
     let mut known = vec![look("n1", "pdu", "n2", Reply::On), look("n1", "pdu", "n3", Reply::On)];
     known.push(look("n2", "pdu", "n3", Reply::On));
     learn(&mut known, vec![look("n1", "pdu", "n3", unreachable())]);
     assert_eq!(known, [look("n2", "pdu", "n3", Reply::On), look("n1", "pdu", "n3", unreachable())]);
 }
 
-/// Who has a turn at which second, as long as all answers are the same.
+/// The time and node of each scheduled test if every test gets this reply.
 fn turns(reply: &Reply, until: i64) -> Vec<(i64, String)> {
     let (devices, nodes, _) = all_well();
     let topology = Topology::new();
@@ -155,14 +155,14 @@ fn a_new_device_is_tried_by_one_node_after_the_other_and_then_rarely() {
     let first = [(10, "n1".to_owned()), (11, "n2".to_owned()), (12, "n3".to_owned())];
     assert_eq!(turns(&Reply::On, 3 * HOUR), first);
     assert_eq!(turns(&Reply::On, 5 * HOUR).len(), 6);
-    // n1 asks its own BMC: whether that works is of no consequence.
+    // n1's test of its own BMC is not retried early, because its result does not matter.
     assert_eq!(turns(&unreachable(), HOUR).len(), 1 + 2 * 6);
     let no = Reply::Refused { why: "wrong password".into() };
     assert_eq!(turns(&no, HOUR), first, "what would lock the user out is not repeated soon");
 }
 
 #[test]
-fn a_device_that_was_changed_is_tried_anew() {
+fn changed_device_is_tested_again() {
     let (devices, nodes, looks) = all_well();
     let topology = Topology::new();
     let world = World { devices: &devices, topology: &topology, nodes: &nodes };
@@ -197,9 +197,9 @@ fn a_level_that_is_never_used_is_named() {
     }
 }
 
-/// A command that was copied, and of which only the names were changed.
+/// Simulates a copied command in which only the names were changed.
 #[test]
-fn boards_of_two_hosts_with_one_address_are_named() {
+fn duplicate_bmc_address_is_reported() {
     let (_, nodes, looks) = all_well();
     let troubles = |agent: &str| {
         let devices =
@@ -221,7 +221,7 @@ fn boards_of_two_hosts_with_one_address_are_named() {
 }
 
 #[test]
-fn sessions_are_kept_by_the_two_that_would_drive_a_device_first() {
+fn first_two_executors_keep_sessions() {
     let keepers = |nodes: &[rota_fencing::Executor], dc| {
         let keeps = |me: &u32| {
             let id = rota_ids::NodeId;

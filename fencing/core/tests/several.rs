@@ -1,10 +1,10 @@
-//! Which devices may be for several hosts, and how whoever drives them learns it.
+//! Tests which devices can serve several hosts, and how they are marked for the executing node.
 
 use rota_fencing::Device;
 use rota_fencing::several::{HOST_CHECK, LISTS, SEVERAL, has_one_host};
 
 #[test]
-fn boards_have_one_host_and_strips_have_many() {
+fn bmcs_have_one_host_and_pdus_have_many() {
     let bmc = ["ip", "plug", "port_as_ip"].as_slice();
     let strip = ["ip", "plug"].as_slice();
     for (agent, takes, params, expected) in [

@@ -1,4 +1,4 @@
-//! Each rule of fencing as a short story: what is sent, and every effect that follows.
+//! Fencing scenarios, each with its events and the resulting effects.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ fn three() -> World {
 }
 
 #[test]
-fn proven_is_said_when_it_is_off_not_when_it_is_on_again() {
+fn reboot_is_confirmed_before_the_power_on() {
     let mut w = three();
     assert_eq!(w.ask(request("n3", Wish::Reboot, 7)), ["run 1 on n1: bmc-n3 off n3"]);
     assert_eq!(
@@ -31,9 +31,9 @@ fn proven_is_said_when_it_is_off_not_when_it_is_on_again() {
     assert_eq!(w.jobs(), [""; 0]);
 }
 
-/// The device had hit the wrong plug, and said "off". Its plug was corrected since.
+/// The device may have confirmed "off" for the wrong plug, which has since been corrected.
 #[test]
-fn who_asks_again_by_hand_is_not_answered_with_an_old_proof() {
+fn manual_request_ignores_an_earlier_verdict() {
     let mut w = three();
     w.ask(request("n3", Wish::Off, 7));
     w.reply(1, off_reply());
@@ -44,7 +44,7 @@ fn who_asks_again_by_hand_is_not_answered_with_an_old_proof() {
 }
 
 #[test]
-fn a_failing_on_is_noted_and_takes_nothing_back() {
+fn failed_power_on_is_recorded_and_keeps_the_verdict() {
     let mut w = three();
     w.ask(request("n3", Wish::Reboot, 7));
     w.reply(1, off_reply());
@@ -95,7 +95,7 @@ fn an_executor_that_refused_is_not_asked_again_in_the_round() {
 }
 
 #[test]
-fn without_topology_the_next_device_is_tried_and_reached_ones_come_first() {
+fn without_topology_verified_devices_are_tried_first() {
     let mut w = World::new(
         vec![device("a", "n3"), device("b", "n2 n3"), device("c", "n2")],
         Topology::new(),
@@ -150,11 +150,11 @@ fn all_supplies_off_twice_before_the_proof_then_all_on() {
 }
 
 #[test]
-fn one_failing_supply_fails_the_level_and_late_proofs_complete_it() {
+fn failing_supply_falls_through_to_the_next_level() {
     let mut w = two_supplies();
     w.ask(request("n3", Wish::Off, 7));
     assert_eq!(w.reply(1, unreachable()), ["run 3 on n1: bmc off n3 plug 3"]);
-    // psu-b alone proves nothing; the level above still works.
+    // psu-b alone confirms nothing, and the next level continues.
     assert_eq!(w.reply(2, off_reply()), [""; 0]);
     let proven = w.reply(3, off_reply());
     assert_eq!(proven[0], "PROVEN n3 boot 7: bmc (fence_test) by node 1: off twice");
@@ -175,7 +175,7 @@ fn a_supply_proven_in_an_earlier_round_does_not_count_in_the_next() {
 }
 
 #[test]
-fn a_late_word_of_one_supply_from_an_earlier_round_does_not_count_either() {
+fn late_supply_reply_from_an_earlier_round_is_ignored() {
     let mut w = two_supplies();
     w.ask(request("n3", Wish::Off, 7));
     w.reply(2, unreachable());
@@ -190,7 +190,7 @@ fn a_late_word_of_one_supply_from_an_earlier_round_does_not_count_either() {
 }
 
 #[test]
-fn exhausted_is_visible_and_never_final() {
+fn exhausted_job_is_reported_and_retried() {
     let mut w = World::new(
         vec![tuned("d", &[("pcmk_host_list", "n3"), ("pcmk_off_retries", "1")])],
         Topology::new(),
@@ -207,10 +207,10 @@ fn exhausted_is_visible_and_never_final() {
         w.reply(2, unreachable())[0],
         "exhausted n3 until 6000: d by node 1: unreachable: no answer"
     );
-    // A node that joined may have the path that others lack: at once, not at 6000.
+    // A new node may be able to reach the device, so retry at once.
     let nodes = vec![node(1, &[]), node(2, &["d"])];
     assert_eq!(w.send(Event::Nodes(nodes.clone())), ["run 3 on n2: d off n3"]);
-    // The same list again is no news.
+    // An unchanged node list causes no retry.
     w.reply(3, unreachable());
     assert_eq!(w.send(Event::Nodes(nodes)), [""; 0]);
     assert_eq!(
@@ -221,7 +221,7 @@ fn exhausted_is_visible_and_never_final() {
 }
 
 #[test]
-fn devices_that_go_on_failing_are_left_alone_for_longer_where_that_is_wanted() {
+fn extended_backoff_applies_until_the_devices_change() {
     let mut w = World::new(vec![device("d", "n4")], Topology::new(), vec![node(1, &["d"])]);
     w.send(Event::Pauses(Some(rota_fencing::Pause {
         after: 2,
@@ -248,7 +248,7 @@ fn a_target_that_no_device_knows_is_exhausted_at_once() {
 }
 
 #[test]
-fn a_topology_naming_a_device_of_another_host_does_not_shoot_that_host() {
+fn level_with_another_hosts_device_is_not_executed() {
     let mut topology = Topology::new();
     topology.add("n3".into(), 1, ["bmc-n4".into()]);
     let mut w = World::new(vec![device("bmc-n4", "n4")], topology, vec![node(1, &[])]);
@@ -284,7 +284,7 @@ fn a_late_proof_ends_exhaustion() {
 }
 
 #[test]
-fn an_executor_that_leaves_is_replaced_at_once_and_believed_later() {
+fn departed_executor_is_replaced_and_its_late_reply_counts() {
     let mut w = three();
     w.ask(request("n3", Wish::Off, 7));
     assert_eq!(w.send(Event::Nodes(vec![node(2, &["bmc-n3"])])), ["run 2 on n2: bmc-n3 off n3"]);
@@ -295,7 +295,7 @@ fn an_executor_that_leaves_is_replaced_at_once_and_believed_later() {
 }
 
 #[test]
-fn equal_requests_are_one_and_off_beats_reboot() {
+fn requests_are_merged_and_off_overrides_reboot() {
     let mut w = three();
     w.ask(request("n3", Wish::Reboot, 7));
     assert_eq!(w.ask(request("n3", Wish::Reboot, 7)), [""; 0], "the same again");
@@ -311,9 +311,9 @@ fn equal_requests_are_one_and_off_beats_reboot() {
     );
 }
 
-/// The view may still know an earlier life than the one that was switched off.
+/// The view may still have an earlier incarnation than the one that was powered off.
 #[test]
-fn who_was_switched_off_for_good_stays_off_though_a_plan_reboots_its_earlier_life() {
+fn reboot_of_an_earlier_incarnation_does_not_undo_off() {
     let mut w = three();
     let admin = Request { anew: true, ..request("n3", Wish::Off, 8) };
     w.ask(admin.clone());
@@ -334,7 +334,7 @@ fn who_was_switched_off_for_good_stays_off_though_a_plan_reboots_its_earlier_lif
 }
 
 #[test]
-fn a_life_asked_about_after_the_attempt_began_needs_an_attempt_of_its_own() {
+fn incarnation_requested_during_an_attempt_needs_its_own() {
     let mut w = three();
     w.ask(request("n3", Wish::Off, 7));
     w.ask(request("n3", Wish::Off, 8));
@@ -359,7 +359,7 @@ fn seen(boot: u64) -> Event {
 }
 
 #[test]
-fn a_node_that_came_back_is_not_shot_for_the_old_ones_sins() {
+fn new_boot_confirms_fencing_of_the_old_one() {
     let mut w = three();
     w.ask(request("n3", Wish::Reboot, 7));
     assert_eq!(w.send(seen(7)), [""; 0], "the same boot proves nothing");
@@ -375,14 +375,14 @@ fn a_node_that_came_back_is_not_shot_for_the_old_ones_sins() {
 }
 
 #[test]
-fn a_node_never_seen_is_not_proven_by_turning_up() {
+fn new_boot_confirms_nothing_for_an_unseen_node() {
     let mut w = three();
     w.ask(Request { incarnation: None, ..request("n3", Wish::Reboot, 0) });
     assert_eq!(w.send(seen(8)), [""; 0]);
 }
 
 #[test]
-fn the_administrators_word_ends_it_for_the_life_named() {
+fn manual_confirmation_completes_the_job() {
     let mut w = three();
     w.ask(request("n3", Wish::Reboot, 7));
     let confirmed =
@@ -395,12 +395,12 @@ fn the_administrators_word_ends_it_for_the_life_named() {
             "cancel 1 on n1"
         ]
     );
-    // Also where nobody asked.
+    // It also works without a pending request.
     assert_eq!(w.send(confirmed(life(7)))[0], "PROVEN n3 boot 7: confirmed by root");
 }
 
 #[test]
-fn a_life_proven_over_is_not_shot_again_but_the_verdict_is_repeated() {
+fn repeated_request_gets_the_verdict_without_fencing_again() {
     let mut w = three();
     w.ask(request("n3", Wish::Reboot, 7));
     w.reply(1, off_reply());
@@ -408,7 +408,7 @@ fn a_life_proven_over_is_not_shot_again_but_the_verdict_is_repeated() {
     assert_eq!(w.ask(request("n3", Wish::Reboot, 7)), again, "while it is being switched on");
     w.reply(2, Reply::On);
     assert_eq!(w.ask(request("n3", Wish::Off, 7)), again, "and after that");
-    // Seen alive under the boot that was proven over: the proof was wrong.
+    // The fenced boot is seen alive, so the verdict was wrong.
     w.send(seen(7));
     assert_eq!(w.ask(request("n3", Wish::Off, 7)), ["run 3 on n1: bmc-n3 off n3"]);
 }
@@ -493,14 +493,14 @@ fn unfencing_devices_take_no_part_in_switching_on_again() {
     w.ask(request("n3", Wish::Reboot, 7));
     let after = w.reply(1, off_reply());
     assert_eq!(after.len(), 2, "proven and noted, no on: {after:?}");
-    // What is owed for a reboot would let in again who lives on behind it.
+    // The pending power-on of a reboot must not unfence a node that is still running.
     assert_eq!(w.ask(request("n3", Wish::On, 8)).len(), 1, "a note that it failed");
     let by_hand = Request { anew: true, ..request("n3", Wish::On, 8) };
     assert_eq!(w.ask(by_hand), ["run 2 on n1: fabric on n3"]);
 }
 
 #[test]
-fn odd_parameters_are_found_and_the_defaults_hold() {
+fn invalid_parameters_are_reported_and_defaults_apply() {
     let (device, findings) = Device::from_params(
         "d".into(),
         "fence_test",
@@ -528,14 +528,14 @@ fn a_device_without_a_list_reaches_every_node_under_its_name_or_that_of_the_map(
         assert_eq!(findings, []);
         let plugs = ["n1", "n2"].map(|node| device.targets.plug(&node.into()));
         assert_eq!(plugs, [Some("n1".into()), Some("guest-two".into())], "{check}");
-        // Whoever runs it must know that it is to be asked.
+        // The executing node must know that it has to query the status.
         let told = device.params.iter().find(|(name, _)| name == "pcmk_host_check");
         assert_eq!(told.map(|(_, value)| value.as_str()), shown);
     }
 }
 
 #[test]
-fn a_limit_of_zero_is_the_default() {
+fn zero_timeout_keeps_the_default() {
     let names = ["off", "on", "status", "monitor"].map(|a| format!("pcmk_{a}_timeout"));
     let params = names.iter().map(|name| (name.as_str(), "0"));
     let (device, findings) = Device::from_params("d".into(), "fence_test", params);
@@ -580,9 +580,9 @@ fn heard(names: &[&str]) -> Event {
     Event::Heard { nodes, copies: Default::default() }
 }
 
-/// Its stop has failed; it is there, and says so twenty times a second.
+/// The target is fenced for a failed stop, so it is still sending heartbeats.
 #[test]
-fn who_is_heard_is_off_when_it_falls_silent() {
+fn live_target_is_confirmed_once_it_falls_silent() {
     let mut w = three();
     w.send(heard(&["n1", "n2", "n3"]));
     w.ask(request("n3", Wish::Reboot, 7));
@@ -600,7 +600,7 @@ fn who_is_heard_is_off_when_it_falls_silent() {
 
 /// The address in the device's parameters is that of another host.
 #[test]
-fn a_device_that_has_switched_another_host_is_not_believed_and_not_asked_again() {
+fn device_that_controls_another_host_is_rejected_and_skipped() {
     let mut topology = Topology::new();
     topology.add("n3".into(), 1, ["bmc-n3".into()]);
     topology.add("n3".into(), 2, ["strip".into()]);
@@ -610,7 +610,7 @@ fn a_device_that_has_switched_another_host_is_not_believed_and_not_asked_again()
     w.ask(request("n3", Wish::Reboot, 7));
     assert_eq!(w.reply(1, off_reply()), [""; 0]);
     assert_eq!(w.looking_till(7_999), [""; 0]);
-    // Whoever it was is switched on again.
+    // The wrongly fenced host is powered on again.
     let next = ["run 2 on n1: bmc-n3 on n3", "run 3 on n1: strip off n3"];
     assert_eq!(w.at(8_000), next);
     assert_eq!(w.reply(3, unreachable()), ["run 4 on n1: strip off n3"]);
@@ -632,7 +632,7 @@ fn a_device_that_has_switched_another_host_is_not_believed_and_not_asked_again()
 }
 
 #[test]
-fn who_asks_by_hand_gets_a_device_that_was_wrong() {
+fn manual_request_uses_a_rejected_device_again() {
     let mut w = three();
     w.send(heard(&["n3"]));
     w.ask(request("n3", Wish::Off, 7));
@@ -645,7 +645,7 @@ fn who_asks_by_hand_gets_a_device_that_was_wrong() {
 }
 
 #[test]
-fn who_was_shut_out_of_its_disks_may_go_on_talking() {
+fn fabric_fenced_node_may_keep_sending_heartbeats() {
     let mut fabric = device("fabric", "n3");
     fabric.unfences = true;
     let mut w = World::new(vec![fabric], Topology::new(), vec![node(1, &[])]);
@@ -662,7 +662,7 @@ fn a_supply_that_a_failed_level_left_off_is_switched_on_again() {
     assert_eq!(w.reply(2, unreachable()), ["run 3 on n1: bmc off n3 plug 3"]);
     let proven = w.reply(3, off_reply());
     assert_eq!(proven[2..], ["run 4 on n1: bmc on n3 plug 3", "run 5 on n1: psu-a on n3 plug 3"]);
-    // Nor is it forgotten when the host turns out to be well.
+    // The supply is also restored if the request is withdrawn.
     let mut w = two_supplies();
     w.ask(request("n3", Wish::Reboot, 7));
     w.reply(1, off_reply());
@@ -670,9 +670,9 @@ fn a_supply_that_a_failed_level_left_off_is_switched_on_again() {
     assert_eq!(withdrawn[0], "run 3 on n1: psu-a on n3 plug 3");
 }
 
-/// A new leader owes the "on". The first device is dead; the second one had switched it off.
+/// A new leader must complete the power-on, and does not know which device powered the host off.
 #[test]
-fn on_is_asked_of_every_device_that_may_have_switched_it_off() {
+fn on_request_uses_every_device_of_the_target() {
     let mut w = two_supplies();
     let on = ["bmc", "psu-a", "psu-b"].iter().zip(1..);
     let on: Vec<String> = on.map(|(id, n)| format!("run {n} on n1: {id} on n3 plug 3")).collect();
@@ -680,7 +680,7 @@ fn on_is_asked_of_every_device_that_may_have_switched_it_off() {
 }
 
 #[test]
-fn what_is_said_of_a_reboot_holds_for_its_two_halves() {
+fn reboot_settings_are_the_defaults_for_off_and_on() {
     let params = [
         ("pcmk_off_timeout", "9s"),
         ("pcmk_reboot_timeout", "90s"),

@@ -1,4 +1,4 @@
-//! Devices that switch another host than the one that they are for: what is known of them is kept.
+//! Tests that the fencer remembers devices that control the wrong host.
 
 use std::collections::BTreeSet;
 
@@ -23,7 +23,7 @@ fn devices(params: &[(&str, &str)]) -> Vec<Device> {
     vec![tuned("bmc", &[&hosts[..], params].concat())]
 }
 
-/// The stop on n3 has failed; n3 is there, and so it is after its device has shown it off.
+/// n3 is fenced for a failed stop, and keeps sending heartbeats after its device reports it off.
 fn doubted() -> World {
     let mut w = World::new(devices(&[]), Topology::new(), vec![node(1, &[]), node(2, &[])]);
     w.send(heard(&["n1", "n2", "n3"]));
@@ -40,9 +40,9 @@ fn asks_nobody(effects: &[String]) -> bool {
     effects[0].starts_with("exhausted n3") && effects[0].contains("reported n3 as off")
 }
 
-/// Weeks later it is cut off and lives: its device would switch the other host off, and be believed.
+/// If n3 is partitioned later, its device would power off the other host and wrongly confirm the fencing.
 #[test]
-fn what_was_found_out_of_a_device_outlives_the_fencing() {
+fn wrong_device_is_remembered_after_the_job_ends() {
     let mut w = doubted();
     assert_eq!(w.looking_till(8_000)[0], "run 2 on n1: bmc on n3", "whoever it was is on again");
     withdraw(&mut w);
@@ -56,10 +56,10 @@ fn what_was_found_out_of_a_device_outlives_the_fencing() {
     assert_eq!(again, ["run 3 on n2: bmc off n3"]);
 }
 
-/// Of three hosts the healthy one went dark, and the sick one was needed for the quorum from then on. When
-/// the first was back, it was shot again, and so at each of its boots.
+/// Regression: a healthy host was powered off, so the target was needed for quorum and its fencing was cancelled. The
+/// healthy host was then powered off again after each boot.
 #[test]
-fn a_fencing_that_is_called_off_in_doubt_finds_out_all_the_same() {
+fn cancelled_job_still_identifies_a_wrong_device() {
     let mut w = doubted();
     w.now = Moment::from_millis(400);
     w.send(heard(&["n1", "n3"]));
@@ -74,9 +74,9 @@ fn a_fencing_that_is_called_off_in_doubt_finds_out_all_the_same() {
     assert!(asks_nobody(&again), "{again:?}");
 }
 
-/// It had yet to fall silent.
+/// The target's silence had not been detected yet.
 #[test]
-fn a_device_that_was_right_is_asked_again() {
+fn suspected_device_is_cleared_when_the_target_falls_silent() {
     let mut w = doubted();
     withdraw(&mut w);
     let too_soon = w.ask(request("n3", Wish::Reboot, 7));
@@ -85,9 +85,9 @@ fn a_device_that_was_right_is_asked_again() {
     assert_eq!(w.fencer.strangers().count(), 0);
 }
 
-/// Its daemon was not scheduled, and it has listened to nobody. A host that was to stay off was switched on.
+/// Regression: a stalled leader had a stale view of the heartbeats, and powered on a host that had to stay off.
 #[test]
-fn a_leader_that_stood_still_has_heard_nobody() {
+fn stalled_leader_does_not_reject_a_correct_device() {
     let mut w = doubted();
     assert_eq!(w.at(30_000), [""; 0]);
     w.now = Moment::from_millis(30_400);
@@ -95,7 +95,7 @@ fn a_leader_that_stood_still_has_heard_nobody() {
 }
 
 #[test]
-fn the_next_leader_knows_it_too() {
+fn new_leader_inherits_wrong_devices() {
     let mut w = World::new(devices(&[]), Topology::new(), vec![node(1, &[])]);
     let device = devices(&[]).remove(0);
     w.send(Event::Mistaken(Box::new(Mistaken { target: "n3".into(), device, silent: None })));
@@ -103,9 +103,10 @@ fn the_next_leader_knows_it_too() {
     assert!(asks_nobody(&lost), "{lost:?}");
 }
 
-/// The BMC of the new machine was entered, and its "off" taken for the proof that the old one is off.
+/// Regression: the device was changed to the new hardware's BMC, and its "off" was taken as confirmation for the old
+/// hardware.
 #[test]
-fn no_device_is_asked_for_a_node_that_is_heard_from_another_machine() {
+fn no_device_is_used_for_a_node_alive_on_other_hardware() {
     let mut w = World::new(devices(&[]), Topology::new(), vec![node(1, &[])]);
     w.send(hear(&["n1"], &["n3"]));
     let lost = w.ask(request("n3", Wish::Reboot, 7));
@@ -113,10 +114,10 @@ fn no_device_is_asked_for_a_node_that_is_heard_from_another_machine() {
     assert_eq!(w.send(heard(&["n1"])), ["run 1 on n1: bmc off n3"], "it is gone again");
 }
 
-/// The BMCs of n2 and n3 are swapped, and n2 was off for a while. When it was on again, the device of n3 showed "on", was
-/// believed again, and switched n2 off for n3, whose cable was out.
+/// Regression: the BMCs of n2 and n3 were swapped. When n2 was powered on again, n3's device reported "on" and was
+/// trusted again. It then powered off n2 when n3 was partitioned.
 #[test]
-fn a_device_that_shows_the_power_of_who_came_back_is_not_corrected() {
+fn on_status_does_not_clear_a_device_if_a_silent_node_returned() {
     let names = |names: &[&str]| names.iter().map(|name| NodeName::from(*name)).collect();
     let shows_on = |w: &mut World, device: &Device, heard: &[&str]| {
         let (target, device, heard) = ("n3".into(), device.id.clone(), names(heard));

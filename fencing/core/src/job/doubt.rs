@@ -1,4 +1,5 @@
-//! Who is heard is not off, whatever a device says: it has switched somebody else.
+//! Handles a target that still sends heartbeats after a device reported it off, which means that the device controls
+//! another host.
 
 use rota_ids::Moment;
 
@@ -10,7 +11,7 @@ use crate::fencer::Effect;
 use crate::leg::Surroundings;
 use crate::looks::Looks;
 
-/// A level that has shown the target off, while the target is heard.
+/// A level that has reported the target off while it is still sending heartbeats.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Doubt {
     level: usize,
@@ -18,7 +19,7 @@ pub(super) struct Doubt {
 }
 
 impl FencingJob {
-    /// Takes the word of a level for it if the target is silent, or falls silent soon.
+    /// Accepts a level's result if the target is silent or soon falls silent.
     pub(super) fn believe(
         &mut self,
         level: usize,
@@ -41,7 +42,7 @@ impl FencingJob {
         }
     }
 
-    /// Goes on doubting, if it does.
+    /// Rechecks a doubted result, and returns whether there was one.
     pub(super) fn is_in_doubt(
         &mut self,
         now: Moment,
@@ -53,7 +54,7 @@ impl FencingJob {
         true
     }
 
-    /// Who was only shut out of its disks goes on talking.
+    /// Whether heartbeats contradict the level's result. They are expected after fabric fencing.
     fn is_doubtful(&self, level: usize, around: &Surroundings<'_>) -> bool {
         let leaves_on = |id: &DeviceId| {
             around.device(id).is_some_and(|d| d.unfences || agents::hears_a_crash(&d.agent))
@@ -62,8 +63,7 @@ impl FencingJob {
         around.heard.contains(&self.ledger.target) && !devices.any(leaves_on)
     }
 
-    /// Nobody wants the target off any more. What was doubted is found out all the same: whoever asks for it
-    /// next would have another host switched off again.
+    /// Withdraws the job but keeps checking a doubted device, or the next request would power off the wrong host again.
     pub(super) fn call_off(
         &mut self,
         now: Moment,
@@ -81,8 +81,9 @@ impl FencingJob {
         self.withdraw(now, around, todo);
     }
 
-    /// These devices are not asked again for this target until they are changed or somebody asks by hand:
-    /// each time would cost a healthy host its power. What they have switched off is switched on.
+    /// Rejects the level's result and powers on whatever it switched off. Its devices are not used for this target
+    /// again until they are reconfigured or fencing is requested manually, because each use would power off a healthy
+    /// host.
     fn disbelieve(
         &mut self,
         level: usize,
@@ -101,7 +102,7 @@ impl FencingJob {
         self.enter_next_level(level + 1, now, around, todo);
     }
 
-    /// Leaves out the levels of devices that have switched somebody else.
+    /// Removes the levels with a device that controls the wrong host.
     pub(super) fn leave_out_strangers(&mut self, around: &Surroundings<'_>) {
         self.note_strangers(around);
         let target = &self.ledger.target;

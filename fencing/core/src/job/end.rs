@@ -1,4 +1,4 @@
-//! How a job ends: by a proof, of its own or from outside, or since nobody wants it any more.
+//! Ends a job on a confirmation, from a device or from outside, or on withdrawal.
 
 use rota_ids::{Incarnation, Moment, Text};
 
@@ -10,7 +10,7 @@ use crate::proof::{Proof, Verdict};
 use crate::request::{Action, Request};
 
 impl FencingJob {
-    /// An administrator vouches for this life, or for every one.
+    /// Handles a manual confirmation of this incarnation, or of every one.
     pub(super) fn vouched_for(
         &mut self,
         life: Option<Incarnation>,
@@ -40,7 +40,7 @@ impl FencingJob {
         self.leave_if_satisfied(now, around, todo);
     }
 
-    /// The log has the verdict already; the history has yet to say who wanted it, and why.
+    /// Handles watchdog fencing. The verdict is already in the Raft log, so only the history entries are emitted.
     pub(super) fn waited(
         &mut self,
         proof: &Proof,
@@ -54,7 +54,7 @@ impl FencingJob {
         self.leave_if_satisfied(now, around, todo);
     }
 
-    /// Says the proof for every life that it ends, and drops the requests for them.
+    /// Emits a verdict for every incarnation that the proof covers, and removes their requests.
     pub(super) fn settle(
         &mut self,
         now: Moment,
@@ -73,7 +73,7 @@ impl FencingJob {
         }
     }
 
-    /// After a proof that came from outside: nothing is switched on then.
+    /// Ends the job if an external confirmation has satisfied all requests. The power-on phase is skipped.
     fn leave_if_satisfied(
         &mut self,
         now: Moment,

@@ -1,4 +1,4 @@
-//! Switching on: after the proof, and as asked.
+//! Powers the target on, after fencing or on request.
 
 use std::collections::BTreeSet;
 
@@ -12,8 +12,8 @@ use crate::leg::{Leg, Surroundings};
 use crate::request::{Action, Wish};
 
 impl FencingJob {
-    /// After the proof: all that has switched it off, also in a level that failed. One supply that stays off
-    /// would be missed only when the other one fails.
+    /// Powers on every device that powered the target off, including those of failed levels. A supply that stayed off
+    /// would go unnoticed until the other one failed.
     pub(super) fn switch_on_again(
         &mut self,
         level: usize,
@@ -27,7 +27,7 @@ impl FencingJob {
         self.enter_turning_on(&devices, now, around, todo);
     }
 
-    /// As asked: all that could have switched it off. Which of them did nobody may know any more.
+    /// Powers on all of the target's devices, because it may be unknown which of them powered it off.
     pub(super) fn switch_on(
         &mut self,
         now: Moment,
@@ -38,7 +38,7 @@ impl FencingJob {
         self.enter_turning_on(&devices, now, around, todo);
     }
 
-    /// Nobody wants it off any more, and some supply of it may be: it is on by another one.
+    /// Restores the supplies that an abandoned job switched off, because the host may still be running on another.
     pub(super) fn put_back(&mut self, around: &mut Surroundings<'_>, todo: &mut Vec<Effect>) {
         let off = std::mem::take(&mut self.off);
         if self.requests.stay_off() {
@@ -59,7 +59,7 @@ impl FencingJob {
         around: &mut Surroundings<'_>,
         todo: &mut Vec<Effect>,
     ) {
-        // For a reboot those that belong to it, by hand also those that let it in.
+        // A manual "on" also uses unfencing devices and those with `pcmk_reboot_action=off`.
         let by_hand = self.requests.iter().any(|r| r.wish == Wish::On && r.anew);
         let is_able = |id: &&DeviceId| {
             let device = around.device(id);
@@ -95,8 +95,8 @@ impl FencingJob {
             }
         }
         let running = legs.iter().any(|leg| leg.running_on().is_some());
-        // With several supplies, an "on" still under way could undo one "off" while the other is
-        // being verified: wait for it. With one, "off" seen at any time ends the life.
+        // With several supplies, wait for a running "on", which could undo one "off" while the other is verified. With
+        // one supply, any confirmed "off" ends the incarnation.
         if off_wanted && (is_single || !running) {
             self.ledger.cancel(Action::On, todo);
             return self.enter_round(now, around, todo);
@@ -115,7 +115,7 @@ impl FencingJob {
     }
 }
 
-/// An "on" that nobody waits for.
+/// A power-on whose result is ignored.
 pub(super) fn on_by_the_way(
     device: &Device,
     executor: NodeId,

@@ -1,4 +1,4 @@
-//! How far a job is, for people and for the fencer.
+//! Read-only views of a job.
 
 use rota_ids::{Moment, Text};
 
@@ -6,7 +6,7 @@ use super::{FencingJob, State};
 use crate::device::DeviceId;
 use crate::request::Request;
 
-/// A job's state as people see it.
+/// A job's state, for display.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Phase {
     /// Waiting out a delay.
@@ -14,7 +14,7 @@ pub enum Phase {
         /// Until when.
         until: Moment,
     },
-    /// Devices are at work.
+    /// Device actions are in progress.
     Trying {
         /// Which level, counted from 1.
         level: usize,
@@ -23,19 +23,19 @@ pub enum Phase {
     },
     /// All levels failed.
     Exhausted {
-        /// What each device said.
+        /// Each device's failure.
         why: Text,
         /// When the next round begins.
         retry_at: Moment,
     },
-    /// Proven; being switched on.
+    /// The target is being powered on.
     TurningOn,
-    /// Over.
+    /// The job has finished.
     Ended,
 }
 
 impl FencingJob {
-    /// The state for people.
+    /// The job's state, for display.
     pub fn phase(&self) -> Phase {
         match &self.state {
             State::Delaying { until, .. } => Phase::Delaying { until: *until },
@@ -50,7 +50,7 @@ impl FencingJob {
         }
     }
 
-    /// What stands asked, in the order of asking.
+    /// The pending requests, oldest first.
     pub fn requests(&self) -> impl Iterator<Item = &Request> {
         self.requests.iter()
     }
@@ -60,7 +60,7 @@ impl FencingJob {
         self.requests.stay_off()
     }
 
-    /// The devices at work for this job.
+    /// The devices with a running action for this job.
     pub(crate) fn devices_at_work(&self) -> impl Iterator<Item = &DeviceId> {
         let legs = match &self.state {
             State::Trying { legs, .. } | State::TurningOn { legs } => legs.as_slice(),

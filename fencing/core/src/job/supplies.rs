@@ -1,8 +1,8 @@
-//! Supplies that were each seen off may never have been off together.
+//! Power supplies that were each confirmed off may never have been off at the same time.
 //!
-//! An "on" may come between the two: of a fencing that was called off a moment ago, or from whoever drove the first
-//! one and hears no leader. The host lives on by that supply, and nobody hears it: it is cut off, or hangs. So all
-//! are switched off twice; one such "on" spoils one of the two turns.
+//! A stray "on" can arrive between the two, from a job that was just cancelled or from an executor that has lost
+//! contact with the leader. A partitioned or hung host would then survive unnoticed. All supplies are therefore
+//! switched off twice, and one stray "on" can spoil only one of the passes.
 
 use rota_ids::Moment;
 
@@ -12,8 +12,8 @@ use crate::fencer::Effect;
 use crate::leg::Surroundings;
 
 impl FencingJob {
-    /// Every device of a level has shown the target off. Supplies are asked once more: what is off already
-    /// answers soon, and what is on again goes off while the other one is.
+    /// Handles a level whose devices have all confirmed. Several supplies get a second pass, which is quick for those
+    /// that are still off.
     pub(super) fn all_have_answered(
         &mut self,
         level: usize,

@@ -1,5 +1,5 @@
-//! When a node tries devices unasked: soon after one was made or changed, then rarely, one node after
-//! the other. BMCs are slow, have few sessions, and some fall over when they are asked much.
+//! Schedules automatic device tests: soon after a device is created or changed, then rarely, and from one node at a
+//! time. BMCs are slow and have few sessions, and some crash under load.
 
 use std::collections::BTreeMap;
 
@@ -10,17 +10,16 @@ use crate::device::DeviceId;
 use crate::limits::{CHECK_AFTER_CHANGE, CHECK_GOOD, CHECK_REFUSED, CHECK_SILENT};
 use crate::proof::Reply;
 
-/// Who is to try what now.
+/// The tests that one node should run now.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Turn {
     /// The node.
     pub node: NodeName,
-    /// Its devices.
+    /// The devices to test.
     pub devices: Vec<DeviceId>,
 }
 
-/// The first node for which it is time, with all devices that it should try; `since` says when each
-/// device became what it is.
+/// The first node with due tests, and those devices. `since` holds the time of each device's last change.
 pub fn next_turn(
     world: World<'_>,
     looks: &[Look],

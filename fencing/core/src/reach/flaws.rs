@@ -1,4 +1,4 @@
-//! What is wrong with the devices of a node and shows in no trial: each of them answers.
+//! Configuration errors that device tests cannot reveal, because every device responds.
 
 use rota_ids::{NodeName, Text};
 
@@ -8,10 +8,10 @@ use crate::several::has_one_host;
 use super::World;
 use super::index::Index;
 
-/// Upstream agents of which it is known without their meta-data that an address is one host to them.
+/// Upstream agents known to control one host per address, without consulting their metadata.
 const ARE_BOARDS: [&str; 2] = ["fence_ipmilan", "fence_idrac"];
 
-/// What says which host a device switches.
+/// The parameters that determine which host a device controls.
 const ADDRESS: [&str; 8] =
     ["ip", "ipaddr", "ipport", "plug", "port", "systems_uri", "systems-uri", "target"];
 

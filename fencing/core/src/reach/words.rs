@@ -1,4 +1,4 @@
-//! Who could fence whom, as people read it.
+//! Messages about fencing coverage.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use rota_ids::{NodeName, Text};
 
 use super::{Cover, Failure};
 
-/// All of it in one sentence about these nodes. `others`: how many nodes each has beside it.
+/// A one-sentence summary for these nodes. `others` is the number of nodes other than a target.
 pub(super) fn verdict(nodes: &str, covers: &[Cover], others: usize) -> Text {
     if covers.is_empty() {
         return "nothing to check: the target is offline, or is a witness and needs no device"
@@ -31,7 +31,7 @@ pub(super) fn verdict(nodes: &str, covers: &[Cover], others: usize) -> Text {
     }
 }
 
-/// What is wrong with the protection of one node, and what to do; none if nothing is.
+/// The problem with one node's coverage and its remedy, if any.
 pub(super) fn trouble(cover: &Cover, others: usize) -> Option<Text> {
     let (target, flaws) = (&cover.target, cover.flaws.join("; "));
     match found_in_trials(cover, others) {
@@ -86,7 +86,7 @@ fn found_in_trials(cover: &Cover, others: usize) -> Option<Text> {
     }
 }
 
-/// Equal answers of a device are told once, with all who got them.
+/// Formats failures, grouping the nodes that got the same reply from a device.
 pub(super) fn reasons(failures: &[Failure]) -> String {
     let mut told: BTreeMap<(&str, &str), Vec<&NodeName>> = BTreeMap::new();
     for Failure { node, device, why } in failures {

@@ -1,4 +1,4 @@
-//! A small cluster around a fencer, whose effects are read as lines.
+//! A test harness that drives a fencer and renders its effects as lines.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -68,7 +68,7 @@ impl World {
     pub fn send(&mut self, event: Event) -> Vec<String> {
         let mut todo = Vec::new();
         self.fencer.step(self.now, event, &mut todo);
-        // Wake-ups are data for the shell; stories tell the time themselves.
+        // Omit wake-ups, because the tests advance the time themselves.
         todo.iter().filter(|e| !matches!(e, Effect::WakeAt(_))).map(line).collect()
     }
 
@@ -80,7 +80,7 @@ impl World {
         self.send(Event::Replied { attempt: AttemptId(attempt), reply })
     }
 
-    /// Looks each second till then, as whoever is woken does; what came of all that.
+    /// Wakes the fencer every second until `ms`, and returns all effects.
     pub fn looking_till(&mut self, ms: u64) -> Vec<String> {
         let (mut said, end) = (Vec::new(), Moment::from_millis(ms));
         while self.now < end {
