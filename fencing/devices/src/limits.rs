@@ -20,7 +20,7 @@ pub(crate) const RETRY_FIRST: Duration = Duration::from_millis(250);
 /// Slow BMCs need more than a second; waiting longer than this helps none.
 pub(crate) const RETRY_MAX: Duration = Duration::from_secs(2);
 
-/// Transmissions of one handshake message before the handshake begins anew.
+/// Transmissions of one handshake message before the handshake restarts.
 pub(crate) const HANDSHAKE_SENDS: u32 = 3;
 
 /// Transmissions of one command before its session counts as lost.

@@ -1,6 +1,6 @@
 //! Runs `stories/*.txt`: commands, `----`, what the nodes then report.
 //!
-//! `ROTA_UPDATE=1 cargo test -p rota-membership stories::` writes the outputs anew; review
+//! `ROTA_UPDATE=1 cargo test -p rota-membership stories::` rewrites the outputs; review
 //! them as a diff. The commands are those of [`world::World::command`].
 
 use std::path::Path;

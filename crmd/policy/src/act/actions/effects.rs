@@ -274,8 +274,8 @@ impl Actions {
         self.acts[aid].members.iter().any(|&m| {
             let member = &self.acts[m];
             if member.members.is_empty() {
-                // An instance that was promoted and is started anew without that role takes nobody along, as
-                // `crm_simulate` shows; one that is promoted again does.
+                // As in `crm_simulate`, a promoted instance that restarts unpromoted does not restart its
+                // dependents. One that is promoted again does.
                 let steps_down = member.rid.is_some_and(|r| {
                     world.rscs[r].role == Role::Promoted
                         && world.choice[r].next_role != Some(Role::Promoted)
