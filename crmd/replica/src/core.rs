@@ -3,10 +3,9 @@
 //! One round of [`Replica::flush`] (Raft §5.2, raft-rs `RawNode`):
 //! 1. a leader's messages may leave before its own disk has the entries, since its own copy counts
 //!    only afterwards;
-//! 2. entries, hard state and snapshot are written and synced, once for all that was collected;
-//! 3. then everything else leaves: a follower's answers are promises about its disk;
-//! 4. committed entries are handed out; a change of membership is applied only when the commit index
-//!    that makes it valid is on disk, or a crash would bring the old membership back to life.
+//! 2. entries, hard state and snapshot are written, and one sync is requested for all of them;
+//! 3. votes and acknowledgements are held until that sync completes ([`Unsynced`]);
+//! 4. committed entries are handed out. They are durable on a majority, though perhaps not here.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -21,6 +20,8 @@ use crate::raft_types::{self as types, Disk};
 use crate::record::{
     self, ConfChange, Entry, EntryType, Envelope, HardState, MessageType, Snapshot,
 };
+use crate::transfers::Transfers;
+use crate::unsynced::Unsynced;
 use crate::{
     Config, Effect, Error, Input, LogIndex, LogStore, Members, NotLeader, Position, ProposeError,
     Role, StoreId, check, limits,
@@ -29,6 +30,7 @@ use crate::{
 mod alone;
 mod campaign;
 mod commit;
+mod disk;
 mod lead;
 mod open;
 mod quarantine;
@@ -57,15 +59,18 @@ pub struct Replica<S: LogStore> {
     /// The present term, and the tick at which it was noticed.
     follows_since: (u64, u64),
     applied: u64,
-    /// What the disk has; raft's own may be ahead by the commit index.
+    /// What the store has; raft's own may be ahead by the commit index.
     saved: HardState,
     keeps_commit: bool,
+    unsynced: Unsynced,
+    /// The term and index of what each follower has received but not yet synced.
+    received: BTreeMap<u64, (u64, u64)>,
     /// Bytes handed out since the last snapshot.
     bytes_since_snapshot: u64,
     wishes: BTreeMap<u64, Wish>,
     /// Who was left out of the voters without an entry; see [`Replica::vote_alone`].
     unwritten: Option<ConfChange>,
-    snapshots_sent: BTreeMap<u64, u64>,
+    transfers: Transfers,
     /// Newcomers that wait for a snapshot in which they are members.
     waiting: BTreeSet<u64>,
     reads: BTreeSet<u64>,
@@ -121,6 +126,7 @@ impl<S: LogStore> Replica<S> {
     /// at the same time as ours. Optional; carry it out and call [`Replica::flush`] next, with no
     /// input in between.
     pub fn send_early(&mut self, out: &mut Vec<Effect>) {
+        self.poll_disk(out);
         self.drive_members();
         if self.begun.is_none() && self.raw.has_ready() {
             let mut ready = self.raw.ready();
@@ -160,15 +166,20 @@ impl<S: LogStore> Replica<S> {
 
     fn round(&mut self, mut ready: Ready, out: &mut Vec<Effect>) -> Result<(), Error> {
         self.persist(&mut ready, out)?;
-        self.send(types::messages_from_raft(ready.take_messages()), out);
-        self.send(types::messages_from_raft(ready.take_persisted_messages()), out);
+        self.poll_disk(out);
+        let mut messages = ready.take_messages();
+        messages.extend(ready.take_persisted_messages());
         let reads = ready.take_read_states();
         let mut committed = ready.take_committed_entries();
+        // raft-rs then hands out committed entries without waiting for this disk, and leaves it to
+        // `poll_disk` to count the leader's own copy.
+        self.raw.raft.raft_log.persisted = self.raw.raft.raft_log.last_index();
         let mut light = self.raw.advance_append(ready);
         committed.extend(light.take_committed_entries());
         let committed: Vec<Entry> = committed.into_iter().map(types::entry_from_raft).collect();
         self.save_commit_of_membership(&committed)?;
-        self.send(types::messages_from_raft(light.take_messages()), out);
+        messages.extend(light.take_messages());
+        self.send(types::messages_from_raft(messages), out);
         committed.into_iter().try_for_each(|entry| self.apply(entry, out))?;
         self.raw.advance_apply();
         self.step_down_if_removed();
@@ -197,7 +208,12 @@ impl<S: LogStore> Replica<S> {
         let last = entries.last().map_or(store.bounds().last, |entry| entry.index);
         hard.commit = hard.commit.min(last);
         store.append(entries, Some(hard))?;
-        store.sync()?;
+        store.begin_sync()?;
+        self.unsynced.observe(store.sync_progress());
+        self.unsynced.wrote(hard.term, last);
+        if self.is_sole_voter() {
+            self.unsynced.raise_barrier();
+        }
         self.saved = hard;
         Ok(())
     }
@@ -278,27 +294,37 @@ impl<S: LogStore> Replica<S> {
 
     fn send(&mut self, messages: Vec<record::Message>, out: &mut Vec<Effect>) {
         for message in messages {
-            let Some(to) = node_id(message.to) else { continue };
-            if message.msg_type == i32::from(MessageType::Snapshot) {
-                self.snapshots_sent.insert(message.to, self.ticks);
+            if let Some(message) = self.unsynced.admit(message) {
+                self.transmit(message, out);
             }
-            if self.quarantine_drops(&message, MessageType::Snapshot) {
-                continue;
-            }
-            let known = self.roll().store_of(message.to);
-            let seen = self.seen_stores.get(&message.to).copied();
-            let leading = self.raw.raft.state == StateRole::Leader;
-            let to_store = if leading { known.or(seen) } else { seen };
-            let is_append = message.msg_type == i32::from(MessageType::Append);
-            let before = if is_append { self.print_of(message.index) } else { None };
-            let envelope = Envelope {
-                message: Some(message),
-                from_store: self.store_id.0,
-                to_store: to_store.map_or(0, |id| id.0),
-                before,
-            };
-            out.push(Effect::Send { to, message: envelope.encode_to_vec() });
         }
+    }
+
+    fn transmit(&mut self, mut message: record::Message, out: &mut Vec<Effect>) {
+        let Some(to) = node_id(message.to) else { return };
+        if let Some(meta) = message.snapshot.as_ref().and_then(|it| it.metadata.as_ref()) {
+            self.transfers.sent(message.to, meta.index);
+        }
+        if self.quarantine_drops(&message, MessageType::Snapshot) {
+            return;
+        }
+        if message.msg_type() == MessageType::HeartbeatResponse {
+            // Raft and earlier releases ignore this field here; see `note_received`.
+            message.index = self.unsynced.received(message.term).unwrap_or(0);
+        }
+        let known = self.roll().store_of(message.to);
+        let seen = self.seen_stores.get(&message.to).copied();
+        let leading = self.raw.raft.state == StateRole::Leader;
+        let to_store = if leading { known.or(seen) } else { seen };
+        let is_append = message.msg_type == i32::from(MessageType::Append);
+        let before = if is_append { self.print_of(message.index) } else { None };
+        let envelope = Envelope {
+            message: Some(message),
+            from_store: self.store_id.0,
+            to_store: to_store.map_or(0, |id| id.0),
+            before,
+        };
+        out.push(Effect::Send { to, message: envelope.encode_to_vec() });
     }
 
     fn leading(&self) -> Result<(), NotLeader> {

@@ -12,7 +12,7 @@ pub const ELECTION_TICKS: u32 = 20;
 /// the lease alive: four chances within one election time.
 pub const HEARTBEAT_TICKS: u32 = 5;
 
-/// A snapshot on its way is taken for lost after this time (5 s).
+/// A snapshot is lost if its receiver answers heartbeats for this long (5 s) without acknowledging it.
 pub const SNAPSHOT_RETRY_TICKS: u32 = 100;
 
 /// Ticks between the campaigns of neighbouring ranks: 50 ms, many round trips of a LAN.

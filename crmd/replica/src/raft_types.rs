@@ -195,7 +195,7 @@ pub(crate) fn snapshot_from_raft(mut snapshot: pb::Snapshot) -> Snapshot {
     }
 }
 
-fn snapshot_to_raft(snapshot: Snapshot) -> pb::Snapshot {
+pub(crate) fn snapshot_to_raft(snapshot: Snapshot) -> pb::Snapshot {
     let meta = snapshot.metadata.unwrap_or_default();
     let mut out = pb::Snapshot { data: snapshot.data.into(), ..Default::default() };
     let to = out.mut_metadata();

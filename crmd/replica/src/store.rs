@@ -51,7 +51,7 @@ pub trait LogStore {
     /// Which life of the store this is.
     fn id(&self) -> StoreId;
 
-    /// Gives an empty store another number; when this returns no power-cut undoes it.
+    /// Gives an empty store another number; it is durable after the next sync at the latest.
     ///
     /// # Errors
     /// [`StoreError::Missing`] when the store is not empty: what it holds belongs to its number.
@@ -110,6 +110,38 @@ pub trait LogStore {
     /// # Errors
     /// Only of the disk; then nothing is known about what was written since the last one.
     fn sync(&mut self) -> Result<(), StoreError>;
+
+    /// Requests a sync. A store that writes in the background returns at once, retries until it
+    /// succeeds, and reports that through [`LogStore::sync_progress`].
+    ///
+    /// # Errors
+    /// As [`LogStore::sync`], for stores that wait.
+    fn begin_sync(&mut self) -> Result<(), StoreError> {
+        self.sync()
+    }
+
+    /// How far the background syncs are.
+    fn sync_progress(&self) -> SyncProgress {
+        SyncProgress::default()
+    }
+}
+
+/// Counts a store's background syncs, which complete in order.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SyncProgress {
+    /// The number of the latest request.
+    pub requested: u64,
+    /// All that was written before this request is durable.
+    pub completed: u64,
+}
+
+impl SyncProgress {
+    /// Whether a requested sync has not completed.
+    #[must_use]
+    pub const fn is_pending(self) -> bool {
+        self.completed < self.requested
+    }
 }
 
 /// Counts out the entries of one [`LogStore::entries`]: the first always fits.

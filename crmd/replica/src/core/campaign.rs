@@ -28,6 +28,7 @@ impl<S: LogStore> Replica<S> {
             self.raw.raft.election_elapsed = self.raw.raft.election_elapsed.saturating_sub(1);
         }
         self.raw.tick();
+        self.unsynced.tick();
         self.limit_commit_lag();
         self.retry_snapshots();
         self.campaign_if_due(true)

@@ -28,11 +28,15 @@ impl<S: LogStore> Replica<S> {
         Ok(())
     }
 
-    /// Stores the commit of a membership change before it is applied or announced. A sole voter that
-    /// announced a second voter and then crashed would otherwise restart as the sole voter.
+    /// Stores the commit of a membership change, and withholds entries until that is durable. A sole
+    /// voter that announced a second voter and then crashed would otherwise restart as the sole voter.
     pub(super) fn save_commit_of_membership(&mut self, committed: &[Entry]) -> Result<(), Error> {
         let is_change = |entry: &&Entry| entry.entry_type == i32::from(EntryType::ConfChangeV2);
-        committed.iter().rfind(is_change).map_or(Ok(()), |last| self.save_commit_up_to(last.index))
+        if let Some(last) = committed.iter().rfind(is_change) {
+            self.save_commit_up_to(last.index)?;
+            self.unsynced.raise_barrier();
+        }
+        Ok(())
     }
 
     /// What is decided by an entry must not be forgotten by who has acted on it.

@@ -1,7 +1,5 @@
 //! What a leader is asked for and does by itself: members, snapshots, barriers, the lease.
 
-use std::collections::BTreeMap;
-
 use raft::{ProgressState, ReadState, SnapshotStatus, StateRole};
 use rota_ids::NodeId;
 
@@ -181,7 +179,7 @@ impl<S: LogStore> Replica<S> {
         }
         let store = &mut self.raw.mut_store().store;
         store.compact(&made, first)?;
-        store.sync()?;
+        store.begin_sync()?;
         let in_force = self.rolls.range(..=index).next_back().map_or(0, |(at, _)| *at);
         self.rolls = self.rolls.split_off(&in_force);
         self.bytes_since_snapshot = 0;
@@ -293,9 +291,13 @@ impl<S: LogStore> Replica<S> {
     fn standing(&self, node: u64) -> Standing {
         let reachable = self.is_heard(node);
         let committed = self.raw.raft.raft_log.committed;
+        // A learner that cannot write must not get a vote: with two nodes it would block every commit.
+        let received = members::node_id(node).and_then(|node| self.received_by(node));
+        let last_change = self.rolls.keys().next_back().copied();
+        let needed = received.map(|index| index.0).max(last_change).unwrap_or(1);
         let caught_up = self.raw.raft.prs().get(node).is_some_and(|progress| {
             // Not its state: it may stay in "probe" until there is a next entry.
-            progress.matched > 0 && progress.matched + limits::CAUGHT_UP_ENTRIES >= committed
+            progress.matched >= needed && progress.matched + limits::CAUGHT_UP_ENTRIES >= committed
         });
         Standing { caught_up: caught_up && reachable }
     }
@@ -311,20 +313,21 @@ impl<S: LogStore> Replica<S> {
 
     pub(super) fn peer_unreachable(&mut self, peer: u64) {
         self.raw.report_unreachable(peer);
-        if self.snapshots_sent.remove(&peer).is_some() {
+        if self.transfers.abort(peer) {
             self.raw.report_snapshot(peer, SnapshotStatus::Failure);
         }
     }
 
-    /// A snapshot that was lost on its way would be waited for without end.
+    /// raft-rs would wait indefinitely for the acknowledgement of a lost snapshot.
     pub(super) fn retry_snapshots(&mut self) {
-        let patience = u64::from(self.config.snapshot_retry_ticks);
-        let ticks = self.ticks;
-        let (late, fresh): (BTreeMap<u64, u64>, _) = std::mem::take(&mut self.snapshots_sent)
-            .into_iter()
-            .partition(|(_, sent)| ticks - sent >= patience);
-        self.snapshots_sent = fresh;
-        for peer in late.into_keys() {
+        let mut transfers = std::mem::take(&mut self.transfers);
+        let (leads, progress) = (self.leading().is_ok(), self.raw.raft.prs());
+        transfers
+            .retain(|peer, index| leads && progress.get(peer).is_some_and(|it| it.matched < index));
+        let lost =
+            transfers.tick(self.config.snapshot_retry_ticks.into(), |peer| self.is_heard(peer));
+        self.transfers = transfers;
+        for peer in lost {
             self.raw.report_snapshot(peer, SnapshotStatus::Failure);
         }
     }

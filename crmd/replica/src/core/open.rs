@@ -8,9 +8,9 @@ use rota_ids::Term;
 use super::{Replica, make_snapshot, open_snapshot};
 use crate::elect::Elector;
 use crate::members::Roll;
-use crate::raft_types::Disk;
+use crate::raft_types::{Disk, snapshot_to_raft};
 use crate::record::{self, HardState};
-use crate::{Config, Error, LogIndex, LogStore, check, limits, logger};
+use crate::{Config, Error, LogIndex, LogStore, Position, StoreId, check, limits, logger};
 
 impl<S: LogStore> Replica<S> {
     /// Starts the first replica of a new cluster: it is the only voter, and `snapshot` is the state
@@ -39,14 +39,27 @@ impl<S: LogStore> Replica<S> {
         if store.snapshot_meta().index != 0 || store.bounds().last != 0 {
             return Err(Error::NotEmpty);
         }
-        let me = u64::from(config.me.0);
-        let conf = record::ConfState { voters: vec![me], ..record::ConfState::default() };
-        let founder = record::Person { node: me, store: store.id().0, votes: true };
-        let founding = make_snapshot(first, term, &Roll::new(conf, &[founder]), snapshot);
+        let founding = first_snapshot(u64::from(config.me.0), store.id(), (first, term), snapshot);
         // The first term stands for the founding; nobody voted in it.
         store.install(&founding, HardState { term, vote: 0, commit: first })?;
         store.sync()?;
         Self::open(config, store)
+    }
+
+    /// [`Self::bootstrap_after`] for a running replica whose store is empty. The caller must ensure
+    /// that no other replica of the cluster has a log, or does the same.
+    ///
+    /// # Errors
+    /// [`Error::NotEmpty`] if this replica has a log.
+    pub fn bootstrap_in_place(&mut self, snapshot: Vec<u8>, old: Position) -> Result<(), Error> {
+        if self.last_index().0 != 0 {
+            return Err(Error::NotEmpty);
+        }
+        let start = (old.index.0 + 1, old.term.0.max(self.raw.raft.term) + 1);
+        let snapshot = first_snapshot(self.me, self.store_id, start, snapshot);
+        self.raw.raft.become_follower(start.1, raft::INVALID_ID);
+        let is_restored = self.raw.raft.restore(snapshot_to_raft(snapshot));
+        is_restored.then_some(()).ok_or(Error::NotEmpty)
     }
 
     /// Goes on from what the store holds. With an empty store this is a newcomer: it votes for
@@ -95,7 +108,9 @@ impl<S: LogStore> Replica<S> {
             bytes_since_snapshot: 0,
             wishes: BTreeMap::new(),
             unwritten: None,
-            snapshots_sent: BTreeMap::new(),
+            transfers: Default::default(),
+            unsynced: Default::default(),
+            received: BTreeMap::new(),
             waiting: BTreeSet::new(),
             reads: BTreeSet::new(),
             told: None,
@@ -109,6 +124,18 @@ impl<S: LogStore> Replica<S> {
         }
         Ok(replica)
     }
+}
+
+/// A snapshot in which `me` is the only member.
+fn first_snapshot(
+    me: u64,
+    store: StoreId,
+    (index, term): (u64, u64),
+    state: Vec<u8>,
+) -> record::Snapshot {
+    let conf = record::ConfState { voters: vec![me], ..record::ConfState::default() };
+    let founder = record::Person { node: me, store: store.0, votes: true };
+    make_snapshot(index, term, &Roll::new(conf, &[founder]), state)
 }
 
 fn raft_config(config: &Config, applied: u64) -> raft::Config {

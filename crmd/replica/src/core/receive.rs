@@ -38,6 +38,9 @@ impl<S: LogStore> Replica<S> {
         if message.term >= self.raw.raft.term && counts_as_contact(&message) {
             self.heard.insert(from, self.ticks);
         }
+        if message.msg_type() == MessageType::HeartbeatResponse {
+            self.note_received(&message);
+        }
         if let Some(message) = types::message_to_raft(message) {
             // Errors here are answers of peers that raft no longer counts.
             let _ = self.raw.step(message);
