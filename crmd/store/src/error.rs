@@ -45,11 +45,10 @@ impl From<Error> for rota_replica::StoreError {
     fn from(error: Error) -> Self {
         match error {
             Error::Damaged(why) => rota_replica::StoreError::Damaged(why),
-            Error::Disk(_)
-            | Error::InUse
-            | Error::OtherFormat(_)
-            | Error::OtherKey
-            | Error::TooManyDamaged => rota_replica::StoreError::Disk(error.to_string()),
+            Error::Disk(io) => rota_replica::StoreError::Disk(io.to_string()),
+            Error::InUse | Error::OtherFormat(_) | Error::OtherKey | Error::TooManyDamaged => {
+                rota_replica::StoreError::Disk(error.to_string())
+            }
         }
     }
 }

@@ -1,32 +1,38 @@
 //! The raft log on disk.
 //!
-//! [`open`] gives a store that was verified from the first record to the last, or an empty one, and
-//! says which. `docs/decisions/0002-storage.md` says which database is under it, and why; the
-//! power-cut test (`tests/power_cut.rs`) is the evidence.
+//! The daemon opens a [`LoadedLog`] and starts it as a [`BackgroundLog`], which survives failed and
+//! stalled writes. `docs/decisions/0002-storage.md` explains the design and the choice of database.
 
 mod archive;
+mod background;
 mod compat;
 mod error;
+mod file;
 mod kv;
 pub mod limits;
 mod log;
 mod open;
 mod redb_kv;
+mod salvage;
 mod sealed;
 #[cfg(feature = "sled-log")]
 mod sled_kv;
 mod value;
+mod writer;
 
 pub use archive::Archive;
+pub use background::{BackgroundLog, DiskEvent, LoadedLog, Scrubber};
 pub use error::Error;
 pub use log::KvLog;
 #[cfg(feature = "sled-log")]
 pub use open::open_sled;
 pub use open::{Opened, open, open_existing, place_aside, set_aside, set_aside_as};
 pub use redb_kv::RedbKv;
+pub use salvage::salvage_file;
 pub use sealed::Key;
 #[cfg(feature = "sled-log")]
 pub use sled_kv::SledKv;
 
-/// The store that the daemon uses.
+/// A store that reads and writes its file directly. After a failed write, that file must not be
+/// opened this way again before a reboot; [`LoadedLog`] has no such limit.
 pub type Store = KvLog<RedbKv>;

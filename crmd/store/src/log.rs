@@ -23,16 +23,30 @@ pub struct KvLog<K> {
 
 impl<K: Kv> KvLog<K> {
     pub(crate) fn create(dir: &Path, id: StoreId, key: Option<&Key>) -> Result<Self, Error> {
-        let meta = Meta { store_id: id.0, ..Meta::default() };
-        let mut log = KvLog { kv: Sealed::new(K::create(dir)?, key), meta, held: VecDeque::new() };
+        let mut log = Self::empty(K::create(dir)?, id, key);
         log.write(Batch::new(), log.meta.clone())?;
         log.kv.sync()?;
         Ok(log)
     }
 
-    /// Opens and verifies: every record, the chain of the entries, and that nothing else is there.
-    pub(crate) fn open(dir: &Path, key: Option<&Key>) -> Result<Self, Error> {
-        let kv = Sealed::as_found(K::open(dir)?, key)?;
+    /// A log on an empty database. Its header is written with the first step.
+    pub(crate) fn empty(kv: K, id: StoreId, key: Option<&Key>) -> Self {
+        let meta = Meta { store_id: id.0, ..Meta::default() };
+        KvLog { kv: Sealed::new(kv, key), meta, held: VecDeque::new() }
+    }
+
+    pub(crate) const fn meta(&self) -> &Meta {
+        &self.meta
+    }
+
+    /// The key that the log is encrypted with, if any.
+    pub(crate) const fn key(&self) -> Option<&Key> {
+        self.kv.key()
+    }
+
+    /// Verifies every record, the chain of the entries, and that the database holds nothing else.
+    pub(crate) fn verify(kv: K, key: Option<&Key>) -> Result<Self, Error> {
+        let kv = Sealed::as_found(kv, key)?;
         let meta = kv
             .get(value::META)?
             .ok_or_else(|| Error::damaged("the Raft log is damaged: its header is missing"))?;

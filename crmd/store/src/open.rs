@@ -75,35 +75,51 @@ fn open_kv<K: Kv>(
     fresh: StoreId,
     key: Option<&Key>,
 ) -> Result<Opened<KvLog<K>>, Error> {
+    open_with::<K, _>(dir, fresh, key, verified)
+}
+
+/// Opens a store with `load`, after creating it on the database `K` if it is missing or damaged.
+pub(crate) fn open_with<K: Kv, S>(
+    dir: &Path,
+    fresh: StoreId,
+    key: Option<&Key>,
+    load: fn(&Path, Option<&Key>) -> Result<S, Error>,
+) -> Result<Opened<S>, Error> {
+    let empty = || create::<K>(dir, fresh, key).and_then(|()| load(dir, key));
     if !dir.try_exists()? {
-        return create(dir, fresh, key).map(Opened::Fresh);
+        return empty().map(Opened::Fresh);
     }
-    match verified(dir, key) {
+    match load(dir, key) {
         Ok(store) => Ok(Opened::Ready(store)),
         Err(Error::Damaged(why)) => {
             let moved_to = set_aside(dir)?;
             tracing::error!(why, moved_to = %moved_to.display(), "the Raft log is damaged; renamed its directory");
-            Ok(Opened::Damaged { store: create(dir, fresh, key)?, why, moved_to })
+            Ok(Opened::Damaged { store: empty()?, why, moved_to })
         }
         Err(error) => Err(error),
     }
 }
 
-/// Databases panic on some damage; that is an answer too.
 fn verified<K: Kv>(dir: &Path, key: Option<&Key>) -> Result<KvLog<K>, Error> {
-    match catch_unwind(AssertUnwindSafe(|| KvLog::open(dir, key))) {
+    catch_damage(|| KvLog::verify(K::open(dir)?, key))
+}
+
+/// The databases panic on some kinds of damage.
+pub(crate) fn catch_damage<T, E: From<Error>>(run: impl FnOnce() -> Result<T, E>) -> Result<T, E> {
+    match catch_unwind(AssertUnwindSafe(run)) {
         Ok(result) => result,
         Err(panic) => {
             let text = panic.downcast_ref::<String>().map(String::as_str);
             let text = text.or_else(|| panic.downcast_ref::<&str>().copied());
-            Err(Error::damaged(format!("database panicked: {}", text.unwrap_or("no reason"))))
+            Err(Error::damaged(format!("database panicked: {}", text.unwrap_or("no reason")))
+                .into())
         }
     }
 }
 
 /// Makes the store beside its place and moves it there when it is complete and on disk: a crash in
 /// between leaves nothing that was ever used.
-fn create<K: Kv>(dir: &Path, id: StoreId, key: Option<&Key>) -> Result<KvLog<K>, Error> {
+fn create<K: Kv>(dir: &Path, id: StoreId, key: Option<&Key>) -> Result<(), Error> {
     let half = with_suffix(dir, ".creating");
     let parent = parent_of(dir);
     fs::create_dir_all(parent)?;
@@ -116,7 +132,7 @@ fn create<K: Kv>(dir: &Path, id: StoreId, key: Option<&Key>) -> Result<KvLog<K>,
     File::open(&half)?.sync_all()?;
     fs::rename(&half, dir)?;
     File::open(parent)?.sync_all()?;
-    KvLog::open(dir, key)
+    Ok(())
 }
 
 /// Renames a store that nobody can go on with to `<dir>.damaged-<n>`; gives that name.
@@ -134,6 +150,8 @@ pub fn set_aside(dir: &Path) -> Result<PathBuf, Error> {
 pub fn set_aside_as(dir: &Path, why: &str) -> Result<PathBuf, Error> {
     let place = place_aside(dir, why)?;
     fs::rename(dir, &place)?;
+    // The next store needs the reserved space. Not every store has a spare file.
+    let _ = fs::remove_file(place.join(crate::writer::SPARE));
     File::open(parent_of(dir))?.sync_all()?;
     Ok(place)
 }
@@ -158,7 +176,7 @@ fn with_suffix(dir: &Path, suffix: &str) -> PathBuf {
     PathBuf::from(name)
 }
 
-fn parent_of(dir: &Path) -> &Path {
+pub(crate) fn parent_of(dir: &Path) -> &Path {
     match dir.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => parent,
         Some(_) | None => Path::new("."),

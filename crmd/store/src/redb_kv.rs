@@ -5,13 +5,14 @@ use std::io::ErrorKind;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
+use redb::backends::InMemoryBackend;
 use redb::{Builder, Database, DatabaseError, ReadableDatabase, StorageError, TableDefinition};
-use redb::{ReadableTable, WriteTransaction};
+use redb::{ReadableTable, StorageBackend, WriteTransaction};
 
 use crate::kv::{Batch, Kv, Visit};
 use crate::{Error, limits};
 
-const FILE: &str = "log.redb";
+pub(crate) const FILE: &str = "log.redb";
 /// What redb says of a file that a newer redb wrote.
 const NEWER: &str = "file format version";
 const TABLE: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("log");
@@ -30,6 +31,24 @@ fn builder() -> Builder {
 }
 
 impl RedbKv {
+    /// Opens or creates a database whose entries are not read again, so it needs little cache.
+    pub(crate) fn on_backend(backend: impl StorageBackend) -> Result<Self, Error> {
+        let db = builder().set_cache_size(limits::CACHE_BYTES / 4).create_with_backend(backend);
+        Ok(RedbKv { db: db.map_err(opening)?, open: None })
+    }
+
+    /// Opens the content of a file in memory, because redb writes to every file that it opens.
+    pub(crate) fn of_bytes(bytes: Vec<u8>) -> Result<Self, Error> {
+        if bytes.is_empty() {
+            return Err(Error::damaged("its file is empty"));
+        }
+        let memory = InMemoryBackend::new();
+        memory.set_len(bytes.len() as u64)?;
+        memory.write(0, &bytes)?;
+        drop(bytes);
+        Self::on_backend(memory)
+    }
+
     fn transaction(&mut self) -> Result<&WriteTransaction, Error> {
         let open = match self.open.take() {
             Some(open) => open,

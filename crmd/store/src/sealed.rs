@@ -84,6 +84,10 @@ impl<K: Kv> Sealed<K> {
         }
     }
 
+    pub(crate) const fn key(&self) -> Option<&Key> {
+        self.key.as_ref()
+    }
+
     pub(crate) fn get(&self, place: &[u8]) -> Result<Option<Vec<u8>>, Error> {
         match (self.kv.get(place)?, &self.key) {
             (Some(value), Some(key)) => key.open(place, &value).map(Some),

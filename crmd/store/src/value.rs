@@ -107,6 +107,11 @@ pub(crate) fn read_entry(index: u64, value: &[u8]) -> Result<Entry, Error> {
     }
 }
 
+/// The link that a value claims for the next entry, unchecked.
+pub(crate) fn link_of(value: &[u8]) -> Option<u32> {
+    value.get(1..HEAD)?.try_into().ok().map(u32::from_be_bytes)
+}
+
 pub(crate) fn seal_piece(generation: u64, piece: u32, data: &[u8]) -> Vec<u8> {
     seal(piece_seed(generation, piece), data).0
 }

@@ -29,7 +29,7 @@ fn file_of(dir: &Path) -> PathBuf {
 }
 
 fn is_set_aside(dir: &Path, what: &str) {
-    match open(dir, StoreId(2), Some(&[7; 32].into())).unwrap() {
+    match crate::disk_faults::open_in_background(dir, StoreId(2)).unwrap() {
         Opened::Damaged { store, why, moved_to } => {
             assert_eq!(store.id(), StoreId(2), "{what}");
             assert_eq!((store.bounds().last, store.hard_state().term), (0, 0), "{what}");
@@ -56,11 +56,12 @@ fn a_changed_byte_that_matters_is_noticed() {
         let dir = place.path().join(format!("raft-{n}"));
         fs::create_dir(&dir).unwrap();
         fs::write(dir.join("log.redb"), bad).unwrap();
-        match open(&dir, StoreId(2), Some(&[7; 32].into())).unwrap() {
+        match rota_store::LoadedLog::open(&dir, StoreId(2), Some(&[7; 32].into())).unwrap() {
             Opened::Damaged { .. } => noticed += 1,
             Opened::Ready(store) => {
                 // The byte was in a page that is not in use: then nothing may be missing.
                 unused += 1;
+                let store = store.content();
                 assert_eq!((store.bounds().last, store.hard_state().commit), (299, 298), "at {at}");
                 assert_eq!(store.snapshot().unwrap().data, vec![5; 200_000], "at {at}");
             }

@@ -41,3 +41,8 @@ fn redb_keeps_the_laws() {
 fn sled_keeps_the_laws() {
     keeps_the_laws(|dir, id| open_sled(dir, id).unwrap());
 }
+
+#[test]
+fn slow_the_background_log_keeps_the_laws() {
+    keeps_the_laws(|dir, id| crate::disk_faults::open_in_background(dir, id).unwrap());
+}

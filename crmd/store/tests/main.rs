@@ -5,5 +5,6 @@
 
 mod archive;
 mod damage;
+mod disk_faults;
 mod laws;
 mod power_cut;

@@ -20,6 +20,7 @@ use rota_replica::{LogStore, StoreId};
 use rota_store::{Error, Opened, open, open_sled};
 use rota_test_programs::skip;
 
+use crate::disk_faults::open_in_background;
 use cases::Verdict;
 use disk::{Op, What};
 use workload::Workload;
@@ -37,10 +38,8 @@ fn child() {
     let [kind, steps, scale] = work.split(' ').collect::<Vec<_>>()[..] else { panic!("{work}") };
     let work = Workload { steps: steps.parse().unwrap(), scale: scale.parse().unwrap() };
     match kind {
-        "redb" => {
-            workload::run(work, open(&dir, StoreId(1), Some(&[7; 32].into())).unwrap(), &acks)
-        }
-        "sled" => workload::run(work, open_sled(&dir, StoreId(1)).unwrap(), &acks),
+        "redb" => workload::run(work, || open_in_background(&dir, StoreId(1)).unwrap(), &acks),
+        "sled" => workload::run(work, || open_sled(&dir, StoreId(1)).unwrap(), &acks),
         other => panic!("unknown store {other}"),
     }
 }

@@ -178,6 +178,8 @@ impl Reader {
             }
             "pwrite64" => self.write(call, node, number(3)),
             "ftruncate" => self.set_len(call, node, number(1)),
+            // A reservation changes neither the content nor the length.
+            "fallocate" if call.args[1] == "FALLOC_FL_KEEP_SIZE" => {}
             "fallocate" => {
                 assert!(call.args[1] == "0", "fallocate that does more than to extend");
                 let len = self.lengths.get(&node).copied().unwrap_or(0);

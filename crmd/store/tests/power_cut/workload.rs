@@ -19,15 +19,20 @@ pub struct Workload {
 }
 
 /// Runs all steps, syncing after each but every seventh, and says what is safe.
-pub fn run<S: LogStore>(work: Workload, opened: Opened<S>, acks: &Path) {
+pub fn run<S: LogStore>(work: Workload, open: impl Fn() -> Opened<S>, acks: &Path) {
     let mut acks = File::create(acks).unwrap();
-    let mut store = opened.into_store();
+    let mut store = open().into_store();
     acks.write_all(b"ack 0\n").unwrap();
     for n in 1..=work.steps {
         step(&mut store, n, work.scale).unwrap();
         if !n.is_multiple_of(7) {
             store.sync().unwrap();
             acks.write_all(format!("ack {n}\n").as_bytes()).unwrap();
+        }
+        // A restart rewrites the file.
+        if n == 12 {
+            drop(store);
+            store = open().into_store();
         }
     }
 }

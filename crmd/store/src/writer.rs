@@ -1,0 +1,132 @@
+//! The files of an open log: loads them, carries out write jobs, and reads them back.
+
+use std::fs::{self, DirBuilder, File};
+use std::io::{ErrorKind, Read as _};
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
+use std::path::{Path, PathBuf};
+
+use rota_replica::{LogStore as _, StoreError, StoreId, WriteBuffer, WriteJob};
+
+use crate::file::{self, ReservedFile};
+use crate::open::{catch_damage, parent_of};
+use crate::redb_kv::FILE;
+use crate::value::Meta;
+use crate::{Error, Key, RedbKv, Store};
+
+/// The next replacement of [`FILE`]. Until then it is empty, and only holds reserved space.
+pub const SPARE: &str = "log.spare";
+
+/// Owns a store's directory.
+pub struct Writer {
+    dir: PathBuf,
+    /// None for a store that was created without encryption, which its release must still open.
+    key: Option<Key>,
+    /// None until the first job has replaced the file.
+    store: Option<Store>,
+    /// Holds the lock on the current file.
+    file: File,
+    /// A lock on the file alone would not exclude a process that opens it during a replacement.
+    _dir_lock: File,
+}
+
+/// A file as the device holds it.
+pub struct ReadBack {
+    bytes: Vec<u8>,
+    key: Option<Key>,
+    expected: Meta,
+}
+
+impl Writer {
+    /// Locks, reads and verifies a store, without writing to it.
+    pub fn load(dir: &Path, key: Option<&Key>) -> Result<(Self, WriteBuffer), Error> {
+        let _dir_lock = file::locked(File::open(dir)?)?;
+        let mut file = match File::open(dir.join(FILE)) {
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                return Err(Error::damaged("its file is missing"));
+            }
+            file => file::locked(file?)?,
+        };
+        let mut bytes = Vec::new();
+        file.read_to_end(&mut bytes)?;
+        catch_damage(|| {
+            let copy = open_copy(bytes, key)?;
+            let buffer = WriteBuffer::load(&copy).map_err(Error::damaged)?;
+            let (dir, key) = (dir.to_owned(), copy.key().cloned());
+            Ok((Self { dir, key, store: None, file, _dir_lock }, buffer))
+        })
+    }
+
+    /// Returns once the job is durable.
+    pub fn run(&mut self, job: &WriteJob) -> Result<(), StoreError> {
+        catch_damage(|| match (job.new_store(), &mut self.store) {
+            (Some(id), _) => self.replace(id, job),
+            (None, Some(store)) => job.write_to(store).and_then(|()| store.sync()),
+            (None, None) => Err(StoreError::Missing(0)),
+        })
+    }
+
+    fn replace(&mut self, id: StoreId, job: &WriteJob) -> Result<(), StoreError> {
+        let (mut store, file) = self.create_spare(id)?;
+        job.write_to(&mut store)?;
+        store.sync()?;
+        fs::rename(self.dir.join(SPARE), self.dir.join(FILE)).map_err(Error::from)?;
+        self.file = file;
+        let old = self.store.replace(store);
+        for dir in [&self.dir, parent_of(&self.dir)] {
+            File::open(dir).and_then(|dir| dir.sync_all()).map_err(Error::from)?;
+        }
+        // Closing the old file frees the space for the next spare, but only once the file system has
+        // committed its journal, which syncing the new spare brings about.
+        drop(old);
+        let _best_effort = file::open_reserved(&self.dir.join(SPARE)).and_then(|it| it.sync_all());
+        self.reserve();
+        Ok(())
+    }
+
+    fn create_spare(&self, id: StoreId) -> Result<(Store, File), Error> {
+        if !self.dir.try_exists()? {
+            DirBuilder::new().mode(0o700).create(&self.dir)?;
+        }
+        let file = file::locked(file::open_reserved(&self.dir.join(SPARE))?)?;
+        let kv = RedbKv::on_backend(ReservedFile::new(file.try_clone()?))?;
+        Ok((Store::empty(kv, id, self.key.as_ref()), file))
+    }
+
+    /// Tops up both reservations.
+    pub fn reserve(&self) {
+        file::reserve(&self.file);
+        if let Err(error) = file::open_reserved(&self.dir.join(SPARE)) {
+            tracing::debug!(%error, "could not create the Raft log's spare file");
+        }
+    }
+
+    /// Reads the file from the device, if this process has written one.
+    pub fn read_back(&self) -> Result<Option<ReadBack>, Error> {
+        let Some(store) = &self.store else { return Ok(None) };
+        if self.file.metadata()?.nlink() == 0 {
+            return Err(Error::damaged("its file was deleted or replaced"));
+        }
+        let bytes = file::read_uncached(&self.dir.join(FILE))?;
+        Ok(Some(ReadBack { bytes, key: self.key.clone(), expected: store.meta().clone() }))
+    }
+}
+
+impl ReadBack {
+    /// Checks that a boot would find everything that was written.
+    pub fn verify(self) -> Result<(), Error> {
+        catch_damage(|| {
+            let copy = open_copy(self.bytes, self.key.as_ref())?;
+            // redb silently falls back to the previous commit if the latest one is damaged.
+            let is_current = *copy.meta() == self.expected;
+            is_current.then_some(()).ok_or_else(|| Error::damaged("its latest write is missing"))
+        })
+    }
+}
+
+fn open_copy(bytes: Vec<u8>, key: Option<&Key>) -> Result<Store, Error> {
+    RedbKv::of_bytes(bytes).and_then(|kv| Store::verify(kv, key)).map_err(|error| match error {
+        // No disk is involved: redb has followed a damaged pointer beyond the end.
+        Error::Disk(error) => Error::damaged(error),
+        error => error,
+    })
+}
