@@ -29,6 +29,7 @@ mod story;
 pub mod table;
 
 pub use consensus::consistency;
+pub use consensus::stall::CommitStall;
 pub use event::logged::{Logged, PlanTold};
 pub use event::{
     AgentOutcome, Ask, Effect, Event, ExecStatus, Followed, NOT_WRITTEN_ALONE, Now, RequestId,
@@ -37,11 +38,12 @@ pub use event::{
 pub use fencing::configured as fences;
 pub use legacy::local;
 pub use membership::following;
+pub use node::restore::{RestoreError, beyond_lost_log};
 pub use node::{Config, Error, Node};
 pub use planner::{PlanJob, PlanMade, unreachable};
 pub use protocol::remote as remotes;
 pub use protocol::stream::{CheckTarget, StreamEvent, StreamId};
-pub use protocol::{common, doings, entry, keys, level, links, message, timing, watchdog};
+pub use protocol::{common, disk, doings, entry, keys, level, links, message, timing, watchdog};
 pub use rota_executor::{notices, order};
 pub use rota_policy::agents::AgentParams;
 pub use story::Story;

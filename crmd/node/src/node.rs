@@ -4,6 +4,7 @@ mod clients;
 mod committed;
 mod consistency;
 mod dampening;
+mod disk;
 mod doings;
 mod error;
 mod execution;
@@ -14,6 +15,7 @@ mod quorum_loss;
 mod read_index;
 mod reads;
 mod remotes;
+pub(crate) mod restore;
 mod shutdown;
 mod snapshot;
 mod together;
@@ -29,6 +31,7 @@ use rota_replica::{self as replica, LogStore, Replica};
 
 use crate::consensus::consistency::Consistency;
 use crate::consensus::proposals::{Proposals, Purpose};
+use crate::consensus::stall::CommitStall;
 use crate::consensus::validation::Validation;
 use crate::controller::{Controller, Desk, Want};
 use crate::event::logged::Logged;
@@ -63,7 +66,7 @@ pub struct Config {
 /// One whole node of the cluster.
 ///
 /// The shell calls [`Node::step`] with whatever happened, as much of it as is at hand, and then
-/// [`Node::flush`] until it has no more: the log is written and synced, what was committed is
+/// [`Node::flush`] until it has no more: the log is written, what was committed is
 /// applied, and the effects come out in the order in which they must be carried out.
 pub struct Node<S: LogStore> {
     pub(crate) config: Config,
@@ -92,6 +95,7 @@ pub struct Node<S: LogStore> {
     host_asked: together::Asked,
     validation: Validation,
     consistency: Consistency,
+    stall: Option<CommitStall>,
     /// Who was told to be missing, while this node is alone.
     missing: Option<BTreeSet<NodeId>>,
     /// What this node as the DC told the others of its doings.
@@ -139,6 +143,7 @@ impl<S: LogStore> Node<S> {
             host_asked: together::Asked::default(),
             validation: Validation::default(),
             consistency: Consistency::new(config.me, config.life),
+            stall: None,
             missing: None,
             teller: Teller::default(),
             heard: Heard::default(),
@@ -350,6 +355,7 @@ impl<S: LogStore> Node<S> {
         self.execution.select(now, &self.state, self.config.me, &mut self.todo);
         self.check_restart(now);
         self.scale_raft_timeouts(now);
+        self.check_disks(now);
         self.check_consistency(now);
         self.watch_followers(now);
         self.advance_race(now);

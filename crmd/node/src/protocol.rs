@@ -1,6 +1,7 @@
 //! What nodes write to the Raft log and send to each other.
 
 pub mod common;
+pub mod disk;
 pub mod doings;
 pub mod entry;
 mod intent;

@@ -4,6 +4,7 @@ use rota_ids::{NodeName, Text};
 use serde::{Deserialize, Serialize};
 
 mod ailing;
+mod disks;
 mod fences;
 mod keys;
 mod made;

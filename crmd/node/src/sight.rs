@@ -12,6 +12,7 @@ use rota_replica::LogStore;
 
 use crate::cib;
 use crate::consensus::consistency::ReplicaStatus;
+use crate::consensus::stall::CommitStall;
 use crate::node::Node;
 use crate::protocol::doings::Doings;
 use crate::protocol::entry::OperationResult;
@@ -49,6 +50,8 @@ pub struct Sight {
     pub(crate) is_racing: bool,
     /// Why this node, the only voter, does not elect itself.
     pub(crate) awaited_peer: Option<Story>,
+    /// Why nothing can be committed, if disks are the cause.
+    pub(crate) stall: Option<CommitStall>,
 }
 
 impl Sight {
@@ -75,6 +78,7 @@ impl Sight {
             untold,
             is_racing: node.is_racing(),
             awaited_peer: node.awaited_peer(),
+            stall: node.commit_stall().cloned(),
         }
     }
 

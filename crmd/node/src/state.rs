@@ -32,6 +32,7 @@ mod private;
 mod recovery;
 mod remotes;
 mod roster;
+mod saved;
 mod settings;
 mod strangers;
 mod together;

@@ -6,11 +6,12 @@ use crate::rng::Rng;
 use crate::world::{What, World};
 
 mod agents;
+mod disks;
 mod hosts;
-mod ills;
 mod meddling;
 mod members;
 mod mend;
+mod messages;
 mod migrations;
 mod nets;
 
@@ -43,7 +44,7 @@ pub struct Profile {
     pub walls: u64,
     /// What administrators do to the configuration of a rough world.
     pub edits: u64,
-    /// Disks that are full or slow.
+    /// Disks that are full, slow, stalled or failing.
     pub disk: u64,
     /// Letters that get lost while heartbeats pass.
     pub post: u64,
@@ -140,6 +141,12 @@ impl Profile {
         Self { moves: 20, pace_ms: self.pace_ms.clamp(3_000, 6_000), ..self }
     }
 
+    /// The same with frequent disk faults, and with power cuts and crashes that expose lost writes.
+    pub fn bad_disks(self) -> Self {
+        let (power, crash) = (self.power.max(2), self.crash.max(2));
+        Self { disk: 8, power, crash, pace_ms: self.pace_ms.clamp(1_500, 4_000), ..self }
+    }
+
     /// The same where every other deed is a step of a primary.
     pub fn meddling(self) -> Self {
         Self { meddles: 20, pace_ms: self.pace_ms.clamp(3_000, 6_000), ..self }
@@ -187,6 +194,9 @@ impl World {
     /// Chance strikes from now on.
     pub fn unleash(&mut self) {
         self.calm = false;
+        if self.profile.disk > 0 {
+            (0..self.hosts.len()).for_each(|host| self.disk_recovers(host));
+        }
         self.later(SECOND, What::Chance);
     }
 

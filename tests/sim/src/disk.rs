@@ -1,86 +1,210 @@
-//! A host's disk: it outlives daemons, and a power-cut takes what was not synced.
+//! A host's disk with its page cache, behind the daemon's own [`WriteBuffer`].
 
 use std::cell::RefCell;
 use std::rc::Rc;
 
 use rota_replica::record::{Entry, HardState, Snapshot, SnapshotMeta};
-use rota_replica::{Bounds, LogStore, MemStore, StoreError, StoreId};
+use rota_replica::{
+    Bounds, LogStore, MemStore, StoreError, StoreId, SyncProgress, WriteBuffer, WriteJob,
+};
 
 use crate::clock::{MS, Time};
 
 /// What the operating system says of a full disk.
 pub const NO_ROOM: &str = "no space left on device";
 
-/// How long a sync may take without anybody being lost for it.
-const BEARABLE: Time = 300 * MS;
+/// A disk whose syncs take longer counts as faulty.
+const SLOW: Time = 300 * MS;
+
+/// The daemon's pause after a failed write.
+const RETRY_AFTER: Time = 500 * MS;
 
 /// The log's store on a host's disk. Clones are the same disk.
 #[derive(Clone, Debug)]
 pub struct SimDisk(Rc<RefCell<Inner>>);
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Inner {
     me: u64,
-    store: MemStore,
-    votes_given: u64,
+    /// The daemon's memory.
+    buffer: WriteBuffer,
+    /// Its unsynced steps are in the page cache.
+    file: MemStore,
+    integrity: Integrity,
+    /// The job that is being synced, and since when.
+    job: Option<(WriteJob, Time)>,
+    now: Time,
+    retry_at: Time,
     full: bool,
+    syncs_fail: bool,
     takes: Time,
+    /// Writes and syncs until the host loses power.
+    calls_left: u64,
+    votes_given: u64,
     syncs: u64,
 }
 
+/// How the device's copy of the file relates to the page cache.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Integrity {
+    Intact,
+    /// A sync has failed. Its pages stay readable, and no later sync writes them.
+    PagesDropped,
+    /// A later commit refers to those pages, so the file is unreadable after a boot.
+    Corrupt,
+}
+
 impl Inner {
-    /// Whether there is room for what is to be written.
-    fn room(&self) -> Result<(), StoreError> {
-        if self.full { Err(StoreError::Disk(NO_ROOM.to_owned())) } else { Ok(()) }
+    fn reload(&mut self) {
+        self.buffer = WriteBuffer::load(&self.file).expect("reading memory cannot fail");
+        (self.job, self.retry_at) = (None, 0);
+    }
+
+    fn count_call(&mut self) -> Result<(), StoreError> {
+        let left = self.calls_left.checked_sub(1);
+        self.calls_left = left.ok_or_else(|| StoreError::Disk("simulated crash".to_owned()))?;
+        Ok(())
+    }
+
+    /// Does the work of the writing thread that is due.
+    fn work(&mut self) -> Result<(), StoreError> {
+        while self.now >= self.retry_at {
+            if let Some((job, _)) = self.job.take_if(|(_, since)| self.now - *since >= self.takes) {
+                self.finish(&job)?;
+            } else if self.job.is_none()
+                && let Some(job) = self.buffer.next_job()
+            {
+                self.begin(job)?;
+            } else {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn begin(&mut self, job: WriteJob) -> Result<(), StoreError> {
+        self.count_call()?;
+        if self.full {
+            self.fail();
+            return Ok(());
+        }
+        if job.new_store().is_none() {
+            job.write_to(&mut self.file)?;
+        }
+        self.job = Some((job, self.now));
+        Ok(())
+    }
+
+    fn finish(&mut self, job: &WriteJob) -> Result<(), StoreError> {
+        self.count_call()?;
+        self.syncs += 1;
+        if self.syncs_fail {
+            if job.new_store().is_none() && self.integrity == Integrity::Intact {
+                self.integrity = Integrity::PagesDropped;
+            }
+            self.fail();
+            return Ok(());
+        }
+        if let Some(id) = job.new_store() {
+            (self.file, self.integrity) = (MemStore::new(id), Integrity::Intact);
+            job.write_to(&mut self.file)?;
+        } else if self.integrity == Integrity::PagesDropped {
+            self.integrity = Integrity::Corrupt;
+        }
+        self.buffer.complete(job);
+        self.file.sync()
+    }
+
+    fn fail(&mut self) {
+        self.buffer.distrust_file();
+        self.retry_at = self.now + RETRY_AFTER;
     }
 }
 
 impl SimDisk {
     /// An empty disk of the node of this number.
     pub fn new(me: u64, id: u64) -> Self {
-        let store = MemStore::new(StoreId(id));
+        let file = MemStore::new(StoreId(id));
         Self(Rc::new(RefCell::new(Inner {
             me,
-            store,
-            votes_given: 0,
+            buffer: WriteBuffer::load(&file).expect("reading memory cannot fail"),
+            file,
+            integrity: Integrity::Intact,
+            job: None,
+            now: 0,
+            retry_at: 0,
             full: false,
+            syncs_fail: false,
             takes: 0,
+            calls_left: u64::MAX,
+            votes_given: 0,
             syncs: 0,
         })))
     }
 
-    /// Steps that a power-cut could undo now.
+    /// Reads the file through the page cache, as a starting daemon does.
+    pub(crate) fn reopen(&self) {
+        self.0.borrow_mut().reload();
+    }
+
+    /// Completes the writes that are due. An error stands for a power cut during a write.
+    pub(crate) fn advance(&self, now: Time) -> Result<(), StoreError> {
+        let mut inner = self.0.borrow_mut();
+        inner.now = now;
+        inner.work()
+    }
+
+    /// When the running sync will complete.
+    pub(crate) fn busy_until(&self) -> Option<Time> {
+        let inner = self.0.borrow();
+        inner.job.as_ref().and_then(|(_, since)| since.checked_add(inner.takes))
+    }
+
+    /// Whether the next boot would find the file damaged.
+    pub(crate) fn is_corrupt(&self) -> bool {
+        self.0.borrow().integrity == Integrity::Corrupt
+    }
+
+    /// The steps that a power cut could undo now.
     pub fn unsynced(&self) -> usize {
-        self.0.borrow().store.unsynced()
+        self.0.borrow().file.unsynced()
     }
 
-    /// Cuts the power: of the un-synced steps only the first `keep` survive.
+    /// Cuts the power, which tears the running write: only its first `keep` steps survive.
     pub fn power_cut(&self, keep: usize) {
-        self.0.borrow_mut().store.power_cut(keep);
+        let mut inner = self.0.borrow_mut();
+        inner.file.power_cut(keep);
+        (inner.integrity, inner.calls_left) = (Integrity::Intact, u64::MAX);
+        inner.reload();
     }
 
-    /// The disk takes so many calls more, then it fails.
+    /// The host loses power after this many more writes and syncs.
     pub fn fail_after(&self, calls: u64) {
-        self.0.borrow_mut().store.fail_after(calls);
+        self.0.borrow_mut().calls_left = calls;
     }
 
-    /// The store is gone; an empty one takes its place.
+    /// Replaces the store with an empty one.
     pub fn lose(&self, id: u64) {
-        self.0.borrow_mut().store = MemStore::new(StoreId(id));
+        self.0.borrow_mut().file = MemStore::new(StoreId(id));
+        self.power_cut(0);
     }
 
     /// An independent copy, as a backup would hold it.
     pub fn backup(&self) -> Self {
-        let inner = self.0.borrow();
-        Self(Rc::new(RefCell::new(Inner { store: inner.store.clone(), ..*inner })))
+        Self(Rc::new(RefCell::new(self.0.borrow().clone())))
     }
 
-    /// From now on there is no room for anything more, or there is again.
+    /// Sets whether writes fail for lack of space, the log's reserve included.
     pub fn fill(&self, full: bool) {
         self.0.borrow_mut().full = full;
     }
 
-    /// From now on each sync takes so long.
+    /// Sets whether syncs fail and leave their pages readable in the cache.
+    pub(crate) fn fail_syncs(&self, fail: bool) {
+        self.0.borrow_mut().syncs_fail = fail;
+    }
+
+    /// Sets how long each sync takes, the running one included.
     pub fn slow(&self, takes: Time) {
         self.0.borrow_mut().takes = takes;
     }
@@ -95,63 +219,63 @@ impl SimDisk {
         self.0.borrow().syncs
     }
 
-    /// Whether the disk is full, or so slow that its host may be lost for it.
+    /// Whether the disk is full, failing or slow.
     pub fn is_ill(&self) -> bool {
         let inner = self.0.borrow();
-        inner.full || inner.takes > BEARABLE
+        inner.full || inner.syncs_fail || inner.takes > SLOW
     }
 
-    /// How often a vote for somebody else was written.
+    /// How often a vote for another node was written.
     pub fn votes_given(&self) -> u64 {
         self.0.borrow().votes_given
     }
 
-    /// A deliberate bug: the disk forgets for whom it voted.
+    /// A deliberate bug: the disk forgets its vote.
     pub fn forget_vote(&self) {
         let mut inner = self.0.borrow_mut();
-        let hard = HardState { vote: 0, ..inner.store.hard_state() };
+        let hard = HardState { vote: 0, ..inner.file.hard_state() };
         // Memory does not fail without being told to.
-        let _ = inner.store.append(&[], Some(hard)).and_then(|()| inner.store.sync());
+        let _ = inner.file.append(&[], Some(hard)).and_then(|()| inner.file.sync());
+        inner.reload();
     }
 }
 
 impl LogStore for SimDisk {
     fn id(&self) -> StoreId {
-        self.0.borrow().store.id()
+        self.0.borrow().buffer.id()
     }
 
     fn renumber(&mut self, id: StoreId) -> Result<(), StoreError> {
-        self.0.borrow_mut().store.renumber(id)
+        self.0.borrow_mut().buffer.renumber(id)
     }
 
     fn hard_state(&self) -> HardState {
-        self.0.borrow().store.hard_state()
+        self.0.borrow().buffer.hard_state()
     }
 
     fn snapshot_meta(&self) -> SnapshotMeta {
-        self.0.borrow().store.snapshot_meta()
+        self.0.borrow().buffer.snapshot_meta()
     }
 
     fn snapshot(&self) -> Result<Snapshot, StoreError> {
-        self.0.borrow().store.snapshot()
+        self.0.borrow().buffer.snapshot()
     }
 
     fn bounds(&self) -> Bounds {
-        self.0.borrow().store.bounds()
+        self.0.borrow().buffer.bounds()
     }
 
     fn entries(&self, low: u64, high: u64, bytes_max: u64) -> Result<Vec<Entry>, StoreError> {
-        self.0.borrow().store.entries(low, high, bytes_max)
+        self.0.borrow().buffer.entries(low, high, bytes_max)
     }
 
     fn term(&self, index: u64) -> Result<u64, StoreError> {
-        self.0.borrow().store.term(index)
+        self.0.borrow().buffer.term(index)
     }
 
     fn append(&mut self, entries: &[Entry], hard: Option<HardState>) -> Result<(), StoreError> {
         let mut inner = self.0.borrow_mut();
-        inner.room()?;
-        let before = inner.store.hard_state();
+        let before = inner.buffer.hard_state();
         if let Some(hard) = hard
             && hard.vote != 0
             && hard.vote != inner.me
@@ -159,24 +283,38 @@ impl LogStore for SimDisk {
         {
             inner.votes_given += 1;
         }
-        inner.store.append(entries, hard)
+        inner.buffer.append(entries, hard)
     }
 
     fn install(&mut self, snapshot: &Snapshot, hard: HardState) -> Result<(), StoreError> {
         let mut inner = self.0.borrow_mut();
-        inner.room()?;
-        inner.store.install(snapshot, hard)
+        inner.buffer.install(snapshot, hard)
     }
 
     fn compact(&mut self, snapshot: &Snapshot, first: u64) -> Result<(), StoreError> {
         let mut inner = self.0.borrow_mut();
-        inner.room()?;
-        inner.store.compact(snapshot, first)
+        inner.buffer.compact(snapshot, first)
     }
 
     fn sync(&mut self) -> Result<(), StoreError> {
+        let takes = std::mem::take(&mut self.0.borrow_mut().takes);
+        self.0.borrow_mut().retry_at = 0;
+        let begun = self.begin_sync();
+        self.slow(takes);
+        begun?;
+        match self.sync_progress().is_pending() {
+            true => Err(StoreError::Disk(NO_ROOM.to_owned())),
+            false => Ok(()),
+        }
+    }
+
+    fn begin_sync(&mut self) -> Result<(), StoreError> {
         let mut inner = self.0.borrow_mut();
-        inner.syncs += 1;
-        inner.store.sync()
+        inner.buffer.begin_sync()?;
+        inner.work()
+    }
+
+    fn sync_progress(&self) -> SyncProgress {
+        self.0.borrow().buffer.sync_progress()
     }
 }

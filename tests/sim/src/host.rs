@@ -48,7 +48,7 @@ pub struct Host {
     pub hung_until: Time,
     /// A deliberate bug: the main loop is at work on something else until then.
     pub busy_until: Time,
-    /// How late letters of this round are: they wait for what the disk has yet to write.
+    /// An extra delay of the messages and watchdog feeds of this host.
     pub letters_late: Time,
     /// What waits for the end of a pause.
     pub deferred: Vec<What>,

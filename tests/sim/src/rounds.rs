@@ -17,8 +17,6 @@ struct Around<'w> {
     world: &'w mut World,
     place: usize,
     serial: u64,
-    /// How often its disk had synced when the round began.
-    syncs: u64,
 }
 
 impl Edges for Around<'_> {
@@ -42,10 +40,7 @@ impl Edges for Around<'_> {
         if world.crashes_now(place) {
             return world.crash(place, 300 * MS);
         }
-        let log = &world.hosts[place].disk.log;
-        world.hosts[place].letters_late = (log.syncs() - self.syncs) * log.takes();
         world.carry_out(place, self.serial, effect);
-        world.hosts[place].letters_late = 0;
     }
 }
 
@@ -87,12 +82,16 @@ impl World {
         }
         let moment = self.local_now(place).moment;
         let votes = self.hosts[place].disk.log.votes_given();
-        let syncs = self.hosts[place].disk.log.syncs();
+        let disk = self.hosts[place].disk.log.clone();
+        let was_busy_until = disk.busy_until();
+        if let Err(error) = disk.advance(self.now) {
+            return self.node_failed(place, &rota_replica::Error::from(error).into());
+        }
         let Some(daemon) = self.hosts[place].daemon.as_mut() else { return };
         daemon.round_due = false;
         daemon.progress += u64::from(!daemon.node.is_overdue(moment));
         let is_more = daemon.inbox.len() > BATCH_MAX;
-        if let Err(error) = drive::round(&mut Around { world: self, place, serial, syncs }) {
+        if let Err(error) = drive::round(&mut Around { world: self, place, serial }) {
             return self.node_failed(place, &error);
         }
         if !self.is_life(place, serial) {
@@ -103,7 +102,15 @@ impl World {
         }
         self.wake_later(place, serial);
         self.after_round(place, serial);
-        self.wait_for_disk(place, syncs);
+        if let Some(synced) = disk.busy_until().filter(|at| Some(*at) != was_busy_until) {
+            self.later(synced - self.now, What::Round(place, serial));
+        }
+        if disk.is_corrupt() {
+            self.violated(format!(
+                "{} has extended its log's file after a failed sync",
+                self.name(place)
+            ));
+        }
         if self.has(Bug::ForgetsVote) && self.hosts[place].disk.log.votes_given() > votes {
             let again = self.rng.between(MS, 50 * MS);
             self.crash(place, again);

@@ -108,9 +108,6 @@ impl World {
                     self.hang(place, opens_for);
                 }
             }
-            Err(error) if format!("{error:?}").contains(crate::disk::NO_ROOM) => {
-                self.has_no_room(place);
-            }
             Err(error) => self
                 .violated(format!("the log of {} does not open: {error}", self.hosts[place].name)),
         }
@@ -126,6 +123,7 @@ impl World {
             (config.compact_entries, config.keep_entries) = short;
         }
         let log = self.hosts[place].disk.log.clone();
+        log.reopen();
         if self.has(Bug::ForgetsVote) {
             log.forget_vote();
         }
@@ -324,8 +322,6 @@ impl World {
             self.power_off(place);
             let dark = self.rng.between(SECOND, 20 * SECOND);
             self.later(dark, What::Undo(crate::chaos::Undo::PowerOn(place)));
-        } else if root.contains(crate::disk::NO_ROOM) {
-            self.has_no_room(place);
         } else {
             self.violated(format!("{} cannot go on: {root}", self.hosts[place].name));
         }

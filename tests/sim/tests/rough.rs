@@ -409,24 +409,6 @@ fn a_failover_does_not_wait_for_notifications_of_others_that_hang() {
     peace(&world);
 }
 
-/// A log that cannot be written: the daemon ends again and again, and is lost to the others.
-#[test]
-fn a_host_whose_disk_stays_full_is_replaced() {
-    let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
-    let host = place(&world, "vip");
-    world.disk_full(host, true);
-    world.later(0, What::Client(Step::Change));
-    let moved = |w: &World| w.active("vip").iter().any(|at| *at != host);
-    until(&mut world, 30 * SECOND, "it is not replaced", moved);
-    world.run_for(60 * SECOND);
-    fine(&world);
-    let elsewhere = place(&world, "vip");
-    assert_ne!(elsewhere, host);
-    world.disk_full(host, false);
-    world.run_for(90 * SECOND);
-    peace(&world);
-}
-
 /// attacks.md A10: heard in between, it was there for ever, and its service was not.
 #[test]
 fn a_host_whose_daemon_keeps_dying_is_replaced() {

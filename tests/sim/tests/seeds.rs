@@ -56,6 +56,15 @@ fn short_runs_with_options() {
 }
 
 #[test]
+fn runs_with_disk_faults() {
+    assert_program_succeeds(&[
+        "--disks --hosts 3 --seeds 3 --minutes 5",
+        "--disks --hosts 3 --short-logs --watchdog 10 --seed 4 --minutes 5",
+        "--disks --hosts 2 --seed 5 --minutes 5",
+    ]);
+}
+
+#[test]
 fn long_runs_with_options() {
     assert_program_succeeds(&[
         "--hosts 3 --tangled --short-logs --seed 98000221 --until 260",

@@ -75,6 +75,9 @@ impl Consistency {
             digest: None,
             diverged: false,
             forked_stores: Vec::new(),
+            disk_stalled: false,
+            recovery_overdue: false,
+            disk: Default::default(),
         };
         let (peers, sent) = Default::default();
         Self { me, own, peers, sent, round: None, was_compared: false, attempts: 0, settled: None }
@@ -96,6 +99,11 @@ impl Consistency {
     /// Whether decisions may be based on this replica's state.
     pub const fn is_trusted(&self) -> bool {
         self.own.level < VALIDATED || self.was_compared && !self.own.diverged
+    }
+
+    /// Whether the last status of any node, reachable or not, reports a stalled disk.
+    pub fn has_stalled_disk(&self) -> bool {
+        self.own.disk_stalled || self.peers.values().any(|status| status.disk_stalled)
     }
 
     /// The status of this incarnation of a peer.
@@ -126,9 +134,13 @@ impl Consistency {
     /// Sends this replica's status to the peers that may lack it.
     pub fn publish(&mut self, now: Moment, reachable: &Reachable, todo: &mut Vec<Effect>) {
         for (&to, &incarnation) in reachable {
-            let wants_reply = self.of(to, incarnation).is_none();
+            // The message that reports the beginning or the end of a stall may get lost.
+            let wants_reply = self.own.disk_stalled
+                || self.of(to, incarnation).is_none_or(|status| status.disk_stalled);
             let pause = if wants_reply { RETRY_AFTER } else { COMPARE_EVERY };
             let last = self.sent.get(&to).filter(|(receiver, _)| *receiver == incarnation);
+            // A reply that asked for another one would never end.
+            let wants_reply = wants_reply && (last.is_some() || self.of(to, incarnation).is_none());
             if last.is_none_or(|(_, at)| now.since(*at) >= pause) {
                 self.sent.insert(to, (incarnation, now));
                 let status = Box::new(self.own.clone());

@@ -176,6 +176,14 @@ impl Proposals {
         withdrawn
     }
 
+    /// Since when the oldest action request or operation result has waited.
+    pub fn oldest_recovery_step(&self) -> Option<Moment> {
+        let is_step = |it: &&Waiting| {
+            matches!(it.purpose, Purpose::Dispatch(_)) || it.proposal.result_of().is_some()
+        };
+        self.waiting.values().find(is_step).map(|waiting| waiting.since)
+    }
+
     /// Whether an operation result waits.
     pub fn has_results(&self) -> bool {
         self.waiting.values().any(|waiting| waiting.proposal.result_of().is_some())

@@ -9,7 +9,7 @@ use rota_cib::{Cib, change};
 use rota_ids::{WallTime, leaf};
 use rota_replica::{LogIndex, LogStore, Replica};
 
-use crate::protocol::entry::{Entry, Proposal};
+use crate::protocol::entry::{Entry, Proposal, ProposalId};
 use crate::protocol::level::VALIDATED;
 use crate::state::ClusterState;
 
@@ -23,6 +23,8 @@ pub(crate) struct Validation {
     /// Validation waits until this index is applied, so that it sees every earlier edit: two edits
     /// that are each valid may be invalid together.
     barrier: u64,
+    /// The proposal at that index. A slow commit must not fill the log with copies of it.
+    appended: Option<ProposalId>,
 }
 
 impl Validation {
@@ -34,16 +36,19 @@ impl Validation {
         }
     }
 
-    /// Queues a proposal, unless it is queued already.
+    /// Queues a proposal, unless it is queued or appended already.
     pub fn enqueue(&mut self, proposal: Proposal) {
-        if self.queue.len() < QUEUE_MAX && self.queue.iter().all(|other| other.id != proposal.id) {
+        if self.queue.len() < QUEUE_MAX
+            && self.appended != Some(proposal.id)
+            && self.queue.iter().all(|other| other.id != proposal.id)
+        {
             self.queue.push_back(proposal);
         }
     }
 
     /// Starts over after a change of the Raft role; `last` is the end of the log.
     pub fn role_changed(&mut self, leads: bool, last: LogIndex) {
-        self.barrier = last.0;
+        (self.barrier, self.appended) = (last.0, None);
         if !leads {
             self.queue.clear();
         }
@@ -68,6 +73,7 @@ impl Validation {
             proposal.entry = Entry::Rejected { why: shortened(&why) };
         }
         let position = proposal.encode().ok().and_then(|bytes| replica.propose(bytes).ok());
+        self.appended = position.map(|_| proposal.id);
         position.inspect(|position| self.barrier = position.index.0).is_some()
     }
 }

@@ -90,6 +90,11 @@ impl Minority {
         matches!(self.phase, Phase::Acting(_))
     }
 
+    /// Whether this node may have started a resource.
+    pub fn is_armed(&self) -> bool {
+        !matches!(self.phase, Phase::Unarmed)
+    }
+
     /// A node at its start; `has_past` when an earlier life of this boot may have begun something.
     pub fn new(now: Now, has_past: bool) -> Self {
         let phase = if has_past { Phase::Waiting(now.moment) } else { Phase::Unarmed };

@@ -213,6 +213,9 @@ impl<S: LogStore> Node<S> {
         if self.minority.is_alone() && entry.is_of_this_boot() {
             return self.refuse(request, NOT_WRITTEN_ALONE.into());
         }
+        if let Some(stall) = self.stall_refusing(&entry) {
+            return self.refuse(request, format!("{stall}. Nothing was changed").into());
+        }
         if let Some(why) = self.why_not_here(now, &entry) {
             return self.refuse(request, why);
         }

@@ -12,6 +12,10 @@ impl<S: LogStore> Node<S> {
     pub(super) fn send_proposals(&mut self, now: Now) -> bool {
         self.refuse_old_wishes_to_fence(now);
         self.fit_proposals_to_level(now);
+        // The resent proposals would pile up in the log.
+        if self.stall.is_some() && self.replica.leader() == Some(self.config.me) {
+            return false;
+        }
         let is_introduced = self.unannounced_level().is_none();
         let (replica, validation) = (&mut self.replica, &mut self.validation);
         let appended = self.proposals.send(now, replica, validation, is_introduced, &mut self.todo);
@@ -20,7 +24,7 @@ impl<S: LogStore> Node<S> {
 
     /// Takes a peer's proposal. Dropping it is safe: the peer resends it until it is committed.
     pub(super) fn propose_for(&mut self, now: Now, mut bytes: Vec<u8>) {
-        if !matches!(self.replica.role(), Role::Leader | Role::Elected) {
+        if !matches!(self.replica.role(), Role::Leader | Role::Elected) || self.stall.is_some() {
             return;
         }
         // An entry that a replica cannot decode would stop its daemon.

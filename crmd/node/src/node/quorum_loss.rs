@@ -49,7 +49,8 @@ impl<S: LogStore> Node<S> {
     }
 
     pub(super) fn act_alone(&mut self, now: Now, quorate: bool) {
-        let quorate = quorate || self.is_expected() || self.is_racing();
+        let quorate = quorate || self.is_expected() || self.is_racing() || self.outwaits_stall(now);
+        let quorate = quorate && !self.leaves_during_stall(now);
         let mut entries = Vec::new();
         let is_among_many = !quorate && !self.shutdown.is_requested() && self.is_among_many(now);
         let (execution, todo, leaving) =

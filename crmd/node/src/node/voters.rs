@@ -187,13 +187,26 @@ impl<S: LogStore> Node<S> {
     /// A leader looks who follows. One that almost nobody follows is deaf or dumb itself, whatever
     /// its heartbeats say.
     pub(super) fn watch_followers(&mut self, now: Now) {
-        if !matches!(self.replica.role(), Role::Leader | Role::Elected) {
+        if !matches!(self.replica.role(), Role::Leader | Role::Elected) || self.is_cluster_stalled()
+        {
             return;
         }
         let (last, committed) = (self.replica.last_index(), self.replica.commit_index());
+        // Followers cannot receive what this node does not send.
+        let last = if self.replica.is_sole_voter() || self.replica.withholds_entries() {
+            committed
+        } else {
+            last
+        };
+        // A node whose disk is stalled acknowledges nothing, but still applies what it receives.
+        let mut followers = self.replica.followers();
+        for follower in &mut followers {
+            follower.has =
+                follower.has.max(self.replica.received_by(follower.node).unwrap_or_default());
+        }
         let log = Log { last, committed, more_patience: self.state.more_patience() };
         let (heard, members) = (self.neighbours.lives(), &self.state.view.members);
-        let fallen = self.following.observe(now, heard, members, &self.replica.followers(), log);
+        let fallen = self.following.observe(now, heard, members, &followers, log);
         if fallen.is_empty() {
             return;
         }
@@ -235,6 +248,7 @@ impl<S: LogStore> Node<S> {
             self.neighbours.are_regrouping(now.moment, controller.began(), &self.state, &members)
         });
         let may_act = quorate && !regroup && !self.is_in_doubt() && !self.lacks_remote_nodes();
+        let stalled = self.stalled_nodes();
         if let Some(controller) = &mut self.controller {
             let armed = &self.state.watchdogs.armed;
             let mut silent = self.neighbours.silent(&self.state);
@@ -243,7 +257,8 @@ impl<S: LogStore> Node<S> {
             let learns = |one: &rota_replica::Follower| one.has.0 == 0 || one.takes_snapshot;
             let learners = self.replica.followers().into_iter().filter(learns).map(|one| one.node);
             controller.misses(self.neighbours.lost(&self.state));
-            controller.count_without(silent, learners.chain(self.following.faltering()).collect());
+            let behind = learners.chain(self.following.faltering()).chain(stalled);
+            controller.count_without(silent, behind.collect());
             let is_stuck = |phase: &Phase| matches!(phase, Phase::Exhausted { .. });
             let stuck = self.fencing.fencer.jobs().filter(|job| is_stuck(&job.phase));
             // What no device reaches its watchdog does.
@@ -254,7 +269,10 @@ impl<S: LogStore> Node<S> {
     }
 
     pub(super) fn propose_view(&mut self, now: Now) {
-        if self.controller.is_none() || self.proposals.waits_for(Purpose::View) {
+        if self.controller.is_none()
+            || self.proposals.waits_for(Purpose::View)
+            || self.is_cluster_stalled()
+        {
             return;
         }
         if self.controller.as_ref().is_some_and(|led| led.may_end_together()) {

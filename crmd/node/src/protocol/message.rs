@@ -5,6 +5,7 @@ use rota_fencing::{Action, AttemptId, Reply};
 use rota_ids::{Incarnation, NodeName, Term, Text};
 use serde::{Deserialize, Serialize};
 
+use crate::protocol::disk::DiskReport;
 use crate::protocol::doings::Doings;
 use crate::protocol::entry::{CodecError, ProposalId};
 use crate::protocol::watchdog::Lease;
@@ -192,6 +193,19 @@ pub struct ReplicaStatus {
     pub diverged: bool,
     /// Stores on that node with committed changes that the cluster has lost.
     pub forked_stores: Vec<Text>,
+    /// See [`rota_replica::Replica::is_disk_stalled`].
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub disk_stalled: bool,
+    /// Whether stalled disks have held up one of its recovery steps for too long.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) recovery_overdue: bool,
+    /// The health of its disk.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub disk: DiskReport,
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 /// A checksum of the whole cluster state.

@@ -10,7 +10,7 @@ use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 use super::warnings::{NO_LOG, warnings};
 use super::{
     DatagramReport, FailureReport, FencingReport, NodeCondition, NodeReport, ResourceReport,
-    Restraint, StatusReport, ailing, fences, keys, remotes, replicas, watchdogs,
+    Restraint, StatusReport, ailing, disks, fences, keys, remotes, replicas, watchdogs,
 };
 use crate::cib;
 use crate::sight::Sight;
@@ -50,7 +50,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     // Without a log this host knows nothing about the cluster.
     let left_alone = left_alone(sight, now);
     report.warnings = if report.nodes.is_empty() {
-        vec![NO_LOG.into()]
+        vec![disks::all_logs_lost(sight).unwrap_or_else(|| NO_LOG.into())]
     } else {
         warnings(sight, &report, left_alone.is_some())
     };
@@ -73,6 +73,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     report.warnings.extend(fences::still_wanted(state));
     report.warnings.extend(keys::stands_still(sight));
     report.warnings.extend(keys::stay_with(state, now));
+    report.warnings.extend(disks::warnings(sight));
     report.warnings.extend(replicas::warnings(sight));
     report.warnings.extend(fences::unprotected(sight, report.fencing, now));
     report.warnings.extend(watchdogs::warnings(sight, now));

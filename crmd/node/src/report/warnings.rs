@@ -36,6 +36,9 @@ fn no_quorum(sight: &Sight) -> Text {
     if let Some(awaited) = &sight.awaited_peer {
         return format!("this node has no quorum yet: {awaited}").into();
     }
+    if sight.stall.is_some() {
+        return "this node has no quorum until enough nodes can write their Raft log".into();
+    }
     if sight.is_racing {
         return "this node has no quorum until its peer returns or is fenced. It keeps its resources and starts no \
                 others; configuration changes wait"

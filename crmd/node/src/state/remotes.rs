@@ -66,6 +66,17 @@ pub(super) struct Remotes {
 }
 
 impl Remotes {
+    /// The nodes and their keys. Those that have ever connected get this session number.
+    pub fn without_sessions(&self, epoch: u64) -> Self {
+        let mut copy = self.clone();
+        for remote in copy.by_id.values_mut() {
+            remote.epoch = if remote.epoch > 0 { epoch } else { 0 };
+            (remote.token, remote.gateway, remote.loss) = (None, None, None);
+            remote.networks.clear();
+        }
+        copy
+    }
+
     pub fn is_unused(&self) -> bool {
         self.count == 0
     }

@@ -86,6 +86,9 @@ struct Args {
     /// Logs are replaced by snapshots all the time.
     #[arg(long)]
     short_logs: bool,
+    /// Disks often stall, fill up or fail their syncs, alone or together.
+    #[arg(long)]
+    disks: bool,
     /// Each host has two power supplies, and lives on by one of them.
     #[arg(long)]
     supplies: bool,
@@ -137,6 +140,9 @@ fn plan(args: &Args, seed: u64) -> Plan {
     }
     if args.meddling {
         (setup, profile) = (setup.with_a_primary(), profile.meddling());
+    }
+    if args.disks {
+        profile = profile.bad_disks();
     }
     if args.segregated {
         setup = setup.segregated(seed);

@@ -38,10 +38,7 @@ impl World {
             Undo::Migration(source, target) => self.strike_migration(source, target),
             Undo::Meddle(piece, host) => self.meddle(piece, host),
             Undo::Member(host) => self.see_to_membership(host),
-            Undo::Disk(host) => {
-                self.hosts[host].disk.log.fill(false);
-                self.hosts[host].disk.log.slow(0);
-            }
+            Undo::Disk(host) => self.disk_recovers(host),
             Undo::Post(from, to) => *self.net.post(from, to) = crate::net::Post::GOOD,
             Undo::Kinds => self.loses = None,
             Undo::CardNet(host) => self.net.no_bmc[host] = false,

@@ -92,8 +92,9 @@ impl World {
         (0..self.hosts.len()).filter(|host| !stays(host)).collect()
     }
 
+    /// A bad disk justifies fencing only with two voters, where it blocks every recovery.
     fn has_ill_disk(&self, place: usize) -> bool {
-        self.hosts[place].disk.log.is_ill()
+        self.hosts[place].disk.log.is_ill() && self.voters().len() == 2
     }
 
     fn runs(&self, place: usize) -> bool {

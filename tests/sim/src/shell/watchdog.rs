@@ -24,7 +24,6 @@ impl World {
         timeout_s: u32,
         until: Moment,
     ) {
-        // The loop gets here when its disk has let it.
         let late = self.hosts[place].letters_late;
         let Some(boot) = self.hosts[place].boot else { return };
         if self.local_time(place, late).moment > until {

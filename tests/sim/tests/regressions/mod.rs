@@ -3,6 +3,7 @@
 //! A seed number cannot serve as a regression test: one more message between nodes changes every
 //! later random number, and the run no longer reaches the fault. See [`scenario`].
 
+mod disks;
 mod fencing;
 mod migration;
 mod operator;

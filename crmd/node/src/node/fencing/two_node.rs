@@ -115,6 +115,7 @@ impl<S: LogStore> Node<S> {
             || self.is_diverged()
             || self.state.is_witness(me)
             || self.hears_rival(other)
+                && !(self.blocks_recovery(other) && self.means(now, other) == Means::Device)
         {
             return None;
         }
@@ -213,7 +214,9 @@ impl<S: LogStore> Node<S> {
                 let is_audible = nodes_heard.contains(name);
                 let began = self.fencing.two_node.split_since.unwrap_or(since);
                 let Some(race) = &mut self.fencing.two_node.now else { return };
-                let is_due = race.is_due(now.moment, Split { began, peer_lost: since }, is_audible);
+                // A winner that cannot write could recover nothing.
+                let is_due = !self.replica.is_disk_stalled()
+                    && race.is_due(now.moment, Split { began, peer_lost: since }, is_audible);
                 // A peer whose main loop hangs still sends heartbeats, which shows whether the device hit it.
                 let heard = Event::Heard { nodes: nodes_heard, copies };
                 let world = [Event::Devices { devices, topology }, Event::Nodes(nodes), heard];
@@ -266,7 +269,12 @@ impl<S: LogStore> Node<S> {
         if means == Means::Device
             && self.fencing.two_node.lost.as_ref().is_none_or(|lost| lost.why.is_empty())
         {
-            let why = "it was lost in a two-node cluster";
+            let why = match self.blocks_recovery(other) {
+                true => {
+                    "it cannot write its Raft log, which blocks a recovery in a two-node cluster"
+                }
+                false => "it was lost in a two-node cluster",
+            };
             self.todo.push(Effect::Tale(Story::Fencing { target: name, why: why.into() }));
         }
         self.fencing.two_node.now = Some(race);

@@ -1,0 +1,77 @@
+//! Starts a new Raft log from a saved configuration, after every node has lost its log.
+
+use std::collections::BTreeMap;
+
+use rota_ids::{NodeName, Term, Text};
+use rota_replica::{LogIndex, LogStore, Position};
+
+use super::Node;
+use crate::consensus::lost_logs::newest_copy;
+use crate::event::Now;
+use crate::state::ClusterState;
+
+/// Why a configuration was not restored. Nothing was changed.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum RestoreError {
+    /// A node still has the cluster state.
+    #[error(
+        "{0} has a Raft log, which is at least as new as any saved configuration; see 'rota status' there"
+    )]
+    HasLog(NodeName),
+    /// A node may have the cluster state, or run resources.
+    #[error(
+        "{0} is unreachable, and may have a Raft log or run resources. Start the cluster on {0}, or run \
+         'rota cluster recover' if it is permanently lost"
+    )]
+    Unreachable(NodeName),
+    /// Only one node may start the new log.
+    #[error("{0} has the newest saved configuration; run the command there")]
+    NotNewest(Text),
+    /// The saved state cannot be used.
+    #[error("could not start a Raft log from the saved configuration: {0}")]
+    Invalid(Text),
+}
+
+/// A position beyond the end of a lost log, given the position of a copy that was saved from it.
+/// Executors and histories remember terms and indexes, and would take lower ones for outdated.
+pub const fn beyond_lost_log(saved: Position) -> Position {
+    Position { term: Term(saved.term.0 + 100_000), index: LogIndex(saved.index.0 + 10_000_000_000) }
+}
+
+impl<S: LogStore> Node<S> {
+    /// Starts a new log from a [`ClusterState::without_status`] that was saved at this position. All
+    /// nodes stay members, copy the new log, and probe their resources before anything is started.
+    ///
+    /// # Errors
+    /// Unless every node is reachable and has no log, and this one has the newest copy.
+    pub fn restore_configuration(
+        &mut self,
+        now: Now,
+        saved: ClusterState,
+        at: Position,
+    ) -> Result<(), RestoreError> {
+        let statuses = self.replica_statuses();
+        let name =
+            |id| saved.name_of(id).cloned().unwrap_or_else(|| format!("node {id}").as_str().into());
+        if let Some((id, _)) = statuses.iter().find(|(_, it)| it.disk.lost_log.is_none()) {
+            return Err(RestoreError::HasLog(name(*id)));
+        }
+        let mut members = BTreeMap::new();
+        for &id in saved.roster.keys() {
+            let is_connected = id == self.config.me || self.neighbours.is_mutual(id);
+            let status = statuses.get(&id).filter(|_| is_connected);
+            members
+                .insert(id, status.ok_or_else(|| RestoreError::Unreachable(name(id)))?.incarnation);
+        }
+        if let Some((_, holder, _)) = newest_copy(&statuses).filter(|it| it.0 != self.config.me) {
+            return Err(RestoreError::NotNewest(holder.clone()));
+        }
+        let end = beyond_lost_log(at);
+        let state = saved.resumed(members, end.index.0, now.wall).map_err(RestoreError::Invalid)?;
+        let invalid =
+            |error: &dyn std::error::Error| RestoreError::Invalid(error.to_string().into());
+        let snapshot = state.encode().map_err(|error| invalid(&error))?;
+        self.replica.bootstrap_in_place(snapshot, end).map_err(|error| invalid(&error))
+    }
+}
