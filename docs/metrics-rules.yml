@@ -64,6 +64,19 @@ groups:
         annotations:
           summary: "Committed changes were lost; {{ $labels.node }} has the surviving copy."
           description: "rota status"
+      - alert: RotaDiskStalled
+        expr: max by (cluster, node) (rota_log_stalled{job="rota"}) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node }} cannot write its Raft log."
+          description: "rota status"
+      - alert: RotaDiskErrors
+        expr: increase(rota_log_errors_total{job="rota"}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The Raft log on {{ $labels.instance }} had disk errors."
+          description: "rota status"
       - alert: RotaOperationsFail
         expr: sum by (operation) (increase(rota_operations_total{job="rota", outcome="failed"}[15m])) > 3
         labels: {severity: warning}

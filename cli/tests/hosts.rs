@@ -426,9 +426,8 @@ fn slow_whoever_has_the_last_log_is_told_so() {
     assert!(!said.contains("fence device"), "{said}");
 }
 
-/// A log that cannot be written costs the host: it was switched off with all that ran there.
 #[test]
-fn slow_a_host_whose_disk_fills_up_leaves_in_order() {
+fn slow_a_host_whose_disk_fills_up_keeps_voting() {
     let Some(hosts) = Hosts::new() else { return };
     if !may_mount() {
         return skip::missing("could not create a mount namespace");
@@ -437,37 +436,20 @@ fn slow_a_host_whose_disk_fills_up_leaves_in_order() {
     hosts.good("n3", "cluster stop");
     let (etc, rotad) = (hosts.path("n3"), Path::new(ROTA).with_file_name("rotad"));
     let (etc, rotad) = (etc.display(), rotad.display());
-    let on_small_disk = |megabytes: u32, first: &str| {
-        let script = format!(
-            "cp -a {etc}/state {etc}/saved && mount -t tmpfs -o size={megabytes}m none {etc}/state && \
-             {first} exec {rotad} --config {etc}"
-        );
-        Command::new("unshare")
-            .args(["-rm", "sh", "-c", &script])
-            .stdout(std::process::Stdio::piped())
-            .spawn()
-            .unwrap()
-    };
-    // Something else fills it up to 8 MB when it is told to.
-    let fill = format!(
-        "cp -a {etc}/saved/. {etc}/state; (until [ -e {etc}/fill ]; do sleep 0.1; done; left=$(df -k \
-         --output=avail {etc}/state | tail -n 1); head -c $(((left - 8192) * 1024)) /dev/zero > \
-         {etc}/state/other) & "
+    let script = format!(
+        "cd {etc} && cp -a state before && mount -t tmpfs -o size=100m none state && cp -a before/. state
+         (timeout 120 sh -c 'until [ -e fill ]; do sleep 0.1; done'; cat /dev/zero >state/other) &
+         exec {rotad} --config {etc}"
     );
-    let mut daemon = on_small_disk(200, &fill);
+    let mut daemon = Command::new("unshare").args(["-rm", "sh", "-c", &script]).spawn().unwrap();
     hosts.until("n1", "status nodes", |said| said.contains("Online: n1 n2 n3"));
     std::fs::write(hosts.path("n3/fill"), "").unwrap();
-    // One that was lost would stay unclean.
-    hosts.until("n1", "status nodes", |said| said.contains("Offline: n3"));
-    assert_eq!(daemon.wait().unwrap().code(), Some(78), "nobody starts it again");
-
-    std::fs::remove_dir_all(hosts.path("n3/saved")).unwrap();
-    let refused = on_small_disk(8, "").wait_with_output().unwrap();
-    let said = String::from_utf8_lossy(&refused.stdout);
-    assert!(
-        refused.status.code() == Some(78) && said.contains("MB are left on the disk"),
-        "{said}"
-    );
+    hosts.until("n3", "status", |said| said.contains(": 0 MB are left on the disk"));
+    // From here on, every commit needs the full disk.
+    hosts.good("n2", "cluster stop");
+    hosts.good("n3", &format!("node attribute n3 large={}", "x".repeat(50_000)));
+    assert!(daemon.try_wait().unwrap().is_none());
+    daemon.kill().and_then(|()| daemon.wait()).unwrap();
 }
 
 fn may_mount() -> bool {

@@ -1,7 +1,13 @@
 //! Compiles the protobuf files without a protoc on the machine.
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let files = ["proto/peer.proto", "proto/join.proto", "proto/admin.proto", "proto/remote.proto"];
+    let files = [
+        "proto/peer.proto",
+        "proto/join.proto",
+        "proto/admin.proto",
+        "proto/remote.proto",
+        "proto/storage.proto",
+    ];
     for file in files {
         println!("cargo:rerun-if-changed={file}");
     }

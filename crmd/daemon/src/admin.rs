@@ -6,6 +6,7 @@ mod cluster;
 mod commit;
 mod fence;
 mod history;
+pub mod restore;
 pub mod restricted;
 pub mod server;
 pub mod status;

@@ -1,6 +1,7 @@
 //! Passes each of the node's effects to the component that performs it.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,9 +10,11 @@ use rota_lookout::Lookout;
 use rota_membership::Report;
 use rota_membership_net::Handle;
 use rota_node::entry::Member;
+use rota_node::keys::KeyChange;
 use rota_node::state::ClusterState;
-use rota_node::{Effect, Event, Followed, Logged, RequestId, Told};
+use rota_node::{Effect, Event, Followed, Logged, Node, RequestId, Told};
 use rota_settings::{Directory, Settings};
+use rota_store::BackgroundLog;
 use tokio::sync::oneshot;
 
 use crate::agents::Agents;
@@ -20,6 +23,7 @@ use crate::exit::FATAL;
 use crate::fencing::arp_check::ArpCheck;
 use crate::fencing::devices::Devices;
 use crate::fencing::watchdog;
+use crate::file_queue::FileQueue;
 use crate::inputs::{Input, Inputs};
 use crate::logging::events::EventLog;
 use crate::peer::connections::Peers;
@@ -33,6 +37,8 @@ use crate::remotes::replicas::Replicas;
 use crate::remotes::streams::Streams;
 use crate::storage::consistency::{self, Digester};
 use crate::storage::disk_space::DiskSpace;
+use crate::storage::health::DiskHealth;
+use crate::storage::saver::Saver;
 use crate::storage::versions;
 use rota_host::{runtime, systemd};
 
@@ -58,6 +64,12 @@ pub struct Effects {
     pub digester: Digester,
     /// The free-space monitor.
     pub disk: DiskSpace,
+    /// Errors and latency of the Raft log's disk.
+    pub disk_health: DiskHealth,
+    /// Saves the configuration outside the Raft log.
+    pub saver: Saver,
+    /// Writes to the configuration and state directories.
+    pub files: FileQueue,
     /// Outgoing peer streams.
     pub peers: Arc<Peers>,
     /// Incoming peer connections.
@@ -110,7 +122,9 @@ impl Effects {
             Effect::CheckNetworks(targets) => self.network_checks.run(targets),
             Effect::Plan(job) => self.planner.ask(job),
             Effect::Digest(job) => self.digester.submit(job),
-            Effect::Diverged(diverged) => consistency::record(&self.settings.state_dir, diverged),
+            Effect::Diverged(diverged) => {
+                self.write_state(move |dir| consistency::record(dir, diverged))
+            }
             Effect::RunDevice(order) => self.devices.run(*order),
             Effect::CancelDevice(attempt) => self.devices.cancel(attempt),
             Effect::RollCall { race, rival, devices } => self.arp_check.run(race, rival, &devices),
@@ -121,20 +135,18 @@ impl Effects {
                 }
             }
             Effect::Roster(members) => self.set_members(&members, state),
-            Effect::Keys(change) => {
-                if let Err(error) = self.keys.rotate(&change, &self.heartbeat) {
-                    tracing::error!("key rotation failed: {error:#}");
-                }
-            }
+            Effect::Keys(change) => self.rotate_keys(change),
             Effect::TryLinks(trial) => {
-                let refused = self.links.check_trial(&trial, &self.heartbeat);
+                let refused = self.links.check_trial(&trial, &self.heartbeat, state);
                 self.acknowledge(Followed::Links { number: trial.number, refused });
             }
-            Effect::KeepLevel(level) => versions::record_level(&self.settings.state_dir, level),
+            Effect::KeepLevel(level) => {
+                self.write_state(move |dir| versions::record_level(dir, level))
+            }
             Effect::LostAfter(time) => self.retime(time),
             Effect::Prefer(priorities) => heartbeat::prefer(&self.heartbeat, priorities),
             Effect::LinkMode(mode) => self.peers.set_mode(mode),
-            Effect::Named(name) => config::update(&self.directory, |it| it.cluster = name.into()),
+            Effect::Named(name) => self.update_settings(|it| it.cluster = name.into()),
             Effect::Remember(memory) => runtime::save_executor(&self.settings.run_dir, &memory),
             Effect::FeedWatchdog { timeout_s, until } => {
                 if let Some(armed) = self.watchdog.feed(timeout_s, until) {
@@ -166,9 +178,30 @@ impl Effects {
     }
 
     /// Records a completed graceful shutdown, and returns the exit code.
-    pub fn finish_shutdown(&self) -> ExitCode {
+    pub fn finish_shutdown(&mut self, node: &Node<BackgroundLog>) -> ExitCode {
         runtime::record_shutdown(&self.settings.run_dir);
-        self.disk.exit_code()
+        self.saver.submit(node);
+        self.files.flush();
+        ExitCode::SUCCESS
+    }
+
+    fn write_state(&self, write: impl FnOnce(&Path) + Send + 'static) {
+        let dir = self.settings.state_dir.clone();
+        self.files.submit(move || write(&dir));
+    }
+
+    fn update_settings(&self, edit: impl FnOnce(&mut Settings) + Send + 'static) {
+        let directory = self.directory.clone();
+        self.files.submit(move || config::update(&directory, edit));
+    }
+
+    fn rotate_keys(&self, change: Box<KeyChange>) {
+        let (keys, heartbeat) = (Arc::clone(&self.keys), Arc::downgrade(&self.heartbeat));
+        self.files.submit(move || {
+            if let Err(error) = keys.rotate(&change, &heartbeat) {
+                tracing::error!("key rotation failed: {error:#}");
+            }
+        });
     }
 
     fn retime(&self, lost_after: Option<Duration>) {
@@ -187,8 +220,11 @@ impl Effects {
             return;
         }
         let me = self.settings.node_id;
-        if let Some(own) = members.iter().find(|member| member.id == me) {
-            self.links.listen_on(&own.links, &self.heartbeat, &self.listener);
+        if let Some(own) = members.iter().find(|member| member.id == me)
+            && self.links.listen_on(&own.links, &self.heartbeat, &self.listener)
+        {
+            let links = own.links.clone();
+            self.update_settings(|settings| settings.links = links);
         }
         let roster = config::roster(members);
         if let Err(error) = self.heartbeat.configure(heartbeat::peers(&roster, me)) {
@@ -196,8 +232,11 @@ impl Effects {
         }
         self.peers.set_members(members);
         self.listener.set_members(state);
-        if let Err(error) = self.directory.write_roster(&roster) {
-            tracing::error!(%error, "could not save the list of cluster nodes on disk");
-        }
+        let directory = self.directory.clone();
+        self.files.submit(move || {
+            if let Err(error) = directory.write_roster(&roster) {
+                tracing::error!(%error, "could not save the list of cluster nodes on disk");
+            }
+        });
     }
 }

@@ -11,7 +11,7 @@ use rota_membership::Report;
 use rota_node::drive::{self, BATCH_MAX, Edges};
 use rota_node::{Effect, Event, Node, Now, RequestId, Told};
 use rota_replica::limits::TICK_MS;
-use rota_store::Store;
+use rota_store::BackgroundLog;
 use tokio::sync::oneshot;
 
 use crate::config::timing;
@@ -22,7 +22,7 @@ use rota_host::systemd;
 
 /// Owns the node.
 pub struct EventLoop {
-    node: Node<Store>,
+    node: Node<BackgroundLog>,
     effects: Effects,
     queue: Receiver<Input>,
     clients: BTreeMap<RequestId, oneshot::Sender<Told>>,
@@ -39,7 +39,7 @@ pub struct EventLoop {
 
 impl EventLoop {
     /// Creates the loop, and tells systemd that the daemon is ready.
-    pub fn new(node: Node<Store>, effects: Effects, queue: Receiver<Input>) -> Self {
+    pub fn new(node: Node<BackgroundLog>, effects: Effects, queue: Receiver<Input>) -> Self {
         let clients = BTreeMap::new();
         let next_tick = now().moment;
         let watchdog = systemd::Watchdog::begin(next_tick, timing::slack(node.state().lost_after));
@@ -80,6 +80,9 @@ impl EventLoop {
             // Missed ticks are skipped: Raft would take them for silence of the peers.
             self.next_tick = time + Duration::from_millis(TICK_MS);
             self.batch.push_back(Input::Event(Event::Tick));
+            let mut disk = self.effects.disk_health.report();
+            disk.lost_log = self.effects.saver.lost_log(&self.node);
+            self.node.set_disk_report(disk);
         }
         drive::round(self)?;
         if self.exit_code.is_some() {
@@ -93,14 +96,15 @@ impl EventLoop {
             self.effects.heartbeat.progress();
         }
         self.watchdog.ping(time);
-        Ok(self.departed.then(|| self.effects.finish_shutdown()))
+        self.effects.saver.advance(&self.node);
+        Ok(self.departed.then(|| self.effects.finish_shutdown(&self.node)))
     }
 }
 
 impl Edges for EventLoop {
-    type Store = Store;
+    type Store = BackgroundLog;
 
-    fn node(&mut self) -> Option<&mut Node<Store>> {
+    fn node(&mut self) -> Option<&mut Node<BackgroundLog>> {
         self.exit_code.is_none().then_some(&mut self.node)
     }
 
@@ -125,7 +129,8 @@ impl Edges for EventLoop {
                     self.clients.insert(request, reply);
                     return Some(Event::Asked { request, ask });
                 }
-                Input::Query(query) => query(&self.node),
+                Input::Query(query) => query(&mut self.node),
+                Input::Synced => {}
             }
         }
     }

@@ -5,7 +5,7 @@ use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
 use rota_node::{Ask, Event, Node, Told};
-use rota_store::Store;
+use rota_store::BackgroundLog;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 
 /// Queued peer messages. Beyond this, the peers' streams wait.
@@ -17,7 +17,7 @@ const REQUESTS_MAX: usize = 1_024;
 /// How long a daemon that has just started may take to announce its feature level.
 const LEVEL_TIMEOUT: Duration = Duration::from_secs(2);
 
-type Query = Box<dyn FnOnce(&Node<Store>) + Send>;
+type Query = Box<dyn FnOnce(&mut Node<BackgroundLog>) + Send>;
 
 /// An element of the queue. A permit is released when the event loop takes its input.
 pub enum Input {
@@ -27,8 +27,10 @@ pub enum Input {
     Message(Event, OwnedSemaphorePermit),
     /// A request that the node answers later, usually after a commit.
     Ask(Ask, oneshot::Sender<Told>, OwnedSemaphorePermit),
-    /// A read of the node's state.
+    /// A direct call on the node.
     Query(Query),
+    /// The Raft log has completed a sync, which the node notices in its next round.
+    Synced,
 }
 
 /// The sending end of the queue.
@@ -71,14 +73,22 @@ impl Inputs {
     /// Runs `read` in the event loop, so it must be fast; `None` during shutdown.
     pub async fn query<T: Send + 'static>(
         &self,
-        read: impl FnOnce(&Node<Store>) -> T + Send + 'static,
+        read: impl FnOnce(&Node<BackgroundLog>) -> T + Send + 'static,
+    ) -> Option<T> {
+        self.update(|node| read(node)).await
+    }
+
+    /// As [`Self::query`], for a call that changes the node.
+    pub async fn update<T: Send + 'static>(
+        &self,
+        call: impl FnOnce(&mut Node<BackgroundLog>) -> T + Send + 'static,
     ) -> Option<T> {
         let (sender, reply) = oneshot::channel();
         let permit = self.request_permit().await?;
         self.send(Input::Query(Box::new(move |node| {
             drop(permit);
             // The client may have disconnected.
-            let _ = sender.send(read(node));
+            let _ = sender.send(call(node));
         })));
         reply.await.ok()
     }

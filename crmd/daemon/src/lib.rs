@@ -12,6 +12,7 @@ mod effects;
 mod event_loop;
 mod exit;
 mod fencing;
+mod file_queue;
 #[cfg(test)]
 mod fixtures;
 mod inputs;
@@ -31,7 +32,7 @@ use std::process::ExitCode;
 use clap::{Parser, Subcommand};
 
 use crate::lifecycle::{reload, start, supervisor};
-use crate::storage::{recover, store};
+use crate::storage::{export, recover, store};
 use rota_host::agents::KEEPER;
 
 /// The daemon of a Rota cluster node.
@@ -57,6 +58,8 @@ enum Mode {
     },
     /// Set this node's diverged store aside, so that its next start copies the DC's state.
     Resync,
+    /// Restore the newest saved configuration after every node has lost its Raft log.
+    Restore,
     /// Print the CIB held by a store that was set aside.
     ExportStore {
         /// The store's directory.
@@ -98,20 +101,20 @@ pub fn main() -> ExitCode {
         Some(Mode::Recover { yes, force }) => {
             for_terminal(recover::run(&args.config, recover::Options { yes, force }))
         }
+        Some(Mode::Restore) => for_terminal(admin::restore::run(&args.config)),
         Some(Mode::Resync) => for_terminal(store::resync(&args.config)),
-        Some(Mode::ExportStore { store }) => for_terminal(store::export(&args.config, &store)),
+        Some(Mode::ExportStore { store }) => for_terminal(export::run(&args.config, &store)),
         Some(Mode::TestWatchdog { device }) => {
             for_terminal(fencing::watchdog::self_test::run(&device))
         }
         None => start::run(&args.config),
     };
-    match result {
-        Ok(code) => code,
-        Err(error) => {
-            tracing::error!("{error:#}");
-            ExitCode::FAILURE
-        }
-    }
+    let code = result.unwrap_or_else(|error| {
+        tracing::error!("{error:#}");
+        ExitCode::FAILURE
+    });
+    rota_host::logging::flush();
+    code
 }
 
 /// Prints an error as `rota` does, for the commands that it runs on an operator's behalf.

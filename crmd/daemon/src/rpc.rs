@@ -1,7 +1,10 @@
 //! What the admin and peer services share.
 
+use hyper_util::rt::TokioIo;
+use tokio::net::UnixStream;
 use tokio::sync::{RwLock, RwLockReadGuard, RwLockWriteGuard, SetOnce};
 use tonic::Status;
+use tonic::transport::{Channel, Endpoint, Uri};
 
 /// The error for a request that arrives after the event loop has exited.
 pub fn shutting_down() -> Status {
@@ -46,4 +49,14 @@ impl RequestGate {
     pub async fn pause_writes(&self) -> RwLockWriteGuard<'_, ()> {
         self.writes.write().await
     }
+}
+
+/// Connects to a daemon's admin socket.
+pub async fn connect_local(socket: &std::path::Path) -> Option<Channel> {
+    let socket = socket.to_owned();
+    let connector = tower::service_fn(move |_: Uri| {
+        let socket = socket.clone();
+        async move { UnixStream::connect(socket).await.map(TokioIo::new) }
+    });
+    Endpoint::from_static("http://rotad").connect_with_connector(connector).await.ok()
 }

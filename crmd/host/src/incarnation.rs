@@ -80,10 +80,19 @@ impl Start {
                     );
                 }
                 replace_durably(&state, line.as_bytes())
+                    .or_else(|error| overwrite(&state, &line).map_err(|_| error))
             }
             None => Ok(()),
         }
     }
+}
+
+/// Reuses the block of an existing marker, so that a host with a full disk can rejoin after a boot.
+fn overwrite(path: &Path, line: &str) -> io::Result<()> {
+    let mut file = fs::File::options().write(true).open(path)?;
+    // Padded instead of truncated, so that one write within one sector replaces the content.
+    let width = usize::try_from(file.metadata()?.len()).unwrap_or(0).min(512);
+    io::Write::write_all(&mut file, format!("{line:width$}").as_bytes())
 }
 
 fn begin_in(

@@ -1,19 +1,21 @@
 //! The daemon log: its filter, format and destination.
 
 mod journal;
+mod output;
 
 use rota_settings::LogLevel;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::fmt::writer::BoxMakeWriter;
 
 use crate::systemd;
+pub use output::{flush, write_in_background};
 
 /// Starts logging to standard output.
 pub fn init(level: Option<LogLevel>) {
     let is_journal = systemd::stdout_is_journal();
     let writer = match is_journal {
         true => BoxMakeWriter::new(journal::Journal),
-        false => BoxMakeWriter::new(std::io::stdout),
+        false => BoxMakeWriter::new(|| output::Output),
     };
     // Reporting a failed write would panic if the disk is full.
     let log = tracing_subscriber::fmt().log_internal_errors(false).with_writer(writer);

@@ -26,3 +26,9 @@ pub mod remote {
     #![expect(missing_docs, reason = "generated; documented in proto/remote.proto")]
     tonic::include_proto!("rota.remote.v1");
 }
+
+/// Operations on the Raft log of the daemon's own host.
+pub mod storage {
+    #![expect(missing_docs, reason = "generated; documented in proto/storage.proto")]
+    tonic::include_proto!("rota.storage.v1");
+}

@@ -9,4 +9,5 @@ mod fixtures;
 mod probes;
 mod procedures;
 mod record;
+mod restore;
 mod validation;

@@ -24,7 +24,7 @@ pub const COMMANDS: &[Command] = &[Command::new(
 )];
 
 /// What Rota keeps beside its settings. Those come last: while they are there, it can be repeated.
-const BESIDE_SETTINGS: [&str; 17] = [
+const BESIDE_SETTINGS: [&str; 18] = [
     rota_settings::formats::FILE,
     "ca.pem",
     "ca.key",
@@ -40,6 +40,7 @@ const BESIDE_SETTINGS: [&str; 17] = [
     "log-began",
     "last-boot",
     "last-settings.toml",
+    "saved",
     "rotad.log",
     "rotad.toml",
 ];

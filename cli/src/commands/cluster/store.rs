@@ -16,6 +16,12 @@ pub const COMMANDS: &[args::Command] = &[
         recover,
     ),
     args::Command::with_code(
+        "cluster restore",
+        "[--config DIR]",
+        "Restore the newest saved configuration after every node has lost its Raft log",
+        restore,
+    ),
+    args::Command::with_code(
         "cluster resync",
         "[--config DIR]",
         "Make this stopped node replace its diverged cluster state with the DC's",
@@ -36,6 +42,11 @@ pub const COMMANDS: &[args::Command] = &[
 pub fn recover(words: &Words<'_>) -> Result<ExitCode, Error> {
     let flags = ["--yes", "--force"].into_iter().filter(|flag| words.has(flag));
     rotad(words, ["recover"].into_iter().chain(flags))
+}
+
+/// `rota cluster restore`
+fn restore(words: &Words<'_>) -> Result<ExitCode, Error> {
+    rotad(words, ["restore"])
 }
 
 /// `rota cluster resync`

@@ -11,7 +11,7 @@ use rota_node::level::{KEYS, LEVEL};
 use rota_node::links::{LinkOutcome, LinkWish, NO_LINK};
 use rota_node::sight::Sight;
 use rota_node::{Ask, Node, Told};
-use rota_store::Store;
+use rota_store::BackgroundLog;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{AgreedReply, AlterRequest, NodeLevel};
 use tonic::Status;
@@ -77,7 +77,7 @@ pub async fn resolve_nodes(inputs: &Inputs, request: &mut AlterRequest) -> Resul
 }
 
 /// The current settings. `local_lost_after` is from this node's `rotad.toml`.
-pub fn settings(node: &Node<Store>, local_lost_after: Option<Duration>) -> AgreedReply {
+pub fn settings(node: &Node<BackgroundLog>, local_lost_after: Option<Duration>) -> AgreedReply {
     let (state, sight) = (node.state(), Sight::of(node));
     let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let nodes = state.roster.values().map(|one| {
@@ -196,7 +196,7 @@ pub async fn await_remote(inputs: &Inputs, name: String) -> Result<NodeId, Statu
 }
 
 /// The addresses for a join token, this node's first.
-pub fn join_addresses(node: &Node<Store>, me: NodeId) -> Vec<SocketAddr> {
+pub fn join_addresses(node: &Node<BackgroundLog>, me: NodeId) -> Vec<SocketAddr> {
     let mut members: Vec<_> = node.state().roster.values().collect();
     members.sort_by_key(|member| member.id != me);
     let links = members.into_iter().flat_map(|member| &member.links);

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use rota_node::{Ask, Node, Told};
 use rota_settings::AWAIT_FENCING_KEY;
-use rota_store::Store;
+use rota_store::BackgroundLog;
 use tonic::{Request, Status};
 
 use crate::config::timing;
@@ -37,33 +37,41 @@ impl Wait {
 pub async fn submit(inputs: &Inputs, ask: Ask, wait: Wait) -> Result<Told, Status> {
     tokio::select! {
         reply = inputs.ask(ask) => reply.ok_or_else(shutting_down),
-        limit = expiry(inputs, wait) => Err(Status::unavailable(format!(
-            "the change was not committed within {} s: there is no quorum, or no leader; see \
-             'rota status'. The change may still be made when quorum returns",
+        (limit, cause) = expiry(inputs, wait) => Err(Status::unavailable(format!(
+            "the change was not committed within {} s: {cause}; see 'rota status'. The change may \
+             still be made when quorum returns",
             limit.as_secs()
         ))),
     }
 }
 
-/// Completes when the client has waited long enough, and returns the limit that applied.
-async fn expiry(inputs: &Inputs, wait: Wait) -> Duration {
+/// Completes when the client has waited long enough, and returns the limit that applied and the cause.
+async fn expiry(inputs: &Inputs, wait: Wait) -> (Duration, String) {
+    let mut cause = None;
     let (mut since, mut limit) = (Instant::now(), COMMIT_TIMEOUT);
     while since.elapsed() < limit {
         tokio::time::sleep(POLL_INTERVAL).await;
-        let query = inputs.query(|node| (node.state().lost_after, awaits_fencing(node)));
+        let query = inputs.query(|node| {
+            (
+                node.state().lost_after,
+                awaits_fencing(node),
+                node.commit_stall().map(ToString::to_string),
+            )
+        });
         // The limit also applies if the event loop has stalled.
         let left = limit.saturating_sub(since.elapsed());
-        if let Ok(Some((lost_after, is_fencing))) = tokio::time::timeout(left, query).await {
+        if let Ok(Some((lost_after, is_fencing, stall))) = tokio::time::timeout(left, query).await {
+            cause = stall;
             limit = COMMIT_TIMEOUT + timing::slack(lost_after);
             if is_fencing && wait == Wait::ThroughFencing {
                 since = Instant::now();
             }
         }
     }
-    limit
+    (limit, cause.unwrap_or_else(|| "there is no quorum, or no leader".to_owned()))
 }
 
 /// Whether this node is one of two voters, and regains quorum once its peer is fenced.
-fn awaits_fencing(node: &Node<Store>) -> bool {
+fn awaits_fencing(node: &Node<BackgroundLog>) -> bool {
     !node.is_quorate() && node.members().voters.len() == 2 && !node.doings().fencing.is_empty()
 }

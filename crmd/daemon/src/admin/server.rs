@@ -22,6 +22,7 @@ use rota_wire::admin::{
     TokenReply, TokenRequest, TryDevicesReply, TryDevicesRequest, WaitReply, WaitRequest,
     WebLinkReply, WebLinkRequest,
 };
+use rota_wire::storage::storage_server::StorageServer;
 use tokio_stream::wrappers::UnixListenerStream;
 use tonic::transport::Server;
 use tonic::{Request, Response, Status};
@@ -30,6 +31,7 @@ use crate::access::user::{self, ADMINISTRATORS, User};
 use crate::access::{Access, Need};
 use crate::admin::commit::{self, Wait};
 use crate::admin::fence::{self, Waiter};
+use crate::admin::restore::RestoreService;
 use crate::admin::status::Reporter;
 use crate::admin::web::WebServer;
 use crate::admin::{attributes, cib, cluster, history};
@@ -38,6 +40,7 @@ use crate::inputs::Inputs;
 use crate::peer::keys::Keys;
 use crate::plan_inputs::PlanInputs;
 use crate::rpc::{RequestGate, run_blocking, shutting_down};
+use crate::storage::saved::SavedConfigurations;
 use rota_host::clock::now;
 use rota_host::socket;
 
@@ -66,7 +69,8 @@ pub struct Handlers {
 }
 
 /// Listens on `rota.sock` in the run directory.
-pub fn serve(settings: &Settings, handlers: Handlers) -> Result<()> {
+pub fn serve(settings: &Settings, handlers: Handlers, saved: SavedConfigurations) -> Result<()> {
+    let storage = StorageServer::new(RestoreService { inputs: handlers.inputs.clone(), saved });
     let group = nix::unistd::Group::from_name(ADMINISTRATORS).ok().flatten();
     let listener = socket::listen(&settings.run_dir.join("rota.sock"), group.as_ref())?;
     let service = AdminService {
@@ -79,7 +83,7 @@ pub fn serve(settings: &Settings, handlers: Handlers) -> Result<()> {
         .max_decoding_message_size(MESSAGE_MAX)
         .max_encoding_message_size(MESSAGE_MAX);
     tokio::spawn(async move {
-        let server = Server::builder().add_service(service);
+        let server = Server::builder().add_service(service).add_service(storage);
         if let Err(error) = server.serve_with_incoming(UnixListenerStream::new(listener)).await {
             tracing::error!(?error, "the admin socket failed");
         }

@@ -17,6 +17,7 @@ use crate::fencing::arp_check::ArpCheck;
 use crate::fencing::devices::Devices;
 use crate::fencing::reachability::DeviceChecker;
 use crate::fencing::{session_pool, watchdog};
+use crate::file_queue::FileQueue;
 use crate::inputs::Inputs;
 use crate::logging::events::EventLog;
 use crate::peer::connections::Peers;
@@ -33,9 +34,12 @@ use crate::remotes::streams::Streams;
 use crate::rpc::RequestGate;
 use crate::storage::consistency::Digester;
 use crate::storage::disk_space::DiskSpace;
+use crate::storage::health::DiskHealth;
+use crate::storage::saved::SavedConfigurations;
+use crate::storage::saver::Saver;
 use crate::{admin, observer, peer};
 
-/// What exists before the Raft store is opened.
+/// What is created before the Raft store, or with it.
 pub struct Base {
     /// The configuration directory.
     pub directory: Directory,
@@ -49,11 +53,17 @@ pub struct Base {
     pub keys: Arc<Keys>,
     /// The heartbeat thread.
     pub heartbeat: Arc<Handle>,
+    /// The thread that writes small files.
+    pub files: FileQueue,
+    /// Errors and latency of the Raft log's disk.
+    pub disk_health: DiskHealth,
+    /// The counters of the metrics page.
+    pub counters: Arc<Counters>,
 }
 
 /// Starts the remaining components, and returns those that the event loop drives.
 pub fn start(base: Base, gate: Arc<RequestGate>) -> Result<Effects> {
-    let Base { directory, settings, incarnation, inputs, keys, heartbeat } = base;
+    let Base { directory, settings, incarnation, inputs, keys, heartbeat, counters, .. } = base;
     let (me, state_dir) = (settings.node_id, &settings.state_dir);
     let registry = registry(&settings);
     let agents = Agents::open(&settings, inputs.clone(), registry.clone())?;
@@ -77,7 +87,7 @@ pub fn start(base: Base, gate: Arc<RequestGate>) -> Result<Effects> {
         gate: Arc::clone(&gate),
     };
     let listener = Listener::open(settings.listen(), handlers);
-    let counters = Arc::<Counters>::default();
+    let saved = SavedConfigurations::of(&directory)?;
     let observer =
         observer::start(&directory, &settings, incarnation, inputs.clone(), Arc::clone(&counters))?;
     let plans = PlanInputs::at(state_dir.join("plans"), directory.store_key()?.map(Into::into));
@@ -95,10 +105,13 @@ pub fn start(base: Base, gate: Arc<RequestGate>) -> Result<Effects> {
         watchdog: watchdog::Watchdog::of(&settings),
         planner: Planner::start(inputs.clone(), plans.clone())?,
         digester: Digester::start(inputs.clone(), state_dir.clone())?,
-        disk: DiskSpace::watch(state_dir, &inputs),
+        disk: DiskSpace::watch(state_dir),
+        disk_health: base.disk_health,
+        saver: Saver::new(&settings.node, saved.clone(), base.files.clone()),
+        files: base.files,
         peers,
         listener,
-        links: Links::new(&directory, &settings),
+        links: Links::new(&settings),
         keys,
         heartbeat,
         observer: Arc::new(observer),
@@ -112,7 +125,7 @@ pub fn start(base: Base, gate: Arc<RequestGate>) -> Result<Effects> {
         WebServer::open(directory, settings, Arc::clone(&reporter), counters, observer.past())?;
     let (inputs, keys) = (effects.inputs.clone(), Arc::clone(&effects.keys));
     let handlers = admin::server::Handlers { inputs, keys, reporter, web, checker, plans, gate };
-    admin::server::serve(settings, handlers)?;
+    admin::server::serve(settings, handlers, saved)?;
     Ok(effects)
 }
 

@@ -14,10 +14,11 @@ use rota_lookout::Lookout;
 use rota_node::{Ask, Event, Node};
 use rota_replica::LogStore as _;
 use rota_settings::reload::{Guard, Lock, Locks, REFUSAL_FILE};
-use rota_store::Store;
+use rota_store::BackgroundLog;
 use tokio::sync::RwLockWriteGuard;
 use tokio::time::{sleep, timeout};
 
+use crate::file_queue::FileQueue;
 use crate::inputs::{Input, Inputs};
 use crate::rpc::RequestGate;
 use rota_host::files;
@@ -33,6 +34,9 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(25);
 
 /// How long a successor holds back clients while it rejoins.
 const REJOIN_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How long a reload waits for its snapshot to become durable.
+const SYNC_TIMEOUT: Duration = Duration::from_secs(8);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -108,19 +112,40 @@ impl Reload {
 
 /// Writes a snapshot, so that the successor need not replay this daemon's entries. The history cannot be rebuilt
 /// from a snapshot, so it is flushed too.
-pub async fn save_state(inputs: &Inputs, observer: &Weak<Lookout>) {
-    let Some(applied) = inputs.query(|node| node.replica().applied().0).await else { return };
+///
+/// # Errors
+/// If a disk is stalled. `exec` waits for threads that hang in a write, and the node would be fenced meanwhile.
+pub async fn save_state(inputs: &Inputs, observer: &Weak<Lookout>, files: FileQueue) -> Result<()> {
+    let Some(applied) = inputs.query(|node| node.replica().applied().0).await else {
+        return Ok(());
+    };
     inputs.send(Input::Event(Event::SnapshotWanted));
-    let is_pending = move |node: &Node<Store>| {
+    let is_pending = move |node: &Node<BackgroundLog>| {
         !node.is_diverged() && node.replica().store().snapshot_meta().index < applied
     };
     while inputs.query(is_pending).await == Some(true) {
         sleep(POLL_INTERVAL).await;
     }
+    let flushed = tokio::task::spawn_blocking(move || files.flush());
+    if timeout(SYNC_TIMEOUT, await_sync(inputs)).await.is_err() || !flushed.await? {
+        bail!(
+            "this node cannot write to its disk; see 'rota status', and reload when the disk works again"
+        );
+    }
     if let Some(flushed) = observer.upgrade().map(|observer| observer.flush()) {
         // A stalled history must not prevent an upgrade.
         let _ = timeout(PAUSE_MAX, flushed).await;
     }
+    Ok(())
+}
+
+async fn await_sync(inputs: &Inputs) -> Option<()> {
+    let progress = || inputs.query(|node| node.replica().store().sync_progress());
+    let requested = progress().await?.requested;
+    while progress().await?.completed < requested {
+        sleep(POLL_INTERVAL).await;
+    }
+    Some(())
 }
 
 async fn catch_up(inputs: &Inputs) {

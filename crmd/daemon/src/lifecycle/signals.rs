@@ -17,6 +17,7 @@ use rota_node::{Ask, Told};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::config::timing;
+use crate::file_queue::FileQueue;
 use crate::inputs::Inputs;
 use crate::lifecycle::reload::{HAD_QUORUM, Reload};
 use rota_host::systemd;
@@ -57,6 +58,8 @@ pub struct Daemon {
     pub heartbeat: Weak<Handle>,
     /// Is flushed before a reload.
     pub observer: Weak<Lookout>,
+    /// For finishing queued writes.
+    pub files: FileQueue,
 }
 
 impl Daemon {
@@ -158,6 +161,7 @@ pub fn handle(signals: Signals, daemon: Daemon) {
                 tracing::error!("shutdown timed out; exiting while resources may be running");
             }
         }
+        rota_host::logging::flush();
         std::process::exit(1);
     });
 }
@@ -177,7 +181,11 @@ async fn re_execute(daemon: &Daemon, is_stopping: &AtomicBool, reload: &Reload) 
         Ok(paused) => paused,
         Err(error) => return error.to_string(),
     };
-    super::reload::save_state(inputs, &daemon.observer).await;
+    if let Err(error) =
+        super::reload::save_state(inputs, &daemon.observer, daemon.files.clone()).await
+    {
+        return error.to_string();
+    }
     tracing::info!("re-executing rotad; resources keep running");
     let state = inputs.query(|node| (node.is_leaving(), node.state().level()));
     let (is_leaving, level_now) = state.await.unwrap_or((true, level));
@@ -227,6 +235,7 @@ fn exec_successor(has_quorum: bool, slack: Duration) -> std::io::Error {
     let program = args.next().unwrap_or_default();
     // The successor inherits the mask and pending signals.
     block();
+    rota_host::logging::flush();
     systemd::extend_watchdog(slack);
     let mut successor = std::process::Command::new(program);
     successor.env(HAD_QUORUM, if has_quorum { "1" } else { "0" });

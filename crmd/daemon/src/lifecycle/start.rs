@@ -6,25 +6,28 @@ use std::sync::Arc;
 use std::sync::mpsc;
 use std::time::Instant;
 
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, bail};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use rota_ids::{Incarnation, NodeName};
+use rota_lookout::metrics::Counters;
 use rota_node::level::LEVEL;
 use rota_node::{Config, Node};
 use rota_replica::Replica;
 use rota_settings::{Directory, Settings, private};
-use rota_store::Store;
+use rota_store::BackgroundLog;
 
 use crate::config;
 use crate::effects::Effects;
 use crate::event_loop::EventLoop;
 use crate::exit::NEEDS_OPERATOR;
+use crate::file_queue::FileQueue;
 use crate::inputs::Inputs;
 use crate::lifecycle::signals::{self, Signals};
 use crate::lifecycle::{backoff, components, priority};
 use crate::peer::heartbeat;
 use crate::peer::keys::Keys;
-use crate::storage::{consistency, disk_space, store, versions};
+use crate::storage::health::DiskHealth;
+use crate::storage::{consistency, store, versions};
 use rota_host::clock::now;
 use rota_host::{incarnation, runtime, systemd};
 
@@ -51,9 +54,6 @@ pub fn run(config_dir: &Path) -> Result<ExitCode> {
     }
     let (state_dir, run_dir) = (settings.state_dir.clone(), settings.run_dir.clone());
     let (began, was_idle) = (Instant::now(), rota_settings::marks::is_idle(&run_dir));
-    if was_idle && let Some(why) = disk_space::why_not_start(&state_dir) {
-        return Ok(needs_operator(&anyhow!(why)));
-    }
     let result = run_and_handle_store_errors(directory, settings, &state_dir);
     if result.is_err() && systemd::is_unit() {
         let wait = backoff::after_failure(&run_dir, began.elapsed(), was_idle);
@@ -113,6 +113,8 @@ fn run_with_runtime(directory: Directory, settings: Settings) -> Result<ExitCode
     raise_file_limit();
     #[cfg(target_env = "gnu")]
     super::allocator::configure();
+    rota_host::logging::write_in_background()
+        .context("could not start the thread that writes the daemon log")?;
     let signals = signals::listen(&settings.run_dir)?;
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(1)
@@ -152,18 +154,34 @@ fn run_node(directory: Directory, settings: Settings, signals: Signals) -> Resul
     // Opening a large store takes longer than the peers wait for a heartbeat.
     let heartbeat =
         heartbeat::start(&directory.roster()?, &settings, incarnation, &keys, inputs.clone())?;
-    start.persist_or_log();
+    let files = FileQueue::start()?;
+    files.submit(move || start.persist_or_log());
     let opened = opened.map_or_else(|| store::open(&directory, &settings), Ok)?;
-    let replica = store::open_replica(&directory, &settings, incarnation, opened)?;
+    let (disk_health, counters) = (DiskHealth::default(), Arc::<Counters>::default());
+    let replica = store::open_replica(&directory, &settings, incarnation, opened, |log| {
+        let prepare = || priority::raise("Raft log writer");
+        disk_health.watch(log, prepare, inputs.clone(), Arc::clone(&counters))
+    })?;
 
     let heartbeat = Arc::new(heartbeat);
-    let base = components::Base { directory, settings, incarnation, inputs, keys, heartbeat };
+    let base = components::Base {
+        directory,
+        settings,
+        incarnation,
+        inputs,
+        keys,
+        heartbeat,
+        files,
+        disk_health,
+        counters,
+    };
     let effects = components::start(base, signals.reload.gate())?;
     let Effects { directory, settings, agents, .. } = &effects;
     let daemon = signals::Daemon {
         inputs: effects.inputs.clone(),
         heartbeat: Arc::downgrade(&effects.heartbeat),
         observer: Arc::downgrade(&effects.observer),
+        files: effects.files.clone(),
     };
     signals::handle(signals, daemon);
 
@@ -172,7 +190,8 @@ fn run_node(directory: Directory, settings: Settings, signals: Signals) -> Resul
     agents.resources.adopt_recovered();
     agents.watch_units();
     effects.replicas.resume();
-    config::save_fallback(directory, settings);
+    let valid = (directory.clone(), settings.clone());
+    effects.files.submit(move || config::save_fallback(&valid.0, &valid.1));
     runtime::clear_shutdown(&settings.run_dir);
     EventLoop::new(node, effects, queue).run()
 }
@@ -181,8 +200,8 @@ fn node(
     directory: &Directory,
     settings: &Settings,
     life: Incarnation,
-    replica: Replica<Store>,
-) -> Result<Node<Store>> {
+    replica: Replica<BackgroundLog>,
+) -> Result<Node<BackgroundLog>> {
     let config = Config {
         me: settings.node_id,
         name: NodeName::from(settings.node.as_str()),

@@ -1,6 +1,6 @@
 //! This node's keys, and its part in a key rotation ([`rota_node::keys`]).
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -128,8 +128,9 @@ impl Keys {
 
     /// Performs one rotation step, and acknowledges it once it is on disk. The node repeats a step
     /// that fails.
-    pub fn rotate(&self, change: &KeyChange, heartbeat: &net::Handle) -> Result<()> {
-        let mut ring = self.ring.lock().unwrap_or_else(PoisonError::into_inner);
+    pub fn rotate(&self, change: &KeyChange, heartbeat: &Weak<net::Handle>) -> Result<()> {
+        // A copy, so that readers do not wait for the disk. Steps run one at a time.
+        let ring = self.ring.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let make = |keys: &KeySet| NodeKeys::make(keys, self.me, &ring.current.keys);
         if let Some(new) = ring.after(change, make)? {
             let is_newer = new.current.number != ring.current.number;
@@ -139,11 +140,11 @@ impl Keys {
                 let (authority, identity) = (own.authority(), own.identity());
                 self.directory.write_keys(&authority, &identity, &LinkKey(own.link))?;
             }
-            heartbeat.rekey(heartbeat_keys(&new))?;
+            heartbeat.upgrade().context("rotad is exiting")?.rekey(heartbeat_keys(&new))?;
             let tls = Tls::of(&new)?;
             let oldest_trusted = tls.oldest_trusted;
             self.tls.send_replace(tls);
-            *ring = new;
+            *self.ring.lock().unwrap_or_else(PoisonError::into_inner) = new;
             if oldest_trusted > *self.incoming_generation.borrow() {
                 send_later(self.outgoing_generation.clone(), oldest_trusted, RECONNECT_AFTER);
                 send_later(self.incoming_generation.clone(), oldest_trusted, DISCONNECT_AFTER);

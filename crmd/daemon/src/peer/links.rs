@@ -9,26 +9,30 @@ use rota_membership::{LinkState, PeerStatus, Standing};
 use rota_membership_net::Handle;
 use rota_node::links::{LinkTrial, NO_LINK, on};
 use rota_node::report::StatusReport;
-use rota_settings::{Directory, Settings};
+use rota_node::state::ClusterState;
+use rota_settings::Settings;
 
-use crate::config;
 use crate::peer::server::Listener;
 
 /// Validates and applies changes of this node's links.
 pub struct Links {
-    directory: Directory,
     /// Its `links` are kept equal to the addresses that heartbeats use.
     settings: Settings,
 }
 
 impl Links {
     /// Starts with the links in the settings.
-    pub fn new(directory: &Directory, settings: &Settings) -> Self {
-        Self { directory: directory.clone(), settings: settings.clone() }
+    pub fn new(settings: &Settings) -> Self {
+        Self { settings: settings.clone() }
     }
 
     /// Why this node cannot accept a link change; `None` if it can.
-    pub fn check_trial(&self, trial: &LinkTrial, heartbeat: &Handle) -> Option<Text> {
+    pub fn check_trial(
+        &self,
+        trial: &LinkTrial,
+        heartbeat: &Handle,
+        state: &ClusterState,
+    ) -> Option<Text> {
         let node = &self.settings.node;
         if !self.settings.bind.is_empty() {
             return Some(Text::from(format!(
@@ -57,9 +61,7 @@ impl Links {
             peer.standing == Standing::Heard && !peer.links.iter().any(is_other)
         };
         let peer = status.table.peers.iter().find(depends_on_link)?.peer;
-        let roster = self.directory.roster().unwrap_or_default().members;
-        let name = roster.into_iter().find(|member| member.node_id == peer);
-        let name = name.map_or_else(|| format!("node {peer}"), |member| member.name);
+        let name = state.name_of(peer).map_or_else(|| format!("node {peer}"), ToString::to_string);
         Some(Text::from(format!(
             "{node} reaches {name} on link {} only: repair the other links first ('rota cluster \
              link')",
@@ -67,11 +69,16 @@ impl Links {
         )))
     }
 
-    /// Moves heartbeats and the peer server to these addresses, and saves them.
-    pub fn listen_on(&mut self, links: &[SocketAddr], heartbeat: &Handle, listener: &Listener) {
+    /// Moves heartbeats and the peer server to these addresses. Returns whether they have moved.
+    pub fn listen_on(
+        &mut self,
+        links: &[SocketAddr],
+        heartbeat: &Handle,
+        listener: &Listener,
+    ) -> bool {
         let current = &mut self.settings.links;
         if !self.settings.bind.is_empty() || *current == links {
-            return;
+            return false;
         }
         for index in 0..links.len().max(current.len()) {
             let (old, new) = (on(current, index), on(links, index));
@@ -81,7 +88,8 @@ impl Links {
             }
             let new = new.unwrap_or(NO_LINK);
             if let Err(error) = heartbeat.relink(LinkId(link), new) {
-                return tracing::error!(%error, link, "could not switch this node's heartbeats to its new IP address on the cluster link");
+                tracing::error!(%error, link, "could not switch this node's heartbeats to its new IP address on the cluster link");
+                return false;
             }
             if current.len() <= index {
                 current.resize(index + 1, NO_LINK);
@@ -90,7 +98,7 @@ impl Links {
         }
         *current = links.to_vec();
         listener.listen_on(links);
-        config::update(&self.directory, |settings| settings.links = links.to_vec());
+        true
     }
 }
 

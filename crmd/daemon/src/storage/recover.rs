@@ -13,12 +13,12 @@ use nix::fcntl::{AT_FDCWD, RenameFlags, renameat2};
 use rota_ids::Term;
 use rota_node::report::said;
 use rota_node::state::{ClusterState, Gone};
-use rota_replica::{LogIndex, Replica};
+use rota_replica::{LogIndex, LogStore as _, Replica, Salvage};
 use rota_settings::{Directory, Member, Seen, Settings};
-use rota_store::Opened;
 
 use crate::config;
 use crate::peer::exclusion;
+use crate::storage::saved::SavedConfigurations;
 use crate::storage::store;
 use rota_host::clock::now;
 
@@ -47,13 +47,11 @@ pub fn run(config: &Path, options: Options) -> Result<ExitCode> {
         }
         _ => error,
     });
-    let Opened::Ready(store) = opened? else {
-        bail!(
-            "cannot recover the cluster here: this host has no usable Raft log; run 'rota \
-             cluster recover' on another surviving host"
-        );
+    let store = opened?.into_store();
+    let found = match store.content().snapshot_meta().index {
+        0 => from_saved_configuration(&directory)?,
+        _ => rota_replica::salvage(store.content()).context("could not read the Raft log")?,
     };
-    let found = rota_replica::salvage(&store).context("could not read the Raft log")?;
     drop(store);
     let (me, at) = (settings.node_id, now().wall);
     let (state, gone) = ClusterState::survivor(&found.snapshot, &found.entries, me, at)?;
@@ -86,6 +84,23 @@ pub fn run(config: &Path, options: Options) -> Result<ExitCode> {
         println!("\n{lost}");
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn from_saved_configuration(directory: &Directory) -> Result<Salvage> {
+    let saved = SavedConfigurations::of(directory)?.newest().context(
+        "cannot recover the cluster here: this host has no usable Raft log; run 'rota cluster \
+         recover' on another surviving host",
+    )?;
+    println!(
+        "This host has no usable Raft log, so the recovery uses {}. Prefer a host that still has its \
+         Raft log.\n",
+        saved.path.display()
+    );
+    let end = rota_node::beyond_lost_log(saved.at);
+    let state =
+        ClusterState::decode(&saved.state)?.resumed(Default::default(), end.index.0, now().wall);
+    let snapshot = state.map_err(|why| anyhow!("{why}"))?.encode()?;
+    Ok(Salvage { snapshot, entries: Vec::new(), last: end.index, term: end.term })
 }
 
 fn preview(me: &str, state: &ClusterState, gone: &[Gone]) -> String {
@@ -177,7 +192,13 @@ fn bootstrap_log(
     let store =
         store::open(directory, &Settings { state_dir: staging.clone(), ..settings.clone() })?;
     let config = rota_replica::Config::new(settings.node_id);
-    drop(Replica::bootstrap_after(config, store.into_store(), state, old.0, old.1)?);
+    drop(Replica::bootstrap_after(
+        config,
+        store.into_store().start(|| {}, |_| {})?,
+        state,
+        old.0,
+        old.1,
+    )?);
     let log = settings.state_dir.join("log");
     let kept = replace(&log, &staging.join("log"))?;
     std::fs::remove_dir(&staging)?;

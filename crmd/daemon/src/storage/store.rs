@@ -1,8 +1,5 @@
-//! The Raft store: opening it, and setting aside, finding and exporting unusable ones.
+//! The Raft store: opening it, and setting aside and finding unusable ones.
 
-use std::fs::{File, Permissions};
-use std::io::Write as _;
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -15,13 +12,11 @@ use rota_node::state::ClusterState;
 use rota_replica::Error::{Diverged, Inconsistent};
 use rota_replica::{Replica, StoreId};
 use rota_settings::{Directory, Settings};
-use rota_store::{Opened, Store};
+use rota_store::{BackgroundLog, LoadedLog, Opened};
 
 use crate::storage::consistency;
 use rota_host::clock::now;
 use rota_host::files;
-
-const STORE_FILE: &str = "log.redb";
 
 /// The store that the daemon uses.
 pub fn active(state_dir: &Path) -> PathBuf {
@@ -29,7 +24,7 @@ pub fn active(state_dir: &Path) -> PathBuf {
 }
 
 /// Opens the Raft store, or creates an empty one.
-pub fn open(directory: &Directory, settings: &Settings) -> Result<Opened<Store>> {
+pub fn open(directory: &Directory, settings: &Settings) -> Result<Opened<LoadedLog>> {
     let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     // Larger than any earlier store of this node, as long as its clock does not go back.
     let fresh = StoreId(u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX));
@@ -38,7 +33,7 @@ pub fn open(directory: &Directory, settings: &Settings) -> Result<Opened<Store>>
         // The old key may have been lost with the old log.
         directory.make_store_key()?;
     }
-    let opened = rota_store::open(&dir, fresh, directory.store_key()?.map(Into::into).as_ref())
+    let opened = LoadedLog::open(&dir, fresh, directory.store_key()?.map(Into::into).as_ref())
         .with_context(|| format!("could not open the Raft log in {}", dir.display()))?;
     if let Opened::Damaged { why, moved_to, .. } = &opened {
         tracing::error!(
@@ -55,8 +50,9 @@ pub fn open_replica(
     directory: &Directory,
     settings: &Settings,
     life: Incarnation,
-    opened: Opened<Store>,
-) -> Result<Replica<Store>> {
+    opened: Opened<LoadedLog>,
+    start: impl FnOnce(LoadedLog) -> Result<BackgroundLog>,
+) -> Result<Replica<BackgroundLog>> {
     let config = rota_replica::Config::new(settings.node_id);
     // In the configuration directory, so that losing the state directory cannot bootstrap a second
     // cluster.
@@ -77,7 +73,7 @@ pub fn open_replica(
             settings.state_dir.display()
         );
     }
-    let store = opened.into_store();
+    let store = start(opened.into_store())?;
     let is_empty = rota_replica::LogStore::bounds(&store).last == 0;
     let replica = if settings.founder && !had_a_log && is_empty {
         Replica::bootstrap(config, store, initial_state(settings, life)?)?
@@ -177,32 +173,10 @@ pub fn resync(config: &Path) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// `rotad export-store`: prints the CIB that a store of this host holds.
-///
-/// # Errors
-/// When the store is in use or cannot be read.
-pub fn export(config: &Path, path: &Path) -> Result<ExitCode> {
-    let directory = Directory::at(config);
-    let file = path.join(STORE_FILE);
-    ensure!(file.is_file(), "{} is not a Raft log store: it has no {STORE_FILE}", path.display());
-    // Opening a store writes to it, and this may be the only copy of some changes.
-    let copy = tempfile::Builder::new().permissions(Permissions::from_mode(0o700)).tempdir()?;
-    let original =
-        File::open(&file).with_context(|| format!("could not read {}", file.display()))?;
-    original.try_lock_shared().map_err(|_| in_use(path))?;
-    std::fs::copy(&file, copy.path().join(STORE_FILE))
-        .context("could not copy the Raft log's files")?;
-    let store = open_existing(&directory, copy.path());
-    let log = rota_replica::salvage(&store.with_context(|| path.display().to_string())?)?;
-    let state = ClusterState::of_log(&log.snapshot, &log.entries)?;
-    let xml = rota_cib::xml::write(&state.cib);
-    std::io::stdout().write_all(xml.as_ref()).context("could not print the CIB")?;
-    Ok(ExitCode::SUCCESS)
-}
-
-fn open_existing(directory: &Directory, path: &Path) -> Result<Store> {
+/// Loads a store that must exist, and locks it.
+pub fn open_existing(directory: &Directory, path: &Path) -> Result<LoadedLog> {
     let key = directory.store_key()?.map(Into::into);
-    rota_store::open_existing(path, key.as_ref()).map_err(|error| match error {
+    LoadedLog::open_existing(path, key.as_ref()).map_err(|error| match error {
         rota_store::Error::InUse => in_use(path),
         rota_store::Error::OtherKey => {
             anyhow!(

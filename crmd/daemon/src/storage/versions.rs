@@ -11,7 +11,7 @@ use rota_replica::LogStore;
 use rota_replica::record::EntryType;
 use rota_settings::formats::{CONFIG, Formats, RUN, STATE};
 use rota_settings::{Directory, Settings};
-use rota_store::{Opened, Store};
+use rota_store::{LoadedLog, Opened};
 
 use crate::exit::NEEDS_OPERATOR;
 use rota_host::files;
@@ -69,9 +69,9 @@ pub fn give_up(state_dir: &Path, error: &anyhow::Error) -> Result<ExitCode> {
 }
 
 /// Decodes all committed data, and removes the marker if that succeeds.
-pub fn verify(state_dir: &Path, opened: &Opened<Store>) -> Result<()> {
+pub fn verify(state_dir: &Path, opened: &Opened<LoadedLog>) -> Result<()> {
     if let Opened::Ready(store) = opened {
-        read_all(store)?;
+        read_all(store.content())?;
     }
     let marker = marker(state_dir);
     std::fs::remove_file(&marker).with_context(|| format!("could not remove {}", marker.display()))

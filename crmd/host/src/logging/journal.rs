@@ -5,6 +5,8 @@ use std::io::{self, Write};
 use tracing::{Level, Metadata};
 use tracing_subscriber::fmt::MakeWriter;
 
+use super::output::Output;
+
 /// Standard output, when it is connected to the journal.
 pub struct Journal;
 
@@ -34,11 +36,11 @@ impl Write for EventWriter {
         // Each line becomes a journal entry of its own.
         let lines = event.split_inclusive(|byte| *byte == b'\n');
         let parts: Vec<&[u8]> = lines.flat_map(|line| [prefix, line]).collect();
-        io::stdout().write_all(&parts.concat())?;
+        Output.write_all(&parts.concat())?;
         Ok(event.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        io::stdout().flush()
+        Output.flush()
     }
 }

@@ -15,6 +15,9 @@ use super::Labels;
 /// Seconds: from a monitor that looks into a file to a database that recovers.
 const BUCKETS: [f64; 10] = [0.01, 0.05, 0.1, 0.5, 1.0, 5.0, 20.0, 60.0, 180.0, 600.0];
 
+/// Seconds: from a flash drive to a storage path failover.
+const SYNC_BUCKETS: [f64; 9] = [0.001, 0.005, 0.02, 0.1, 0.3, 1.0, 3.0, 10.0, 60.0];
+
 type Times = Family<Labels, Histogram, fn() -> Histogram>;
 
 /// The counters, and the registry that they stand in.
@@ -26,6 +29,8 @@ pub struct Counters {
     lost: Family<Labels, Counter>,
     changes: Counter,
     entries: Counter,
+    log_syncs: Histogram,
+    log_errors: Counter,
     alerts: Family<Labels, Counter>,
 }
 
@@ -40,6 +45,8 @@ impl Default for Counters {
             lost: Family::default(),
             changes: Counter::default(),
             entries: Counter::default(),
+            log_syncs: Histogram::new(SYNC_BUCKETS),
+            log_errors: Counter::default(),
             alerts: Family::default(),
         };
         let page = &mut all.registry;
@@ -55,6 +62,10 @@ impl Default for Counters {
         page.register("configuration_changes", help, all.changes.clone());
         let help = "Raft log entries that this node has applied";
         page.register("log_entries", help, all.entries.clone());
+        let help = "Time to write and sync the Raft log on this node";
+        page.register("log_sync_duration_seconds", help, all.log_syncs.clone());
+        let help = "Failed writes and failed verifications of the Raft log on this node";
+        page.register("log_errors", help, all.log_errors.clone());
         let help = "Alert agent calls on this node, by result";
         page.register("alerts", help, all.alerts.clone());
         all
@@ -114,6 +125,16 @@ impl Counters {
             }
             Happening::Node { is_member: true, .. } | Happening::Attribute(_) => {}
         }
+    }
+
+    /// Records a completed sync of the Raft log.
+    pub fn log_synced(&self, took: std::time::Duration) {
+        self.log_syncs.observe(took.as_secs_f64());
+    }
+
+    /// Counts a failed write or verification of the Raft log.
+    pub fn log_failed(&self) {
+        self.log_errors.inc();
     }
 
     /// Counts a call of an alert agent: ok, failed or dropped.

@@ -113,6 +113,8 @@ fn replicas(page: &mut Page, sight: &Sight) {
     page.all("node_feature_level", help, by_node(|status| status.level.into()));
     let help = "Whether the state on a node differs from the cluster's";
     page.all("replica_diverged", help, by_node(|status| status.diverged.into()));
+    let help = "Whether a node has been unable to write its Raft log for 3 s or more";
+    page.all("log_stalled", help, by_node(|status| status.disk_stalled.into()));
     let help = "Stores on a node with committed changes that the cluster has lost";
     page.all("forked_stores", help, by_node(|status| number(status.forked_stores.len())));
 }

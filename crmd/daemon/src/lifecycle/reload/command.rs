@@ -8,7 +8,6 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
-use hyper_util::rt::TokioIo;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use rota_settings::Directory;
@@ -17,12 +16,11 @@ use rota_wire::admin::admin_client::AdminClient;
 use rota_wire::admin::{AgreedReply, AgreedRequest};
 use tokio::net::UnixStream;
 use tokio::time::{sleep, timeout};
-use tonic::transport::{Endpoint, Uri};
 
 use super::{POLL_INTERVAL, drain};
 use crate::config;
 use crate::lifecycle::start;
-use crate::rpc::RequestGate;
+use crate::rpc::{RequestGate, connect_local};
 
 /// Covers the daemon's check of its successor and its wait for writes.
 const EXEC_TIMEOUT: Duration = Duration::from_secs(45);
@@ -134,13 +132,7 @@ async fn wait_until_serving(socket: &Path, pid: Pid) -> Result<AgreedReply> {
 
 /// Asks a question that the daemon's main loop answers.
 async fn query(socket: &Path) -> Option<Result<AgreedReply>> {
-    let socket = socket.to_owned();
-    let connector = tower::service_fn(move |_: Uri| {
-        let socket = socket.clone();
-        async move { UnixStream::connect(socket).await.map(TokioIo::new) }
-    });
-    let channel = Endpoint::from_static("http://rotad").connect_with_connector(connector).await;
-    match AdminClient::new(channel.ok()?).agreed(AgreedRequest {}).await {
+    match AdminClient::new(connect_local(socket).await?).agreed(AgreedRequest {}).await {
         Ok(reply) => Some(Ok(reply.into_inner())),
         // The first release does not have this call, and SIGHUP would kill it.
         Err(status) => (status.code() == tonic::Code::Unimplemented).then(|| {

@@ -1,0 +1,70 @@
+//! Standard output, optionally behind a queue. It leads to a disk, directly or through the journal,
+//! and a daemon that waited for a stalled disk would be fenced.
+
+use std::io::{self, Write};
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::mpsc::{Sender, SyncSender, channel, sync_channel};
+use std::time::Duration;
+
+/// Further messages are dropped and counted.
+const QUEUE_MAX: usize = 8_192;
+
+const FLUSH_TIMEOUT: Duration = Duration::from_millis(200);
+
+enum Item {
+    Message(Vec<u8>),
+    Flush(Sender<()>),
+}
+
+static QUEUE: OnceLock<SyncSender<Item>> = OnceLock::new();
+static DROPPED: AtomicU64 = AtomicU64::new(0);
+
+/// Writes one message per call.
+pub(super) struct Output;
+
+impl Write for Output {
+    fn write(&mut self, message: &[u8]) -> io::Result<usize> {
+        match QUEUE.get() {
+            Some(queue) => {
+                let is_dropped = queue.try_send(Item::Message(message.to_vec())).is_err();
+                DROPPED.fetch_add(is_dropped.into(), Ordering::Relaxed);
+            }
+            None => io::stdout().write_all(message)?,
+        }
+        Ok(message.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// From now on, a thread writes the log. Call [`flush`] before the process exits or is replaced.
+pub fn write_in_background() -> io::Result<()> {
+    let (sender, queue) = sync_channel(QUEUE_MAX);
+    std::thread::Builder::new().name("daemon-log".to_owned()).spawn(move || {
+        while let Ok(first) = queue.recv() {
+            for item in std::iter::once(first).chain(queue.try_iter()) {
+                match item {
+                    // There is nowhere to report a failure.
+                    Item::Message(message) => drop(io::stdout().write_all(&message)),
+                    Item::Flush(done) => drop(done),
+                }
+            }
+            if let dropped @ 1.. = DROPPED.swap(0, Ordering::Relaxed) {
+                tracing::warn!("dropped {dropped} log messages while the daemon log was blocked");
+            }
+        }
+    })?;
+    QUEUE.get_or_init(|| sender);
+    Ok(())
+}
+
+/// Waits briefly until the queued messages are written.
+pub fn flush() {
+    let (done, flushed) = channel();
+    if QUEUE.get().is_some_and(|queue| queue.try_send(Item::Flush(done)).is_ok()) {
+        let _written_or_stalled = flushed.recv_timeout(FLUSH_TIMEOUT);
+    }
+}

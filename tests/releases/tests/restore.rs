@@ -1,0 +1,62 @@
+//! Getting the configuration back after every Raft log is damaged.
+
+use crate::cluster::{Cluster, THREE, until};
+
+/// Three stopped nodes whose logs lack `blocks` blocks of 4 KiB at the start.
+fn with_damaged_logs(blocks: u32) -> (Cluster, rota_cib::Config) {
+    let mut cluster = Cluster::empty().with(&THREE);
+    cluster.settled("resource create app ocf:t:service");
+    cluster.settled("constraint location app prefers n3");
+    let config = cluster.cib("n1").config;
+    for node in THREE {
+        until("the last change is saved", || {
+            let files = std::fs::read_dir(cluster.path(node).join("saved")).into_iter().flatten();
+            files.map(|file| file.unwrap().path()).any(|path| {
+                let xml = std::fs::read(path.with_extension("xml")).unwrap_or_default();
+                path.with_extension("sha256").exists()
+                    && rota_cib::xml::read(&xml).is_ok_and(|cib| cib.config == config)
+            })
+        });
+    }
+    let refused = cluster.try_rota("n1", "cluster restore --config n1").unwrap_err();
+    assert!(refused.contains("n1 has a Raft log"), "{refused}");
+    cluster.kill(&THREE);
+    for node in THREE {
+        cluster.sh(&format!(
+            "cd {node}; dd if=/dev/urandom of=state/log/log.redb bs=4096 count={blocks} conv=notrunc
+             cd saved; sha256sum --quiet -c *.sha256"
+        ));
+    }
+    (cluster, config)
+}
+
+#[test]
+fn slow_status_names_the_command_that_restores_the_configuration() {
+    let (mut cluster, config) = with_damaged_logs(1_000);
+    cluster.sh("rm -r n1/saved n3/saved");
+    THREE.iter().for_each(|node| cluster.spawn(node));
+    for node in THREE {
+        until("status has all nodes", || cluster.warns(node, "no reachable node (n1, n2, n3)"));
+        assert!(cluster.warns(node, "run on n2: rota cluster restore"));
+    }
+    assert!(cluster.try_rota("n1", "cluster restore --config n1").is_err());
+    until("n2 restores", || cluster.try_rota("n2", "cluster restore --config n2").is_ok());
+    cluster.start(&[]);
+    cluster.rota("n1", "wait");
+    let runs = THREE.map(|node| cluster.path(&format!("services/{node}.app")).exists());
+    assert_eq!(runs, [false, false, true]);
+    cluster.kill(&THREE);
+    cluster.start(&THREE);
+    THREE.iter().for_each(|node| assert_eq!(cluster.cib(node).config, config));
+}
+
+#[test]
+fn slow_a_single_survivor_exports_its_damaged_log_and_recovers_from_its_copy() {
+    let (mut cluster, config) = with_damaged_logs(1);
+    let exported = cluster.rota("n1", "cluster export-store n1/state/log --config n1");
+    assert_eq!(rota_cib::xml::read(exported.as_bytes()).unwrap().config, config);
+    cluster.rota("n1", "cluster recover --yes --config n1");
+    cluster.start(&["n1"]);
+    assert_eq!(cluster.cib("n1").config.resources, config.resources);
+    until("the resource starts", || cluster.path("services/n1.app").exists());
+}
