@@ -8,6 +8,7 @@ use std::sync::mpsc::{TryRecvError, channel};
 use std::time::Duration;
 
 use rota_lab::{Cluster, Host, Init, Lab, wait_until};
+use rota_node::level::LEVEL;
 use serde_json::Value;
 
 use crate::common::life::{Life, SOON};
@@ -70,6 +71,8 @@ struct Upgrade<'a> {
     new: Cluster<'a>,
     old_daemon: PathBuf,
     method: Method,
+    /// Without a new feature level there is nothing to finalize, and a rollback stays possible.
+    raises_level: bool,
     /// The writer's host. The old command line does not survive the restart of its own daemon.
     via: Mutex<&'a Host>,
 }
@@ -163,10 +166,16 @@ impl<'a> Upgrade<'a> {
         }
         assert_eq!(self.dc().name() == last.name(), !dc_first);
         self.cut_power_of_holder();
-        let refusal = self.new.run(first, "upgrade finalize").unwrap_err().to_string();
-        assert!(refusal.contains(&format!("{} runs an older release", last.name())), "{refusal}");
+        if self.raises_level {
+            let refusal = self.new.run(first, "upgrade finalize").unwrap_err().to_string();
+            assert!(
+                refusal.contains(&format!("{} runs an older release", last.name())),
+                "{refusal}"
+            );
+        }
         self.install(last, None);
-        assert!(self.status(first)["warnings"].to_string().contains("not finalized"));
+        let warnings = self.status(first)["warnings"].to_string();
+        assert_eq!(warnings.contains("not finalized"), self.raises_level, "{warnings}");
 
         for daemon in [Some(self.old_daemon.as_path()), None] {
             [first, second, last].iter().for_each(|host| self.install(host, daemon));
@@ -175,10 +184,14 @@ impl<'a> Upgrade<'a> {
         self.new.run(second, "upgrade finalize").unwrap();
         self.new.run(second, "cluster rename upgraded").unwrap();
         let log = |host: &Host| host.sh("cat /var/log/rota/rotad.log").unwrap();
-        self.new.install(last, Some(&self.old_daemon)).unwrap();
-        self.new.replace_daemon(last).unwrap();
-        wait_until("rollback is refused", SOON, || Ok(log(last).contains("cannot take over")))
-            .unwrap();
+        if self.raises_level {
+            self.new.install(last, Some(&self.old_daemon)).unwrap();
+            self.new.replace_daemon(last).unwrap();
+            wait_until("rollback is refused", SOON, || Ok(log(last).contains("cannot take over")))
+                .unwrap();
+        } else {
+            self.install(last, Some(&self.old_daemon));
+        }
         self.life.whole();
         assert_eq!(self.service(), service);
         for log in [first, second, last].map(log) {
@@ -193,7 +206,7 @@ impl<'a> Upgrade<'a> {
     }
 }
 
-fn rolling_upgrade(commit: &str, method: Method, dc_first: bool) {
+fn rolling_upgrade(commit: &str, level: u32, method: Method, dc_first: bool) {
     let Some(programs) = release(commit).map(|release| release.join("bin")) else { return };
     let lab = Lab::up(3).unwrap();
     let life = Life::of(&lab, Cluster::form_with(&lab, &programs).unwrap());
@@ -202,6 +215,7 @@ fn rolling_upgrade(commit: &str, method: Method, dc_first: bool) {
         new: Cluster::attach(&lab).unwrap(),
         old_daemon: programs.join("rotad"),
         method,
+        raises_level: level < LEVEL,
         life,
     };
     under_writer(
@@ -213,23 +227,33 @@ fn rolling_upgrade(commit: &str, method: Method, dc_first: bool) {
 }
 
 #[test]
+fn from_f44fe766_with_the_dc_first() {
+    rolling_upgrade("f44fe766", 32, Method::Reload, true);
+}
+
+#[test]
+fn from_f44fe766_with_the_dc_last() {
+    rolling_upgrade("f44fe766", 32, Method::Reload, false);
+}
+
+#[test]
 fn from_deba5c04_with_the_dc_first() {
-    rolling_upgrade("deba5c04", Method::Reload, true);
+    rolling_upgrade("deba5c04", 29, Method::Reload, true);
 }
 
 #[test]
 fn from_deba5c04_with_the_dc_last() {
-    rolling_upgrade("deba5c04", Method::Reload, false);
+    rolling_upgrade("deba5c04", 29, Method::Reload, false);
 }
 
 #[test]
 fn from_bbe5289_with_the_dc_first() {
-    rolling_upgrade("bbe5289", Method::Kill, true);
+    rolling_upgrade("bbe5289", 0, Method::Kill, true);
 }
 
 #[test]
 fn from_bbe5289_with_the_dc_last() {
-    rolling_upgrade("bbe5289", Method::StopAndStart, false);
+    rolling_upgrade("bbe5289", 0, Method::StopAndStart, false);
 }
 
 #[test]

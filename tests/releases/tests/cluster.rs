@@ -20,6 +20,8 @@ use serde_json::Value;
 
 pub const HERE: &str = env!("CARGO_MANIFEST_DIR");
 pub const THREE: [&str; 3] = ["n1", "n2", "n3"];
+/// The name of the remote node, in the clusters that have one.
+pub const REMOTE: &str = "r1";
 
 pub struct Cluster {
     /// The programs that commands and newly started daemons use.
@@ -45,6 +47,10 @@ pub fn adding(xml: &str, force: bool) -> Configure {
     let document = format!("<cib><configuration>{xml}</configuration></cib>");
     let added = rota_cib::xml::read(document.as_bytes()).unwrap().config;
     Configure { edits: diff(&Default::default(), &added), force, ..Configure::default() }
+}
+
+fn daemon_of(node: &str) -> &'static str {
+    if node == REMOTE { "rota-remoted" } else { "rotad" }
 }
 
 impl Cluster {
@@ -91,8 +97,25 @@ impl Cluster {
         self.start(&[node]);
     }
 
+    /// Adds the remote node, at the address `PREFIX.101`.
+    pub fn add_remote(&mut self) {
+        let address = format!("{}.101", self.prefix.as_ref().unwrap());
+        let root = self.root.path().display();
+        let settings = format!(
+            "bind = '{address}'\nocf_root = '{root}/ocf'\n\
+             [agent_env]\nSERVICES = '{root}/services'\nNODE = '{REMOTE}'\n"
+        );
+        fs::create_dir(self.path(REMOTE)).unwrap();
+        fs::write(self.path(REMOTE).join("rota-remoted.toml"), settings).unwrap();
+        let output = self.rota("n1", &format!("cluster node add-remote {REMOTE} {address}"));
+        let token = output.split_once("rota-remoted join ").unwrap().1.lines().next().unwrap();
+        let programs = self.programs.display();
+        self.sh(&format!("'{programs}/rota-remoted' --config {REMOTE} join {token} --no-start"));
+        self.start(&[REMOTE]);
+    }
+
     pub fn edit_settings(&self, node: &str, edit: impl FnOnce(&str) -> String) {
-        let file = self.path(node).join("rotad.toml");
+        let file = self.path(node).join(daemon_of(node)).with_extension("toml");
         fs::write(&file, edit(&fs::read_to_string(&file).unwrap())).unwrap();
     }
 
@@ -116,21 +139,24 @@ impl Cluster {
     pub fn spawn(&mut self, node: &str) {
         let log = self.path(&format!("{node}.log"));
         let log = File::options().create(true).append(true).open(log).unwrap();
-        let mut rotad = Command::new(self.programs.join("rotad"));
+        let mut rotad = Command::new(self.programs.join(daemon_of(node)));
         rotad.arg("--config").arg(self.path(node)).stderr(log.try_clone().unwrap()).stdout(log);
         assert!(self.daemons.insert(node.to_owned(), rotad.spawn().unwrap()).is_none());
     }
 
-    /// Starts daemons, and waits until all running ones are voting members.
+    /// Starts daemons, and waits until all running ones are online and the members vote.
     #[track_caller]
     pub fn start(&mut self, nodes: &[&str]) {
         nodes.iter().for_each(|node| self.spawn(node));
-        for via in self.daemons.keys() {
+        for via in self.daemons.keys().filter(|node| *node != REMOTE) {
             until(&format!("{via} sees all running nodes"), || {
                 let status = self.status(via);
                 let is_in = |node: &&Value| node["state"] == "online" && node["votes"] == true;
                 let nodes = status["nodes"].as_array().into_iter().flatten().filter(is_in);
-                status["quorum"] == true && nodes.count() >= self.daemons.len()
+                let has_remote =
+                    self.daemons.contains_key(REMOTE) && status["remotes"][0]["state"] == "online";
+                status["quorum"] == true
+                    && nodes.count() + usize::from(has_remote) >= self.daemons.len()
             });
         }
     }
@@ -238,7 +264,9 @@ impl Drop for Cluster {
         for daemon in self.daemons.values_mut() {
             let _ = daemon.kill().and_then(|()| daemon.wait());
         }
-        for node in ["n1", "n2", "n3", "n4"].into_iter().filter(|_| std::thread::panicking()) {
+        for node in
+            ["n1", "n2", "n3", "n4", REMOTE].into_iter().filter(|_| std::thread::panicking())
+        {
             let log = self.log(node);
             let lines: Vec<&str> = log.lines().collect();
             eprintln!("--- {node}\n{}", lines[lines.len().saturating_sub(25)..].join("\n"));

@@ -7,15 +7,22 @@ use rota_node::consistency::DigestJob;
 use rota_node::level::LEVEL;
 use serde_json::{Value, json};
 
-use crate::cluster::{Cluster, HERE, until};
+use crate::cluster::{Cluster, HERE, REMOTE, until};
 
-pub const NODES: [&str; 3] = ["n1", "n2", "n4"];
+const NODES: [&str; 3] = ["n1", "n2", "n4"];
+
+/// The members of a fixture, and its remote node if it has one.
+pub fn hosts(cluster: &Cluster) -> Vec<&'static str> {
+    NODES.into_iter().chain(cluster.path(REMOTE).exists().then_some(REMOTE)).collect()
+}
 
 fn unpack(name: &str) -> (Cluster, Cib) {
     let cluster = Cluster::empty();
     cluster.sh(&format!("cp '{HERE}/fixtures/{name}'/* . && tar -xf nodes.tar.xz --no-same-owner"));
     let root = cluster.path("").display().to_string();
-    NODES.iter().for_each(|node| cluster.edit_settings(node, |old| old.replace("@ROOT@/", &root)));
+    hosts(&cluster)
+        .iter()
+        .for_each(|node| cluster.edit_settings(node, |old| old.replace("@ROOT@/", &root)));
     let expected = rota_cib::xml::read(&fs::read(cluster.path("cib.xml")).unwrap()).unwrap();
     (cluster, expected)
 }
@@ -75,6 +82,11 @@ fn stores_of_deba5c04_replay_exactly() {
     replays_exactly("deba5c04", 29, "dcf2ad5b680280cc9a1c178f7057c310");
 }
 
+#[test]
+fn stores_of_f44fe766_replay_exactly() {
+    replays_exactly("f44fe766", 32, "4e28f8bf1cbb352b838ec8313e311ccf");
+}
+
 /// deba5c04 refused some entries of bbe5289, and its own entries build on that.
 #[test]
 fn a_log_that_both_releases_wrote_replays_as_the_later_one_left_it() {
@@ -91,10 +103,29 @@ fn slow_a_cluster_of_deba5c04_starts_and_is_finalized() {
     starts_and_finalizes("deba5c04", 29);
 }
 
-/// Read without a daemon, which would expire the records once they are old enough.
 #[test]
-fn the_history_of_deba5c04_is_complete() {
-    let (cluster, _) = unpack("deba5c04");
+fn slow_a_cluster_of_f44fe766_starts_with_its_remote_node() {
+    let (mut cluster, expected) = unpack("f44fe766");
+    cluster.start(&hosts(&cluster));
+    let service = cluster.path("services/r1.edge");
+    until("the remote node starts its service", || service.exists());
+    assert!(cluster.rota("n1", "upgrade status").contains("is at feature level 32."));
+    until("the upgrade is finalized", || cluster.try_rota("n2", "upgrade finalize").is_ok());
+    cluster.kill(&NODES);
+    cluster.start(&NODES);
+    for node in NODES {
+        let level = format!("is at feature level {LEVEL}.");
+        until(&level, || cluster.rota(node, "upgrade status").contains(&level));
+        assert_eq!(cluster.cib(node).config, expected.config, "{node}");
+        assert!(!cluster.log(node).contains("diverged"), "{node}");
+    }
+    cluster.rota("n1", "resource disable edge");
+    until("the remote node stops its service", || !service.exists());
+}
+
+/// Read without a daemon, which would expire the records once they are old enough.
+fn history_is_complete(name: &str) {
+    let (cluster, _) = unpack(name);
     let archive = rota_store::Archive::open(&cluster.path("n2/state/history")).unwrap();
     let archive = archive.sealed_with(cluster.key("n2"));
     let decode = |(_, bytes): (_, Vec<u8>)| {
@@ -111,9 +142,8 @@ fn the_history_of_deba5c04_is_complete() {
     }
 }
 
-#[test]
-fn a_backup_of_deba5c04_is_restored() {
-    let (old, expected) = unpack("deba5c04");
+fn backup_is_restored(name: &str) {
+    let (old, expected) = unpack(name);
     let new = Cluster::empty().with(&NODES);
     new.sh("echo throwaway >passphrase");
     let backup = old.path("backup").display().to_string();
@@ -126,4 +156,24 @@ fn a_backup_of_deba5c04_is_restored() {
     assert_eq!(restored.constraints, expected.config.constraints);
     assert_eq!(restored.properties, expected.config.properties);
     assert_eq!(restored.nodes[0], expected.config.nodes[0]);
+}
+
+#[test]
+fn the_history_of_deba5c04_is_complete() {
+    history_is_complete("deba5c04");
+}
+
+#[test]
+fn a_backup_of_deba5c04_is_restored() {
+    backup_is_restored("deba5c04");
+}
+
+#[test]
+fn the_history_of_f44fe766_is_complete() {
+    history_is_complete("f44fe766");
+}
+
+#[test]
+fn a_backup_of_f44fe766_is_restored() {
+    backup_is_restored("f44fe766");
 }

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Configure, Lifetime, NewValue};
 use rota_cib::change::{OperationFilter, TicketAction};
 
-use crate::cluster::{Cluster, HERE, THREE, adding, until};
-use crate::fixtures::NODES;
+use crate::cluster::{Cluster, HERE, REMOTE, THREE, adding, until};
+use crate::fixtures::hosts;
 
 #[test]
 #[ignore = "not a test: writes the fixture named by ROTA_RECORD"]
@@ -29,6 +29,9 @@ fn record() {
         cluster.start(&THREE);
     }
     cluster.settled("resource create last ocf:t:service --force");
+    if cluster.programs.join("rota-remoted").exists() {
+        remote_operations(&mut cluster);
+    }
     replace_n3(&mut cluster);
     save(&mut cluster, &name);
 }
@@ -55,6 +58,20 @@ fn operations(cluster: &Cluster) {
     cluster.settled("resource disable found");
     let (resource, filter) = ("vm".into(), OperationFilter::Failures);
     cluster.propose("n2", &Change::ForgetOperations { resource, node: None, filter }).unwrap();
+}
+
+/// A service on a remote node fails once, and survives a restart of that node's daemon.
+fn remote_operations(cluster: &mut Cluster) {
+    cluster.add_remote();
+    cluster.settled("resource create edge ocf:t:service op monitor interval=1s --disabled --force");
+    cluster.settled("constraint location edge prefers r1");
+    cluster.settled("resource enable edge");
+    cluster.sh("rm services/r1.edge");
+    until("edge is recovered", || cluster.path("services/r1.edge").exists());
+    cluster.settled("node attribute r1 rack=9");
+    cluster.kill(&[REMOTE]);
+    cluster.start(&[REMOTE]);
+    cluster.settled("resource refresh db");
 }
 
 /// Changes that the releases judge differently, or refuse only after committing them.
@@ -138,10 +155,11 @@ fn save(cluster: &mut Cluster, name: &str) {
         write("history.json", cluster.rota("n2", "history --limit 10000 --output-format json"));
     }
     write("cib.xml", cluster.rota("n4", "cluster cib"));
-    cluster.kill(&NODES);
+    let hosts = hosts(cluster);
+    cluster.kill(&hosts);
     let root = cluster.path("").display().to_string();
-    NODES.iter().for_each(|node| cluster.edit_settings(node, |old| old.replace(&root, "@ROOT@/")));
+    hosts.iter().for_each(|node| cluster.edit_settings(node, |old| old.replace(&root, "@ROOT@/")));
     cluster.sh(&format!(
-        "rm -rf n?/run n?/last-* n?/state/boot n?/state/plans; tar -cJf '{fixture}/nodes.tar.xz' n1 n2 n4"
+        "rm -rf [nr]?/run n?/last-* [nr]?/state/boot n?/state/plans; tar -cJf '{fixture}/nodes.tar.xz' {}", hosts.join(" ")
     ));
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
-use crate::source::{sources, top};
+use crate::source::{rust_files, source, sources, top};
 
 /// For each top-level module of a crate, the others that it names. `legacy` and `compat` extend the
 /// types of all layers, and are left out.
@@ -87,11 +87,13 @@ fn message_pack_is_used_only_where_a_format_is_defined() {
         "crmd/node/src/",
         "crmd/settings/src/join_line.rs",
     ];
-    let found: Vec<String> = sources(&top())
-        .into_iter()
+    let found: Vec<String> = rust_files(&top())
+        .iter()
+        .filter(|file| fs::read_to_string(file).unwrap().contains("rmp_serde"))
+        .map(|file| source(file))
         .filter(|source| source.paths.iter().any(|path| path.starts_with("rmp_serde")))
         .map(|source| source.name)
-        .filter(|name| name.contains("/src/") && !OWNERS.iter().any(|it| name.starts_with(it)))
+        .filter(|name| !name.contains("tests/") && !OWNERS.iter().any(|it| name.starts_with(it)))
         .collect();
     assert!(found.is_empty(), "use rota_cib::impl_codec! in the type's crate: {found:#?}");
 }

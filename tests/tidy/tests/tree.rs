@@ -11,7 +11,7 @@ use std::process::Command;
 
 use rota_test_programs::skip;
 
-use crate::source::{Source, rust_files, sources, top};
+use crate::source::{Source, rust_files, source, sources, top};
 
 /// Crates without a clock, I/O or randomness of their own (docs/architecture.md), and what each may
 /// depend on beside them.
@@ -182,12 +182,11 @@ fn the_tests_that_the_threat_model_and_the_list_of_faults_name_are_there() {
 /// Everything over its limit, by file and function.
 fn long_ones() -> BTreeMap<String, usize> {
     let mut long = BTreeMap::new();
-    for Source { name, functions, .. } in sources(&top()) {
-        // Tables of what must be are as long as they are.
-        if name.contains("/tests/") || name.starts_with("tests/") {
-            continue;
-        }
-
+    let top = top();
+    // Tests may hold long tables of expected values.
+    let is_test = |file: &Path| file.strip_prefix(&top).unwrap().iter().any(|part| part == "tests");
+    for file in rust_files(&top).iter().filter(|file| !is_test(file)) {
+        let Source { name, functions, .. } = source(file);
         for (function, lines) in functions.into_iter().filter(|(_, n)| *n > FUNCTION_LINES_MAX) {
             long.insert(format!("{name}: {function}"), lines);
         }

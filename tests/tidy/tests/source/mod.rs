@@ -48,7 +48,8 @@ pub fn rust_files(directory: &Path) -> Vec<PathBuf> {
     found
 }
 
-fn source(path: &Path) -> Source {
+/// Parses one file.
+pub fn source(path: &Path) -> Source {
     let text = fs::read_to_string(path).expect("a source");
     let file = syn::parse_file(&text).unwrap_or_else(|why| panic!("{}: {why}", path.display()));
     let name = path.strip_prefix(top()).expect("below the top").display().to_string();
