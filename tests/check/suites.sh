@@ -18,6 +18,8 @@ sim               -              only the simulator's part of 'tests'
 packages          full           the Debian package under lintian, and a failover from it and from the RPM
 cargo-install     full           a failover with the programs from 'cargo install --git'
 upgrade           full           lab: mixed clusters with earlier releases
+ansible           full           lab: the Ansible role, and purging the package
+tutorial          full           lab: the commands of docs/first-cluster.md
 recover           full           lab: recovery from one surviving disk
 pairs             full           lab: two nodes, with and without a witness
 fleet             full           lab: 100 remote nodes lose their gateway
@@ -173,6 +175,8 @@ suite_browser_config() {
 suite_lab() { nextest -E 'package(rota-lab)'; }
 suite_sim() { nextest -E 'package(rota-sim)'; }
 suite_seeds() { nextest --ignore-default-filter -E 'package(rota-sim) & test(/^seeds::long_/)'; }
+suite_ansible() { lab_module ansible; }
+suite_tutorial() { lab_module tutorial; }
 suite_recover() { lab_module recover; }
 suite_pairs() { lab_module pairs; }
 suite_fleet() { lab_module fleet; }

@@ -33,3 +33,7 @@ mod timing;
 mod told;
 mod two_nodes;
 mod watchdog;
+
+/// A simulation allocates for each event.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
