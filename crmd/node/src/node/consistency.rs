@@ -42,7 +42,9 @@ impl<S: LogStore> Node<S> {
     /// A reachable voter that can take over the leadership.
     pub(super) fn successor(&self) -> Option<NodeId> {
         let members = self.replica.members();
-        let is_sound = |peer| self.status_of_peer(peer).is_none_or(|status| !status.diverged);
+        let is_sound = |peer| {
+            self.status_of_peer(peer).is_none_or(|status| !status.diverged && !status.disk_stalled)
+        };
         self.neighbours.heard().find(|peer| members.voters.contains(peer) && is_sound(*peer))
     }
 
