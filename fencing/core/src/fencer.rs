@@ -373,7 +373,10 @@ impl Fencer {
         for device in self.jobs.values().flat_map(FencingJob::devices_at_work) {
             *busy.entry(device.clone()).or_default() += 1;
         }
+        let is_target =
+            |node: &&Executor| self.jobs.get(&node.name).is_some_and(FencingJob::is_powering_off);
         let mut around = Surroundings {
+            targets: self.nodes.iter().filter(is_target).map(|node| node.id).collect(),
             local: self.local,
             devices: &self.devices,
             topology: &self.topology,

@@ -40,6 +40,8 @@ pub struct Surroundings<'a> {
     pub copies: &'a BTreeSet<NodeName>,
     /// Devices that control the wrong host.
     pub(crate) strangers: &'a mut Strangers,
+    /// The nodes whose power-off is in progress.
+    pub(crate) targets: BTreeSet<NodeId>,
     /// Actions running on each device, for its limit.
     pub busy: BTreeMap<DeviceId, u32>,
     /// The next attempt's number.
@@ -67,8 +69,14 @@ impl Surroundings<'_> {
         self.nodes.iter().any(|node| node.name != *target && node.verified.contains(device))
     }
 
+    /// The target of another job could lose power in mid-operation, so it executes only if no other node may.
     fn executors(&self, device: &DeviceId, target: &NodeName) -> Vec<&Executor> {
-        executors_of(device, target, self.nodes, self.local)
+        let mut able = executors_of(device, target, self.nodes, self.local);
+        let survives = |node: &&Executor| node.name != *target && !self.targets.contains(&node.id);
+        if able.iter().any(survives) {
+            able.retain(|node| survives(node) || node.name == *target);
+        }
+        able
     }
 
     fn take_slot(&mut self, device: &Device) -> bool {

@@ -691,3 +691,11 @@ fn reboot_settings_are_the_defaults_for_off_and_on() {
     assert_eq!([device.timeouts.off.as_secs(), device.timeouts.on.as_secs()], [9, 90]);
     assert_eq!(device.attempts, Attempts { off: Some(3), on: Some(1) });
 }
+
+#[test]
+fn a_node_that_is_being_fenced_does_not_fence_another() {
+    let devices = vec![device("bmc-n2", "n2"), device("bmc-n3", "n3")];
+    let mut w = World::new(devices, Topology::new(), vec![node(1, &[]), node(2, &["bmc-n3"])]);
+    assert_eq!(w.ask(request("n2", Wish::Reboot, 7)), ["run 1 on n1: bmc-n2 off n2"]);
+    assert_eq!(w.ask(request("n3", Wish::Reboot, 8)), ["run 2 on n1: bmc-n3 off n3"]);
+}

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use rota_fencing::HistoryEntry;
 use rota_ids::{Moment, NodeId, NodeName, Text};
 use rota_replica::Members;
 use rota_transition::{AbortReason, Action, FenceAction, OpKey, Task};
@@ -51,6 +52,8 @@ pub(super) struct Throttle {
     stuck: BTreeSet<NodeName>,
     /// Whose fencing was called off of late, and when.
     called_off: BTreeMap<NodeName, Moment>,
+    /// The targets of the manual requests that are being executed.
+    manual: BTreeSet<NodeName>,
 }
 
 impl Throttle {
@@ -136,6 +139,36 @@ impl Controller {
         self.throttle.stuck = stuck;
     }
 
+    /// Records which nodes are being fenced on request. A cancelled power-off may still take effect.
+    pub(crate) fn set_manual_targets(
+        &mut self,
+        targets: BTreeSet<NodeName>,
+        state: &ClusterState,
+        now: Moment,
+    ) {
+        let Throttle { manual, stuck, called_off, .. } = &mut self.throttle;
+        let is_cancelled =
+            |it: &&NodeName| state.last_of_fencing(it).is_some_and(HistoryEntry::is_taken_back);
+        let ended = manual.difference(&targets).filter(|it| !stuck.contains(*it));
+        called_off.extend(ended.filter(is_cancelled).map(|it| (it.clone(), now)));
+        *manual = targets;
+    }
+
+    /// Whether a transition is fencing this node.
+    pub(crate) fn fences(&self, target: &NodeName) -> bool {
+        self.fencing.contains(target)
+    }
+
+    /// The nodes that may lose power at any moment.
+    pub(crate) fn fencing_targets(&self) -> impl Iterator<Item = &NodeName> {
+        self.fencing.iter().chain(&self.throttle.manual).chain(self.throttle.called_off.keys())
+    }
+
+    /// Whether the cluster is known to keep quorum without this member.
+    pub(crate) fn keeps_quorum_without(&self, target: &NodeName, state: &ClusterState) -> bool {
+        !self.throttle.members.voters.is_empty() && !self.needed(state).contains(&target.0)
+    }
+
     /// Members without which there would be no quorum. Of one that is silent it is settled soon whether it has left or
     /// is lost: till then it is not fenced for what failed there.
     pub fn needed(&self, state: &ClusterState) -> BTreeSet<Text> {
@@ -197,7 +230,7 @@ impl Controller {
 
 /// Whether a plan may have live members fenced, and whom first.
 pub(super) struct QuorumGuard {
-    /// Who is being fenced for what failed there, but for those that no device reaches.
+    /// The nodes that are being fenced after a failure or on request, unless all their devices have failed.
     fencing: BTreeSet<NodeName>,
     /// Members whose fencing was called off, perhaps too late.
     called_off: BTreeSet<NodeName>,
@@ -239,7 +272,7 @@ impl QuorumGuard {
             }
             _ => None,
         };
-        let Throttle { members, stuck, called_off, .. } = &controller.throttle;
+        let Throttle { members, stuck, called_off, manual, .. } = &controller.throttle;
         // It is silent as soon as it is off, and its end is not in the log yet.
         let is_at_it = |target: &&NodeName| there.contains_key(*target) && !stuck.contains(*target);
         // The DC before may have shot it, for the very stop that would cost the next one.
@@ -247,12 +280,10 @@ impl QuorumGuard {
         let is_leaving = |id: &&NodeId| cib::is_asked_to_leave(&state.cib, **id);
         let waiting =
             controller.executor.iter().flat_map(rota_transition::Executor::fencing_waiting);
-        // Whom somebody has asked to have switched off is about to be.
-        let asked = state.fence_requests().filter(|(_, asked)| asked.wish.needs_off());
-        let doomed =
-            asked.map(|(name, _)| name).filter(is_at_it).filter_map(|name| there.get(name));
+        let doomed = manual.iter().filter(is_at_it).filter_map(|name| there.get(name));
+        let fencing = controller.fencing.iter().chain(manual).filter(is_at_it);
         Self {
-            fencing: controller.fencing.iter().filter(is_at_it).chain(unproven).cloned().collect(),
+            fencing: fencing.chain(unproven).cloned().collect(),
             called_off: called_off.keys().filter(is_at_it).cloned().collect(),
             waiting: waiting.filter_map(target).collect(),
             members: members.clone(),

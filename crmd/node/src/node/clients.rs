@@ -359,7 +359,7 @@ impl<S: LogStore> Node<S> {
 
     /// Whoever waits until there is nothing left to do is told so, if it is so now.
     pub(super) fn answer_who_waits(&mut self) {
-        let nothing_else = self.proposals.is_empty() && self.fencing.fencer.jobs().next().is_none();
+        let nothing_else = self.proposals.is_empty() && self.fencing.is_idle();
         let askers = self
             .controller
             .as_mut()

@@ -38,6 +38,9 @@ impl<S: LogStore> Node<S> {
         self.legacy_committed(now, proposal);
         let changed_nodes = self.follow_table(now, proposal, &applied);
         for news in applied.news {
+            if let News::FenceAsked(target) = &news {
+                self.queue_manual_request(target, proposal.id);
+            }
             self.news(now, news);
         }
         let purpose = self.proposals.settle(proposal.id);
@@ -118,7 +121,7 @@ impl<S: LogStore> Node<S> {
             News::Ended { node, proof } => self.incarnation_fenced(now, &node, proof),
             News::LeftOut(names) => self.tell_of_the_log(Story::LeftOut { names }),
             News::Remotes(changes) => self.remotes_changed(now, &changes),
-            News::FenceAsked(target) => self.fence_asked(now, &target, true),
+            News::FenceAsked(_) => self.advance_manual_requests(now),
         }
     }
 

@@ -21,7 +21,8 @@ impl<S: LogStore> Node<S> {
                 let fencing = fencing.into_iter().map(|(node, phase)| {
                     self.starving(&node, &phase).unwrap_or_else(|| progress(node, &phase))
                 });
-                Doings { fencing: fencing.collect(), ..controller.doings(&self.state) }
+                let fencing = fencing.chain(self.waiting_requests()).collect();
+                Doings { fencing, ..controller.doings(&self.state) }
             }
             None => self.heard.doings().clone(),
         };
@@ -42,9 +43,7 @@ impl<S: LogStore> Node<S> {
     pub(super) fn tell_doings(&mut self, now: Now) {
         self.heard.forget_what_is_old(now.moment);
         let Some(controller) = &self.controller else { return };
-        let is_idle = controller.is_idle()
-            && !controller.was_refused()
-            && self.fencing.fencer.jobs().next().is_none();
+        let is_idle = controller.is_idle() && !controller.was_refused() && self.fencing.is_idle();
         let mut teller = std::mem::take(&mut self.teller);
         let told = teller.due(now.moment, is_idle, || self.doings());
         self.teller = teller;

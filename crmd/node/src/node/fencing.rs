@@ -1,6 +1,7 @@
 //! Fencing: requests of plans and people, the fencer's effects, what devices answer.
 
 mod confirmed;
+mod manual;
 mod power_on;
 mod reboots;
 mod restart;
@@ -43,6 +44,8 @@ pub(super) fn thrown(now: Now, target: &NodeName) -> Chance {
 pub(super) struct Fencing {
     /// The DC's fencing jobs.
     pub fencer: rota_fencing::Fencer,
+    /// Pending manual requests, in the order of the Raft log.
+    manual: Vec<manual::Queued>,
     /// Device operations that this node has asked others for.
     pub requested: crate::fencing::Asked,
     /// Device operations that this node executes.
@@ -60,10 +63,16 @@ pub(super) struct Fencing {
 }
 
 impl Fencing {
+    /// Whether no job is running and no manual request is pending.
+    pub fn is_idle(&self) -> bool {
+        self.fencer.jobs().next().is_none() && self.manual.is_empty()
+    }
+
     pub fn new(config: &super::Config, owed: crate::fencing::Kept, now: Now) -> Self {
         let first_attempt = rota_fencing::AttemptId(u64::from(config.life.start.0) << 32);
         Self {
             fencer: rota_fencing::Fencer::new(config.me, first_attempt),
+            manual: Vec::new(),
             requested: Default::default(),
             executing: Default::default(),
             power_on: crate::fencing::Owed::recalled(owed, now.moment, now.wall),
@@ -97,28 +106,6 @@ impl<S: LogStore> Node<S> {
         own.or_else(heard).or_else(written)
     }
 
-    /// Somebody asks by hand; or did, and a new DC takes it over with all that was found out since.
-    pub(super) fn fence_asked(&mut self, now: Now, target: &NodeName, is_new: bool) {
-        let Some(asked) = self.state.fence_request(target).cloned() else { return };
-        if asked.wish == rota_fencing::Wish::Off {
-            self.leave_off(target);
-        }
-        if is_new && asked.wish.needs_off() {
-            // Whoever asks by hand may have corrected what is behind the devices.
-            self.fencing.two_node.mistaken.retain(|one| one.target != *target);
-        }
-        let request = Request {
-            target: target.clone(),
-            incarnation: asked.life,
-            wish: asked.wish,
-            delay: RequestDelay::Skip,
-            anew: is_new || !asked.wish.needs_off(),
-            requested_by: asked.by,
-            why: "manual request".into(),
-        };
-        self.fence_with(now, request);
-    }
-
     /// Whatever this node did or does for a reboot, the target is not switched on for it.
     pub(super) fn leave_off(&mut self, target: &NodeName) {
         self.fencing.power_on.settled(target);
@@ -127,6 +114,9 @@ impl<S: LogStore> Node<S> {
     }
 
     pub(super) fn fence(&mut self, now: Now, target: &NodeName, action: FenceAction, delay_s: u32) {
+        if action != FenceAction::On {
+            self.suspend_failing_requests(now, target);
+        }
         let request = Request {
             target: target.clone(),
             incarnation: self.life_of(target),

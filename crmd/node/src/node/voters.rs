@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use rota_fencing::{AttemptId, Fencer, Phase};
-use rota_ids::{NodeId, NodeName};
+use rota_ids::NodeId;
 use rota_membership::Report;
 use rota_replica as replica;
 use rota_replica::limits::VOTERS_MAX;
@@ -83,11 +83,7 @@ impl<S: LogStore> Node<S> {
                 self.fencing.fencer = Fencer::new(self.config.me, first);
                 self.fencing.requested = Asked::default();
                 self.recall_fencing(now);
-                let asked: Vec<NodeName> =
-                    self.state.fence_requests().map(|(target, _)| target.clone()).collect();
-                for target in asked {
-                    self.fence_asked(now, &target, false);
-                }
+                self.resume_manual_requests(now);
             }
             self.seat_everybody();
         } else {

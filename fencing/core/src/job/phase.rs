@@ -55,6 +55,11 @@ impl FencingJob {
         self.requests.iter()
     }
 
+    /// Whether the power-off is in progress, or follows after a delay.
+    pub(crate) fn is_powering_off(&self) -> bool {
+        matches!(self.state, State::Delaying { .. } | State::Trying { .. })
+    }
+
     /// Whether the target is to stay off.
     pub(crate) fn stays_off(&self) -> bool {
         self.requests.stay_off()

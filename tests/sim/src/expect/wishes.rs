@@ -28,8 +28,8 @@ impl World {
         if node.replica().commit_index() < node.replica().last_index() {
             return;
         }
-        let jobs = node.fencing_jobs();
-        let is_forgotten = |wished: &&NodeName| jobs.iter().all(|(target, _)| target != *wished);
+        let jobs = node.doings().fencing;
+        let is_forgotten = |wished: &&NodeName| jobs.iter().all(|job| job.target != **wished);
         let forgotten = node.state().fence_asked.keys().filter(is_forgotten);
         let keys = forgotten.map(|target| (term, target.clone()));
         let since = |key: &(u64, NodeName)| before.get(key).copied().unwrap_or(self.now);

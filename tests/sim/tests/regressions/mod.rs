@@ -5,6 +5,7 @@
 
 mod disks;
 mod fencing;
+mod manual_fencing;
 mod migration;
 mod operator;
 mod promotion;

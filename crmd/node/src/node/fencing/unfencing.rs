@@ -28,6 +28,7 @@ impl<S: LogStore> Node<S> {
             self.tell_fencer_the_world(now);
         }
         self.wake_fencer(now);
+        self.advance_manual_requests(now);
         self.release_held_shots(now);
         self.note_strangers(now);
         self.switch_on_what_is_owed(now);
