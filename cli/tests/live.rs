@@ -49,13 +49,20 @@ impl Cluster {
 
     /// The same with these lines at the head of `rotad.toml`.
     fn with_settings(lines: &str) -> Option<Self> {
+        Self::node(&["init", "--node", "n1"], lines)
+    }
+
+    /// Starts a node that this `rota cluster` command sets up.
+    fn node(command: &[&str], lines: &str) -> Option<Self> {
         let rotad = rota_test_programs::rotad_beside(ROTA)?;
         let directory = tempfile::tempdir().unwrap();
         let config = directory.path().join("etc");
         let port = rota_test_programs::own_port();
         let link = format!("127.0.0.1:{port}");
         let init = Command::new(ROTA)
-            .args(["cluster", "init", "--node", "n1", "--link", &link, "--no-start", "--config"])
+            .arg("cluster")
+            .args(command)
+            .args(["--link", &link, "--no-start", "--config"])
             .arg(&config)
             .output()
             .unwrap();

@@ -6,6 +6,7 @@ mod connect;
 mod document;
 mod history;
 mod idle;
+mod instances;
 pub mod steps;
 mod tokens;
 
@@ -29,7 +30,7 @@ use rota_wire::admin::{
 pub use tokens::TOKEN_VALID;
 use tokio::runtime::LocalRuntime;
 use tonic::metadata::MetadataValue;
-use tonic::transport::{Endpoint, Uri};
+use tonic::transport::{Channel, Endpoint, Uri};
 use tower::service_fn;
 
 use crate::error::Error;
@@ -66,6 +67,8 @@ pub enum Histories {
 pub struct Client {
     runtime: LocalRuntime,
     admin: calls::Admin,
+    /// The connection of `admin`, for the other services on the socket.
+    channel: Channel,
     socket: PathBuf,
     /// See [`Client::set_write_timeout`].
     write_timeout: Option<Duration>,
@@ -119,13 +122,16 @@ impl Client {
                 }
             })
             .map_err(|error| no_daemon(&shown, &error))?;
-        let admin =
-            AdminClient::with_interceptor(channel, calls::ActingUser(crate::host::acting_user()))
-                .max_decoding_message_size(MESSAGE_MAX)
-                .max_encoding_message_size(MESSAGE_MAX);
+        let admin = AdminClient::with_interceptor(
+            channel.clone(),
+            calls::ActingUser(crate::host::acting_user()),
+        )
+        .max_decoding_message_size(MESSAGE_MAX)
+        .max_encoding_message_size(MESSAGE_MAX);
         Ok(Self {
             runtime,
             admin,
+            channel,
             socket,
             write_timeout: None,
             awaits_fencing: false,

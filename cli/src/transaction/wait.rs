@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use rota_cib::change::{Author, Change, Configure, diff};
 use rota_cib::{Cib, Text};
 use rota_ids::{NodeName, leaf};
-use rota_node::report::{NodeCondition, StatusReport};
+use rota_node::report::{NodeCondition, ResourceReport, StatusReport};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::client::Client;
@@ -126,6 +126,8 @@ pub fn stop_first(
     cib: &Cib,
 ) -> Result<bool, Error> {
     let Some(stopped) = &outcome.stopped_first else { return Ok(false) };
+    // This node may not have applied the latest start yet.
+    client.catch_up()?;
     let report = client.status()?;
     if let Some((id, left)) =
         outcome.deleted.iter().find_map(|id| Some((id, report.restraint.left_running(id)?)))
@@ -136,11 +138,11 @@ pub fn stop_first(
              the node rejoins"
         )));
     }
-    if is_gone(&report, &outcome.deleted) {
+    if is_gone(client, &report, &outcome.deleted)? {
         return Ok(false);
     }
     let mut going = report.resources.iter().filter(|one| is_among(&one.id, &outcome.deleted));
-    if let Some(one) = going.find(|one| !one.nodes.is_empty() && (one.blocked || !one.managed)) {
+    if let Some(one) = going.find(|one| may_run(&report, one) && (one.blocked || !one.managed)) {
         let (id, is) = (leaf(&one.id), if one.blocked { "blocked" } else { "not managed" });
         return Err(Error::Refused(format!(
             "cannot delete the resource: {id} is {is}, so the cluster cannot stop it first; nothing has changed. \
@@ -163,7 +165,7 @@ pub fn stop_first(
     let check = |client: &mut Client| verdict::check(client, words, &before);
     let ended = wait_until_gone(client, &outcome.deleted, super::timeout(outcome), &check);
     let now = client.status()?;
-    if is_gone(&now, &outcome.deleted) {
+    if is_gone(client, &now, &outcome.deleted)? {
         let was_there = |host: &NodeName| {
             let mut going =
                 report.resources.iter().filter(|one| is_among(&one.id, &outcome.deleted));
@@ -184,12 +186,20 @@ pub fn stop_first(
     )))
 }
 
-/// Whether nothing runs of what was or will be deleted.
-fn is_gone(report: &StatusReport, deleted: &[Text]) -> bool {
-    let mut active = report.resources.iter().filter(|one| !one.nodes.is_empty());
-    // After a refresh nothing seems to run until the nodes have answered.
-    let mut looks = report.pending.iter().filter_map(|going| going.split_once("_monitor_0 on "));
-    !active.any(|one| is_among(&one.id, deleted)) && !looks.any(|(id, _)| is_among(id, deleted))
+/// Whether the resources that were or will be deleted are known to be stopped.
+fn is_gone(client: &Client, report: &StatusReport, deleted: &[Text]) -> Result<bool, Error> {
+    // The report also covers orphans, and feature levels without an instance table.
+    if report.resources.iter().any(|one| is_among(&one.id, deleted) && may_run(report, one)) {
+        return Ok(false);
+    }
+    // With an older daemon, only an idle cluster has no probe or start outstanding.
+    Ok(client.are_stopped(deleted)?.unwrap_or(report.pending.is_empty()))
+}
+
+/// After a refresh, an active instance is shown on no node until it has been probed.
+fn may_run(report: &StatusReport, resource: &ResourceReport) -> bool {
+    let mut unprobed = report.restraint.doubted.iter();
+    !resource.nodes.is_empty() || unprobed.any(|(id, _)| leaf(id) == leaf(&resource.id))
 }
 
 fn is_among(instance: &str, ids: &[Text]) -> bool {
@@ -207,13 +217,15 @@ pub fn wait_until_gone(
     asked: Option<Duration>,
     check: &dyn Fn(&mut Client) -> Result<(), Error>,
 ) -> Result<(), Error> {
-    if is_gone(&client.status()?, deleted) {
+    let report = client.status()?;
+    if is_gone(client, &report, deleted)? {
         return Ok(());
     }
-    let ended = look_until(client, &rests(asked.unwrap_or(PATIENCE)), &mut |_, report| {
-        is_gone(report, deleted)
+    let ended = look_until(client, &rests(asked.unwrap_or(PATIENCE)), &mut |client, report| {
+        is_gone(client, report, deleted).unwrap_or(false)
     });
-    if is_gone(&client.status()?, deleted) {
+    let report = client.status()?;
+    if is_gone(client, &report, deleted)? {
         return Ok(());
     }
     check(client)?;

@@ -39,3 +39,50 @@ fn a_live_deletion_equals_one_in_a_file_and_stops_nothing_else() {
     assert!(said.contains("removed the constraint 'plain'"), "{said}");
     assert_eq!(fs::read_to_string(ocf.path().join("stops")).unwrap(), "b\na\n");
 }
+
+/// Deletes a running resource whose probe is queued behind more actions than the DC reports to other nodes.
+fn assert_kept_until_probed(was_probed: bool) {
+    let ocf = tempfile::tempdir().unwrap();
+    let (root, hold) = (ocf.path().display(), ocf.path().join("hold"));
+    fs::create_dir_all(ocf.path().join("resource.d/test")).unwrap();
+    let agent = format!(
+        "#!/bin/sh\ncd {root}; r=$OCF_RESOURCE_INSTANCE\ncase $1 in\n\
+         monitor) while [ -e hold ]; do sleep 0.2; done; [ -e $r ] || exit 7 ;;\nstop) rm -f $r ;;\nesac\n"
+    );
+    rota_test_programs::write_program(&ocf.path().join("resource.d/test/file"), &agent);
+    let settings = format!("ocf_root = \"{root}\"\n");
+    let Some(dc) = Cluster::with_settings(&settings) else { return };
+    dc.good("property set stonith-enabled=false");
+    dc.good("cluster timing 10s");
+    let token = dc.good("cluster token");
+    let token = token.split_whitespace().find(|word| word.starts_with("rota1-")).unwrap();
+    let cluster = Cluster::node(&["join", token, "--node", "n2", "--witness"], &settings).unwrap();
+    let mut xml = String::from("<resources>");
+    for id in (0..250).map(|number| format!("r{number}")).chain(["target".to_owned()]) {
+        fs::write(ocf.path().join(&id), "").unwrap();
+        xml += &format!("<primitive id='{id}' class='ocf' provider='test' type='file'/>");
+    }
+    fs::write(cluster.path("all.xml"), xml + "</resources>").unwrap();
+    let create = "compat cibadmin -R -o resources -x all.xml";
+    if was_probed {
+        cluster.good(create);
+        cluster.good("wait");
+    }
+    fs::write(&hold, "").unwrap();
+    cluster.good(if was_probed { "resource refresh --force" } else { create });
+
+    cluster.bad("resource delete target --wait=3", "The deletion is incomplete");
+    fs::remove_file(hold).unwrap();
+    cluster.good("resource delete target");
+    assert!(!ocf.path().join("target").exists());
+}
+
+#[test]
+fn slow_a_deletion_during_a_refresh_stops_the_resource_first() {
+    assert_kept_until_probed(true);
+}
+
+#[test]
+fn slow_a_deletion_waits_for_the_first_probe() {
+    assert_kept_until_probed(false);
+}

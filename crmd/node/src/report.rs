@@ -12,6 +12,7 @@ mod remotes;
 mod replicas;
 mod restraint;
 pub mod said;
+mod stopped;
 pub mod trouble;
 pub mod votes;
 mod warnings;
@@ -25,6 +26,7 @@ pub use rota_status::{
     DatagramReport, FailureReport, FencingNow, FencingReport, Health, KeysReport, LinkReport,
     NodeCondition, NodeReport, RemoteKind, RemoteReport, ResourceReport, Severity,
 };
+pub use stopped::are_stopped;
 pub use warnings::NO_FENCER;
 pub use warnings::awaits_powered_peer;
 

@@ -351,7 +351,7 @@ impl Table {
             && self.may_serve(of)
     }
 
-    fn may_serve(&self, key: &Key) -> bool {
+    pub(crate) fn may_serve(&self, key: &Key) -> bool {
         let is_service = |it: ResourceHistory| {
             it.class.as_deref() != Some("stonith")
                 && (it.provider.as_deref(), it.agent.as_deref())

@@ -1,5 +1,7 @@
 //! The gRPC service for the command line, on a Unix socket.
 
+mod instances;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,6 +16,7 @@ use rota_node::sight::Sight;
 use rota_node::{Ask, Told};
 use rota_settings::{JoinLine, Settings, secret_digest};
 use rota_wire::admin::admin_server::{Admin, AdminServer};
+use rota_wire::admin::instances_server::InstancesServer;
 use rota_wire::admin::{
     AgreedReply, AgreedRequest, AlterReply, AlterRequest, ChangeReply, ChangeRequest, CibReply,
     CibRequest, FenceReply, FenceRequest, HistoryRequest, PlanInputReply, PlanInputRequest,
@@ -79,11 +82,14 @@ pub fn serve(settings: &Settings, handlers: Handlers, saved: SavedConfigurations
         group: group.map(|group| group.gid.as_raw()),
         pending: tokio::sync::Semaphore::new(PENDING_MAX),
     };
-    let service = AdminServer::new(service)
+    let service = Arc::new(service);
+    let instances = InstancesServer::from_arc(Arc::clone(&service));
+    let service = AdminServer::from_arc(service)
         .max_decoding_message_size(MESSAGE_MAX)
         .max_encoding_message_size(MESSAGE_MAX);
     tokio::spawn(async move {
-        let server = Server::builder().add_service(service).add_service(storage);
+        let server =
+            Server::builder().add_service(service).add_service(storage).add_service(instances);
         if let Err(error) = server.serve_with_incoming(UnixListenerStream::new(listener)).await {
             tracing::error!(?error, "the admin socket failed");
         }

@@ -1,0 +1,26 @@
+//! Queries of the daemon's instance table.
+
+use rota_ids::Text;
+use rota_wire::admin::StoppedRequest;
+use rota_wire::admin::instances_client::InstancesClient;
+use tonic::{Code, Response};
+
+use super::Client;
+use super::calls::ActingUser;
+use crate::error::Error;
+
+impl Client {
+    /// Whether no instance of these configured resources may be active, or is about to be probed or started.
+    /// None if the daemon is too old to tell.
+    pub(crate) fn are_stopped(&self, resources: &[Text]) -> Result<Option<bool>, Error> {
+        self.read(async |_| {
+            let user = ActingUser(crate::host::acting_user());
+            let mut instances = InstancesClient::with_interceptor(self.channel.clone(), user);
+            let resources = resources.iter().map(Text::to_string).collect();
+            match instances.stopped(StoppedRequest { resources }).await {
+                Err(status) if status.code() == Code::Unimplemented => Ok(Response::new(None)),
+                reply => Ok(reply?.map(|reply| Some(reply.stopped))),
+            }
+        })
+    }
+}
