@@ -1,6 +1,7 @@
 //! The history of this node: written by a thread of its own, which may stand still with its disk.
 
 mod compact;
+mod retention;
 
 use std::fs::{File, OpenOptions};
 use std::os::unix::fs::FileExt;
@@ -15,7 +16,7 @@ use rota_store::{Archive, Error, Key};
 use tokio::sync::{broadcast, oneshot};
 
 use crate::limits::{
-    AWAKE_EVERY, FLUSH_EVERY, HISTORY_AGE, HISTORY_BYTES_MAX, RECORDS_WAITING_MAX, REOPEN_AFTER,
+    AWAKE_EVERY, FLUSH_EVERY, HISTORY_BYTES_MAX, RECORDS_WAITING_MAX, REOPEN_AFTER,
 };
 
 /// Where the history is read, and where records are handed in.
@@ -223,19 +224,21 @@ impl Writer {
         }
     }
 
-    /// Records are in the order of their time, but for some seconds.
     fn forget_what_is_old(&mut self) {
-        let oldest = now_ms() - i64::try_from(HISTORY_AGE.as_millis()).unwrap_or(i64::MAX);
+        let now = now_ms();
         self.with(|archive| {
-            let mut young = None;
-            for event in archive.range(Vec::new()..) {
+            let (mut keys, mut dates) = (Vec::new(), Vec::new());
+            for event in archive.range(..) {
                 let (key, event) = event?;
-                if Record::decode(&event).is_none_or(|record| record.at_ms >= oldest) {
-                    young = Some(key);
+                let date = Record::decode(&event).map_or(now, |record| record.at_ms);
+                if dates.is_empty() && !retention::is_expired(now.saturating_sub(date)) {
                     break;
                 }
+                keys.push(key);
+                dates.push(date);
             }
-            young.map_or(Ok(()), |young| archive.forget_before(&young))
+            keys.get(retention::expired(&dates, now))
+                .map_or(Ok(()), |kept| archive.forget_before(kept))
         });
     }
 

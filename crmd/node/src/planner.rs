@@ -4,6 +4,7 @@
 //! What is under way is a given fact: the state that is planned with is the one that will be when
 //! it has ended well. Ends it otherwise, the log says so and there is another plan.
 
+mod failure_times;
 mod forecast;
 mod moves;
 mod refusal;
@@ -29,6 +30,7 @@ use crate::legacy;
 use crate::limits::FAILED_PLANNER_PAUSE;
 use crate::state::ClusterState;
 use crate::table::Table;
+use failure_times::FailureTimes;
 pub use refusal::Refusal;
 use relations::Relations;
 pub use restraint::Restraint;
@@ -74,6 +76,7 @@ pub struct Lately {
     /// See [`Options::recovering`].
     recovers: BTreeSet<(Text, NodeName)>,
     moves: moves::Moves,
+    failure_times: FailureTimes,
     /// The instance table, while a job holds it.
     instances: Option<Arc<Table>>,
 }
@@ -203,6 +206,7 @@ impl PlanJob {
     /// The state that it plans with, dated, and whom it does not fence: for those who want to plan it again.
     pub fn input(&self) -> (Cib, Restraint) {
         let (mut cib, restraint, _) = self.cib_to_plan_with();
+        self.correct_failure_times(&mut cib);
         cib.header.execution_date = Some(self.now.0);
         (cib, restraint)
     }
@@ -215,6 +219,7 @@ impl PlanJob {
     /// [`Self::run`], which unwinds with [`Cancelled`] once it is cancelled.
     pub fn run_until(mut self, cancellation: Cancellation) -> PlanMade {
         let (mut cib, restraint, settling) = self.cib_to_plan_with();
+        self.lately.failure_times = self.correct_failure_times(&mut cib);
         self.lately.instances = None;
         let recovering = self.lately.recovers.clone();
         let options =
@@ -263,6 +268,14 @@ impl PlanJob {
             reasons,
             lately: self.lately,
             settling,
+        }
+    }
+
+    /// Without the instance table, roles are inferred from the order of the dates, which must then stay.
+    fn correct_failure_times(&self, cib: &mut Cib) -> FailureTimes {
+        match self.lately.instances {
+            Some(_) => self.lately.failure_times.correct(cib, self.now),
+            None => FailureTimes::default(),
         }
     }
 

@@ -5,6 +5,7 @@ use rota_sim::agents::Trick;
 use rota_sim::clock::SECOND;
 use rota_sim::fence::Mood;
 use rota_sim::pieces::{Kind, Piece, Tie};
+use rota_sim::world::World;
 
 use crate::common::{cluster, peace, place, power_losses, until};
 
@@ -62,4 +63,21 @@ fn a_service_is_recovered_also_when_its_ignored_start_was_forgotten() {
         world.run_for(20 * SECOND);
     }
     peace(&world);
+}
+
+#[test]
+fn a_failure_dated_in_the_future_expires_one_timeout_after_the_clock_is_corrected() {
+    let db = Piece { failure_timeout_s: Some(20), ..Piece::plain("db", Kind::Single) };
+    let mut world = cluster(vec![db], Vec::new());
+    let is_counted = |world: &World| {
+        let cib = &world.hosts[0].daemon.as_ref().unwrap().node.state().cib;
+        rota_cib::xml::write(cib).contains("fail-count-db")
+    };
+    world.hosts.iter_mut().for_each(|host| host.run.services.wall_is_fast = 8 * 3_600);
+    world.kill_service(place(&world, "db"), "db");
+    until(&mut world, 30 * SECOND, "the failure is not counted", is_counted);
+    world.hosts.iter_mut().for_each(|host| host.run.services.wall_is_fast = 0);
+    world.run_for(15 * SECOND);
+    assert!(is_counted(&world), "the failure expired early");
+    until(&mut world, 10 * SECOND, "the failure does not expire", |w| !is_counted(w));
 }
