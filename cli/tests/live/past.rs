@@ -85,3 +85,21 @@ fn slow_a_change_of_each_kind_is_taken_back() {
         assert_eq!(state(), before, "{change}: {said}");
     }
 }
+
+#[test]
+fn the_status_reports_a_history_that_cannot_be_opened() {
+    let Some(mut cluster) = Cluster::start() else { return };
+    cluster.daemon.kill().unwrap();
+    cluster.daemon.wait().unwrap();
+    let history = cluster.path("etc/state/history");
+    let _ = std::fs::remove_dir_all(&history);
+    std::fs::write(history, "not a directory").unwrap();
+    let mut rotad = Command::new(rota_test_programs::rotad_beside(ROTA).unwrap());
+    rotad.arg("--config").arg(cluster.path("etc")).stdout(Stdio::null()).stderr(Stdio::null());
+    cluster.daemon = rotad.spawn().unwrap();
+    let deadline = Instant::now() + Duration::from_secs(30);
+    while !cluster.run("status").1.contains("the history is unavailable on n1") {
+        assert!(Instant::now() < deadline, "{}", cluster.run("status").1);
+        std::thread::sleep(Duration::from_millis(50));
+    }
+}

@@ -7,7 +7,7 @@ use std::fs::{File, OpenOptions};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 use std::{fs, io, thread};
 
@@ -24,6 +24,7 @@ use crate::limits::{
 pub struct Past {
     queue: SyncSender<Queued<(Place, Record)>>,
     archive: Shared,
+    failure: Failure,
     news: broadcast::Sender<(Place, Arc<[u8]>)>,
     /// The newest record that was there at the start: what the log tells anew up to it is known.
     known: Option<Place>,
@@ -40,6 +41,29 @@ pub(crate) enum Queued<T> {
 
 /// None while it cannot be used.
 type Shared = Arc<RwLock<Option<Archive>>>;
+
+/// Why the archive is closed. It has its own lock, because the archive's is held during disk I/O.
+#[derive(Clone, Default)]
+struct Failure(Arc<Mutex<Option<String>>>);
+
+impl Failure {
+    fn get(&self) -> Option<String> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Records the result of opening or using the archive, and returns what takes the archive's place.
+    fn record(&self, result: Result<Archive, Error>) -> Option<Archive> {
+        let cause = result.as_ref().err().map(|error| match error {
+            Error::InUse => "its database is locked".to_owned(),
+            other => other.to_string(),
+        });
+        if let Some(error) = &cause {
+            tracing::warn!(%error, "the history is unavailable; the cluster is not affected");
+        }
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = cause;
+        result.ok()
+    }
+}
 
 /// Which records are wanted.
 #[derive(Clone, Copy, Debug, Default)]
@@ -59,12 +83,14 @@ impl Past {
     pub fn open(dir: &Path, key: Option<Key>) -> io::Result<Self> {
         let awake = dir.with_extension("awake");
         let awake_ms = fs::read_to_string(&awake).ok().and_then(|text| text.trim().parse().ok());
-        let archive = open(dir, key.clone());
+        let failure = Failure::default();
+        let archive = failure.record(open(dir, key.clone()));
         let last = archive.as_ref().and_then(|archive| archive.last().ok().flatten());
         let (queue, records) = sync_channel(RECORDS_WAITING_MAX);
         let past = Self {
             queue,
             archive: Arc::new(RwLock::new(archive)),
+            failure: failure.clone(),
             news: broadcast::channel(RECORDS_WAITING_MAX).0,
             known: last.and_then(|(key, _)| place(&key)),
             awake_ms,
@@ -75,6 +101,7 @@ impl Past {
             awake,
             archive: Arc::clone(&past.archive),
             news: past.news.clone(),
+            failure,
             is_dirty: false,
             flushed: Instant::now(),
             failed: None,
@@ -93,6 +120,11 @@ impl Past {
         self.awake_ms
     }
 
+    /// Why the history is unavailable, if it is. Never waits for the disk.
+    pub fn failure(&self) -> Option<String> {
+        self.failure.get()
+    }
+
     /// Keeps a record, if there is room. Never waits.
     pub fn keep(&self, place: Place, record: Record) {
         let _ = self.queue.try_send(Queued::Item(Box::new((place, record))));
@@ -109,11 +141,12 @@ impl Past {
     pub fn read(&self, wanted: Wanted) -> Result<Vec<(Place, Vec<u8>)>, String> {
         let archive = self.archive.read().unwrap_or_else(PoisonError::into_inner).clone();
         let Some(archive) = archive else {
-            return Err("the history is unavailable on this node; see the daemon log".to_owned());
+            let cause = self.failure().unwrap_or_default();
+            return Err(format!("the history is unavailable on this node: {cause}"));
         };
         let events = archive.range(key(wanted.from)..);
         let read = |event: Result<(Vec<u8>, Vec<u8>), Error>| {
-            let (key, event) = event.map_err(|error| error.to_string())?;
+            let (key, event) = event.map_err(|error| self.close(error))?;
             Ok(place(&key).map(|place| (place, event)))
         };
         let found: Result<Vec<_>, String> = match wanted.newest {
@@ -129,6 +162,14 @@ impl Past {
             }
         };
         found
+    }
+
+    /// Closes the archive after a failed read, so that the writer verifies it again. Returns the cause.
+    fn close(&self, error: Error) -> String {
+        let cause = error.to_string();
+        let mut shared = self.archive.write().unwrap_or_else(PoisonError::into_inner);
+        *shared = self.failure.record(Err(error));
+        cause
     }
 
     /// What is kept from now on.
@@ -147,14 +188,8 @@ fn place(key: &[u8]) -> Option<Place> {
     Some(Place { entry: u64::from_be_bytes(*entry), part })
 }
 
-fn open(dir: &Path, key: Option<Key>) -> Option<Archive> {
-    match Archive::open(dir) {
-        Ok(archive) => Some(archive.sealed_with(key)),
-        Err(error) => {
-            tracing::warn!(%error, "the history is unavailable");
-            None
-        }
-    }
+fn open(dir: &Path, key: Option<Key>) -> Result<Archive, Error> {
+    Ok(Archive::open(dir)?.sealed_with(key))
 }
 
 struct Writer {
@@ -164,6 +199,7 @@ struct Writer {
     awake: PathBuf,
     archive: Shared,
     news: broadcast::Sender<(Place, Arc<[u8]>)>,
+    failure: Failure,
     is_dirty: bool,
     flushed: Instant,
     /// When the archive failed.
@@ -216,11 +252,7 @@ impl Writer {
         if let Some(archive) = shared.take_if(|_| compact::is_due(&self.dir, HISTORY_BYTES_MAX)) {
             let compacted =
                 compact::rewrite(archive, &self.dir, self.key.clone(), HISTORY_BYTES_MAX);
-            *shared = compacted
-                .inspect_err(
-                    |error| tracing::warn!(%error, "could not compact the event history on disk"),
-                )
-                .ok();
+            *shared = self.failure.record(compacted);
         }
     }
 
@@ -248,8 +280,7 @@ impl Writer {
         let mut shared = self.archive.write().unwrap_or_else(PoisonError::into_inner);
         let Some(archive) = shared.as_mut() else { return };
         if let Err(error) = act(archive) {
-            tracing::warn!(%error, "could not write the history; the cluster is not affected");
-            *shared = None;
+            *shared = self.failure.record(Err(error));
             self.failed = Some(Instant::now());
         }
     }
@@ -261,7 +292,7 @@ impl Writer {
             self.failed = None;
         } else if since.elapsed() >= REOPEN_AFTER {
             self.failed = Some(Instant::now());
-            let opened = open(&self.dir, self.key.clone());
+            let opened = self.failure.record(open(&self.dir, self.key.clone()));
             *self.archive.write().unwrap_or_else(PoisonError::into_inner) = opened;
         }
     }

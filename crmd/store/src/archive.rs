@@ -4,6 +4,7 @@
 //! put beside its place and begun anew.
 
 use std::fs;
+use std::io::ErrorKind::{InvalidData, NotFound, UnexpectedEof};
 use std::ops::RangeBounds;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -47,6 +48,7 @@ impl Archive {
 
     fn start(dir: &Path) -> Result<Self, Error> {
         fs::create_dir_all(dir)?;
+        remove_incomplete_snapshots(dir)?;
         let db = Config::new()
             .path(dir)
             .mode(Mode::LowSpace)
@@ -137,6 +139,18 @@ impl Archive {
     }
 }
 
+/// sled writes `snap.<n>.generating` whenever it opens a database. If it is killed meanwhile, its next start
+/// takes that file for the newest snapshot and reports corruption.
+pub(crate) fn remove_incomplete_snapshots(dir: &Path) -> Result<(), Error> {
+    for item in fs::read_dir(dir)? {
+        let path = item?.path();
+        if path.extension().is_some_and(|extension| extension == "generating") {
+            fs::remove_file(path)?;
+        }
+    }
+    Ok(())
+}
+
 fn size(key: &[u8], event: &[u8]) -> u64 {
     (key.len() + event.len()) as u64
 }
@@ -150,6 +164,10 @@ fn guarded<T>(act: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
 fn failed(error: sled::Error) -> Error {
     match error {
         sled::Error::Io(io) if io.to_string().contains("lock") => Error::InUse,
+        // sled does not sync its blob files, so a power cut can leave them missing or truncated.
+        sled::Error::Io(io) if matches!(io.kind(), NotFound | UnexpectedEof | InvalidData) => {
+            Error::damaged(io)
+        }
         sled::Error::Io(io) => Error::Disk(io),
         other => Error::damaged(other),
     }

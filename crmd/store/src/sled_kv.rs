@@ -77,7 +77,7 @@ impl Kv for SledKv {
                 return Err(Error::damaged(format!("its file {name} is missing")));
             }
         }
-        remove_half_written(dir)?;
+        crate::archive::remove_incomplete_snapshots(dir)?;
         Self::start(dir, false)
     }
 
@@ -111,18 +111,6 @@ impl Kv for SledKv {
         self.file.sync_data()?;
         Ok(())
     }
-}
-
-/// At every open sled writes a summary of its log to `snap.<n>.generating`. When it is killed meanwhile,
-/// its next open takes that file for the newest summary and reports corruption.
-fn remove_half_written(dir: &Path) -> Result<(), Error> {
-    for item in std::fs::read_dir(dir)? {
-        let path = item?.path();
-        if path.extension().is_some_and(|extension| extension == "generating") {
-            std::fs::remove_file(path)?;
-        }
-    }
-    Ok(())
 }
 
 fn failed(error: sled::Error) -> Error {

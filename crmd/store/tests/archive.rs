@@ -70,3 +70,44 @@ fn a_damaged_archive_is_begun_anew() {
     assert_eq!(numbers(&open(&dir)), []);
     assert!(place.path().join("history.damaged").exists());
 }
+
+/// A copy of an archive whose events are large enough for blob files. No sled thread works in the copy.
+fn with_blobs(parent: &Path) -> std::path::PathBuf {
+    let (original, copy) = (parent.join("original"), parent.join("history"));
+    let mut archive = open(&original);
+    for number in 0..4 {
+        archive.add(&key(number), &vec![7; 600_000], u64::MAX).unwrap();
+    }
+    archive.flush().unwrap();
+    drop(archive);
+    // Opening writes the snapshot that refers to the blobs.
+    let _archive = open(&original);
+    let copied = std::process::Command::new("cp").arg("-r").args([&original, &copy]).status();
+    assert!(copied.unwrap().success());
+    assert!(fs::read_dir(copy.join("blobs")).unwrap().count() > 0);
+    copy
+}
+
+#[test]
+fn an_archive_works_again_after_losing_its_blobs() {
+    let damages: [fn(&Path) -> std::io::Result<()>; 2] =
+        [|blob| fs::remove_file(blob), |blob| fs::write(blob, "")];
+    for damage in damages {
+        let place = tempfile::tempdir().unwrap();
+        let dir = with_blobs(place.path());
+        for blob in fs::read_dir(dir.join("blobs")).unwrap() {
+            damage(&blob.unwrap().path()).unwrap();
+        }
+        let mut archive = open(&dir);
+        archive.add(&key(9), b"event", u64::MAX).unwrap();
+        assert_eq!(numbers(&archive).last(), Some(&9));
+    }
+}
+
+#[test]
+fn an_incomplete_snapshot_loses_no_event() {
+    let place = tempfile::tempdir().unwrap();
+    let dir = with_blobs(place.path());
+    fs::write(dir.join("snap.00000000FFFFFFFF.generating"), "").unwrap();
+    assert_eq!(numbers(&open(&dir)), [0, 1, 2, 3]);
+}

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
 use rota_cib::Version;
 use rota_cib::zone::Zone;
 use rota_ids::{NodeId, Term, Text};
+use rota_lookout::Past;
 use rota_membership_net::Handle;
 use rota_node::PlanJob;
 use rota_node::planner::{Lately, Ticket};
@@ -56,6 +57,8 @@ pub struct Reporter {
     pub disk: DiskSpace,
     /// Initially empty.
     pub reasons: ReasonCache,
+    /// For a history that cannot be read or written.
+    pub history: Arc<OnceLock<Past>>,
 }
 
 impl Reporter {
@@ -114,6 +117,15 @@ impl Reporter {
             links::warn_of_unbound(&mut report, &heartbeat);
         }
         links::warn_of_ports_in_use(&mut report, &self.listener.in_use());
+        if let Some(cause) = self.history.get().and_then(Past::failure) {
+            let (node, path) = (&self.settings.node, self.settings.state_dir.join("history"));
+            let warning = format!(
+                "the history is unavailable on {node}: {cause}. Resources are not affected. Check {}; rotad \
+                 retries every minute",
+                path.display()
+            );
+            report.warnings.push(warning.into());
+        }
         let exposed = rota_access::veil::exposed(&sight.state.cib.config);
         report.warnings.extend(exposed.iter().map(|one| one.to_string().into()));
         if report.fencing {

@@ -141,6 +141,7 @@ fn reporter(effects: &Effects, exclusion: Exclusion, checker: DeviceChecker) -> 
         checker,
         disk: effects.disk.clone(),
         reasons: Default::default(),
+        history: effects.observer.past(),
     }
 }
 
