@@ -10,6 +10,7 @@ build             quick,ci,full  all programs and test executables
 clippy            ci,full        clippy on all targets
 quick             quick          the fast Rust tests
 tests             ci,full        all Rust tests except the long ones below
+notifier          ci,full        the Masakari notifier against a stub API
 sandbox           ci,full        ./sandbox: a power cut moves the service
 browser           ci,full        the web UI in Chromium
 browser-config    ci,full        its forms under ACLs, a power cut with a dead BMC, and 1,000 nodes
@@ -113,6 +114,11 @@ suite_format() {
 suite_scripts() {
     require_linters
     run_all tests/check/lint tests/check/self-test
+}
+
+suite_notifier() {
+    require_packages python3-keystoneauth1 openssl:openssl
+    /usr/bin/python3 -B resource-agents/masakari/tests/notifier.py
 }
 
 suite_dependencies() {

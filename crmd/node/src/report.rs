@@ -8,6 +8,7 @@ mod disks;
 mod fences;
 mod keys;
 mod made;
+mod masakari;
 mod remotes;
 mod replicas;
 mod restraint;

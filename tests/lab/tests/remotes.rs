@@ -184,7 +184,8 @@ fn a_lost_remote_node_is_fenced_once_and_masakari_is_told() {
         "PATH={}:$PATH setsid {notifier} --config-file /run/api.conf </dev/null >>/run/notifier.log 2>&1 &",
         site.cluster.program("")
     );
-    node1.sh(&format!("{MASAKARI}\n{start}")).unwrap();
+    node1.sh(&format!("touch /run/hold\n{MASAKARI}\n{start}")).unwrap();
+    site.run("resource create notifier ocf:test:rota-masakari-notifier --disabled --force");
     lab.bmc_off(site.host("node4"));
     site.host("node4").power_off().unwrap();
     site.cluster.wait_state("node4", "unclean").unwrap();
@@ -192,6 +193,10 @@ fn a_lost_remote_node_is_fenced_once_and_masakari_is_told() {
     let requests = || node1.sh("touch /run/requests; cat /run/requests").unwrap();
     assert_eq!(requests(), "", "Masakari was told before the fencing");
     site.run("stonith confirm node4 --force");
+    let warns = || site.run("status").contains("Masakari has not accepted");
+    site.until("the status reports the missing notification", warns);
+    node1.sh("rm /run/hold").unwrap();
+    site.until("the warning ends", || !warns());
     site.until("the delivery is recorded", || {
         site.cluster.run(node1, "compat attrd_updater -Q -A -n masakari-notified").is_ok()
     });
@@ -208,15 +213,18 @@ fn a_lost_remote_node_is_fenced_once_and_masakari_is_told() {
 
 const MASAKARI: &str = r#"printf '[api]\nauth_type = none\nendpoint = http://127.0.0.1:15868/v1\n' >/run/api.conf
 cat >/run/masakari.py <<'END'
-import http.server, json
+import http.server, json, os, time
 codes = [503]
 class Api(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["notification"]
         with open("/run/requests", "a") as log:
             print(self.path, body["hostname"], body["payload"]["event"], file=log)
+        while os.path.exists("/run/hold"):
+            time.sleep(0.1)
         self.send_response(codes.pop() if codes else 202)
         self.end_headers()
+        self.wfile.write(b'{"notification": {"notification_uuid": "1"}}')
 http.server.HTTPServer(("127.0.0.1", 15868), Api).serve_forever()
 END
 setsid python3 /run/masakari.py </dev/null >/dev/null 2>&1 &"#;

@@ -10,7 +10,7 @@ use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 use super::warnings::{NO_LOG, warnings};
 use super::{
     DatagramReport, FailureReport, FencingReport, NodeCondition, NodeReport, ResourceReport,
-    Restraint, StatusReport, ailing, disks, fences, keys, remotes, replicas, watchdogs,
+    Restraint, StatusReport, ailing, disks, fences, keys, masakari, remotes, replicas, watchdogs,
 };
 use crate::cib;
 use crate::sight::Sight;
@@ -58,6 +58,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     let ignored = rota_cib::validate::closed::closed(&state.cib.config);
     report.warnings.extend(ignored.into_iter().map(|f| format!("ignored: {f}").into()));
     report.warnings.extend(remotes::warnings(state, &report.remotes));
+    report.warnings.extend(masakari::unreported(state, &report.remotes));
     report.warnings.extend(remotes::not_finalized(state));
     let spoiling = rota_cib::validate::spoiling(&state.cib.config);
     report
