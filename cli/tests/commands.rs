@@ -5,6 +5,7 @@ mod apart;
 mod book;
 mod complete;
 mod counting;
+mod empty;
 mod equivalence;
 mod everyday;
 mod excerpt;

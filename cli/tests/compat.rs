@@ -125,3 +125,24 @@ fn what_would_end_the_real_daemon_does_not_say_that_it_runs() {
         );
     }
 }
+
+#[test]
+fn an_empty_selector_changes_nothing() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let cib = "<cib validate-with='pacemaker-3.9'><configuration><nodes><node id='1' uname='n1'/></nodes>\
+        <resources><primitive id='a' class='lsb' type='a'/></resources></configuration><status/></cib>";
+    std::fs::write(&file, cib).unwrap();
+    for line in [
+        "crm_attribute -N n1 -l reboot -D -P ''",
+        "crm_attribute -N n1 -l reboot -v 0 -P ''",
+        "cibadmin --delete-all --force -o '' -X <primitive/>",
+        "cibadmin --delete-all --force --xpath ''",
+    ] {
+        let shown = run(&words(line), &[], file.path(), false);
+        assert!(
+            shown.contains("must not be empty") && shown.ends_with("rc=64\n"),
+            "{line}: {shown}"
+        );
+        assert_eq!(std::fs::read_to_string(&file).unwrap(), cib);
+    }
+}

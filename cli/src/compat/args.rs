@@ -112,6 +112,12 @@ impl Args {
         self.given.iter().rev().find(|(known, _)| *known == key).and_then(|(_, v)| v.as_deref())
     }
 
+    /// Refuses an empty value for options that narrow a change, because it would select everything.
+    pub(super) fn refuse_empty(&self, tool: &str, keys: &[&str]) -> Result<(), Failure> {
+        let empty = keys.iter().find(|key| self.value(key) == Some(""));
+        empty.map_or(Ok(()), |key| Err(usage(tool, format!("--{key} must not be empty"))))
+    }
+
     /// The same command line with another value of an option.
     pub fn with(&self, key: &'static str, value: &str) -> Self {
         debug_assert!(self.is_key(key), "no option has the key '{key}'");

@@ -175,6 +175,7 @@ fn execute_matching(
     if !args.has("update") && !args.has("delete") {
         return query(&found, asked);
     }
+    args.refuse_empty(TOOL, &["pattern"])?;
     if !asked.scope.is_transient() {
         return Err(Failure::new(
             USAGE,

@@ -34,6 +34,7 @@ impl<'a> Meant<'a> {
             _ => (None, given),
         };
         let mut options = words::pairs(options)?;
+        options.iter().try_for_each(|(name, value)| words::require_values(name, &[value]))?;
         let node = words::take(&mut options, "node");
         let name = words::take(&mut options, "operation");
         let interval = words::take(&mut options, "interval");

@@ -80,6 +80,11 @@ fn update(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
     let at = position(work, tag)?;
     let remove_at = words.iter().position(|word| *word == "remove").unwrap_or(words.len());
     let (add, remove) = words.split_at(remove_at);
+    for (keyword, ids) in [add, remove].into_iter().filter_map(<[_]>::split_first) {
+        if matches!(*keyword, "add" | "remove") {
+            super::words::require_values(keyword, ids)?;
+        }
+    }
     let add = match add {
         [] => &[],
         ["add", ids @ ..] => ids,

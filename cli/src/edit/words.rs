@@ -12,6 +12,24 @@ pub(super) fn plain_name<'a>(word: &'a str, kind: &str) -> &'a str {
     }
 }
 
+/// Refuses a keyword without a value, or with an empty one. An unset shell variable must not select everything.
+pub(super) fn require_values(keyword: &str, values: &[&str]) -> Result<(), UserError> {
+    if values.is_empty() || values.contains(&"") {
+        return Err(UserError::refused(
+            format!("'{keyword}' has a missing or empty value"),
+            "give a value; in a script, check for an unset variable",
+        ));
+    }
+    Ok(())
+}
+
+/// The expression of `regexp%EXPRESSION`, if the word has that form.
+pub(super) fn pattern(word: &str) -> Result<Option<&str>, UserError> {
+    let Some(pattern) = word.strip_prefix("regexp%") else { return Ok(None) };
+    require_values("regexp%", &[pattern])?;
+    Ok(Some(pattern))
+}
+
 /// Options as names and values.
 pub(super) type Pairs<'a> = Vec<(&'a str, &'a str)>;
 

@@ -14,7 +14,7 @@ use super::run;
 use super::stories::words;
 
 /// `db` and `web` run on n1, as do `ip` and `www` of a group; the instances of `c` are told apart.
-fn shop() -> Cib {
+pub fn shop() -> Cib {
     let ran = |id: &str| {
         format!(
             "<lrm_resource id=\"{id}\" class=\"ocf\" provider=\"heartbeat\" type=\"Dummy\"><lrm_rsc_op \
@@ -55,7 +55,7 @@ fn shop() -> Cib {
     xml::read(text.as_bytes()).expect("a readable Cib")
 }
 
-fn tried(cib: &Cib, line: &str) -> Result<Outcome, UserError> {
+pub fn tried(cib: &Cib, line: &str) -> Result<Outcome, UserError> {
     let (local_node, now) = (Some("n1"), WallTime(1_714_564_800));
     run(&words(line), &Context { cib, agents: &ByHeart, local_node, now, restraint: None })
 }

@@ -278,6 +278,7 @@ fn input(args: &Args) -> Result<Option<Element>, Failure> {
 }
 
 fn change(command: &str, args: &Args) -> Outcome {
+    args.refuse_empty("cibadmin", &["scope", "xpath"])?;
     let given = input(args)?;
     if given.is_none() && !args.has("xpath") {
         return Err(Failure::new(USAGE, "Please supply XML to process with -X, -x or -p"));

@@ -35,7 +35,7 @@ enum Wish {
 
 /// What a constraint is about: a resource by id, or by a pattern (`regexp%^web`).
 fn about(work: &mut Work<'_>, resource: &str) -> Result<(Location, String), UserError> {
-    if let Some(pattern) = resource.strip_prefix("regexp%") {
+    if let Some(pattern) = words::pattern(resource)? {
         let location = Location { rsc_pattern: Some(pattern.into()), ..Location::default() };
         return Ok((location, pattern.to_owned()));
     }

@@ -13,7 +13,8 @@ use super::super::{cmd, json, words};
 use crate::error::UserError;
 
 fn target(text: &str) -> Result<LevelTarget, UserError> {
-    if let Some(pattern) = text.strip_prefix("regexp%") {
+    words::require_values("target", &[text])?;
+    if let Some(pattern) = words::pattern(text)? {
         return Ok(LevelTarget::Pattern(pattern.into()));
     }
     if let Some(attribute) = text.strip_prefix("attrib%") {
@@ -122,17 +123,25 @@ fn selection(
     work: &Work<'_>,
     words: &[&str],
 ) -> Result<(Option<LevelTarget>, Vec<Text>), UserError> {
-    let devices = |words: &[&str]| {
-        words.iter().flat_map(|word| word.split(',')).map(Text::from).collect::<Vec<_>>()
+    let (node, devices) = match words {
+        [] => (None, None),
+        ["target"] | ["stonith", .., "target"] => (Some(""), None),
+        ["target", one] => (Some(*one), None),
+        ["target", one, "stonith", rest @ ..] | ["stonith", rest @ .., "target", one] => {
+            (Some(*one), Some(rest))
+        }
+        ["stonith", rest @ ..] => (None, Some(rest)),
+        [one, ..] if is_device(work, one) => (None, Some(words)),
+        [one] => (Some(*one), None),
+        [one, rest @ ..] => (Some(*one), Some(rest)),
     };
-    match words {
-        [] => Ok((None, Vec::new())),
-        ["target", one] => Ok((Some(target(one)?), Vec::new())),
-        ["target", one, "stonith", rest @ ..] => Ok((Some(target(one)?), devices(rest))),
-        ["stonith", rest @ ..] => Ok((None, devices(rest))),
-        [one, ..] if is_device(work, one) => Ok((None, devices(words))),
-        [one, rest @ ..] => Ok((Some(target(one)?), devices(rest))),
-    }
+    Ok((node.map(target).transpose()?, devices.map(device_list).transpose()?.unwrap_or_default()))
+}
+
+fn device_list(words: &[&str]) -> Result<Vec<Text>, UserError> {
+    let devices: Vec<&str> = words.iter().flat_map(|word| word.split(',')).collect();
+    words::require_values("stonith", &devices)?;
+    Ok(devices.into_iter().map(Text::from).collect())
 }
 
 fn is_device(work: &Work<'_>, id: &str) -> bool {
